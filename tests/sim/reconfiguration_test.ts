@@ -67,12 +67,15 @@ async function isServed(
   assert.deepEqual(ports.open(), http ? [`${where}${tls ? "s" : ""}`] : []);
   assert.equal(node.http === undefined, http === undefined);
   if (!http) return;
-  const password = String(superuser?.password ?? "nobody's");
-  const headers = { authorization: `Basic ${btoa(`root:${password}`)}` };
+  // No wrong passwords: the node delays its answer to the sixth, and the simulated clock stands still here.
+  const headers: HeadersInit = superuser
+    ? { authorization: `Basic ${btoa(`root:${superuser.password}`)}` }
+    : {};
   const url = `http://${http.hosts?.[0] ?? "127.0.0.1"}/v1/node`;
   const response = await ports.request(where, new Request(url, { headers }));
   await response.body?.cancel();
-  assert.equal(response.status, superuser ? 200 : 401);
+  const refusal = http.rest_user || http.read_token ? 401 : 412;
+  assert.equal(response.status, superuser ? 200 : refusal);
 }
 
 function configurationOf(file: ConfigurationFile, address: string) {
@@ -148,4 +151,5 @@ scenario(
     for (const { node } of nodes) await node.stop();
     assert.deepEqual(sim.network.openSockets(), [], "sockets were left open");
   },
+  { known: [2582033607] },
 );

@@ -26,6 +26,9 @@ const countDefault = 6;
 /** Number of seeds that are the same in every run: 1 and 2, which are easy to type while debugging. */
 const fixedCount = 2;
 
+/** Real time for one seed. The largest simulations take about a minute on a busy machine. */
+const seedMsMax = 600_000;
+
 /** Registers a test that runs with several seeds. */
 export function scenario(
   name: string,
@@ -34,7 +37,17 @@ export function scenario(
 ): void {
   const replay = (seed: number) =>
     `ROOKERY_SEED=${seed} deno task test --filter "${name}"`;
-  Deno.test(name, () => forEachSeed(seedsOf(name, seeds), run, replay));
+  const limited = (seed: number) => failIfHanging(run(seed));
+  Deno.test(name, () => forEachSeed(seedsOf(name, seeds), limited, replay));
+}
+
+/** Deno would fail a test that hangs too, but without the seed. */
+async function failIfHanging(running: void | Promise<void>): Promise<void> {
+  const { promise: late, reject } = Promise.withResolvers<never>();
+  const message =
+    "The scenario hangs. Does it await a simulated timer without advancing the clock?";
+  const timer = setTimeout(() => reject(new Error(message)), seedMsMax);
+  await Promise.race([running, late]).finally(() => clearTimeout(timer));
 }
 
 /**
