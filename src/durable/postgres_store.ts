@@ -4,7 +4,13 @@
  * @module
  */
 import { createPool, type PostgresPool } from "./postgres_pool.ts";
-import { columnsOf, type Query, type Row, SqlReads } from "./sql.ts";
+import {
+  columnsOf,
+  type Query,
+  type Row,
+  SqlReads,
+  trimmedAtOnce,
+} from "./sql.ts";
 import {
   type Append,
   type DurableStore,
@@ -31,6 +37,10 @@ const migrations = [
   CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
   CREATE TABLE durable_history (
     id text COLLATE "C", last bigint, steps text NOT NULL, PRIMARY KEY (id, last));`,
+  // An index on `changed` made every append update all indexes. `finished` stays the same while an actor is active.
+  `ALTER TABLE durable_actor ADD finished bigint GENERATED ALWAYS AS (CASE WHEN status = 'done' THEN changed END) STORED;
+  DROP INDEX durable_actor_done;
+  CREATE INDEX durable_actor_done ON durable_actor (type, finished) WHERE status = 'done';`,
 ];
 
 /** Changes the schema unless another node does it at the same time. Several statements in one query are one transaction. */
@@ -58,7 +68,7 @@ const appendText = `
       $8::bigint[], $9::bigint[], $10::text[]) AS batch (id, seq, state, status, value, due, writer, changed, count, steps)
   ), accepted AS (
     INSERT INTO durable_actor AS actor (id, seq, state, status, value, due, writer, changed, steps)
-      SELECT id, seq + 1, state, status, value, due, writer, coalesce(changed, $11), count FROM batch
+      SELECT id, seq + 1, state, status, value, due, writer, coalesce(changed, $13), count FROM batch
         WHERE seq = 0 OR (SELECT true FROM durable_actor known WHERE known.id = batch.id)
         ORDER BY id COLLATE "C"
       ON CONFLICT (id) DO UPDATE SET seq = excluded.seq, state = excluded.state, status = excluded.status,
@@ -68,14 +78,29 @@ const appendText = `
       RETURNING id, steps
   ), added AS (
     INSERT INTO durable_history
-      SELECT id, accepted.steps, batch.steps FROM accepted JOIN batch USING (id) WHERE count > 0 AND $12 > 0
+      SELECT id, accepted.steps, batch.steps FROM accepted JOIN batch USING (id) WHERE count > 0 AND $11 > 0
   ), trimmed AS (
     DELETE FROM durable_history WHERE ctid = ANY (ARRAY(
-      SELECT old.ctid FROM accepted, LATERAL (
-        SELECT ctid FROM durable_history WHERE id = accepted.id AND last <= accepted.steps - $12 OFFSET 0) old))
+      SELECT old.ctid FROM accepted JOIN batch USING (id), LATERAL (
+        SELECT ctid FROM durable_history WHERE id = accepted.id AND last <= accepted.steps - $11
+          AND accepted.steps % $12 < count OFFSET 0) old))
   ), erased AS (
     DELETE FROM durable_history WHERE id = ANY (ARRAY(
       SELECT id FROM accepted JOIN batch USING (id) WHERE status = 'deleted'))
+  )
+  SELECT id FROM accepted`;
+
+/** The same for one actor that exists and isn't being deleted, in a much cheaper plan. It takes values instead of arrays. */
+const updateText = `
+  WITH accepted AS (
+    UPDATE durable_actor SET seq = seq + 1, state = $3, status = $4, value = $5, due = $6, writer = $7,
+        changed = coalesce($8, changed), steps = steps + $9
+      WHERE id = $1 AND seq = $2
+      RETURNING id, steps
+  ), added AS (
+    INSERT INTO durable_history SELECT id, steps, $10 FROM accepted WHERE $9 > 0 AND $11 > 0
+  ), trimmed AS (
+    DELETE FROM durable_history WHERE id = $1 AND last <= (SELECT steps - $11 FROM accepted WHERE steps % $12 < $9)
   )
   SELECT id FROM accepted`;
 
@@ -91,7 +116,7 @@ export class PostgresStore extends SqlReads implements DurableStore {
     source: string | PostgresPool,
     { history = historyDefault }: StoreOptions = {},
   ) {
-    super((query) => this.#run(query));
+    super((query) => this.#run(query), "finished");
     this.#source = source;
     this.#history = history;
   }
@@ -139,24 +164,34 @@ export class PostgresStore extends SqlReads implements DurableStore {
 
   async append(batch: readonly Append[]): Promise<readonly boolean[]> {
     const columns = columnsOf(batch);
-    const accepted = await this.#query({
-      name: "durable_append",
-      text: appendText,
-      values: [
-        columns.id,
-        columns.seq,
-        columns.state,
-        columns.status,
-        columns.value,
-        columns.due,
-        columns.writer,
-        columns.changed,
-        columns.stepCount,
-        columns.steps,
-        Date.now(),
-        this.#history,
-      ],
-    });
+    const arrays = [
+      columns.id,
+      columns.seq,
+      columns.state,
+      columns.status,
+      columns.value,
+      columns.due,
+      columns.writer,
+      columns.changed,
+      columns.stepCount,
+      columns.steps,
+    ];
+    const history = [this.#history, trimmedAtOnce(this.#history)];
+    const isUpdate = batch.length === 1 && batch[0]!.seq > 0 &&
+      batch[0]!.status !== "deleted";
+    const accepted = await this.#query(
+      isUpdate
+        ? {
+          name: "durable_update",
+          text: updateText,
+          values: [...arrays.flat(), ...history],
+        }
+        : {
+          name: "durable_append",
+          text: appendText,
+          values: [...arrays, ...history, Date.now()],
+        },
+    );
     const ids = new Set(accepted.map(({ id }) => id));
     return batch.map(({ id }) => ids.has(id));
   }

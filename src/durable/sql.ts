@@ -51,10 +51,15 @@ export function columnsOf(batch: readonly Append[]) {
     stepCount: batch.map(({ steps }) => steps.length),
     steps: batch.map(({ steps }) =>
       JSON.stringify(
-        steps.map(({ atMs, event, value }) => [atMs, event, value]),
+        steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),
       )
     ),
   };
+}
+
+/** How many old steps a store removes at a time from a history of this length. */
+export function trimmedAtOnce(history: number): number {
+  return Math.max(1, Math.ceil(history / 8));
 }
 
 /**
@@ -68,9 +73,12 @@ export class SqlReads implements
     "load" | "due" | "list" | "counts" | "history" | "done"
   > {
   readonly #run: Run;
+  readonly #finished: string;
 
-  constructor(run: Run) {
+  /** @param finished The indexed column that has the time at which a done actor last changed. */
+  constructor(run: Run, finished = "changed") {
     this.#run = run;
+    this.#finished = finished;
   }
 
   async load(id: string): Promise<StoredActor | undefined> {
@@ -88,8 +96,8 @@ export class SqlReads implements
   ): ReturnType<DurableStore["done"]> {
     const rows = await this.#run({
       text: `SELECT id, seq, state, due, writer FROM durable_actor
-        WHERE type = ? AND status = 'done' AND changed < ? AND due IS NULL
-        ORDER BY changed LIMIT ?`,
+        WHERE type = ? AND status = 'done' AND ${this.#finished} < ? AND due IS NULL
+        ORDER BY ${this.#finished} LIMIT ?`,
       values: [type, Math.floor(beforeMs), limit],
     });
     return rows.map((row) => ({ id: String(row.id), ...storedOf(row) }));

@@ -16,6 +16,14 @@ import {
   historyDefault,
   type StoreOptions,
 } from "./store.ts";
+import { WorkerInbox } from "./worker_inbox.ts";
+
+interface Call extends PromiseWithResolvers<unknown> {
+  readonly request: SqliteRequest;
+}
+
+/** Calls that the worker gets at once. */
+const sentMax = 1_024;
 
 /** Settings of a {@link SqliteStore}. */
 export interface SqliteStoreOptions extends StoreOptions {
@@ -32,9 +40,12 @@ export interface SqliteStoreOptions extends StoreOptions {
 export class SqliteStore extends SqlReads implements DurableStore {
   readonly #file: string;
   readonly #options: SqliteStoreOptions;
-  readonly #calls = new Map<number, PromiseWithResolvers<unknown>>();
+  readonly #inbox = new WorkerInbox<readonly SqliteRequest[]>();
+  /** Calls that the worker has, oldest first. */
+  #sent: Call[] = [];
+  /** Calls that it gets once it has answered those. */
+  #waiting: Call[] = [];
   #worker: Worker | undefined;
-  #callNumber = 0;
 
   constructor(file: string, options: SqliteStoreOptions = {}) {
     super((query) => this.#call("query", query));
@@ -45,11 +56,8 @@ export class SqliteStore extends SqlReads implements DurableStore {
   async open(): Promise<void> {
     const { history = historyDefault, lockTimeoutMs = 5000 } = this.#options;
     try {
-      const worker = this.#worker = startWorker();
-      worker.on(
-        "message",
-        (response: SqliteResponse) => this.#settle(response),
-      );
+      const worker = this.#worker = startWorker(this.#inbox.memory);
+      worker.on("message", (json: string) => this.#settle(JSON.parse(json)));
       worker.on("error", (error: Error) => this.#fail(error));
       worker.on("exit", () => this.#fail(new Error("its worker ended")));
     } catch (error) {
@@ -90,25 +98,36 @@ export class SqliteStore extends SqlReads implements DurableStore {
     if (!this.#worker) {
       return Promise.reject(this.#explain(new Error("the store is closed")));
     }
-    const request: SqliteRequest = { number: ++this.#callNumber, method, args };
-    const call = Promise.withResolvers<unknown>();
-    this.#calls.set(request.number, call);
-    this.#worker.postMessage(request);
+    const call = { request: { method, args }, ...Promise.withResolvers() };
+    this.#waiting.push(call);
+    this.#sendWaiting();
     return call.promise as Promise<ReturnType<SqliteCalls[M]>>;
   }
 
+  #sendWaiting(): void {
+    while (this.#sent.length === 0 && this.#waiting.length > 0) {
+      const calls = this.#waiting.splice(0, sentMax);
+      try {
+        this.#inbox.put(calls.map(({ request }) => request));
+        this.#sent = calls;
+      } catch (error) {
+        for (const { reject } of calls) reject(this.#explain(error as Error));
+      }
+    }
+  }
+
   #settle(response: SqliteResponse): void {
-    const call = this.#calls.get(response.number);
-    this.#calls.delete(response.number);
-    if ("result" in response) call?.resolve(response.result);
-    else call?.reject(this.#explain(response.error));
+    const call = this.#sent.shift();
+    if ("error" in response) call?.reject(this.#explain(response.error));
+    else call?.resolve(response.result);
+    this.#sendWaiting();
   }
 
   /** Rejects all calls after the worker has ended. */
   #fail(error: Error): void {
     this.#worker = undefined;
-    for (const call of this.#calls.values()) call.reject(this.#explain(error));
-    this.#calls.clear();
+    const calls = [...this.#sent.splice(0), ...this.#waiting.splice(0)];
+    for (const { reject } of calls) reject(this.#explain(error));
   }
 
   #explain(error: Pick<Error, "name" | "message">): Error {
@@ -122,13 +141,14 @@ export class SqliteStore extends SqlReads implements DurableStore {
   }
 }
 
-function startWorker(): Worker {
+function startWorker(workerData: SharedArrayBuffer): Worker {
   const url = new URL("./sqlite_worker.ts", import.meta.url);
   // Deno loads only files and data URLs here, but JSR serves this module over HTTPS.
   return new Worker(
     url.protocol === "file:"
       ? url
       : new URL(`data:text/javascript,import ${JSON.stringify(url.href)}`),
+    { workerData },
   );
 }
 

@@ -4,8 +4,15 @@
  * @module
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
-import { parentPort } from "node:worker_threads";
-import type { Columns, Query, Row, SqlValue } from "./sql.ts";
+import { parentPort, workerData } from "node:worker_threads";
+import {
+  type Columns,
+  type Query,
+  type Row,
+  type SqlValue,
+  trimmedAtOnce,
+} from "./sql.ts";
+import { WorkerInbox } from "./worker_inbox.ts";
 
 /** What the store calls, by name. */
 export type SqliteCalls = Pick<
@@ -14,16 +21,14 @@ export type SqliteCalls = Pick<
 >;
 
 export interface SqliteRequest {
-  readonly number: number;
   readonly method: keyof SqliteCalls;
   readonly args: readonly unknown[];
 }
 
+/** The worker posts one for each request, as JSON and in order. */
 export type SqliteResponse =
-  & { readonly number: number }
-  & ({ readonly result: unknown } | {
-    readonly error: { readonly name: string; readonly message: string };
-  });
+  | { readonly result?: unknown }
+  | { readonly error: { readonly name: string; readonly message: string } };
 
 /** Each entry changes the schema from the version before. Never edit one that was released. */
 const migrations = [
@@ -164,7 +169,7 @@ class SqliteDatabase {
 
   /** Removes old steps, several at a time. */
   #trim(id: string, lastBefore: number, last: number): void {
-    const atOnce = Math.ceil(this.#history / 8);
+    const atOnce = trimmedAtOnce(this.#history);
     if (Math.floor(lastBefore / atOnce) === Math.floor(last / atOnce)) return;
     this.#run(
       "DELETE FROM durable_history WHERE id = ? AND last <= ?",
@@ -186,15 +191,14 @@ class SqliteDatabase {
   }
 
   #transaction<T>(work: () => T): T {
-    const database = this.#database!;
-    database.exec("BEGIN IMMEDIATE");
+    this.#run("BEGIN IMMEDIATE");
     try {
       const result = work();
-      database.exec("COMMIT");
+      this.#run("COMMIT");
       return result;
     } catch (error) {
       try {
-        database.exec("ROLLBACK");
+        this.#run("ROLLBACK");
       } catch {
         // SQLite has already done it, for example because the disk is full.
       }
@@ -205,11 +209,19 @@ class SqliteDatabase {
 
 const sqlite = new SqliteDatabase();
 
-parentPort?.on("message", ({ number, method, args }: SqliteRequest) => {
-  parentPort!.postMessage({ number, ...call(method, args) });
-});
+if (parentPort) serve(new WorkerInbox(workerData));
 
-function call(method: keyof SqliteCalls, args: readonly unknown[]) {
+function serve(inbox: WorkerInbox<readonly SqliteRequest[]>): void {
+  while (true) {
+    for (const request of inbox.take()) {
+      // Deno passes text much faster than objects.
+      parentPort!.postMessage(JSON.stringify(call(request)));
+      if (request.method === "close") return;
+    }
+  }
+}
+
+function call({ method, args }: SqliteRequest): SqliteResponse {
   const run = sqlite[method] as (...args: readonly unknown[]) => unknown;
   const untilMs = performance.now() + sqlite.lockTimeoutMs;
   while (true) {

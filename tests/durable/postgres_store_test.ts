@@ -54,6 +54,27 @@ Deno.test({
 });
 
 Deno.test({
+  name: "PostgreSQL: tables of the first schema are migrated with their actors",
+  ignore,
+  async fn() {
+    await using stack = new AsyncDisposableStack();
+    const pool = new pg.Pool({ connectionString: await server.newSchema() });
+    stack.defer(() => pool.end());
+    const before = stack.use(new PostgresStore(pool));
+    await before.open();
+    await before.append([appendOf("order/x", { status: "done" })]);
+    await pool.query(`ALTER TABLE durable_actor DROP finished;
+      CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
+      DELETE FROM durable_schema WHERE version > 1`);
+
+    const after = stack.use(new PostgresStore(pool));
+    await after.open();
+    const done = await after.done("order", Date.now() + 1, 9);
+    assert.deepEqual(done.map(({ id }) => id), ["order/x"]);
+  },
+});
+
+Deno.test({
   name: "PostgreSQL: a URL needs only --allow-net",
   ignore,
   async fn() {

@@ -196,6 +196,36 @@ export function testStore(
     assert.deepEqual(await other.history("order/y", { limit: 9 }), []);
   }, { history: 4 });
 
+  test(
+    "history stays near its limit, for appends alone and in groups",
+    async ({ one }) => {
+      const step = { atMs: 1, event: "{}", value: "open" };
+      let written = 0;
+      for (let seq = 0; seq < 60; seq++) {
+        const steps = Array(seq % 4).fill(step);
+        written += steps.length;
+        for (const ids of [["order/alone"], ["order/a", "order/b"]]) {
+          await one.append(ids.map((id) => appendOf(id, { seq, steps })));
+          const { length } = await one.history(ids[0]!, { limit: 999 });
+          const isNear = length >= Math.min(written, 32) && length <= 40;
+          assert(isNear, `${ids[0]} has ${length} of ${written} steps`);
+        }
+      }
+    },
+    { history: 32 },
+  );
+
+  test("calls at the same time get their own answers, whatever their size", async ({ one }) => {
+    const states = [1, 300_000, 20].map((length) => 'é"🐦'.repeat(length));
+    await Promise.all(
+      states.map((state, n) => one.append([appendOf(`order/${n}`, { state })])),
+    );
+    const keys = [1, ...Array.from({ length: 1_200 }, (_, n) => n % 2 * 2)];
+    await Promise.all(keys.map(async (key) => {
+      assert.equal((await one.load(`order/${key}`))?.state, states[key]);
+    }));
+  });
+
   test("without a history, appends work as before", async ({ one }) => {
     assert.deepEqual(await one.append([appendOf("order/x")]), [true]);
     assert.deepEqual(await one.history("order/x", { limit: 9 }), []);
