@@ -12,6 +12,9 @@ import { exceptionOf, exceptionsHere } from "./exceptions.ts";
 // Deno checks the same properties more often.
 fc.configureGlobal({ numRuns: 10 });
 
+/** Tests of the command line replace it. */
+const { log } = console;
+
 /** Deno has no limit. This one is for tests that hang. */
 const patienceMs = 600_000;
 
@@ -63,7 +66,7 @@ export async function run(
     const count = found.filter((exception) => exception !== undefined).length;
     const part = `${count} of ${found.length} tests are exceptions`;
     assert(count <= exceptionsMax * found.length, part);
-    console.log(part);
+    log(part);
   });
 }
 

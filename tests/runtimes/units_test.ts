@@ -18,6 +18,9 @@ const runtimes = ["node22", "node26", "bun"];
 const separate =
   /^tests\/((browser|command|hostile|interop|npm|runtimes|sim\/large)\/|sim\/pure_transitions)/;
 
+/** Ends a runtime that a failed test keeps running with an open socket, so that the failure is printed. */
+const patienceMs = 20 * 60_000;
+
 const isAll = Deno.env.get("ROOKERY_RUNTIMES") === "all";
 
 const run = "tests/runtimes/run.ts";
@@ -44,6 +47,7 @@ for (const runtime of runtimes) {
         args: [...options, entry],
         cwd: root,
         env: { ROOKERY_SEEDS: "1", NO_COLOR: "1" },
+        signal: AbortSignal.timeout(patienceMs),
       },
     ).output();
     const output = [stdout, stderr].map((it) => new TextDecoder().decode(it))
