@@ -212,6 +212,7 @@ export class RunningNode extends ActorMethods implements Node {
         settings,
         crossings: (overlay) => this.overlays.crossings(overlay),
         durable: () => this.#processes.typed.durable,
+        acceptsOf: (ref) => this.#processes.actors.access.acceptsOf(ref),
         flipDebug: (topology) => this.topologies.flipDebug(topology),
       })
       : undefined;

@@ -3,7 +3,6 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
 import type { Clock } from "../ports/world.ts";
 import type { References } from "../wire/values/encode.ts";
 import { Activation } from "./activation.ts";
@@ -88,11 +87,8 @@ export class DurableHost {
     this.#types.set(name, type);
   }
 
-  /** The machines of all types, by name. */
-  get machines(): ReadonlyMap<string, AnyStateMachine> {
-    return new Map(
-      [...this.#types].map(([name, type]) => [name, type.machine]),
-    );
+  get types(): ReadonlyMap<string, HostedType> {
+    return this.#types;
   }
 
   has(name: string): boolean {

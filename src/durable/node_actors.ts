@@ -117,7 +117,7 @@ export class NodeActors extends ClusterActors
     const host = this.#host;
     return host && {
       store: this.#store.store,
-      types: host.machines,
+      types: host.types,
       actor: (type: string, key: string) => this.actor(type, key),
     };
   }

@@ -14,7 +14,7 @@
  * actor.stop();
  * ```
  *
- * {@linkcode inspectSystem} adds it to a server that you have already.
+ * {@linkcode inspectSystem} adds it to a server that you have already. {@linkcode record} records a program without a browser.
  *
  * @module
  */
@@ -28,5 +28,6 @@ export {
   type InspectorHandler,
   inspectSystem,
 } from "./inspect_system.ts";
+export { record, type Recorder, type RecordOptions } from "./record.ts";
 export type { Clock } from "../ports/world.ts";
 export type { AnyRef, AnySystem } from "../otp/mod.ts";

@@ -139,6 +139,14 @@ export class ProcessAccess {
     this.#recipients.set(process, recipient);
   }
 
+  /** The schema with which a running actor was spawned. */
+  acceptsOf(ref: AnyRef): StandardSchema | undefined {
+    const process = this.registry.find(ref.id);
+    const recipient = process && this.#recipients.get(process);
+    // The child of a machine can have the same name.
+    return recipient?.ref === ref ? recipient.accepts : undefined;
+  }
+
   /** Delivers a message of an Erlang process to a typed actor. */
   receivedTerm(
     process: LocalProcess,

@@ -97,7 +97,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "protocol",
       "wire",
     ],
-    packages: [],
+    packages: ["@valibot/to-json-schema", "xstate"],
   },
   "http": {
     ours: [
@@ -232,6 +232,11 @@ export const exceptions: Readonly<
     ],
     packages: [],
     because: "it inspects any XState program, which has no ports to pass in",
+  },
+  "src/inspector/record.ts": {
+    ours: ["src/ports/clock.ts"],
+    packages: [],
+    because: "it records any XState program, which has no ports to pass in",
   },
   "src/inspector/inspect.ts": {
     ours: [

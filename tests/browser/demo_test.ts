@@ -95,3 +95,26 @@ Deno.test({
     assert.deepEqual(small, []);
   },
 });
+
+Deno.test({
+  name:
+    "actors of other nodes are listed and found, and selecting one switches the node",
+  ignore,
+  fn: async () => {
+    await using demo = await startInspectedDemo();
+    await using visit = await browser.visit(demo.loginAddress);
+    const { page } = visit;
+    const others = page.getByRole("region", { name: /on other nodes$/ });
+    const shown = (name: string) =>
+      chartOf(page).getByRole("heading", { level: 2, name }).waitFor();
+    await others.getByRole("button", { name: /pong west/ }).click();
+    await shown("pong");
+    assert.match(page.url(), /node=west/);
+    await others.getByRole("button", { name: /oven north/ }).waitFor();
+    assert.equal(await others.getByText("pong").count(), 0);
+    await page.keyboard.press("Control+K");
+    await page.keyboard.type("lights");
+    await page.getByRole("option", { name: /lights on north/ }).click();
+    await shown("lights");
+  },
+});

@@ -1,6 +1,9 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import type { Page } from "playwright-core";
+import { record } from "rookery/inspector";
+import { assign, createActor, createMachine } from "xstate";
+import type { Frame } from "../../src/inspector/watch/frame.ts";
 import {
   noBrowser as ignore,
   openBrowser,
@@ -159,5 +162,101 @@ Deno.test({
     await waitForConnectionState(page, "live");
     program.at("lamp").send({ type: "press" });
     await waitForState(page, "lamp", "on");
+  },
+});
+
+Deno.test({
+  name:
+    "the recording of a test shows its crash, and the context after each event",
+  ignore,
+  fn: async () => {
+    const till = createActor(createMachine({
+      id: "till",
+      context: { cents: 0 },
+      on: {
+        add: {
+          actions: assign({ cents: ({ context }) => context.cents + 70 }),
+        },
+        close: { actions: () => assert.fail("the drawer is stuck") },
+      },
+    })).start();
+    till.subscribe({ error: () => {} });
+    using recorder = record(till);
+    for (const type of ["add", "add", "close"]) till.send({ type });
+
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
+    await selectActor(page, "lamp");
+    await page.getByLabel("Open a recording").setInputFiles({
+      name: "till.rookery.json",
+      mimeType: "application/json",
+      buffer: Buffer.from(recorder.text()),
+    });
+    await waitForConnectionState(page, "file");
+    await page.getByRole("button", { name: /^Crash at/ }).click();
+    await panelOf(page).getByRole("heading", { name: "the drawer is stuck" })
+      .waitFor();
+    await chartShown(page);
+    await visit.screenshot("test-recording");
+    await page.keyboard.press(",");
+    await page.keyboard.press(",");
+    await panelOf(page).getByRole("region", { name: /^Context/ })
+      .filter({ hasText: "70", hasNotText: "140" }).waitFor();
+  },
+});
+
+Deno.test({
+  name:
+    "a crash stays open when it is the last thing recorded, and when its event arrives later",
+  ignore,
+  fn: async () => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
+    // The test provides the frames, to control their times.
+    await page.addInitScript(
+      `globalThis.EventSource = class extends EventTarget {
+      constructor() { super(); globalThis.stream = this; }
+      close() {}
+    }`,
+    );
+    await page.reload();
+    await page.waitForFunction("globalThis.stream");
+    const receive = (frame: Frame) =>
+      page.evaluate(
+        `stream.dispatchEvent(new MessageEvent("frame", { data: '${
+          JSON.stringify(frame)
+        }' }))`,
+      );
+    const atMs = Date.now(), id = "x:1", path = "lamp";
+    await receive({
+      atMs,
+      all: [{
+        id,
+        name: path,
+        kind: "other",
+        status: "error",
+        events: 0,
+        restarts: 0,
+      }],
+      crashes: [{
+        sequence: 1,
+        atMs,
+        path,
+        context: {},
+        causes: ["it broke"],
+        stack: [],
+      }],
+    });
+    await page.getByRole("button", { name: /^Crash at/ }).dispatchEvent(
+      "click",
+    );
+    const card = panelOf(page).getByRole("region", { name: "Crash" });
+    await card.waitFor();
+    const step = { number: 1, trace: 1, type: "shake", to: id, crash: 1 };
+    await receive({ atMs: atMs + 100, steps: [{ ...step, atMs: atMs - 2 }] });
+    await panelOf(page).locator(".event").getByText("shake").waitFor();
+    assert(await card.isVisible());
   },
 });

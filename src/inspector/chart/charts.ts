@@ -19,6 +19,11 @@ export class Charts {
     return this.#charts.get(key);
   }
 
+  /** By key. */
+  all(): Readonly<Record<string, ChartNode>> {
+    return Object.fromEntries(this.#charts);
+  }
+
   /** The key of a machine's chart; undefined for other logic, or when full. */
   keyOf(logic: Logic): string | undefined {
     const chart = chartOf(logic);

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { createActor } from "xstate";
+import type { HostedType } from "../../durable/activation_host.ts";
 import { partsOf } from "../../durable/message.ts";
 import type { StoredRecord } from "../../durable/record.ts";
 import { parkedReason } from "../../durable/retry.ts";
@@ -22,6 +24,9 @@ import {
 import type { ActorTimer, Json } from "../watch/frame.ts";
 import { jsonOf } from "../watch/json_value.ts";
 import { payloadOf } from "../watch/payload.ts";
+import { previewOf } from "../watch/preview.ts";
+import type { NoPreview, Preview, SentEvent } from "../watch/source.ts";
+import { eventSchema } from "./event_schema.ts";
 
 /** Steps shown of an actor. */
 const stepsMax = 200;
@@ -29,10 +34,11 @@ const stepsMax = 200;
 /** What a node knows of its durable actors. */
 export interface DurableNode {
   readonly store: DurableStore;
-  /** The machines of the types that it hosts. */
-  readonly types: ReadonlyMap<string, Logic>;
+  /** The types that it hosts. */
+  readonly types: ReadonlyMap<string, Pick<HostedType, "machine" | "accepts">>;
   actor(type: string, key: string): {
-    snapshot(): Promise<{ readonly context: unknown }>;
+    snapshot(): Promise<{ readonly value: unknown; readonly context: unknown }>;
+    ask(event: SentEvent): Promise<unknown>;
     retry(): Promise<unknown>;
     delete(): Promise<void>;
   };
@@ -47,6 +53,9 @@ export function durableAnswers(
 ): DurableAnswers {
   return async (request, chartOf) => {
     const found = node();
+    if ("event" in request && !found?.types.has(partsOf(request.id)[0])) {
+      return { reason: `This node doesn't host ${request.id}` };
+    }
     if (!found) return request.what === "types" ? [] : null;
     return await answer(found, request, chartOf) as unknown as Json;
   };
@@ -60,7 +69,7 @@ async function answer(
   const { store, types } = node;
   switch (request.what) {
     case "types":
-      return await Promise.all([...types].map(async ([name, machine]) => ({
+      return await Promise.all([...types].map(async ([name, { machine }]) => ({
         name,
         ...chartIn(machine, chartOf),
         counts: await store.counts(name),
@@ -72,6 +81,11 @@ async function answer(
     }
     case "actor":
       return await detailOf(node, request.id, chartOf);
+    case "preview":
+      return await preview(node, request.id, request.event).catch(refusal);
+    case "send":
+      return await node.actor(...partsOf(request.id)).ask(request.event)
+        .then(() => null, refusal);
     case "retry":
     case "delete": {
       const [type, key] = partsOf(request.id);
@@ -79,6 +93,29 @@ async function answer(
       return null;
     }
   }
+}
+
+function refusal(error: unknown): NoPreview {
+  return { reason: reasonOf(error) };
+}
+
+async function preview(
+  { store, types, actor }: DurableNode,
+  id: string,
+  event: SentEvent,
+): Promise<Preview | NoPreview> {
+  const [type, key] = partsOf(id);
+  const { machine, accepts } = types.get(type)!;
+  const { value, context } = await actor(type, key).snapshot();
+  // Only the store has the children and the history states.
+  const { state = "{}" } = await store.load(id) ?? {};
+  const { machine: stored } = JSON.parse(state) as Partial<StoredRecord>;
+  if (!stored) return { reason: "This actor doesn't exist" };
+  const snapshot = { ...stored.snapshot as object, value, context } as never;
+  // It is never started, so nothing runs.
+  const copy = createActor(machine, { snapshot }).getSnapshot();
+  if (copy.status === "error") throw copy.error;
+  return previewOf(machine, copy, event, eventSchema(accepts));
 }
 
 function chartIn(
@@ -126,7 +163,7 @@ async function detailOf(
     store.history(id, { limit: stepsMax }),
   ]);
   return {
-    ...chartIn(types.get(type), chartOf),
+    ...chartIn(types.get(type)?.machine, chartOf),
     ...loaded,
     ...shown,
     timers: stored ? timersIn(stored) : [],

@@ -16,7 +16,9 @@ import type { ActionOutcome, InspectorSource } from "../watch/source.ts";
 import { durableAnswers, type DurableNode } from "./durable_answers.ts";
 import { nodeFacts, PacedFacts } from "./facts.ts";
 import type { Node } from "../../api/node.ts";
-import type { AnyRef } from "../../otp/mod.ts";
+import type { StandardSchema } from "../../api/actors.ts";
+import { eventSchema } from "./event_schema.ts";
+import { type AnyRef, childOf, familyOf } from "../../otp/mod.ts";
 import type { World } from "../../ports/world.ts";
 import { isLoopback } from "../../protocol/overlay/addresses.ts";
 import type { ResolvedSettings } from "../../protocol/settings/node.ts";
@@ -52,6 +54,8 @@ export interface NodeInspectorParts {
   readonly crossings: (overlay: string) => CrossingCounts;
   /** The durable actors of this node; undefined without any. */
   readonly durable: () => DurableNode | undefined;
+  /** The schema with which an actor was spawned. */
+  readonly acceptsOf: (ref: AnyRef) => StandardSchema | undefined;
   /** Turns debug events of a topology on or off. Returns whether the topology exists. */
   readonly flipDebug: (topology: string) => boolean;
 }
@@ -139,11 +143,21 @@ export class NodeInspector {
         debug: (path) => this.#debug(path),
       },
       isProgram,
+      spawned: () => this.#spawned(),
+      schemaOf: (ref) => eventSchema(this.#parts.acceptsOf(ref)),
       ownPath: inspectorPath,
       crashes: this.#crashes,
       durable: durableAnswers(this.#parts.durable),
       facts: () => facts.now(),
     });
+  }
+
+  /** Leaves out the actors that only pass messages on to durable ones. */
+  #spawned(): readonly AnyRef[] {
+    const supervisor = childOf(this.#parts.root, program);
+    const types = this.#parts.durable()?.types;
+    if (!supervisor) return [];
+    return familyOf(supervisor).filter(({ id }) => !types?.has(id));
   }
 
   #debug(path: string): ActionOutcome {

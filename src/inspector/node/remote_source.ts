@@ -22,6 +22,7 @@ import type {
   ActorAction,
   InspectorSource,
   NoPreview,
+  Overview,
   Preview,
   SentEvent,
   Viewing,
@@ -68,6 +69,11 @@ export class RemoteSource implements InspectorSource {
     const reply = await this.#ask({ what: "preview", args: { id, event } });
     return valueOf(reply) as Preview | NoPreview | undefined ??
       { reason: "The node has no previews" };
+  }
+
+  async overview(): Promise<Overview> {
+    const reply = await this.#ask({ what: "overview", args: {} });
+    return valueOf(reply) as Overview | undefined ?? { rows: [], count: 0 };
   }
 
   async durable(request: DurableRequest): Promise<Json> {

@@ -122,6 +122,8 @@ export class RemoteViewers {
         return await act(source, args);
       case "durable":
         return await durable(source, args);
+      case "overview":
+        return ok(await source.overview?.());
       case "preview":
         return await preview(source, args);
       default:

@@ -1,7 +1,7 @@
 /**
  * The protocol by which a node watches the actors of another: calls to the process {@linkcode inspectorProcess} there.
  *
- *     {inspect, Version, What, Args}   What: open, next, chosen, chart, act, preview, durable or close; Args: JSON in a binary
+ *     {inspect, Version, What, Args}   What: one of `operations`; Args: JSON in a binary
  *
  *     {ok, Value}         the result, as JSON in a binary
  *     {more, Piece}       next: a piece of a frame, with more to come
@@ -36,7 +36,7 @@ export const replyBytesMax = 33_554_432;
 
 const operations = [
   ...["open", "next", "configure", "chart", "act", "preview"] as const,
-  ...["durable", "close"] as const,
+  ...["durable", "overview", "close"] as const,
 ];
 
 /** `gone`: the viewer doesn't exist any more; `busy`: there are too many viewers. */

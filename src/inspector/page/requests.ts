@@ -13,7 +13,7 @@ import type {
   Preview,
   SentEvent,
 } from "../watch/source.ts";
-import type { About } from "../server/about.ts";
+import type { About, NodeOverview } from "../server/about.ts";
 import { server } from "./server.ts";
 
 interface Failure {
@@ -39,6 +39,11 @@ export async function askAbout(): Promise<About | Failure> {
   const answer = await ask(addressOf("about"));
   if (!(answer instanceof Response)) return answer;
   return await answer.json() as About;
+}
+
+export async function askForOverviews(): Promise<readonly NodeOverview[]> {
+  const answer = await ask(addressOf("actors"));
+  return answer instanceof Response ? await answer.json() : [];
 }
 
 export async function askForChart(

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Overview } from "../watch/source.ts";
 /** What the page shows, and what the viewer may do. */
 export interface About {
   /** Version of the protocol between page and server. */
@@ -31,4 +32,9 @@ export interface About {
   }[];
   /** Whether the page has a logout. */
   readonly login: boolean;
+}
+
+/** The program's actors on one node. */
+export interface NodeOverview extends Overview {
+  readonly node: string;
 }

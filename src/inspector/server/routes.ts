@@ -22,6 +22,7 @@ import {
 } from "./frame_stream.ts";
 import { mermaidOf } from "../chart/mermaid.ts";
 import type { About } from "./about.ts";
+import { overviewsOf } from "./overviews.ts";
 import { objectOf, problem } from "./problem.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { isPagePath } from "./same_origin.ts";
@@ -91,6 +92,9 @@ export class InspectorRoutes {
   ): Promise<Response> {
     const { searchParams } = new URL(request.url);
     if (what === "about" && name === undefined) return this.#about(viewer);
+    if (what === "actors" && name === undefined) {
+      return json(await overviewsOf(this.#parts));
+    }
     if (what === "viewers" && name !== undefined) {
       return await this.#configure(name, request);
     }
@@ -173,6 +177,7 @@ const eventBytesMax = 65_536;
 /** Routes that need a viewer, with their method. */
 const methods: Readonly<Record<string, "GET" | "POST">> = {
   about: "GET",
+  actors: "GET",
   stream: "GET",
   viewers: "POST",
   charts: "GET",
@@ -189,14 +194,10 @@ async function chart(
 ): Promise<Response> {
   const found = await source.chart(key);
   if (!found) return problem(404, "There is no such chart");
-  switch (format) {
-    case "json":
-      return json(found);
-    case "mermaid":
-      return text(mermaidOf(found), "text/vnd.mermaid; charset=utf-8");
-    default:
-      return problem(404, "format: allowed: json, mermaid");
-  }
+  if (format === "json") return json(found);
+  return format === "mermaid"
+    ? text(mermaidOf(found), "text/vnd.mermaid; charset=utf-8")
+    : problem(404, "format: allowed: json, mermaid");
 }
 
 async function act(
@@ -223,10 +224,11 @@ async function durable(
   request: Request,
   { may }: InspectorViewer,
 ): Promise<Response> {
-  const body = await objectOf(request);
+  const body = await objectOf(request, eventBytesMax);
   if (body instanceof Response) return body;
   const asked = durableOf(body);
   if (!asked) return problem(400, "The request is invalid");
+  if ("event" in asked && !may.send) return problem(403, sendForbidden);
   const isChange = asked.what === "retry" || asked.what === "delete";
   if (isChange && !may.restart) {
     return problem(403, `You are not allowed to ${asked.what} actors`);
@@ -244,9 +246,11 @@ async function preview(
   const asked = previewedOf(body);
   if (!asked) return problem(400, "The event is invalid");
   // Guards run, which are code of the program.
-  if (!may.send) return problem(403, "You are not allowed to send events");
+  if (!may.send) return problem(403, sendForbidden);
   return json(await source.preview(asked.id, asked.event));
 }
+
+const sendForbidden = "You are not allowed to send events";
 
 const statuses = {
   missing: 404,

@@ -16,7 +16,13 @@ import {
   restartChild,
   sessionIdOf,
 } from "../../otp/mod.ts";
-import type { ActionOutcome, ActorAction, SentEvent } from "./source.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import type {
+  ActionOutcome,
+  ActorAction,
+  EventSchema,
+  SentEvent,
+} from "./source.ts";
 
 /** The allowed actions; none by default. */
 export interface ActorActions {
@@ -40,6 +46,7 @@ export function actOn(
   root: AnyRef,
   asked: ActorAction,
   allow: ActorActions,
+  schemaOf?: (ref: AnyRef) => EventSchema,
 ): ActionOutcome {
   const { action, id } = asked;
   if (!allow[action]) {
@@ -54,7 +61,7 @@ export function actOn(
   if (!ref) return refused("missing", "This actor doesn't exist any more");
   switch (asked.action) {
     case "send":
-      return send(ref, asked.event, allow.send!);
+      return send(ref, asked.event, allow.send!, schemaOf?.(ref));
     case "restart":
       return restart(ref);
     case "crash":
@@ -74,12 +81,18 @@ function send(
   ref: AnyRef,
   event: SentEvent,
   isAllowed: (path: string) => boolean,
+  schema: EventSchema | undefined,
 ): ActionOutcome {
   if (!isAllowed(pathOf(ref))) {
     return refused("unsupported", "Only actors of the program accept events");
   }
   if (!isRunning(ref)) {
     return refused("missing", "This actor has ended already");
+  }
+  try {
+    event = schema?.accept(event) ?? event;
+  } catch (error) {
+    return refused("unsupported", reasonOf(error));
   }
   const { type } = event;
   lifecycle(ref).record(

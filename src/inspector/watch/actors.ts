@@ -117,8 +117,14 @@ export class ActorTable {
     this.#dirty.push(actor);
   }
 
-  /** Writes the marked rows. */
   flush(): ActorChanges {
+    const changed = this.writeRows();
+    const gone = this.removeEnded();
+    return { changed: changed.filter((id) => this.#actors.has(id)), gone };
+  }
+
+  /** Writes the marked rows. Returns the ids of those that changed. */
+  writeRows(): readonly string[] {
     const dirty = this.#dirty;
     this.#dirty = [];
     const changed: string[] = [];
@@ -127,8 +133,7 @@ export class ActorTable {
       if (this.#write(actor)) changed.push(actor.id);
       if (actor.hasEnded) this.#ended.add(actor);
     }
-    const gone = this.#removeEnded();
-    return { changed: changed.filter((id) => this.#actors.has(id)), gone };
+    return changed;
   }
 
   #see(ref: AnyRef): void {
@@ -154,7 +159,8 @@ export class ActorTable {
     }
   }
 
-  #removeEnded(): string[] {
+  /** Returns the ids of the removed actors. */
+  removeEnded(): string[] {
     const gone: string[] = [];
     for (const actor of this.#ended) {
       if (isHeld(actor.ref)) continue;

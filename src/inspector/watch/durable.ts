@@ -4,7 +4,7 @@
  * @module
  */
 import type { Logic } from "../../otp/mod.ts";
-import type { ActorTimer, Json } from "./frame.ts";
+import type { ActorTimer, Json, SentEvent } from "./frame.ts";
 
 export type DurableRequest =
   /** All types that the node hosts. Returns {@linkcode DurableType}s. */
@@ -23,6 +23,12 @@ export type DurableRequest =
   }
   /** An actor with its latest steps. Returns {@linkcode DurableDetail}, or null. */
   | { readonly what: "actor"; readonly id: string }
+  /** `preview` returns what an event would do. `send` returns null once it is stored. Both return `{ reason }` on failure. */
+  | {
+    readonly what: "preview" | "send";
+    readonly id: string;
+    readonly event: SentEvent;
+  }
   /** Lets a parked actor continue, or deletes an actor. Returns null. */
   | { readonly what: "retry" | "delete"; readonly id: string };
 

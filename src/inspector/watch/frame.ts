@@ -5,6 +5,9 @@
  * @module
  */
 
+/** Identifies a file as a recording. */
+export const recordingKind = "rookery recording";
+
 export const actorKinds = [
   "supervisor",
   "pool",
@@ -174,6 +177,12 @@ export interface ActorTimer {
   readonly name: string;
   /** When it fires, in ms since the Unix epoch. */
   readonly atMs: number;
+}
+
+/** An event from a viewer. */
+export interface SentEvent {
+  readonly type: string;
+  readonly [field: string]: Json;
 }
 
 /** Any JSON value. */

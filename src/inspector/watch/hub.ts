@@ -17,7 +17,6 @@ import {
   rootOf,
 } from "../../otp/mod.ts";
 import type { Clock } from "../../ports/world.ts";
-import { causesOf } from "../../protocol/reason.ts";
 import { actOn, type ActorActions, actorOf } from "./actions.ts";
 import { Crashes } from "./crashes.ts";
 import { previewOf } from "./preview.ts";
@@ -26,23 +25,28 @@ import { Charts } from "../chart/charts.ts";
 import type { DurableAnswers, DurableRequest } from "./durable.ts";
 import type { Json, NodeFacts } from "./frame.ts";
 import { HubViewing } from "./viewing.ts";
-import { entryOf } from "./lifecycle_entry.ts";
+import { entryOf, troubleOf } from "./lifecycle_entry.ts";
 import type {
   ActionOutcome,
   ActorAction,
+  EventSchema,
   InspectorSource,
   NoPreview,
+  Overview,
   Preview,
   SentEvent,
 } from "./source.ts";
 import { Watch } from "./watch.ts";
-import type { RowTrouble } from "./watched_actor.ts";
+import { WatchedActor } from "./watched_actor.ts";
 
 /** Interval between frames, in ms. People perceive it as immediate. */
 export const flushMs = 100;
 
 /** Interval between updates of the facts, in ms. */
 const factsMs = 1_000;
+
+/** Actors listed in an overview. */
+const overviewRowsMax = 20;
 
 export interface HubOptions {
   /** Used only while there are viewers. */
@@ -51,6 +55,10 @@ export interface HubOptions {
   readonly allow?: ActorActions;
   /** Whether the actor at a path belongs to the program, and not to Rookery. All do by default. */
   readonly isProgram?: (path: string) => boolean;
+  /** The actors in an overview; none by default. */
+  readonly spawned?: () => readonly AnyRef[];
+  /** The events that an actor accepts; all by default. */
+  readonly schemaOf?: (ref: AnyRef) => EventSchema;
   /** Path of the inspector's own actor, whose events are not shown. */
   readonly ownPath?: string;
   /** Crashes since the start of the system; by default, since the hub was created. */
@@ -120,21 +128,35 @@ export class Hub implements InspectorSource {
   }
 
   act(action: ActorAction): ActionOutcome {
-    return actOn(this.#root, action, this.#options.allow ?? {});
+    const { allow = {}, schemaOf } = this.#options;
+    return actOn(this.#root, action, allow, schemaOf);
+  }
+
+  overview(): Overview {
+    const refs = this.#options.spawned?.() ?? [];
+    const rows = refs.slice(0, overviewRowsMax).map((ref) => {
+      const actor = new WatchedActor(ref, this.#charts);
+      actor.write((path) => troubleOf(this.#lifecycle, path));
+      return JSON.parse(actor.text);
+    });
+    return { rows, count: refs.length };
   }
 
   preview(id: string, event: SentEvent): Preview | NoPreview {
-    const { isProgram = () => true } = this.#options;
+    const { isProgram = () => true, schemaOf } = this.#options;
     const ref = actorOf(this.#root, id);
     if (!ref) return { reason: "This actor doesn't exist any more" };
     if (!isProgram(pathOf(ref))) {
       return { reason: "Only actors of the program accept events" };
     }
-    return previewOf(ref, event);
+    return previewOf(logicOf(ref), ref.getSnapshot(), event, schemaOf?.(ref));
   }
 
   async durable(request: DurableRequest): Promise<Json> {
-    const { durable } = this.#options;
+    const { durable, allow } = this.#options;
+    if ("event" in request && !allow?.send) {
+      return { reason: "This node doesn't allow viewers to send events" };
+    }
     const chartOf = (logic: Logic) => this.#charts.keyOf(logic);
     return durable ? await durable(request, chartOf) : [];
   }
@@ -153,7 +175,7 @@ export class Hub implements InspectorSource {
       root: this.#root,
       clock,
       charts: this.#charts,
-      troubleOf: (path) => this.#troubleOf(path),
+      troubleOf: (path) => troubleOf(this.#lifecycle, path),
       isProgram: this.#options.isProgram ?? (() => true),
       ownPath: this.#options.ownPath,
     });
@@ -194,13 +216,6 @@ export class Hub implements InspectorSource {
   #nameCharts(ref: AnyRef): void {
     this.#charts.keyOf(logicOf(ref));
     for (const child of childrenOf(ref)) this.#nameCharts(child);
-  }
-
-  #troubleOf(path: string): RowTrouble {
-    const { restarts, lastCrash } = this.#lifecycle.troubleOf(path);
-    if (!lastCrash) return { restarts };
-    const atMs = Math.round(lastCrash.atMs);
-    return { restarts, crash: { atMs, causes: causesOf(lastCrash.error) } };
   }
 
   /** Cached, because viewers that keep up ask for the same range. */

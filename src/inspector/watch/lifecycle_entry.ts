@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { LifecycleEvent } from "../../otp/mod.ts";
+import type { Lifecycle, LifecycleEvent } from "../../otp/mod.ts";
 import { causesOf } from "../../protocol/reason.ts";
-import type { LifecycleEntry } from "./frame.ts";
+import type { ActorRow, LifecycleEntry } from "./frame.ts";
 
 export function entryOf(event: LifecycleEvent): LifecycleEntry {
   const { sequence, path, type } = event;
@@ -17,4 +17,15 @@ export function entryOf(event: LifecycleEvent): LifecycleEntry {
     ...(event.type === "event_sent" && { event: event.event }),
     ...("error" in event && { causes: causesOf(event.error) }),
   };
+}
+
+/** Restarts and last crash of the actor at a path. */
+export function troubleOf(
+  lifecycle: Lifecycle,
+  path: string,
+): Pick<ActorRow, "restarts" | "crash"> {
+  const { restarts, lastCrash } = lifecycle.troubleOf(path);
+  if (!lastCrash) return { restarts };
+  const atMs = Math.round(lastCrash.atMs);
+  return { restarts, crash: { atMs, causes: causesOf(lastCrash.error) } };
 }

@@ -8,28 +8,71 @@ import {
   type AnyStateMachine,
   transition,
 } from "xstate";
-import { type AnyRef, isRunning, logicOf } from "../../otp/mod.ts";
+import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
-import type { NoPreview, Preview, SentEvent } from "./source.ts";
+import { jsonOf } from "./json_value.ts";
+import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
 
-export function previewOf(ref: AnyRef, event: SentEvent): Preview | NoPreview {
-  const logic = logicOf(ref);
+/** An action as `transition()` returns it. */
+interface Action {
+  readonly type: string;
+  readonly params?: Readonly<Record<string, unknown>>;
+}
+
+export function previewOf(
+  logic: Logic,
+  state: AnyState,
+  event: SentEvent,
+  schema: EventSchema | undefined,
+): Preview | NoPreview {
+  const fields = schema?.fields(event.type);
+  const form = fields && { fields };
+  try {
+    return {
+      ...predict(logic, state, schema?.accept(event) ?? event),
+      ...form,
+    };
+  } catch (error) {
+    return { reason: reasonOf(error), isInvalid: true, ...form };
+  }
+}
+
+function predict(
+  logic: Logic,
+  state: AnyState,
+  event: SentEvent,
+): Preview | NoPreview {
   if (!chartOf(logic)) return { reason: "This actor is not a state machine" };
-  if (!isRunning(ref)) return { reason: "This actor has ended already" };
+  if (state.status !== "active") {
+    return { reason: "This actor has ended already" };
+  }
   const machine = logic as unknown as AnyStateMachine;
-  const before = ref.getSnapshot() as AnyMachineSnapshot;
+  const before = state as AnyMachineSnapshot;
   try {
     const taken = machine.getTransitionData(before, event);
-    const [after, actions] = transition(machine, before, event);
+    const [after, all] = transition(machine, before, event);
+    const actions = all as readonly Action[];
+    const reply = actions.find(({ type, params }) =>
+      type === "reply" && params && "answer" in params
+    );
     return {
       value: after.value,
       fired: taken.flatMap((each) => transitionId(each) ?? []),
-      actions: actions.map(({ type }) => type),
+      actions: actions.filter((action) => action !== reply).map(nameOf),
       changes: changesBetween(before.context, after.context),
+      ...(reply && { answer: jsonOf(reply.params!.answer) }),
     };
   } catch (error) {
     return { reason: `The event would fail: ${reasonOf(error)}` };
   }
+}
+
+/** Invoked work has side effects too, so it is listed by its own name. */
+function nameOf({ type, params }: Action): string {
+  if (type !== "xstate.spawnChild") return type;
+  const { src, id = "a child actor" } = params ?? {};
+  const isNamed = typeof src === "string" && !src.startsWith("xstate.");
+  return isNamed ? src : String(id);
 }

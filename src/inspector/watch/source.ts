@@ -6,7 +6,14 @@
  */
 import type { ChartNode } from "../chart/chart.ts";
 import type { DurableRequest } from "./durable.ts";
-import type { Change, Json, StateValue, ViewerOptions } from "./frame.ts";
+import type {
+  ActorRow,
+  Change,
+  Json,
+  SentEvent,
+  StateValue,
+  ViewerOptions,
+} from "./frame.ts";
 
 /** A system of actors that can be watched. */
 export interface InspectorSource {
@@ -15,6 +22,8 @@ export interface InspectorSource {
   /** Returns a chart by its key, as in `ActorRow.chart`. */
   chart(key: string): ChartNode | undefined | Promise<ChartNode | undefined>;
   act(action: ActorAction): ActionOutcome | Promise<ActionOutcome>;
+  /** Lists the program's actors without starting to watch them. Only nodes of a cluster need it. */
+  overview?(): Overview | Promise<Overview>;
   /** Answers a request about durable actors. */
   durable(request: DurableRequest): Promise<Json>;
   /** Returns what an event would do to an actor. Guards and `assign` run, actions don't. */
@@ -22,6 +31,13 @@ export interface InspectorSource {
     id: string,
     event: SentEvent,
   ): Preview | NoPreview | Promise<Preview | NoPreview>;
+}
+
+/** The actors that a program spawned on a node, without their children. */
+export interface Overview {
+  /** The first few. */
+  readonly rows: readonly ActorRow[];
+  readonly count: number;
 }
 
 /** A viewer's connection to a source. */
@@ -49,10 +65,25 @@ export type ActorAction =
     | { readonly action: "send"; readonly event: SentEvent }
   );
 
-/** An event from a viewer. */
-export interface SentEvent {
-  readonly type: string;
-  readonly [field: string]: Json;
+export type { SentEvent };
+
+/** The events that an actor accepts. */
+export interface EventSchema {
+  /** Returns the event as the actor receives it. Throws if it is invalid. */
+  accept(event: SentEvent): SentEvent;
+  /** Describes the payload of an event; undefined if the schema can't. */
+  fields(type: string): readonly FormField[] | undefined;
+}
+
+/** A value in the payload of an event. */
+export interface FormField {
+  /** Keys that lead to it, outermost first. */
+  readonly path: readonly string[];
+  /** A value of the right type; null if there are several types. */
+  readonly example: Json;
+  readonly isOptional: boolean;
+  /** All valid values, if they are known. */
+  readonly options?: readonly Json[];
 }
 
 /** What an event would do. Nothing has happened. */
@@ -61,14 +92,20 @@ export interface Preview {
   readonly value: StateValue;
   /** Ids of the transitions, as in the actor's chart; empty if the machine would ignore the event. */
   readonly fired: readonly string[];
-  /** Names of the actions that would run. */
+  /** Names of the actions and the invoked work that would run. */
   readonly actions: readonly string[];
   readonly changes: readonly Change[];
+  /** What the action `reply` would answer. */
+  readonly answer?: Json;
+  /** The form for events of this type, if the actor has a schema. */
+  readonly fields?: readonly FormField[];
 }
 
 /** Why there is no preview. */
-export interface NoPreview {
+export interface NoPreview extends Pick<Preview, "fields"> {
   readonly reason: string;
+  /** Whether the actor's schema refuses the event. */
+  readonly isInvalid?: boolean;
 }
 
 export type ActionOutcome =
@@ -77,7 +114,7 @@ export type ActionOutcome =
     readonly ok: false;
     /**
      * `missing`: no such actor; `unsupervised`: no supervisor would restart it; `forbidden`: the host doesn't allow it;
-     * `unsupported`: the actor has no such action.
+     * `unsupported`: the actor has no such action, or refuses the event.
      */
     readonly code: "missing" | "unsupervised" | "forbidden" | "unsupported";
     /** A sentence for people. */

@@ -26,6 +26,8 @@ export interface StepsAfter {
   readonly count: number;
 }
 
+export type Paths = Pick<ReadonlySet<string>, "has">;
+
 interface Steps {
   readonly texts: string[];
   chars: number;
@@ -36,11 +38,11 @@ interface Steps {
 export class StepStore {
   /** By path. The actor whose steps changed last is the last one. */
   readonly #actors = new Map<string, Steps>();
-  #selected: ReadonlySet<string> = new Set();
+  #selected: Paths = new Set();
   #chars = 0;
 
   /** Keeps more steps for these paths. */
-  select(paths: ReadonlySet<string>): void {
+  select(paths: Paths): void {
     this.#selected = paths;
   }
 

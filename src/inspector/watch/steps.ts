@@ -11,7 +11,12 @@ import { changesBetween } from "./changes.ts";
 import type { Step } from "./frame.ts";
 import { payloadOf } from "./payload.ts";
 import { stateOf } from "./state.ts";
-import { type StepsAfter, stepsMax, StepStore } from "./step_store.ts";
+import {
+  type Paths,
+  type StepsAfter,
+  stepsMax,
+  StepStore,
+} from "./step_store.ts";
 
 /** Events remembered between their arrival and their handling. XState drops those of an actor that ends. */
 const waitingMax = 1_000;
@@ -51,7 +56,7 @@ export class StepRecorder {
   readonly #wallMs: () => number;
   /** Those with steps to write. */
   #changed: RecordedActor[] = [];
-  #selected: ReadonlySet<string> = new Set();
+  #selected: Paths = new Set();
   #othersLeft = othersMax;
   /** Actors whose next step is recorded in any case: selected ones, and those that handle a recorded event. */
   readonly #open = new Map<string, RecordedActor>();
@@ -74,7 +79,7 @@ export class StepRecorder {
   }
 
   /** Records all steps of the actors at these paths, and keeps more of them. */
-  select(paths: ReadonlySet<string>): void {
+  select(paths: Paths): void {
     this.#selected = paths;
     this.#store.select(paths);
     for (const [id, actor] of this.#actors) {
@@ -132,6 +137,12 @@ export class StepRecorder {
     if (!actor) return;
     actor.crash(sequence);
     this.#changed.push(actor);
+  }
+
+  /** Records the step that led to a final state. XState ends the actor before it reports that step. */
+  completed(ref: AnyRef): void {
+    const actor = this.#actors.get(sessionIdOf(ref));
+    if (actor?.handled) actor.take(actor.handled.event, ref);
   }
 
   /** Writes the steps since the last flush. */

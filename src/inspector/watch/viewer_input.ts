@@ -59,6 +59,11 @@ export function durableOf(given: object): DurableRequest | undefined {
       if (!isQuery) return undefined;
       return { what, type, status, value, keyPrefix, after };
     }
+    case "preview":
+    case "send": {
+      const sent = previewedOf(given);
+      return sent?.id.includes("/") ? { what, ...sent } : undefined;
+    }
     case "actor":
     case "retry":
     case "delete":

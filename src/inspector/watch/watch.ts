@@ -21,7 +21,7 @@ import { Selection } from "./selection.ts";
 import { StepRecorder } from "./steps.ts";
 
 interface WatchParts extends Omit<ActorTableParts, "added"> {
-  readonly clock: Clock;
+  readonly clock: Pick<Clock, "wallMs">;
   /** Whether the actor at a path belongs to the program, and not to Rookery. */
   readonly isProgram: (path: string) => boolean;
   /** Path of the inspector's own actor, whose events are not shown. */
@@ -110,6 +110,7 @@ export class Watch {
     const actor = this.actors.get(sessionIdOf(ref));
     if (!actor) return;
     if (type === "crashed") this.steps.crashed(ref, sequence);
+    if (type === "completed") this.steps.completed(ref);
     if (type === "event_sent") return;
     if (type !== "restarted" && type !== "gave_up") {
       actor.hasEnded = true;

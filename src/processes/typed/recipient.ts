@@ -15,9 +15,9 @@ import { validated } from "./validated.ts";
 
 export class ActorRecipient implements Recipient {
   readonly requests = new Set<OpenRequest>();
-  readonly #ref: AnyRef;
+  readonly ref: AnyRef;
   readonly #sender: () => AnyRef | undefined;
-  readonly #accepts: StandardSchema | undefined;
+  readonly accepts: StandardSchema | undefined;
 
   /** Inspectors show `sender` as the sender of events. */
   constructor(
@@ -25,35 +25,35 @@ export class ActorRecipient implements Recipient {
     sender: () => AnyRef | undefined,
     accepts?: StandardSchema,
   ) {
-    this.#ref = ref;
+    this.ref = ref;
     this.#sender = sender;
-    this.#accepts = accepts;
+    this.accepts = accepts;
   }
 
   get isCompleted(): boolean {
-    return this.#ref.getSnapshot().status === "done";
+    return this.ref.getSnapshot().status === "done";
   }
 
   accept(event: Message): Message {
-    return this.#accepts ? validated(event, this.#accepts) : event;
+    return this.accepts ? validated(event, this.accepts) : event;
   }
 
   deliver(event: Message): void {
-    relay(this.#sender() ?? this.#ref, this.#ref, event);
+    relay(this.#sender() ?? this.ref, this.ref, event);
   }
 
   snapshot(): object {
-    return this.#ref.getSnapshot();
+    return this.ref.getSnapshot();
   }
 
   watch(onChange: () => void): () => void {
     const observer = { next: onChange, error: () => {} };
-    const subscription = this.#ref.subscribe(observer);
+    const subscription = this.ref.subscribe(observer);
     return () => subscription.unsubscribe();
   }
 
   silence(before: object, event: Message): ReturnType<Recipient["silence"]> {
-    switch (kindOf(this.#ref)) {
+    switch (kindOf(this.ref)) {
       case "machine":
         return (before as AnyMachineSnapshot).can(event)
           ? "snapshot"

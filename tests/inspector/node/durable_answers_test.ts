@@ -16,7 +16,7 @@ function viewerOf(
 ) {
   const answer = durableAnswers(() => ({
     store,
-    types: new Map([["order", machine]]),
+    types: new Map([["order", { machine }]]),
     actor: (_, key) => orderOf(key),
   }));
   return <Answer>(request: DurableRequest) =>

@@ -31,7 +31,7 @@ export function contextAt(
 }
 
 /** A copy with another value at a path; without it if that is undefined. */
-function withValue(
+export function withValue(
   json: Json,
   [key, ...rest]: Change["path"],
   value: Json | undefined,

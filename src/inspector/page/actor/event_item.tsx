@@ -13,7 +13,7 @@ import { nameOf, past, stored } from "../model.ts";
 import { maySend, prepare } from "../send/send_state.ts";
 import { copy } from "../shell/clipboard.ts";
 import { Icon, type IconName } from "../shell/icons.tsx";
-import { goTo } from "../timeline/playhead.ts";
+import { stopAt } from "../timeline/playhead.ts";
 import { dateText, shortTimeText, timeText } from "../words/durations.ts";
 import { eventText, isOwnEvent } from "../words/event_text.ts";
 import { movesOf } from "./changes.ts";
@@ -58,7 +58,7 @@ export function EventItem(
   const isExpanded = isShown && isOpen.value && hasPayload;
   const select = () => {
     isOpen.value = !isShown || !isOpen.value;
-    goTo(atMs);
+    stopAt(atMs);
   };
   return (
     <li

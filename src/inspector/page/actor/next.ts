@@ -70,6 +70,20 @@ export function nextSteps(
   );
 }
 
+/** The transitions among which guards choose for an event, such as `→ paid if isEnough`. */
+export function branchesOf(
+  chart: ChartNode,
+  value: StateValue | undefined,
+  type: string,
+): readonly { readonly id: string; readonly text: string }[] {
+  const ways = enabledIn(chart, new Set(activeStates(chart, value)))
+    .filter(({ trigger }) =>
+      trigger.type === "event" && trigger.event === type
+    );
+  if (!ways.some(({ guard }) => guard)) return [];
+  return ways.map((way) => ({ id: way.id, text: resultOf([way]) }));
+}
+
 /** For example `pay`, `after 4 s` or `done of charge`. */
 export function triggerName(trigger: ChartTrigger): string {
   return trigger.type === "after" && trigger.delayMs !== undefined

@@ -10,6 +10,7 @@ import { stateText } from "../../watch/frame.ts";
 import { ChartView } from "../chart/chart_view.tsx";
 import { chartOf, durableId, node, selectDurable, stored } from "../model.ts";
 import { askForDurable } from "../requests.ts";
+import { sentToStored } from "../send/send_state.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { playhead, record, recording } from "../timeline/playhead.ts";
 import { valueShown } from "../timeline/steps.ts";
@@ -46,7 +47,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
     if (changedAtMs >= (recording.peek().toMs ?? Infinity)) {
       record({ atMs: changedAtMs + 1 });
     }
-  });
+  }, sentToStored.value);
   return (
     <section class="chart-pane" aria-label="Statechart">
       <header class="actor-head">

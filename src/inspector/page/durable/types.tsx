@@ -22,7 +22,7 @@ export function DurableTypes(): JSX.Element | null {
   const types = durableTypes.value ?? [];
   if (types.length === 0) return null;
   return (
-    <section class="durable-types" aria-label="Durable">
+    <section class="side-list" aria-label="Durable">
       <h2>Durable</h2>
       {types.map((type) => <Type key={type.name} type={type} />)}
     </section>

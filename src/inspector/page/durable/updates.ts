@@ -13,10 +13,13 @@ const pauseMs = 4_000;
 const pauseFactor = 10;
 
 /**
- * Calls `update` now and regularly while the component is shown and the page is live. Returns a function that updates
- * at once.
+ * Calls `update` now, regularly and when `key` changes, while the component is shown and the page is live. Returns a
+ * function that updates at once.
  */
-export function useUpdates(update: () => Promise<void>): () => void {
+export function useUpdates(
+  update: () => Promise<void>,
+  key?: unknown,
+): () => void {
   const latest = useRef(update);
   latest.current = update;
   const again = useRef(() => {});
@@ -40,6 +43,6 @@ export function useUpdates(update: () => Promise<void>): () => void {
       round = -1;
       clearTimeout(timer);
     };
-  }, [isLive, node.value]);
+  }, [isLive, node.value, key]);
   return () => again.current();
 }

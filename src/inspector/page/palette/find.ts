@@ -12,6 +12,7 @@ import { ownActors } from "../own_actors.ts";
 import { askForDurable } from "../requests.ts";
 import { type Command, commands, keyText } from "../shell/commands.ts";
 import { part } from "../shell/places.ts";
+import { otherNodes, selectRemote } from "../tree/remote_actors.tsx";
 import { countOf } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
 import { stateOf } from "../words/state_text.ts";
@@ -60,7 +61,10 @@ export function sectionsNow(): readonly PaletteSection[] {
   const named = (items: readonly PaletteItem[]) =>
     items.map((item) => ({ text: item.text, itemOf: () => item }));
   return [
-    { title: "Your actors", entries: actors(own) },
+    {
+      title: "Your actors",
+      entries: [...actors(own), ...named(remoteItems())],
+    },
     { title: "Commands", entries: named(commands().map(commandItem)) },
     {
       title: "Durable",
@@ -137,6 +141,18 @@ function actorItem(id: string): PaletteItem {
       part.value = "chart";
     },
   };
+}
+
+function remoteItems(): readonly PaletteItem[] {
+  return otherNodes.peek().flatMap(({ node, rows }) =>
+    rows.map((row) => ({
+      key: `${node} ${row.id}`,
+      text: row.name,
+      hint: `on ${node}`,
+      row,
+      run: () => selectRemote(node, row.name),
+    }))
+  );
 }
 
 function commandItem({ name, key, run }: Command): PaletteItem {

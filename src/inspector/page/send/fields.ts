@@ -4,46 +4,84 @@
  * @module
  */
 import type { Json } from "../../watch/frame.ts";
+import { wordsOf } from "../../watch/json_placeholder.ts";
+import type { FormField } from "../../watch/source.ts";
+import { withValue } from "../actor/context_at.ts";
 
-export type Plain = string | number | boolean;
-
-export interface Field {
-  readonly name: string;
-  readonly value: Plain;
-}
+type Payload = Readonly<Record<string, Json>>;
 
 export function payloadText(payload: Json): string {
   return JSON.stringify(payload, undefined, 2);
 }
 
-/** The payload in a text; undefined if it isn't the JSON of an object. */
-export function parsePayload(
-  text: string,
-): Readonly<Record<string, Json>> | undefined {
+/** The value in a text; undefined if it isn't JSON. */
+export function parseJson(text: string): Json | undefined {
   try {
-    const json: Json = JSON.parse(text.trim() || "{}");
-    const isObject = json !== null && typeof json === "object" &&
-      !Array.isArray(json);
-    return isObject ? json as Readonly<Record<string, Json>> : undefined;
+    return JSON.parse(text);
   } catch {
     return undefined;
   }
 }
 
-/** The fields of a payload; undefined if a form would not have all of it. */
-export function fieldsOf(text: string): readonly Field[] | undefined {
-  const entries = Object.entries(parsePayload(text) ?? { invalid: null });
-  const fields = entries.flatMap(([name, value]) =>
-    isPlain(value) ? [{ name, value }] : []
+/** The payload in a text; undefined if it isn't the JSON of an object. */
+export function parsePayload(text: string): Payload | undefined {
+  const json = parseJson(text.trim() || "{}");
+  return isObject(json) ? json : undefined;
+}
+
+/** A recorded payload without the fields that JSON couldn't hold, such as functions. */
+export function withoutPlaceholders(json: Json): Json {
+  if (Array.isArray(json)) return json.map(withoutPlaceholders);
+  if (!isObject(json)) return json;
+  return Object.fromEntries(
+    Object.entries(json).filter(([, value]) => wordsOf(value) === undefined)
+      .map(([name, value]) => [name, withoutPlaceholders(value)]),
   );
-  return fields.length === entries.length ? fields : undefined;
 }
 
-/** The text with another value in one field. */
-export function withField(text: string, { name, value }: Field): string {
-  return payloadText({ ...parsePayload(text), [name]: value });
+/** The fields of the schema, and one for each other value in the payload. */
+export function fieldsOf(
+  payload: Payload,
+  described: readonly FormField[] = [],
+): readonly FormField[] {
+  const others = leavesOf(payload, []).filter((leaf) =>
+    !described.some(({ path }) =>
+      path.every((key, at) => key === leaf.path[at])
+    )
+  );
+  return [...described, ...others];
 }
 
-function isPlain(value: Json): value is Plain {
-  return value !== null && typeof value !== "object";
+/** Adds the required fields that the payload lacks. */
+export function withRequired(
+  payload: Json,
+  fields: readonly FormField[],
+): Json {
+  return fields
+    .filter(({ path, isOptional }) =>
+      !isOptional && valueAt(payload, path) === undefined
+    )
+    .reduce(
+      (json, { path, example }) => withValue(json, path, example),
+      payload,
+    );
+}
+
+export function valueAt(json: Json, path: readonly string[]): Json | undefined {
+  return path.reduce<Json | undefined>(
+    (inner, key) => isObject(inner) ? inner[key] : undefined,
+    json,
+  );
+}
+
+function leavesOf(payload: Payload, above: readonly string[]): FormField[] {
+  return Object.entries(payload).flatMap(([name, example]) => {
+    const path = [...above, name];
+    const inner = isObject(example) ? leavesOf(example, path) : [];
+    return inner.length > 0 ? inner : [{ path, example, isOptional: false }];
+  });
+}
+
+function isObject(json: Json | undefined): json is Payload {
+  return json !== null && typeof json === "object" && !Array.isArray(json);
 }

@@ -8,10 +8,12 @@ import { useEffect, useState } from "preact/hooks";
 import type { NoPreview, Preview, SentEvent } from "../../watch/source.ts";
 import { Changed } from "../actor/event_item.tsx";
 import { movesOf } from "../actor/changes.ts";
+import { branchesOf } from "../actor/next.ts";
 import { preview } from "../chart/chart_state.ts";
-import { node, selected, selectedRow } from "../model.ts";
-import { requestPreview } from "../requests.ts";
+import { useChart } from "../chart/use_chart.ts";
+import { selectedRow } from "../model.ts";
 import { ToneMark } from "../shell/icons.tsx";
+import { previewEvent } from "./send_state.ts";
 
 /** Pause after a key press before the page asks for another preview, in ms. */
 const pauseMs = 150;
@@ -21,17 +23,17 @@ export function usePreview(
   event: SentEvent | undefined,
 ): Preview | NoPreview | undefined {
   const [known, setKnown] = useState<Preview | NoPreview>();
-  const id = selected.value;
+  const id = selectedRow.value?.id;
   const state = JSON.stringify(selectedRow.value?.value);
   useEffect(() => {
     if (!event || id === undefined) return setKnown(undefined);
     let isCurrent = true;
     const timer = setTimeout(async () => {
-      const result = await requestPreview(node.peek(), id, event);
+      const result = await previewEvent(id, event);
       if (!isCurrent) return;
       setKnown(result);
       preview.value = "reason" in result ? undefined : result;
-    }, pauseMs);
+    }, known ? pauseMs : 0);
     return () => {
       isCurrent = false;
       clearTimeout(timer);
@@ -42,7 +44,10 @@ export function usePreview(
 }
 
 export function PreviewPart(
-  { preview }: { readonly preview: Preview | NoPreview | undefined },
+  { type, preview }: {
+    readonly type: string;
+    readonly preview: Preview | NoPreview | undefined;
+  },
 ): JSX.Element {
   return (
     <section class="send-preview" aria-label="Preview" aria-live="polite">
@@ -50,14 +55,38 @@ export function PreviewPart(
       {preview === undefined
         ? <p class="hint">…</p>
         : "reason" in preview
-        ? <p>No preview: {preview.reason}.</p>
-        : <Effects preview={preview} />}
+        ? preview.isInvalid
+          ? <p class="send-problem">{preview.reason}.</p>
+          : <p>No preview: {preview.reason}.</p>
+        : (
+          <>
+            <Branches type={type} fired={preview.fired} />
+            <Effects preview={preview} />
+          </>
+        )}
     </section>
   );
 }
 
+function Branches(
+  { type, fired }: { readonly type: string } & Pick<Preview, "fired">,
+): JSX.Element {
+  const row = selectedRow.value;
+  const chart = useChart(row?.chart);
+  return (
+    <>
+      {chart &&
+        branchesOf(chart, row?.value, type).map(({ id, text }) => (
+          <p key={id} class={fired.includes(id) ? undefined : "hint"}>
+            {fired.includes(id) ? "Takes" : "Skips"} <code>{text}</code>
+          </p>
+        ))}
+    </>
+  );
+}
+
 function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
-  const { value, fired, changes } = preview;
+  const { value, fired, changes, answer } = preview;
   const actions = preview.actions.filter((name) => !name.startsWith("xstate."));
   const moves = movesOf(selectedRow.value?.value, value);
   if (fired.length === 0) return <p>It would ignore this event.</p>;
@@ -73,6 +102,11 @@ function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
           <Changed {...change} />
         </p>
       ))}
+      {answer !== undefined && (
+        <p>
+          Replies <code>{JSON.stringify(answer)}</code>
+        </p>
+      )}
       {actions.length > 0 && (
         <p>
           <ToneMark tone="troubled" /> Runs <code>{actions.join(", ")}</code>

@@ -7,19 +7,21 @@ import { useComputed, useSignal } from "@preact/signals";
 import type { JSX, TargetedSubmitEvent } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import type { SentEvent } from "../../watch/source.ts";
-import { act, nowMs, selected, selectedRow } from "../model.ts";
+import { withValue } from "../actor/context_at.ts";
+import { nowMs, selectedRow } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
 import { Icon } from "../shell/icons.tsx";
 import { agoText } from "../words/durations.ts";
+import { FieldInput } from "./field_input.tsx";
 import {
-  type Field,
   fieldsOf,
   parsePayload,
   payloadText,
-  withField,
+  valueAt,
+  withRequired,
 } from "./fields.ts";
 import { PreviewPart, usePreview } from "./preview_part.tsx";
-import { type Draft, draft, maySend } from "./send_state.ts";
+import { type Draft, draft, maySend, sendEvent } from "./send_state.ts";
 
 export function SendForm(): JSX.Element | null {
   const shown = draft.value;
@@ -33,34 +35,54 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   const form = useRef<HTMLFormElement>(null);
   const type = useSignal(givenType);
   const text = useSignal(payloadText(payload));
-  const fields = fieldsOf(text.value);
-  const isJson = useSignal(fields === undefined || fields.length === 0);
+  // Fixed while the form is shown, so that typing never replaces a field.
+  const fields = useSignal(fieldsOf(parsePayload(text.value) ?? {}));
+  const isJson = useSignal(false);
+  const isSending = useSignal(false);
+  const values = parsePayload(text.value);
   const event = useComputed((): SentEvent | undefined => {
     const payload = parsePayload(text.value);
     const isReady = payload && type.value !== "" && !type.value.includes("*");
     return isReady ? { ...payload, type: type.value } : undefined;
   });
   const preview = usePreview(event.value);
-  const actor = useRef(selected.peek());
+  const showForm = () => {
+    const given = parsePayload(text.peek());
+    if (!given) return;
+    text.value = payloadText(withRequired(given, preview?.fields ?? []));
+    fields.value = fieldsOf(parsePayload(text.value)!, preview?.fields);
+    isJson.value = false;
+  };
+  // The schema's fields arrive with the first preview.
+  useEffect(() => {
+    if (preview?.fields && !isJson.peek()) showForm();
+  }, [JSON.stringify(preview?.fields)]);
   useEffect(() => {
     const before = document.activeElement;
-    form.current!.querySelector<HTMLElement>("input, button.main")!.focus();
     return () => {
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);
-  // The form belongs to one actor.
+  const hasFields = fields.value.length > 0;
   useEffect(() => {
-    if (selected.value !== actor.current) close();
-  }, [selected.value]);
+    form.current!.querySelector<HTMLElement>("input, select, button.main")!
+      .focus();
+  }, [hasFields]);
+  // The form belongs to one actor.
+  const { id, name } = useRef(selectedRow.peek()!).current;
+  useEffect(() => {
+    if (selectedRow.value?.id !== id) close();
+  }, [selectedRow.value?.id]);
+  const isReady = event.value && preview && !isSending.value;
   const send = async (submit: TargetedSubmitEvent<HTMLFormElement>) => {
     submit.preventDefault();
-    const id = selected.peek();
-    if (!event.value || !preview || id === undefined) return;
-    const name = selectedRow.peek()?.name;
-    const outcome = await act({ action: "send", id, event: event.value });
-    if (!outcome.ok) return announce(outcome.reason, { isBad: true });
-    announce(`Sent ${event.value.type} to ${name}.`);
+    if (!isReady) return;
+    const sent = event.value!;
+    isSending.value = true;
+    const problem = await sendEvent(id, sent);
+    isSending.value = false;
+    if (problem !== undefined) return announce(problem, { isBad: true });
+    announce(`Sent ${sent.type} to ${name}.`);
     close();
   };
   return (
@@ -90,21 +112,14 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
             />
           )
           : <h2 class="mono">{givenType}</h2>}
-      </div>
-      <div class="send-source">
-        {fromMs !== undefined && (
-          <span class="hint">
-            Filled from the last one, {agoText(nowMs() - fromMs)}
-          </span>
-        )}
-        {fields && fields.length > 0 && (
+        {values && (hasFields || Object.keys(values).length > 0) && (
           <div class="segments">
             {[false, true].map((json) => (
               <button
                 type="button"
                 key={json}
                 aria-pressed={isJson.value === json}
-                onClick={() => isJson.value = json}
+                onClick={() => json ? isJson.value = true : showForm()}
               >
                 {json ? "JSON" : "Form"}
               </button>
@@ -112,7 +127,12 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           </div>
         )}
       </div>
-      {isJson.value || !fields
+      {fromMs !== undefined && (
+        <p class="hint">
+          Filled from the last one, {agoText(nowMs() - fromMs)}
+        </p>
+      )}
+      {isJson.value || !hasFields || !values
         ? (
           <textarea
             class="mono"
@@ -120,26 +140,30 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
             rows={Math.min(12, text.value.split("\n").length + 1)}
             spellcheck={false}
             value={text.value}
-            onInput={({ currentTarget }) => text.value = currentTarget.value}
+            onInput={({ currentTarget }) => {
+              text.value = currentTarget.value;
+              isJson.value = true;
+            }}
           />
         )
-        : fields.map((field) => (
+        : fields.value.map((field) => (
           <FieldInput
-            key={field.name}
+            key={JSON.stringify(field.path)}
+            value={valueAt(values, field.path)}
             field={field}
             change={(value) =>
-              text.value = withField(text.value, { name: field.name, value })}
+              text.value = payloadText(withValue(values, field.path, value))}
           />
         ))}
-      {!parsePayload(text.value) && (
+      {!values && (
         <p class="send-problem" role="alert">This is not a JSON object.</p>
       )}
-      <PreviewPart preview={preview} />
+      <PreviewPart type={type.value} preview={preview} />
       <div class="send-buttons">
         <button
           type="submit"
           class="main"
-          aria-disabled={!event.value || !preview}
+          aria-disabled={!isReady}
         >
           Send
         </button>
@@ -151,46 +175,4 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
 
 function close(): void {
   draft.value = undefined;
-}
-
-function FieldInput(
-  { field: { name, value }, change }: {
-    readonly field: Field;
-    readonly change: (value: Field["value"]) => void;
-  },
-): JSX.Element {
-  return (
-    <label class="send-field">
-      <span class="mono">{name}</span>
-      {typeof value === "boolean"
-        ? (
-          <input
-            type="checkbox"
-            checked={value}
-            onChange={({ currentTarget }) => change(currentTarget.checked)}
-          />
-        )
-        : typeof value === "number"
-        ? (
-          <input
-            class="mono"
-            type="number"
-            step="any"
-            value={value}
-            onInput={({ currentTarget }) => {
-              // While a number is incomplete, the last one stays.
-              const { valueAsNumber } = currentTarget;
-              if (!Number.isNaN(valueAsNumber)) change(valueAsNumber);
-            }}
-          />
-        )
-        : (
-          <input
-            class="mono"
-            value={value}
-            onInput={({ currentTarget }) => change(currentTarget.value)}
-          />
-        )}
-    </label>
-  );
 }

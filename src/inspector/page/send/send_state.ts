@@ -11,12 +11,24 @@ import {
   signal,
 } from "@preact/signals";
 import type { Json } from "../../watch/frame.ts";
-import { about, link, moment, past, selected } from "../model.ts";
+import type { NoPreview, Preview, SentEvent } from "../../watch/source.ts";
+import {
+  about,
+  act,
+  link,
+  moment,
+  node,
+  past,
+  selectedRow,
+  stored,
+} from "../model.ts";
 import { ownSupervisor } from "../own_actors.ts";
+import { askForDurable, requestPreview } from "../requests.ts";
 import { part } from "../shell/places.ts";
 import { goLive } from "../timeline/playhead.ts";
 import { history } from "../timeline/steps.ts";
 import { lineageOf } from "../world.ts";
+import { withoutPlaceholders } from "./fields.ts";
 
 export interface Draft {
   /** Tells two drafts of the same event apart. */
@@ -31,12 +43,16 @@ export const draft: Signal<Draft | undefined> = signal(undefined);
 
 /** Whether the viewer may send events to the selected actor. In the past, the event would go to the current one. */
 export const maySend: ReadonlySignal<boolean> = computed(() => {
-  const id = selected.value;
+  const id = selectedRow.value?.id;
   if (!about.value?.viewer.may.send || id === undefined) return false;
   const supervisor = ownSupervisor(moment.value);
-  return link.value === "live" && (supervisor === undefined ||
-    lineageOf(moment.value, id).slice(0, -1).includes(supervisor));
+  return link.value === "live" &&
+    (supervisor === undefined || stored.value !== undefined ||
+      lineageOf(moment.value, id).slice(0, -1).includes(supervisor));
 });
+
+/** Counts the events sent to durable actors, whose changes no frame reports. */
+export const sentToStored: Signal<number> = signal(0);
 
 let number = 0;
 
@@ -55,8 +71,37 @@ export function prepare(type: string, payload?: Json): void {
     draft.value = {
       number: ++number,
       type,
-      payload: payload ?? last?.payload ?? {},
+      payload: withoutPlaceholders(payload ?? last?.payload ?? {}),
       fromMs: last?.payload === undefined ? undefined : last.atMs,
     };
   });
+}
+
+/** Asks what an event would do to the selected actor, which has this id. */
+export async function previewEvent(
+  id: string,
+  event: SentEvent,
+): Promise<Preview | NoPreview> {
+  if (!stored.peek()) return await requestPreview(node.peek(), id, event);
+  const request = { what: "preview", id, event } as const;
+  const found = await askForDurable<Preview | NoPreview>(node.peek(), request);
+  return "answer" in found ? found.answer : found;
+}
+
+/** Sends an event to the selected actor, which has this id. Returns the reason if that fails. */
+export async function sendEvent(
+  id: string,
+  event: SentEvent,
+): Promise<string | undefined> {
+  if (!stored.peek()) {
+    const outcome = await act({ action: "send", id, event });
+    return outcome.ok ? undefined : outcome.reason;
+  }
+  const request = { what: "send", id, event } as const;
+  const found = await askForDurable<{ reason: string } | null>(
+    node.peek(),
+    request,
+  );
+  sentToStored.value++;
+  return ("answer" in found ? found.answer : found)?.reason;
 }

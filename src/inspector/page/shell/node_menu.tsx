@@ -83,7 +83,7 @@ export function NodeMenu(): JSX.Element {
 }
 
 /** The name without its host, unless that leaves several nodes with the same name. */
-function shortName(name: string): string {
+export function shortName(name: string): string {
   const [short = name] = name.split("@", 1);
   const same = about.value?.nodes.filter(({ name }) =>
     name.startsWith(`${short}@`)

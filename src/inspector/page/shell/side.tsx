@@ -8,6 +8,7 @@ import { ChartMap } from "../chart/chart_map.tsx";
 import { DurableTypes } from "../durable/types.tsx";
 import { about, link, moment } from "../model.ts";
 import { isPaletteOpen } from "../palette/palette_state.ts";
+import { otherNodes, RemoteActors } from "../tree/remote_actors.tsx";
 import { Tree } from "../tree/tree.tsx";
 import {
   infrastructure,
@@ -37,13 +38,14 @@ export function Side(): JSX.Element {
       <h2>Your actors</h2>
       {ownLines.value.length > 0
         ? <Tree label="Your actors" lines={ownLines} />
-        : (
+        : otherNodes.value.length === 0 && (
           <p class="side-none">
             {moment.value.actors.size > 0 || link.value === "live"
               ? "None yet"
               : "Loading…"}
           </p>
         )}
+      <RemoteActors />
       <DurableTypes />
       {infrastructure.value && isInfrastructureOpen.value && (
         <>

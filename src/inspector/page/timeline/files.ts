@@ -10,13 +10,13 @@ import {
   about,
   begin,
   chartOf,
-  durableId,
   learnChart,
   learnNames,
   link,
   moment,
   node,
   select,
+  selected,
 } from "../model.ts";
 import { firstActor } from "../own_actors.ts";
 import { announce } from "../shell/announcements.ts";
@@ -130,8 +130,7 @@ function showRecording(fileName: string, text: string): string | undefined {
     };
     for (const [key, chart] of Object.entries(charts)) learnChart(key, chart);
   });
-  // A recording has no durable actors.
-  if (durableId.peek() !== undefined) select(firstActor(moment.peek()));
+  if (selected.peek() === undefined) select(firstActor(moment.peek()));
   return undefined;
 }
 

@@ -48,6 +48,12 @@ export function goTo(atMs: number): void {
   else playhead.value = atMs;
 }
 
+/** Shows the moment of an event or a crash, even if it is the last one recorded. */
+export function stopAt(atMs: number): void {
+  isPlaying.value = false;
+  playhead.value = atMs;
+}
+
 /** Shows the present; in a file, its end. */
 export function goLive(): void {
   isPlaying.value = false;
@@ -72,7 +78,8 @@ export function goAlong(
     ? times.find((ms) => ms > shown) ?? Infinity
     : times.findLast((ms) => ms < shown);
   isPlaying.value = false;
-  if (atMs !== undefined) goTo(atMs);
+  if (atMs === Infinity) goLive();
+  else if (atMs !== undefined) stopAt(atMs);
 }
 
 /** Adds a frame to the recording; `bytes` is the length of its JSON. */

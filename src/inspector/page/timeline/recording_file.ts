@@ -4,7 +4,7 @@
  * @module
  */
 import type { ChartNode } from "../../chart/chart.ts";
-import type { Frame } from "../../watch/frame.ts";
+import { type Frame, recordingKind } from "../../watch/frame.ts";
 import { wrongFamily } from "./family_shape.ts";
 import { chartShape, frameShape } from "./frame_shape.ts";
 import { Recording, recordingBytesMax } from "./recording.ts";
@@ -46,15 +46,13 @@ interface RefusedRecording {
 }
 
 interface RecordingFile extends RecordedAbout {
-  readonly kind: typeof fileKind;
+  readonly kind: typeof recordingKind;
   readonly version: 1;
   readonly frames: readonly Frame[];
 }
 
-const fileKind = "rookery recording";
-
 const fileShape: Check = fields({
-  kind: oneOf(fileKind),
+  kind: oneOf(recordingKind),
   version: oneOf(1),
   title: text,
   savedAtMs: time,
@@ -67,7 +65,7 @@ export function writeRecording(
   { title, node, savedAtMs, charts }: RecordedAbout,
 ): string {
   const file: RecordingFile = {
-    kind: fileKind,
+    kind: recordingKind,
     version: 1,
     title,
     ...(node !== undefined && { node }),

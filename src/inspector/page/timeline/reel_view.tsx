@@ -11,7 +11,7 @@ import { detail, selectedRow, stored } from "../model.ts";
 import { ToneMark } from "../shell/icons.tsx";
 import { durationText, timeText } from "../words/durations.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
-import { goTo, playhead } from "./playhead.ts";
+import { playhead } from "./playhead.ts";
 import {
   type Bar,
   barsOf,
@@ -21,7 +21,7 @@ import {
   ticksOf,
   type Window,
 } from "./reel.ts";
-import { barTime, crashShown, history } from "./steps.ts";
+import { barTime, crashShown, goToCrash, history } from "./steps.ts";
 
 /** Height of the only track, and of each if there are more, in px. */
 const trackHeight = { single: 34, more: 23 } as const;
@@ -180,15 +180,15 @@ export function CrashMarks(
       {crashes.filter(({ atMs }) =>
         atMs >= window.fromMs && atMs <= window.toMs
       )
-        .map(({ atMs, causes }) => (
+        .map((crash) => (
           <button
-            key={atMs}
+            key={crash.atMs}
             type="button"
             class="film-crash"
-            style={{ left: left(atMs) }}
-            aria-label={`Crash at ${timeText(atMs)}: ${causes[0]}`}
-            title={`${causes[0]}\nShow the moment before`}
-            onClick={() => goTo(atMs)}
+            style={{ left: left(crash.atMs) }}
+            aria-label={`Crash at ${timeText(crash.atMs)}: ${crash.causes[0]}`}
+            title={`${crash.causes[0]}\nShow the moment before`}
+            onClick={() => goToCrash(crash)}
           >
             <ToneMark tone="crashed" />
           </button>

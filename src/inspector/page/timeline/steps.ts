@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { computed, type ReadonlySignal } from "@preact/signals";
+import { computed, effect, type ReadonlySignal } from "@preact/signals";
 import type { CrashReport, StateValue, Step } from "../../watch/frame.ts";
 import { past, selectedPath, selectedRow, stored } from "../model.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
-import { news, recording } from "./playhead.ts";
+import { news, playhead, recording, stopAt } from "./playhead.ts";
 import { type BarTime, shortTime } from "./short_time.ts";
 import { nowSlow } from "../shell/ticks.ts";
 
@@ -36,6 +36,23 @@ export const crashShown: ReadonlySignal<CrashReport | undefined> = computed(
     return history.value?.crashes.find((crash) => crash.atMs === atMs);
   },
 );
+
+/** Shows the moment before a crash of the selected actor. Its time may have changed since it was drawn. */
+export function goToCrash({ stack }: CrashReport): void {
+  // Sequence numbers repeat after a node restarts, but all copies of a report share their stack.
+  const crash = history.peek()?.crashes.find((one) => one.stack === stack);
+  if (crash) stopAt(crash.atMs);
+}
+
+// A crash moves to the time of its step, which can arrive later. The page moves with it.
+let lastCrash: CrashReport | undefined;
+effect(() => {
+  const before = lastCrash;
+  lastCrash = crashShown.value;
+  if (before && !lastCrash && before.atMs === playhead.peek()) {
+    goToCrash(before);
+  }
+});
 
 /** The active states of the selected actor at the shown moment. Its row has them only as of the last frame. */
 export const valueShown: ReadonlySignal<StateValue | undefined> = computed(

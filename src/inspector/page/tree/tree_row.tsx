@@ -87,7 +87,7 @@ function Actor({ row, path, isGrouped }: ActorLine): JSX.Element {
 }
 
 /** The active states, or a value of an actor without states. */
-function shortState(row: ActorRow): string {
+export function shortState(row: ActorRow): string {
   if (row.status !== "active") return stateOf(row);
   return row.summary ?? innermostText(row.value ?? {});
 }
@@ -120,7 +120,7 @@ function labelOf(line: TreeLine): string {
   ].join(", ");
 }
 
-function Restarts({ restarts, crash }: ActorRow): JSX.Element | null {
+export function Restarts({ restarts, crash }: ActorRow): JSX.Element | null {
   if (restarts === 0) return null;
   const sinceMs = crash ? nowSlow.value - crash.atMs : Infinity;
   const isRecent = sinceMs < crashShownMs;

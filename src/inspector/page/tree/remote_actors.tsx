@@ -1,0 +1,82 @@
+/**
+ * The user's actors on the other nodes. Selecting one switches to its node.
+ *
+ * @module
+ */
+import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
+import type { JSX } from "preact";
+import type { NodeOverview } from "../../server/about.ts";
+import { useUpdates } from "../durable/updates.ts";
+import { about, link, look, node, selectPath } from "../model.ts";
+import { askForOverviews } from "../requests.ts";
+import { ToneMark } from "../shell/icons.tsx";
+import { shortName } from "../shell/node_menu.tsx";
+import { part } from "../shell/places.ts";
+import { countText } from "../words/durations.ts";
+import { toneOf } from "../words/tone.ts";
+import { Restarts, shortState } from "./tree_row.tsx";
+
+const overviews = signal<readonly NodeOverview[]>([]);
+
+/** Nodes that have actors of the user, except the shown one. */
+export const otherNodes: ReadonlySignal<readonly NodeOverview[]> = computed(
+  () => {
+    const shown = node.value ?? about.value?.title;
+    if (link.value === "file") return [];
+    return overviews.value.filter((one) => one.node !== shown && one.count > 0);
+  },
+);
+
+export function selectRemote(node: string, name: string): void {
+  batch(() => {
+    look(node);
+    selectPath(`${about.peek()?.program}/${name}`);
+    part.value = "chart";
+  });
+}
+
+export function RemoteActors(): JSX.Element | null {
+  const nodes = about.value?.nodes.length ?? 0;
+  useUpdates(async () => {
+    overviews.value = nodes > 1 ? await askForOverviews() : [];
+  }, nodes);
+  if (otherNodes.value.length === 0) return null;
+  return (
+    <section class="side-list" aria-label="Your actors on other nodes">
+      {otherNodes.value.map((one) => <Actors key={one.node} {...one} />)}
+    </section>
+  );
+}
+
+function Actors({ node, rows, count }: NodeOverview): JSX.Element {
+  const badge = <span class="tree-node mono">{shortName(node)}</span>;
+  return (
+    <>
+      {rows.map((row) => (
+        <button
+          key={row.name}
+          type="button"
+          class="quiet"
+          title={`${row.name} on ${node}`}
+          onClick={() => selectRemote(node, row.name)}
+        >
+          <ToneMark tone={toneOf(row)} />
+          <span class="tree-name">{row.name}</span>
+          {badge}
+          <span class="tree-state">{shortState(row)}</span>
+          <Restarts {...row} />
+        </button>
+      ))}
+      {count > rows.length && (
+        <button
+          type="button"
+          class="quiet"
+          onClick={() => look(node)}
+        >
+          <span class="hint">{countText(count - rows.length)} more on</span>
+          {badge}
+        </button>
+      )}
+    </>
+  );
+}

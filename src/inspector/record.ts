@@ -1,0 +1,183 @@
+/**
+ * Records a program without a browser, for example in a test.
+ *
+ * @module
+ */
+import {
+  type AnyRef,
+  lifecycle,
+  onInspection,
+  pathOf,
+  rootOf,
+  sessionIdOf,
+} from "../otp/mod.ts";
+import { realClock } from "../ports/clock.ts";
+import type { Clock } from "../ports/world.ts";
+import { Charts } from "./chart/charts.ts";
+import { Crashes } from "./watch/crashes.ts";
+import { type LifecycleEntry, recordingKind } from "./watch/frame.ts";
+import { entryOf, troubleOf } from "./watch/lifecycle_entry.ts";
+import { Watch } from "./watch/watch.ts";
+
+/** Options for {@linkcode record}. */
+export interface RecordOptions {
+  /** The real clock by default. In a simulation, pass its clock. */
+  readonly clock?: Pick<Clock, "wallMs">;
+}
+
+/** A running recording. Disposing stops it. */
+export interface Recorder extends Disposable {
+  /** Returns the recording so far. Save it in a file, and open that in any inspector. */
+  text(): string;
+}
+
+/** A recording has at most two parts of this size, in characters. Older ones are dropped. */
+const partCharsMax = 16_000_000;
+
+/**
+ * Records the states, events and crashes of all actors in the system of `actor`. It needs no server and sets no timers. Of
+ * the events that an actor handles without an `await` in between, it keeps the last 200.
+ *
+ * @example
+ * ```ts
+ * import { createActor, createMachine } from "xstate";
+ * import { record } from "rookery/inspector";
+ *
+ * const lamp = createActor(createMachine({ on: { press: {} } })).start();
+ * using recorder = record(lamp);
+ * lamp.send({ type: "press" });
+ * const _file = recorder.text();
+ * ```
+ */
+export function record(
+  actor: AnyRef,
+  { clock = realClock }: RecordOptions = {},
+): Recorder {
+  // Tests do a lot within a millisecond, and the page needs a separate time for each step.
+  let lastMs = 0;
+  const wallMs = () =>
+    lastMs = Math.max(lastMs + 1, Math.round(clock.wallMs()));
+  return new SystemRecorder(rootOf(actor), wallMs);
+}
+
+class SystemRecorder implements Recorder {
+  readonly #title: string;
+  readonly #wallMs: () => number;
+  readonly #charts = new Charts();
+  readonly #watch: Watch;
+  readonly #crashes: Crashes;
+  readonly #unsubscribes: readonly (() => void)[];
+  /** Ids of the actors that did something since the last frame. */
+  readonly #active = new Set<string>();
+  readonly #entries: LifecycleEntry[] = [];
+  /** Number of written steps, by path. */
+  readonly #written = new Map<string, number>();
+  /** Frames as JSON, each followed by a comma. A part starts with all actors. */
+  #parts = { older: "", newer: "" };
+
+  constructor(root: AnyRef, wallMs: () => number) {
+    const lives = lifecycle(root);
+    this.#title = pathOf(root);
+    this.#wallMs = wallMs;
+    this.#crashes = new Crashes(lives);
+    const watch = this.#watch = new Watch({
+      root,
+      clock: { wallMs },
+      charts: this.#charts,
+      troubleOf: (path) => troubleOf(lives, path),
+      isProgram: () => true,
+      ownPath: undefined,
+    });
+    watch.steps.select({ has: () => true });
+    while (!watch.actors.isComplete) watch.actors.discover();
+    this.#unsubscribes = [
+      onInspection(root, ({ actorRef }) => this.#touch(actorRef)),
+      lives.subscribe((event, ref) => {
+        watch.handleLifecycle(event, ref);
+        this.#entries.push({ ...entryOf(event), atMs: wallMs() });
+        this.#touch(ref);
+      }),
+    ];
+    this.#startPart();
+    this.#flush();
+  }
+
+  text(): string {
+    this.#flush();
+    const about = JSON.stringify({
+      kind: recordingKind,
+      version: 1,
+      title: this.#title,
+      savedAtMs: this.#wallMs(),
+      charts: this.#charts.all(),
+    });
+    const frames = (this.#parts.older + this.#parts.newer).slice(0, -1);
+    return `${about.slice(0, -1)},"frames":[${frames}]}`;
+  }
+
+  [Symbol.dispose](): void {
+    this.#flush();
+    for (const unsubscribe of this.#unsubscribes) unsubscribe();
+    this.#watch.close();
+    this.#crashes.close();
+  }
+
+  #touch(ref: AnyRef): void {
+    if (this.#active.size === 0) queueMicrotask(() => this.#flush());
+    this.#active.add(sessionIdOf(ref));
+  }
+
+  #startPart(): void {
+    this.#parts = { older: this.#parts.newer, newer: "" };
+    const all = [...this.#watch.actors.allTexts()];
+    this.#add(this.#wallMs(), `"all":[${all}]`);
+  }
+
+  #flush(): void {
+    const { actors, steps } = this.#watch;
+    const atMs = this.#wallMs();
+    // Actors that have ended are removed last, so that their steps are kept.
+    const changed = actors.writeRows();
+    steps.flush();
+    const entries = this.#entries.splice(0);
+    const crashes = this.#crashes.since(
+      (entries[0]?.sequence ?? Infinity) - 1,
+      (logic) => this.#charts.keyOf(logic),
+    );
+    this.#add(
+      atMs,
+      `"rows":[${[...actors.texts(changed)]}]`,
+      `"lifecycle":${JSON.stringify(entries)}`,
+      `"crashes":${JSON.stringify(crashes)}`,
+    );
+    for (const id of new Set([...changed, ...this.#active])) {
+      this.#addActor(id, atMs);
+    }
+    this.#active.clear();
+    const gone = actors.removeEnded();
+    if (gone.length > 0) this.#add(atMs, `"gone":${JSON.stringify(gone)}`);
+    if (this.#parts.newer.length > partCharsMax) this.#startPart();
+  }
+
+  #addActor(id: string, atMs: number): void {
+    const actor = this.#watch.actors.get(id);
+    if (!actor) return;
+    const written = this.#written.get(actor.path) ?? 0;
+    const { text, missed, count } = this.#watch.steps.after(
+      actor.path,
+      written,
+    );
+    this.#written.set(actor.path, count);
+    const fields = [`"steps":[${text}]`, `"missed":${missed}`];
+    try {
+      fields.push(`"detail":${JSON.stringify(actor.detail())}`);
+    } catch {
+      // Custom logic can have any state.
+    }
+    this.#add(atMs, ...fields);
+  }
+
+  #add(atMs: number, ...fields: readonly string[]): void {
+    this.#parts.newer += `{"atMs":${atMs},${fields}},`;
+  }
+}

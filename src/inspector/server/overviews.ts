@@ -1,0 +1,37 @@
+/**
+ * Collects the program's actors from the nodes of a cluster.
+ *
+ * @module
+ */
+import type { Clock } from "../../ports/world.ts";
+import type { InspectorSource } from "../watch/source.ts";
+import type { About, NodeOverview } from "./about.ts";
+
+/** Each viewer asks this many nodes every few seconds. The page's menu leads to the others. */
+const nodesMax = 32;
+
+/** A node that takes longer is left out, in ms. */
+const waitMsMax = 1_000;
+
+interface Cluster {
+  readonly clock: Pick<Clock, "setTimeout" | "clearTimeout">;
+  readonly nodes: () => About["nodes"];
+  readonly source: (node: string) => InspectorSource | undefined;
+}
+
+/** Leaves out nodes that don't answer, such as those of Elixir. */
+export async function overviewsOf(
+  { clock, nodes, source }: Cluster,
+): Promise<readonly NodeOverview[]> {
+  const late = Promise.withResolvers<undefined>();
+  const timer = clock.setTimeout(() => late.resolve(undefined), waitMsMax);
+  const answers = await Promise.allSettled(
+    nodes().slice(0, nodesMax).map(async ({ name: node }) => {
+      const asked = source(node)?.overview?.();
+      const overview = await Promise.race([asked, late.promise]);
+      return overview ? [{ ...overview, node }] : [];
+    }),
+  );
+  clock.clearTimeout(timer);
+  return answers.flatMap((one) => one.status === "fulfilled" ? one.value : []);
+}
