@@ -12,7 +12,7 @@ import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { median, type Row } from "./table.ts";
 
-const rounds = 5;
+const rounds = 9;
 const callsForMs = 1_500;
 const smallBytes = 100;
 const smallCount = 100_000;

@@ -30,7 +30,7 @@ import type { Clock } from "../../src/ports/world.ts";
 import { median, type Row, table } from "./table.ts";
 
 const members = 1_000;
-const rounds = 12;
+const rounds = 30;
 const warmUpRounds = 2;
 const partsPerRound = 40;
 const eventsPerPart = 1_000;

@@ -60,12 +60,19 @@ export class StepRecorder {
   #othersLeft = othersMax;
   /** Actors whose next step is recorded in any case: selected ones, and those that handle a recorded event. */
   readonly #open = new Map<string, RecordedActor>();
+  /** Actors that have a recorded event to handle. */
+  readonly #busy = new Set<RecordedActor>();
   /** How often steps of others were left out between two flushes. */
   #gaps = 0;
   #number = 0;
 
   constructor(wallMs: () => number) {
     this.#wallMs = wallMs;
+  }
+
+  /** Whether nothing can be recorded until an actor receives another event. */
+  get isIdle(): boolean {
+    return this.#othersLeft === 0 && this.#busy.size === 0;
   }
 
   /** Starts to record an actor. */
@@ -99,6 +106,7 @@ export class StepRecorder {
     if (!actor) return;
     this.#write(actor);
     this.#actors.delete(id);
+    this.#busy.delete(actor);
     this.#open.delete(id);
   }
 
@@ -119,6 +127,7 @@ export class StepRecorder {
           actor.startOver(stateOf(inspected.actorRef).context);
           actor.gaps = this.#gaps;
         }
+        this.#busy.add(actor);
         return actor.receive(this.#sent(inspected));
       case "@xstate.microstep":
         return void actor.transitions.push(...inspected._transitions ?? []);
@@ -126,6 +135,7 @@ export class StepRecorder {
         return void actor.actions.push(inspected.action?.type ?? "");
       case "@xstate.snapshot":
         actor.take(inspected.event, inspected.actorRef);
+        if (!actor.handled) this.#busy.delete(actor);
         if (actor.taken.length === 1) this.#changed.push(actor);
         this.#close(id, actor);
     }

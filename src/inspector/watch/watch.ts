@@ -121,8 +121,10 @@ export class Watch {
 
   /** Runs several times for each event of each actor, so it leaves as much as possible to the flush. */
   #note(event: Inspected): void {
+    const isReceived = event.type === "@xstate.event";
+    if (!isReceived && this.steps.isIdle) return;
     this.steps.note(event);
-    if (event.type === "@xstate.event") return this.#count(event);
+    if (isReceived) return this.#count(event);
     if (event.type === "@xstate.microstep" && this.#selections.size > 0) {
       this.#selections.get(sessionIdOf(event.actorRef))
         ?.take(event._transitions ?? []);
