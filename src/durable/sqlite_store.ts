@@ -46,6 +46,7 @@ export class SqliteStore extends SqlReads implements DurableStore {
   /** Calls that it gets once it has answered those. */
   #waiting: Call[] = [];
   #worker: Worker | undefined;
+  #closing: Promise<void> | undefined;
 
   constructor(file: string, options: SqliteStoreOptions = {}) {
     super((query) => this.#call("query", query));
@@ -64,7 +65,12 @@ export class SqliteStore extends SqlReads implements DurableStore {
       throw this.#explain(error as Error);
     }
     try {
-      await this.#call("open", this.#file, history, lockTimeoutMs);
+      await this.#call(
+        "open",
+        this.#file,
+        finite(history),
+        finite(lockTimeoutMs),
+      );
     } catch (error) {
       await this.#stop();
       throw error;
@@ -78,16 +84,12 @@ export class SqliteStore extends SqlReads implements DurableStore {
   /** Closes the file after the calls that already wait. */
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.#worker) return;
-    try {
-      await this.#call("close");
-    } finally {
-      await this.#stop();
-    }
+    await (this.#closing ??= this.#call("close").finally(() => this.#stop()));
   }
 
   async #stop(): Promise<void> {
     const worker = this.#worker;
-    this.#worker = undefined;
+    this.#worker = this.#closing = undefined;
     await worker?.terminate();
   }
 
@@ -139,6 +141,11 @@ export class SqliteStore extends SqlReads implements DurableStore {
       { cause: error },
     );
   }
+}
+
+/** JSON has no infinity. */
+function finite(limit: number): number {
+  return Math.min(limit, 2 ** 31 - 1);
 }
 
 function startWorker(workerData: SharedArrayBuffer): Worker {

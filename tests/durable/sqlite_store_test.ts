@@ -140,3 +140,13 @@ async function temporaryFolder(): Promise<AsyncDisposable & { path: string }> {
     [Symbol.asyncDispose]: () => Deno.remove(path, { recursive: true }),
   };
 }
+
+Deno.test("SQLite: limits can be infinite, and a store can be closed twice at once", async () => {
+  const limits = { history: Infinity, lockTimeoutMs: Infinity };
+  const store = new SqliteStore(":memory:", limits);
+  await store.open();
+  await store.append([appendOf("order/x")]);
+  const steps = await store.history("order/x", { limit: 9 });
+  await Promise.all([1, 2].map(() => store[Symbol.asyncDispose]()));
+  assert.equal(steps.length, 1);
+});
