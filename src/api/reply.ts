@@ -9,6 +9,7 @@ import type {
   MachineContext,
   ParameterizedObject,
 } from "xstate";
+import { previewReply } from "../otp/effects.ts";
 
 type Params = ParameterizedObject["params"] | undefined;
 
@@ -64,7 +65,8 @@ export function reply<
     type: "reply",
     resolve: (_scope: unknown, snapshot: unknown, args: Args, params: P) => {
       const { reply: to } = args.event as { reply?: unknown };
-      return [snapshot, { answer: answer(args, params), to }, undefined];
+      const value = to === previewReply ? undefined : answer(args, params);
+      return [snapshot, { answer: value, to }, undefined];
     },
     execute: (
       _scope: unknown,

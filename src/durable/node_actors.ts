@@ -118,6 +118,7 @@ export class NodeActors extends ClusterActors
     return host && {
       store: this.#store.store,
       types: host.types,
+      references: this.#handles.references,
       actor: (type: string, key: string) => this.actor(type, key),
     };
   }

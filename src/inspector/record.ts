@@ -96,6 +96,8 @@ class SystemRecorder implements Recorder {
         watch.handleLifecycle(event, ref);
         this.#entries.push({ ...entryOf(event), atMs: wallMs() });
         this.#touch(ref);
+        // The page lists an actor from its first frame on, which must precede its steps.
+        if (event.type === "started") this.#flush();
       }),
     ];
     this.#startPart();
@@ -143,7 +145,10 @@ class SystemRecorder implements Recorder {
     const crashes = this.#crashes.since(
       (entries[0]?.sequence ?? Infinity) - 1,
       (logic) => this.#charts.keyOf(logic),
-    );
+    ).map((crash) => {
+      const entry = entries.find(({ sequence }) => sequence === crash.sequence);
+      return { ...crash, atMs: entry?.atMs ?? atMs };
+    });
     this.#add(
       atMs,
       `"rows":[${[...actors.texts(changed)]}]`,

@@ -36,7 +36,8 @@ interface Inspecting {
 }
 
 interface Hook {
-  readonly listeners: Set<InspectionListener>;
+  /** Replaced when it changes, since that can happen during a call. */
+  listeners: readonly InspectionListener[];
   remove(): void;
 }
 
@@ -49,24 +50,22 @@ export function onInspection(
 ): () => void {
   const system = ref.system as unknown as Inspecting;
   const hook = hooks.get(system) ?? hookInto(system);
-  hook.listeners.add(listener);
+  hook.listeners = [...hook.listeners, listener];
   return () => {
-    if (hook.listeners.delete(listener) && hook.listeners.size === 0) {
-      hook.remove();
-    }
+    hook.listeners = hook.listeners.filter((other) => other !== listener);
+    if (hook.listeners.length === 0) hook.remove();
   };
 }
 
 function hookInto(system: Inspecting): Hook {
   const { _sendInspectionEvent: original } = system;
-  const listeners = new Set<InspectionListener>();
   const hooked: InspectionListener = (event) => {
-    for (const listener of listeners) listener(event);
+    for (const listener of hook.listeners) listener(event);
     original(event);
   };
   system._sendInspectionEvent = hooked;
   const hook: Hook = {
-    listeners,
+    listeners: [],
     remove() {
       // Other code may have replaced the function since, and still calls this one.
       if (system._sendInspectionEvent !== hooked) return;

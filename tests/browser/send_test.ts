@@ -34,7 +34,7 @@ const accepts = v.variant("type", [
   v.object({ type: v.literal("quote") }),
 ]);
 
-let charges = 0;
+let charges = 0, answers = 0;
 
 const order = setup({
   types: {
@@ -59,7 +59,7 @@ const order = setup({
             payment: ({ event }) => JSON.parse(JSON.stringify(event)),
           }),
         }, { target: "open" }],
-        price: { actions: reply(() => 500) },
+        price: { actions: reply(() => ++answers) },
         quote: { actions: ({ event }) => event.reply(500) },
       },
     },
@@ -148,7 +148,8 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a request shows its answer, and sending one doesn't crash the actor",
+  name:
+    "a request is answered only when it is sent, and doesn't crash the actor",
   ignore,
   fn: async () => {
     await using shown = await startInspectedNode();
@@ -157,14 +158,33 @@ Deno.test({
     const panel = await selectActor(visit.page, "actors/order");
     for (const type of ["price", "quote"] as const) {
       await actor.ask({ type });
+      answers = 0;
       await panel.locator(".event").getByText(type).waitFor();
       const { preview, send } = await openForm(visit.page, type);
-      if (type === "price") await preview.getByText("Replies 500").waitFor();
+      await preview.getByText("Runs").waitFor();
+      assert.equal(answers, 0);
       await send();
       await waitForNotification(visit.page, `Sent ${type} to order.`);
+      assert.equal(answers, type === "price" ? 1 : 0);
     }
     const crashes = shown.events.filter(({ type }) => type === "actor_crashed");
     assert.deepEqual(crashes, []);
+  },
+});
+
+Deno.test({
+  name: "an open form doesn't move to another actor",
+  ignore,
+  fn: async () => {
+    await using shown = await startInspectedNode();
+    for (const name of ["one", "other"]) shown.node.spawn(name, order);
+    await using visit = await browser.visit(shown.loginAddress);
+    await selectActor(visit.page, "actors/one");
+    const { form } = await openForm(visit.page, "pay");
+    await form.waitFor();
+    await selectActor(visit.page, "identity");
+    await selectActor(visit.page, "actors/other");
+    assert.equal(await form.count(), 0);
   },
 });
 

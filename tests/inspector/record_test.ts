@@ -56,6 +56,8 @@ for (const when of ["before", "after"]) {
       "fail",
     ]);
     assert.equal(typesAt("job")[0], "finish");
+    const { to, atMs } = recording.history("job").steps[0]!;
+    assert(recording.at(atMs).actors.has(to), "the page doesn't list the job");
     const [crash] = recording.history(about.title).crashes;
     assert.match(crash!.causes[0]!, /out of paper/);
     assert.equal(crash!.value, "idle");

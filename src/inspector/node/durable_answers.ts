@@ -6,12 +6,14 @@
 import { createActor } from "xstate";
 import type { HostedType } from "../../durable/activation_host.ts";
 import { partsOf } from "../../durable/message.ts";
-import type { StoredRecord } from "../../durable/record.ts";
+import { decodeRecord, type StoredRecord } from "../../durable/record.ts";
 import { parkedReason } from "../../durable/retry.ts";
 import type { DurableStore, Listed, StoredActor } from "../../durable/store.ts";
+import { fitState } from "../../durable/stored_fit.ts";
 import type { Logic } from "../../otp/mod.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import { reasonOf } from "../../protocol/reason.ts";
+import type { References } from "../../wire/values/encode.ts";
 import {
   type DurableActor,
   type DurableAnswers,
@@ -35,9 +37,10 @@ const stepsMax = 200;
 export interface DurableNode {
   readonly store: DurableStore;
   /** The types that it hosts. */
-  readonly types: ReadonlyMap<string, Pick<HostedType, "machine" | "accepts">>;
+  readonly types: ReadonlyMap<string, HostedType>;
+  readonly references: References;
   actor(type: string, key: string): {
-    snapshot(): Promise<{ readonly value: unknown; readonly context: unknown }>;
+    snapshot(): Promise<{ readonly context: unknown }>;
     ask(event: SentEvent): Promise<unknown>;
     retry(): Promise<unknown>;
     delete(): Promise<void>;
@@ -100,18 +103,18 @@ function refusal(error: unknown): NoPreview {
 }
 
 async function preview(
-  { store, types, actor }: DurableNode,
+  { store, types, references }: DurableNode,
   id: string,
   event: SentEvent,
 ): Promise<Preview | NoPreview> {
-  const [type, key] = partsOf(id);
-  const { machine, accepts } = types.get(type)!;
-  const { value, context } = await actor(type, key).snapshot();
-  // Only the store has the children and the history states.
-  const { state = "{}" } = await store.load(id) ?? {};
-  const { machine: stored } = JSON.parse(state) as Partial<StoredRecord>;
-  if (!stored) return { reason: "This actor doesn't exist" };
-  const snapshot = { ...stored.snapshot as object, value, context } as never;
+  const type = types.get(partsOf(id)[0])!;
+  const { machine, accepts } = type;
+  const stored = await store.load(id);
+  const record = stored && decodeRecord(stored.state, references);
+  if (!record?.machine) return { reason: "This actor doesn't exist" };
+  const { version } = record.bookkeeping;
+  const snapshot = fitState(id, type, record.machine, version)
+    .snapshot as never;
   // It is never started, so nothing runs.
   const copy = createActor(machine, { snapshot }).getSnapshot();
   if (copy.status === "error") throw copy.error;

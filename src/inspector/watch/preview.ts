@@ -8,11 +8,11 @@ import {
   type AnyStateMachine,
   transition,
 } from "xstate";
+import { previewReply } from "../../otp/effects.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
-import { jsonOf } from "./json_value.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
 
 /** An action as `transition()` returns it. */
@@ -50,19 +50,18 @@ function predict(
   }
   const machine = logic as unknown as AnyStateMachine;
   const before = state as AnyMachineSnapshot;
+  const request = { ...event };
+  if (!("reply" in request)) {
+    Object.defineProperty(request, "reply", { value: previewReply });
+  }
   try {
-    const taken = machine.getTransitionData(before, event);
-    const [after, all] = transition(machine, before, event);
-    const actions = all as readonly Action[];
-    const reply = actions.find(({ type, params }) =>
-      type === "reply" && params && "answer" in params
-    );
+    const taken = machine.getTransitionData(before, request);
+    const [after, actions] = transition(machine, before, request);
     return {
       value: after.value,
       fired: taken.flatMap((each) => transitionId(each) ?? []),
-      actions: actions.filter((action) => action !== reply).map(nameOf),
+      actions: (actions as readonly Action[]).map(nameOf),
       changes: changesBetween(before.context, after.context),
-      ...(reply && { answer: jsonOf(reply.params!.answer) }),
     };
   } catch (error) {
     return { reason: `The event would fail: ${reasonOf(error)}` };

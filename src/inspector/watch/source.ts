@@ -95,8 +95,6 @@ export interface Preview {
   /** Names of the actions and the invoked work that would run. */
   readonly actions: readonly string[];
   readonly changes: readonly Change[];
-  /** What the action `reply` would answer. */
-  readonly answer?: Json;
   /** The form for events of this type, if the actor has a schema. */
   readonly fields?: readonly FormField[];
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
+import { hostedType } from "../../../src/durable/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
 import {
   type DurableActor,
@@ -16,7 +17,8 @@ function viewerOf(
 ) {
   const answer = durableAnswers(() => ({
     store,
-    types: new Map([["order", { machine }]]),
+    types: new Map([["order", hostedType("order", machine)]]),
+    references: { write: () => undefined, read: () => ({}) },
     actor: (_, key) => orderOf(key),
   }));
   return <Answer>(request: DurableRequest) =>

@@ -86,7 +86,7 @@ function Branches(
 }
 
 function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
-  const { value, fired, changes, answer } = preview;
+  const { value, fired, changes } = preview;
   const actions = preview.actions.filter((name) => !name.startsWith("xstate."));
   const moves = movesOf(selectedRow.value?.value, value);
   if (fired.length === 0) return <p>It would ignore this event.</p>;
@@ -102,11 +102,6 @@ function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
           <Changed {...change} />
         </p>
       ))}
-      {answer !== undefined && (
-        <p>
-          Replies <code>{JSON.stringify(answer)}</code>
-        </p>
-      )}
       {actions.length > 0 && (
         <p>
           <ToneMark tone="troubled" /> Runs <code>{actions.join(", ")}</code>

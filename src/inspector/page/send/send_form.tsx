@@ -37,6 +37,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   const text = useSignal(payloadText(payload));
   // Fixed while the form is shown, so that typing never replaces a field.
   const fields = useSignal(fieldsOf(parsePayload(text.value) ?? {}));
+  const hasFields = fields.value.length > 0;
   const isJson = useSignal(false);
   const isSending = useSignal(false);
   const values = parsePayload(text.value);
@@ -53,37 +54,35 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
     fields.value = fieldsOf(parsePayload(text.value)!, preview?.fields);
     isJson.value = false;
   };
-  // The schema's fields arrive with the first preview.
+  // The schema's fields arrive with the first preview of a type.
+  const described = useRef("");
   useEffect(() => {
-    if (preview?.fields && !isJson.peek()) showForm();
-  }, [JSON.stringify(preview?.fields)]);
+    if (!preview?.fields || described.current === type.peek()) return;
+    described.current = type.peek();
+    if (!isJson.peek()) showForm();
+  }, [preview]);
   useEffect(() => {
     const before = document.activeElement;
     return () => {
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);
-  const hasFields = fields.value.length > 0;
   useEffect(() => {
     form.current!.querySelector<HTMLElement>("input, select, button.main")!
       .focus();
   }, [hasFields]);
-  // The form belongs to one actor.
-  const { id, name } = useRef(selectedRow.peek()!).current;
-  useEffect(() => {
-    if (selectedRow.value?.id !== id) close();
-  }, [selectedRow.value?.id]);
   const isReady = event.value && preview && !isSending.value;
   const send = async (submit: TargetedSubmitEvent<HTMLFormElement>) => {
     submit.preventDefault();
     if (!isReady) return;
+    const { id, name } = selectedRow.peek()!;
     const sent = event.value!;
     isSending.value = true;
     const problem = await sendEvent(id, sent);
     isSending.value = false;
     if (problem !== undefined) return announce(problem, { isBad: true });
     announce(`Sent ${sent.type} to ${name}.`);
-    close();
+    if (form.current) close();
   };
   return (
     <form
@@ -108,7 +107,14 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
               aria-label="Type of the event"
               placeholder="Type"
               value={type.value}
-              onInput={({ currentTarget }) => type.value = currentTarget.value}
+              onInput={({ currentTarget }) => {
+                type.value = currentTarget.value;
+                // The schema's fields belong to the previous type.
+                if (described.current === "") return;
+                described.current = "";
+                text.value = "{}";
+                fields.value = [];
+              }}
             />
           )
           : <h2 class="mono">{givenType}</h2>}

@@ -41,6 +41,11 @@ export interface Draft {
 
 export const draft: Signal<Draft | undefined> = signal(undefined);
 
+// A draft belongs to one actor.
+computed(() => `${node.value} ${selectedRow.value?.id}`).subscribe(() =>
+  draft.value = undefined
+);
+
 /** Whether the viewer may send events to the selected actor. In the past, the event would go to the current one. */
 export const maySend: ReadonlySignal<boolean> = computed(() => {
   const id = selectedRow.value?.id;
@@ -65,8 +70,9 @@ export function prepare(type: string, payload?: Json): void {
   const last = payload === undefined
     ? history.peek()?.steps.findLast((step) => step.type === type)
     : undefined;
+  // First, because the actor may have restarted since, which discards a draft.
+  if (past.peek()) goLive();
   batch(() => {
-    if (past.peek()) goLive();
     part.value = "chart";
     draft.value = {
       number: ++number,
