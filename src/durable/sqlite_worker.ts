@@ -57,6 +57,9 @@ const migrations = [
  */
 const BUSY_MS = 3;
 
+/** Longest wait for a request, in ms. */
+const IDLE_MS = 1_000;
+
 class SqliteDatabase {
   lockTimeoutMs = 0;
   #database: DatabaseSync | undefined;
@@ -212,13 +215,15 @@ const sqlite = new SqliteDatabase();
 if (parentPort) serve(new WorkerInbox(workerData));
 
 function serve(inbox: WorkerInbox<readonly SqliteRequest[]>): void {
-  while (true) {
-    for (const request of inbox.take()) {
+  for (let all = inbox.take(IDLE_MS); all; all = inbox.take(IDLE_MS)) {
+    for (const request of all) {
       // Deno passes text much faster than objects.
       parentPort!.postMessage(JSON.stringify(call(request)));
       if (request.method === "close") return;
     }
   }
+  // Deno can end a worker only in its event loop, for example when `--watch` restarts the program.
+  setImmediate(serve, inbox);
 }
 
 function call({ method, args }: SqliteRequest): SqliteResponse {

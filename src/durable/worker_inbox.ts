@@ -1,5 +1,5 @@
 /**
- * Passes JSON to a worker through shared memory. The worker sleeps until it arrives and never enters its event loop,
+ * Passes JSON to a worker through shared memory. The worker sleeps until it arrives, outside its event loop,
  * which is faster than `postMessage`.
  *
  * @module
@@ -41,13 +41,11 @@ export class WorkerInbox<Message> {
     Atomics.notify(this.#length, 0);
   }
 
-  /** Blocks the thread until there is a message. */
-  take(): Message {
-    let length: number;
-    // The notification for the previous message can arrive late.
-    while ((length = Atomics.exchange(this.#length, 0, 0)) === 0) {
-      Atomics.wait(this.#length, 0, 0);
-    }
+  /** Blocks the thread until there is a message, for `waitMs` at most. */
+  take(waitMs: number): Message | undefined {
+    Atomics.wait(this.#length, 0, 0, waitMs);
+    const length = Atomics.exchange(this.#length, 0, 0);
+    if (length === 0) return undefined;
     // Copied, because a decoder refuses memory that can grow.
     const bytes = new Uint8Array(this.memory, headerBytes, length).slice();
     return JSON.parse(decoder.decode(bytes));
