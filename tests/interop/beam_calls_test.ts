@@ -223,7 +223,10 @@ Deno.test({
       /:io_reply, :as, \{:error/,
     ],
     [`:net_kernel.node_info(${nodeAtom}) |> elem(0)`, /^:ok$/],
-    [`:net_adm.names('10.77.0.1')`, /^\{:ok, \[\{'rookery', \d+\}\]\}$/],
+    [
+      `:net_adm.names(~c"10.77.0.1")`,
+      /^\{:ok, \[\{('rookery'|~c"rookery"), \d+\}\]\}$/,
+    ],
     [`Agent.get({:nobody, ${nodeAtom}}, & &1)`, /noproc|no process/],
     [`GenServer.stop({:nobody, ${nodeAtom}})`, /noproc|no process/],
     [`GenServer.stop({:counter, ${nodeAtom}})`, /notsup/],
