@@ -28,7 +28,8 @@ const tools = `
 `;
 
 Deno.test({
-  name: "Firefox tells the story, with the same events as Deno",
+  name:
+    "Firefox tells the story, with the same events as Deno, and continues in a hidden tab",
   ignore: noFirefox,
 }, async () => {
   await using site = await tourSite();
@@ -56,4 +57,13 @@ Deno.test({
     document.querySelector(".tour-chart .leaf.active")?.textContent.includes("asleep")
   );`);
   assert.deepEqual(page.errors, []);
+
+  await page.hide();
+  await run("await until(() => document.hidden);");
+  const timeMs = async (): Promise<number> =>
+    JSON.parse(await page.evaluate(nextMoment)).view.atMs;
+  const untilMs = await timeMs() + 10_000;
+  for (let views = 0; await timeMs() < untilMs; views++) {
+    assert(views < 500, "the cluster stands still in a hidden tab");
+  }
 });

@@ -24,6 +24,8 @@ export interface FirefoxPage extends AsyncDisposable {
   readonly errors: readonly string[];
   /** Evaluates an expression in the page, and resolves to its text. */
   evaluate(expression: string): Promise<string>;
+  /** Opens another tab in front of the page. */
+  hide(): Promise<void>;
 }
 
 export async function openFirefox(address: string): Promise<FirefoxPage> {
@@ -67,6 +69,7 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
   });
   return {
     errors,
+    hide: () => send("browsingContext.create", { type: "tab" }),
     async evaluate(expression) {
       const { result, exceptionDetails } = await send("script.evaluate", {
         expression,
