@@ -7,17 +7,17 @@
  */
 import { setTimeout as sleep } from "node:timers/promises";
 import { needs } from "../support/needs.ts";
-import { type Host, loneHost } from "../support/netns.ts";
+import { loneHost, type RunningProcess } from "../support/netns.ts";
 import { deno, median, type Row, table } from "./table.ts";
 import { processorMs, residentMb } from "./usage.ts";
 
 const rounds = 3;
 
-/** Time until memory is read, in ms. */
-const settlingMs = 5_000;
+/** Time until the idle phase, in ms. Deno collects the garbage of the start after 30 to 40 s. */
+const settlingMs = 50_000;
 
 /** Duration of the idle phase, in ms. */
-const idleMs = 20_000;
+const idleMs = 30_000;
 
 const overlay = JSON.stringify({
   member_name: "office-member",
@@ -27,9 +27,12 @@ const overlay = JSON.stringify({
   multicast: { ip: "239.1.2.3" },
 });
 
+const idleNode = deno("--allow-read", "idle_node.ts");
+
 const programs: Readonly<Record<string, readonly string[]>> = {
-  "an empty program": deno("idle_node.ts"),
-  "a program with startNode()": [...deno("idle_node.ts"), "node"],
+  "an empty program": idleNode,
+  "a program with startNode()": [...idleNode, "../../mod.ts"],
+  "the same with the npm package": [...idleNode, "../../dist/npm/index.js"],
   "main.ts": deno("../../main.ts"),
   "main.ts with a cookie and an overlay": [
     ...deno("../../main.ts"),
@@ -46,12 +49,21 @@ interface Cost {
 /** Returns no rows without `ip`. */
 export async function run(): Promise<readonly Row[]> {
   if (needs("ip")) return [];
+  const args = ["task", "--quiet", "npm"];
+  const built = await new Deno.Command(Deno.execPath(), { args }).output();
+  if (!built.success) throw new Error(new TextDecoder().decode(built.stderr));
   const costs = new Map<string, Cost[]>();
   for (let round = 0; round < rounds; round++) {
+    await using stack = new AsyncDisposableStack();
+    const measuring = new Map<string, Promise<Cost>>();
+    // They start one after the other, and idle together.
     for (const [name, command] of Object.entries(programs)) {
-      await using host = await loneHost();
-      const cost = await costOf(host, command);
-      costs.set(name, [...costs.get(name) ?? [], cost]);
+      const program = stack.use(stack.use(await loneHost()).spawn(command));
+      await program.waitFor(/./);
+      measuring.set(name, costOf(program));
+    }
+    for (const [name, cost] of measuring) {
+      costs.set(name, [...costs.get(name) ?? [], await cost]);
     }
   }
   return [...costs].flatMap(([name, all]) => {
@@ -64,9 +76,7 @@ export async function run(): Promise<readonly Row[]> {
   });
 }
 
-async function costOf(host: Host, command: readonly string[]): Promise<Cost> {
-  await using program = host.spawn(command);
-  await program.waitFor(/./);
+async function costOf(program: RunningProcess): Promise<Cost> {
   const startMs = processorMs(program);
   await sleep(settlingMs);
   const memoryMb = residentMb(program);

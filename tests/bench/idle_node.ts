@@ -1,10 +1,10 @@
 /**
- * Does nothing, or runs a node that does nothing: `idle_node.ts [node]`.
+ * Does nothing, or runs a node that does nothing: `idle_node.ts [MODULE]`.
  *
  * @module
  */
-if (Deno.args[0] === "node") {
-  const { startNode } = await import("../../mod.ts");
+if (Deno.args[0]) {
+  const { startNode } = await import(Deno.args[0]);
   await startNode();
 } else setInterval(() => {}, 3_600_000);
 console.log("started");

@@ -17,11 +17,11 @@ import { processorMs, residentMb } from "./usage.ts";
 
 const rounds = 3;
 
-/** Time until memory is read, in ms. */
-const settlingMs = 5_000;
+/** Time until the idle phase, in ms. Deno collects the garbage of the start after 30 to 40 s. */
+const settlingMs = 50_000;
 
 /** Duration of the idle phase, in ms. */
-const idleMs = 10_000;
+const idleMs = 20_000;
 
 /** About as many as a runtime answers. */
 const digestsPerSecond = 20_000;
