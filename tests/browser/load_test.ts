@@ -94,7 +94,8 @@ Deno.test({
       (after.atSeconds - before.atSeconds);
     assert(busy < busyMax, `the page used ${busy} of a core`);
     assert(Math.max(...tasks) < taskMsMax, `tasks took ${tasks} ms`);
-    const growth = heaps.at(-1)! / heaps[0]!;
+    // The heap settles in the first minutes, which a long run leaves out.
+    const growth = heaps.at(-1)! / heaps[Math.floor(heaps.length / 10)]!;
     assert(growth < heapGrowthMax, `the heap grew: ${heaps}`);
 
     const typing = await typingMs(page, "street3/lamp77");
