@@ -118,6 +118,8 @@ Deno.test({
       await waitForState(page, "lamp", state);
     }
     await chartShown(page);
+    // The keys need the events, which can arrive later than the states.
+    await panelOf(page).locator(".event").nth(2).waitFor();
     const chart = chartOf(page);
     for (const [key, state] of [[",", "on"], [",", "off"], [",", "on"]]) {
       await page.keyboard.press(key!);

@@ -53,6 +53,7 @@ let restUntilMs = 0;
 let stream: ServerStream | undefined;
 /** The node of the last frame, null for the server's own. */
 let seenNode: string | null | undefined;
+let selecting: Promise<unknown> = Promise.resolve();
 let failures = 0;
 let retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -97,6 +98,7 @@ export function hangUp(): void {
   stream?.close();
   stream = undefined;
   viewer.value = undefined;
+  selecting = Promise.resolve();
   waiting.length = 0;
 }
 
@@ -191,5 +193,7 @@ function lose(): void {
 function sendSelection(): void {
   const id = selected.value;
   if (viewer.value === undefined || past.value) return;
-  sendOptions(viewer.value, { selected: id ?? null });
+  const to = viewer.value;
+  // Requests at the same time could arrive in the wrong order.
+  selecting = selecting.then(() => sendOptions(to, { selected: id ?? null }));
 }
