@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import type { Route } from "playwright-core";
 import {
   noBrowser as ignore,
   openBrowser,
@@ -89,5 +90,45 @@ Deno.test({
       assert(requests.some((url) => url.includes(kind)), kind);
     }
     assert.deepEqual(requests.filter((url) => !url.startsWith(mount)), []);
+  },
+});
+
+Deno.test({
+  name: "a pasted link wins over a selection made before the page notices it",
+  ignore,
+  fn: async () => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
+    await selectActor(page, "lamp");
+    await rowOf(page, "radio").evaluate((row) => {
+      location.hash = "path=rooms/cellar";
+      row.click();
+    });
+    await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
+    assert.equal(await page.evaluate("location.hash"), "#path=rooms/cellar");
+  },
+});
+
+Deno.test({
+  name: "a delayed request doesn't undo a later selection",
+  ignore,
+  fn: async () => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
+    await selectActor(page, "lamp");
+    await panelOf(page).getByText("presses").waitFor();
+    const held = Promise.withResolvers<Route>();
+    await page.route("**/viewers/*", held.resolve, { times: 1 });
+    await selectActor(page, "radio");
+    const slow = await held.promise;
+    await selectActor(page, "rooms/cellar");
+    await slow.continue();
+    await slow.request().response();
+    program.at("rooms/cellar").send({ type: "knock" });
+    await panelOf(page).locator(".event").filter({ hasText: "knock" })
+      .waitFor();
+    await panelOf(page).getByText("presses").waitFor();
   },
 });

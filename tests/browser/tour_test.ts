@@ -86,12 +86,17 @@ Deno.test({
   ]);
   await checkRun(moment);
 
-  // Someone pastes another link into the same tab.
+  // Someone pastes another link into the same tab, while the old run changes.
   await Promise.all([
     visit.page.waitForEvent("load"),
-    visit.page.evaluate('location.hash = "seed=12"'),
+    visit.page.getByRole("button", { name: "10×" }).evaluate((button) => {
+      location.hash = "seed=12";
+      button.click();
+    }),
   ]);
-  await checkRun(await nextView(visit.page));
+  const pasted = await nextView(visit.page);
+  assert.equal(pasted.seed, 12);
+  await checkRun(pasted);
 });
 
 Deno.test({

@@ -18,6 +18,7 @@ const client = new ClusterClient(new URL("./worker.js", import.meta.url), run);
 
 let { steps = [] } = run;
 let link = textOfRun(run);
+let ownFragment = location.hash;
 
 client.listen((_, now) => {
   steps = now;
@@ -31,10 +32,13 @@ addEventListener("hashchange", () => location.reload());
 function keep(): void {
   // A link never contains code, which would run as a part of this site.
   if (client.hasMachine) return;
+  // Someone has pasted a link, and the page is about to load it.
+  if (location.hash !== ownFragment) return;
   const next = textOfRun({ ...client.run, steps });
   if (next === link) return;
   link = next;
   history.replaceState(null, "", `#${link}`);
+  ownFragment = location.hash;
 }
 
 hydrate(

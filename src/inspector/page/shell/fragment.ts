@@ -16,8 +16,9 @@ import { fragmentOf, placeIn } from "./fragment_text.ts";
 
 /** Follows the address, and keeps it up to date. */
 export function followFragment(): void {
-  go();
-  addEventListener("hashchange", go);
+  go(location.hash);
+  // The event arrives later, when a selection may have replaced the address.
+  addEventListener("hashchange", ({ newURL }) => go(new URL(newURL).hash));
   effect(() => {
     // An address can't lead to a recording.
     if (link.value === "file") return;
@@ -31,8 +32,8 @@ export function followFragment(): void {
   });
 }
 
-function go(): void {
-  const place = placeIn(location.hash);
+function go(fragment: string): void {
+  const place = placeIn(fragment);
   if (place.node !== undefined) node.value = place.node;
   if (place.path !== undefined) selectPath(place.path);
   else if (place.durable !== undefined) selectDurable(place.durable);
