@@ -76,6 +76,7 @@ Deno.test({
     );
     await using visit = await browser.visit(program.address);
     const { page } = visit;
+    await page.emulateMedia({ reducedMotion: "no-preference" });
     await selectActor(page, "street0/lamp7");
     const cdp = await page.context().newCDPSession(page);
     await cdp.send("Performance.enable");
@@ -85,17 +86,22 @@ Deno.test({
     const before = await usageOf(cdp);
     const heaps: number[] = [];
     const tasks: number[] = [];
-    for (let passed = 0; passed < seconds; passed += 10) {
+    const endMs = performance.now() + seconds * 1_000;
+    while (performance.now() < endMs) {
       tasks.push(await longestTaskMs(page, () => pause(10_000)));
       heaps.push(await heapOf(cdp));
     }
     const after = await usageOf(cdp);
     const busy = (after.threadTime - before.threadTime) /
       (after.atSeconds - before.atSeconds);
+    console.log(
+      `busy ${(100 * busy).toFixed(1)} %,`,
+      `longest task ${Math.round(Math.max(...tasks))} ms,`,
+      `heap ${heaps.map(Math.round).join(" ")} MB`,
+    );
     assert(busy < busyMax, `the page used ${busy} of a core`);
     assert(Math.max(...tasks) < taskMsMax, `tasks took ${tasks} ms`);
-    // The heap settles in the first minutes, which a long run leaves out.
-    const growth = heaps.at(-1)! / heaps[Math.floor(heaps.length / 10)]!;
+    const growth = heaps.at(-1)! / heaps[0]!;
     assert(growth < heapGrowthMax, `the heap grew: ${heaps}`);
 
     const typing = await typingMs(page, "street3/lamp77");
@@ -103,12 +109,17 @@ Deno.test({
   },
 });
 
-/** The page records 32 MB, which otherwise takes minutes. */
+/** Sends the events of two minutes at ten times the speed, which fills the page's recording of 32 MB. */
 async function fillRecording(lamps: readonly AnyRef[]): Promise<void> {
-  for (let round = 0; round < 24; round++) {
-    for (const lamp of lamps) lamp.send({ type: "turn" });
-    await pause(150);
+  for (let sent = 1; sent <= 120 * eventsPerSecond; sent++) {
+    sendEvent(lamps, sent);
+    if (sent % eventsPerSecond === 0) await pause(100);
   }
+}
+
+function sendEvent(lamps: readonly AnyRef[], number: number): void {
+  const at = number % selectedShare === 0 ? 7 : number * 7 % lamps.length;
+  lamps[at]!.send({ type: number % 2 ? "turn" : "press" });
 }
 
 function sendEvents(lamps: readonly AnyRef[]): Disposable {
@@ -116,10 +127,7 @@ function sendEvents(lamps: readonly AnyRef[]): Disposable {
   let sent = 0;
   const timer = setInterval(() => {
     const due = (performance.now() - beganMs) / 1_000 * eventsPerSecond;
-    for (; sent < due; sent++) {
-      const at = sent % selectedShare === 0 ? 7 : sent * 7 % lamps.length;
-      lamps[at]!.send({ type: sent % 2 ? "turn" : "press" });
-    }
+    for (; sent < due; sent++) sendEvent(lamps, sent);
   }, 10);
   return { [Symbol.dispose]: () => clearInterval(timer) };
 }

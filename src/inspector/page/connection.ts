@@ -20,6 +20,7 @@ import {
   selectedPath,
 } from "./model.ts";
 import { firstActor } from "./own_actors.ts";
+import { scheduleUpdate } from "./pacing.ts";
 import { addressOf, askAbout, refusalOf, sendOptions } from "./requests.ts";
 import { server, type ServerStream } from "./server.ts";
 import { record, recordAfresh } from "./timeline/playhead.ts";
@@ -36,20 +37,9 @@ export const lostReason: Signal<string | undefined> = signal(undefined);
 /** When the page reconnects, in ms since the Unix epoch on its own clock. */
 export const retryAtMs: Signal<number> = signal(0);
 
-/**
- * After showing a frame, the page pauses for this many times as long. Later frames wait and are shown together, so that a busy
- * system doesn't block the page.
- */
-const restsPerFrame = 6;
-
-/** Longest of these pauses, in ms. */
-const restMsMax = 1_000;
-
 const viewer = signal<string | undefined>(undefined);
 /** Frames not shown yet, as JSON. */
 const waiting: string[] = [];
-let taking: ReturnType<typeof setTimeout> | undefined;
-let restUntilMs = 0;
 let stream: ServerStream | undefined;
 /** The node of the last frame, null for the server's own. */
 let seenNode: string | null | undefined;
@@ -59,7 +49,7 @@ let retry: ReturnType<typeof setTimeout> | undefined;
 
 /** Connects, and reconnects whenever the connection is lost. */
 export function stayConnected(): void {
-  setInterval(countRates, 1_000);
+  setInterval(scheduleUpdate, 1_000, countRates);
   setInterval(refreshAbout, aboutMs);
   effect(sendSelection);
   node.subscribe(() => {
@@ -123,7 +113,7 @@ function open(): void {
   });
   opened.addEventListener("frame", ({ data }) => {
     waiting.push(data);
-    taking ??= setTimeout(takeFrames, restUntilMs - performance.now());
+    scheduleUpdate(showWaiting);
   });
   opened.addEventListener("bye", ({ data }) => {
     lostReason.value = (JSON.parse(data) as { reason: string }).reason;
@@ -148,24 +138,6 @@ function showWaiting(): void {
     frames.forEach((frame, at) => record(frame, texts[at]!.length));
   });
   selectFirst();
-}
-
-/** Shows all frames that wait, and then pauses. */
-function takeFrames(): void {
-  const beganMs = performance.now();
-  try {
-    showWaiting();
-  } finally {
-    // By then, the page has rendered.
-    setTimeout(() => {
-      taking = undefined;
-      const nowMs = performance.now();
-      // Hidden pages get their timers late.
-      const restMs = Math.min((nowMs - beganMs) * restsPerFrame, restMsMax);
-      restUntilMs = nowMs + restMs;
-      if (waiting.length > 0) taking = setTimeout(takeFrames, restMs);
-    });
-  }
 }
 
 /** Selects an actor when the page opens, and after a switch to a node that doesn't have the selected one. */

@@ -89,7 +89,7 @@ function Duration(): JSX.Element | null {
   const known = history.peek();
   // Usually the last second is enough.
   const phases = known
-    ? [now - 1_000, 0].map((fromMs) => phasesOf(known, fromMs, now))
+    ? [now - 1_000, 0].values().map((fromMs) => phasesOf(known, fromMs, now))
       .find(({ length }) => length > 1)
     : undefined;
   if (!phases) return null;

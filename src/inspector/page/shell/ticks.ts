@@ -5,6 +5,7 @@
  */
 import { computed, type ReadonlySignal, signal } from "@preact/signals";
 import { nowMs } from "../model.ts";
+import { scheduleUpdate } from "../pacing.ts";
 
 const ticks = signal(0);
 const fastTicks = signal(0);
@@ -22,8 +23,6 @@ export const nowFast: ReadonlySignal<number> = computed(() => {
 });
 
 export function startTicks(): void {
-  setInterval(() => {
-    fastTicks.value++;
-    if (fastTicks.value % 4 === 0) ticks.value++;
-  }, 250);
+  setInterval(scheduleUpdate, 250, () => fastTicks.value++);
+  setInterval(scheduleUpdate, 1_000, () => ticks.value++);
 }

@@ -39,13 +39,13 @@ export function TimeBar(): JSX.Element {
   const { width } = useSize(area, { width: 800, height: 0 });
   const zoomed = useSignal<number | undefined>(undefined);
   const fromMs = useRef(0);
-  // Not with each frame, because there can be many events.
-  growth.value;
   selectedPath.value;
   stored.value;
   const shownMs = playhead.value;
   const lastMs = recording.value.toMs ?? 0;
   const isLive = link.value === "live" && shownMs === undefined;
+  // Drawing many events is slow, so a live bar follows only the clock.
+  if (!isLive) growth.value;
   // The bar of a durable actor ends at the same moment as its scale.
   const liveMs = stored.value ? nowSlow.value : nowFast.value;
   const nowMs = isLive ? Math.max(liveMs, lastMs) : lastMs;
