@@ -116,5 +116,12 @@ Deno.test({
     await page.keyboard.type("lights");
     await page.getByRole("option", { name: /lights on north/ }).click();
     await shown("lights");
+
+    // Their states are known only for the present.
+    const state = others.locator(".tree-state:not(:empty)").first();
+    await state.waitFor();
+    await page.getByRole("button", { name: "Pause" }).click();
+    await state.waitFor({ state: "detached" });
+    await others.getByRole("button", { name: /pong west/ }).waitFor();
   },
 });

@@ -9,15 +9,20 @@ import {
   type DurableRequest,
   type DurableType,
 } from "../../../src/inspector/watch/durable.ts";
+import type {
+  NoPreview,
+  Preview,
+} from "../../../src/inspector/watch/source.ts";
 import { bank, openShop } from "../../support/orders.ts";
 
 /** Asks the node of a shop as a viewer does. */
 function viewerOf(
   { sim, store, machine, orderOf }: Awaited<ReturnType<typeof openShop>>,
+  options?: Parameters<typeof hostedType>[2],
 ) {
   const answer = durableAnswers(() => ({
     store,
-    types: new Map([["order", hostedType("order", machine)]]),
+    types: new Map([["order", hostedType("order", machine, options)]]),
     references: { write: () => undefined, read: () => ({}) },
     actor: (_, key) => orderOf(key),
   }));
@@ -134,4 +139,29 @@ Deno.test("an actor that no longer fits its machine has a reason and its history
   assert.equal(context, undefined);
   assert.match(reason!, /open/);
   assert.ok(steps.length > 0);
+});
+
+Deno.test("a preview starts from the migrated state, and stores nothing", async () => {
+  await using before = await openShop();
+  const { store } = before;
+  await before.sim.settle(before.orderOf("1").ask({ type: "look" }));
+  const stored = await store.load("order/1");
+  const machine = createMachine({
+    id: "order",
+    initial: "draft",
+    states: { draft: {}, placed: { on: { pay: "settled" } }, settled: {} },
+  });
+  await using after = await openShop({ store, machine });
+  const request = {
+    what: "preview",
+    id: "order/1",
+    event: { type: "pay" },
+  } as const;
+  assert.match((await viewerOf(after)<NoPreview>(request)).reason, /open/);
+
+  const ask = viewerOf(after, {
+    migrate: (state) => ({ ...state, value: "placed", timers: [] }),
+  });
+  assert.equal((await ask<Preview>(request)).value, "settled");
+  assert.deepEqual(await store.load("order/1"), stored);
 });

@@ -7,7 +7,7 @@ import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeOverview } from "../../server/about.ts";
 import { useUpdates } from "../durable/updates.ts";
-import { about, link, look, node, selectPath } from "../model.ts";
+import { about, link, look, node, past, selectPath } from "../model.ts";
 import { askForOverviews } from "../requests.ts";
 import { ToneMark } from "../shell/icons.tsx";
 import { shortName } from "../shell/node_menu.tsx";
@@ -50,6 +50,8 @@ export function RemoteActors(): JSX.Element | null {
 
 function Actors({ node, rows, count }: NodeOverview): JSX.Element {
   const badge = <span class="tree-node mono">{shortName(node)}</span>;
+  // The states on other nodes aren't recorded.
+  const isLive = !past.value;
   return (
     <>
       {rows.map((row) => (
@@ -60,11 +62,11 @@ function Actors({ node, rows, count }: NodeOverview): JSX.Element {
           title={`${row.name} on ${node}`}
           onClick={() => selectRemote(node, row.name)}
         >
-          <ToneMark tone={toneOf(row)} />
+          <ToneMark tone={isLive ? toneOf(row) : "plain"} />
           <span class="tree-name">{row.name}</span>
           {badge}
-          <span class="tree-state">{shortState(row)}</span>
-          <Restarts {...row} />
+          <span class="tree-state">{isLive && shortState(row)}</span>
+          {isLive && <Restarts {...row} />}
         </button>
       ))}
       {count > rows.length && (
