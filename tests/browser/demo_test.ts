@@ -4,7 +4,7 @@ import {
   openBrowser,
 } from "../support/browser/browser.ts";
 import { startInspectedDemo } from "../support/browser/nodes.ts";
-import { chartOf, openPart, panelOf } from "../support/browser/page.ts";
+import { chartOf, openPart, panelOf, search } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -50,9 +50,9 @@ Deno.test({
     // Marks move with the time.
     await mark.first().dispatchEvent("click");
     const crash = panelOf(page).getByRole("region", { name: "Crash" });
-    await crash.waitFor();
+    await crash.filter({ hasText: "Crashed while handling after 1 s" })
+      .waitFor();
     const text = (await crash.textContent())!;
-    assert.match(text, /Crashed while handling after 1 s/);
     assert.match(text, /demo\/oven\.ts:\d+/);
     const [celsius] = /\d+(?= °C)/.exec(text)!;
     const context = panelOf(page).getByRole("region", { name: /^Context/ });
@@ -112,8 +112,7 @@ Deno.test({
     assert.match(page.url(), /node=west/);
     await others.getByRole("button", { name: /oven north/ }).waitFor();
     assert.equal(await others.getByText("pong").count(), 0);
-    await page.keyboard.press("Control+K");
-    await page.keyboard.type("lights");
+    await search(page, "lights");
     await page.getByRole("option", { name: /lights on north/ }).click();
     await shown("lights");
 

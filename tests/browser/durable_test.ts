@@ -9,6 +9,7 @@ import { startInspectedNode } from "../support/browser/nodes.ts";
 import {
   chartOf,
   panelOf,
+  search,
   waitForNotification,
 } from "../support/browser/page.ts";
 import { bank, openShop, order } from "../support/orders.ts";
@@ -86,15 +87,14 @@ Deno.test({
       );
     }
     await page.getByRole("button", { name: "paying 1" }).click();
-    await keys.getByText("1000").waitFor({ state: "detached" });
+    await keys.getByText("1234").waitFor();
     assert.deepEqual(await keys.allTextContents(), ["1234"]);
     await page.getByRole("button", { name: "All 300" }).click();
     await page.getByRole("searchbox", { name: "Search by key" }).fill("129");
     await keys.getByText("1000").waitFor({ state: "detached" });
     await keys.getByText("1299").waitFor();
     assert.equal(await keys.count(), 10);
-    await page.keyboard.press("Control+K");
-    await page.keyboard.type("order/1287");
+    await search(page, "order/1287");
     await page.getByRole("option", { name: /^order\/1287/ }).waitFor();
     await page.keyboard.press("Enter");
     await chartOf(page).getByRole("heading", { name: "1287" }).waitFor();

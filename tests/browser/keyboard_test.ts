@@ -10,6 +10,7 @@ import {
   openPart,
   panelOf,
   rowOf,
+  search,
   waitForNotification,
   waitForState,
 } from "../support/browser/page.ts";
@@ -73,8 +74,7 @@ Deno.test({
     await using visit = await browser.visit(program.address);
     const { page } = visit;
     await waitForState(page, "rooms/cellar", "on");
-    await press(page, "Control+K");
-    await page.keyboard.type("cellar healthy");
+    await search(page, "cellar healthy");
     const options = page.getByRole("option");
     await options.filter({ hasText: "rooms/cellar" }).waitFor();
     await options.nth(1).waitFor({ state: "detached" });
@@ -82,12 +82,10 @@ Deno.test({
     await press(page, "Enter");
     await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
 
-    await press(page, "Control+K");
-    await page.keyboard.type("dark");
+    await search(page, "dark");
     await press(page, "Enter");
     await page.locator("html[data-theme=dark]").waitFor();
-    await press(page, "Control+K");
-    await page.keyboard.type("no such thing");
+    await search(page, "no such thing");
     await page.getByText("Nothing matches.").waitFor();
     await press(page, "Escape");
     await page.getByRole("dialog").waitFor({ state: "hidden" });
@@ -182,3 +180,20 @@ function hasFocus(place: Locator): Promise<boolean> {
 function focusedLabel(page: Page): Promise<string> {
   return page.evaluate("document.activeElement.getAttribute('aria-label')");
 }
+
+Deno.test({
+  name: "the palette finds an actor that restarted while it was open",
+  ignore,
+  fn: async () => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address);
+    const { page } = visit;
+    await waitForState(page, "rooms/cellar", "off");
+    await search(page, "rooms");
+    program.at("rooms/cellar").send({ type: "hit" });
+    await waitForState(page, "rooms/cellar", "off, has crashed");
+    await page.keyboard.type(" cellar");
+    await press(page, "Enter");
+    await chartOf(page).getByRole("heading", { name: /cellar$/ }).waitFor();
+  },
+});

@@ -4,7 +4,7 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { chartOf, openPart } from "../support/browser/page.ts";
+import { chartOf, openPart, search } from "../support/browser/page.ts";
 import { TestOverlay } from "../support/browser/overlay.ts";
 
 const browser = openBrowser();
@@ -45,8 +45,7 @@ Deno.test({
     assert(await count() < elementsMax, `${await count()} elements`);
     await visit.screenshot("many-members");
 
-    await page.keyboard.press("Control+K");
-    await page.keyboard.type("member777 quarantine");
+    await search(page, "member777 quarantine");
     await page.getByRole("option", { name: /member777/ }).waitFor();
     await page.keyboard.press("Enter");
     await headingOf(page, "member777").waitFor();

@@ -167,5 +167,7 @@ function sendSelection(): void {
   if (viewer.value === undefined || past.value) return;
   const to = viewer.value;
   // Requests at the same time could arrive in the wrong order.
-  selecting = selecting.then(() => sendOptions(to, { selected: id ?? null }));
+  selecting = selecting.then(() =>
+    viewer.peek() === to && sendOptions(to, { selected: id ?? null })
+  );
 }

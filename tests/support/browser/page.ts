@@ -51,6 +51,13 @@ export async function waitForState(
   await row.waitFor();
 }
 
+/** Opens the palette and types into it. The page loads the palette after its first paint. */
+export async function search(page: Page, query: string): Promise<void> {
+  await page.keyboard.press("Control+K");
+  await page.getByRole("combobox").waitFor();
+  await page.keyboard.type(query);
+}
+
 /** The panel of the selected actor. */
 export function panelOf(page: Page): Locator {
   return page.getByRole("region", { name: "Selected actor" });

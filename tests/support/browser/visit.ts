@@ -125,9 +125,10 @@ export class Visit implements AsyncDisposable {
       message.type() === "warning";
     const text = message.text();
     if (!isError || this.#expectedErrors?.test(text)) return;
-    this.#errors.push(
-      `${message.type()}: ${text} (${message.location().url})`,
-    );
+    const { url } = message.location();
+    // A selection can still be on its way when the page closes its stream.
+    if (url.includes("/viewers/") && text.includes("status of 404")) return;
+    this.#errors.push(`${message.type()}: ${text} (${url})`);
   }
 
   #isServed(url: string): boolean {

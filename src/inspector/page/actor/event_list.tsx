@@ -5,7 +5,7 @@
  */
 import { type Signal, signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { nameOf, past } from "../model.ts";
 import { addCommands } from "../shell/commands.ts";
@@ -92,7 +92,7 @@ function Heading(): JSX.Element {
     filter.value ??= "";
     part.value = "events";
   };
-  useEffect(
+  useLayoutEffect(
     () => addCommands([{ name: "Filter events", key: "/", run: open }]),
     [],
   );

@@ -4,7 +4,7 @@
  * @module
  */
 import type { JSX } from "preact";
-import { useEffect } from "preact/hooks";
+import { useLayoutEffect } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import { detail, nowMs } from "../model.ts";
@@ -25,7 +25,7 @@ export function NextList(
   const events = steps.flatMap(({ type, name }) =>
     type === "event" && maySend.value ? [name] : []
   );
-  useEffect(() => addCommands(sendCommands(row, events)), [
+  useLayoutEffect(() => addCommands(sendCommands(row, events)), [
     row.id,
     events.join("\n"),
   ]);

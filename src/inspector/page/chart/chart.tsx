@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useEffect, useMemo } from "preact/hooks";
+import { useEffect, useLayoutEffect, useMemo } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { initialValue, StateTree } from "../../chart/state_tree.ts";
 import type { ActorRow, StateValue } from "../../watch/frame.ts";
@@ -36,7 +36,7 @@ export function Chart(
   const lit = useLit(row, chart);
   const direction = useSignal<Way["direction"]>("DOWN");
   const folded = useSignal(useMemo(() => foldedFirst(tree, lit.active), []));
-  useEffect(() => {
+  useLayoutEffect(() => {
     mode.value = "follow";
   }, []);
   const activeIds = [...lit.active].join("\n");

@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useCallback, useEffect, useLayoutEffect, useMemo } from "preact/hooks";
+import { useCallback, useLayoutEffect, useMemo } from "preact/hooks";
 import { prepare } from "../send/send_state.ts";
 import { addCommands } from "../shell/commands.ts";
 import { shownChart } from "./chart_map.tsx";
@@ -60,9 +60,12 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
   );
 
   const tools = toolsOf(props);
-  useEffect(() => addCommands(tools.filter(({ key }) => key)), [drawing, lit]);
+  useLayoutEffect(() => addCommands(tools.filter(({ key }) => key)), [
+    drawing,
+    lit,
+  ]);
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     shownChart.value = { drawing, lit, sight };
     return () => shownChart.value = undefined;
   }, [drawing, lit]);

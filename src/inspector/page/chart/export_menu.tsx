@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { link, node } from "../model.ts";
 import { addressOf } from "../requests.ts";
 import { server } from "../server.ts";
@@ -39,7 +39,7 @@ export function ExportMenu(
   const items =
     () => [...root.current!.querySelectorAll<HTMLElement>("[role=menuitem]")];
 
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen.value) return;
     items()[0]?.focus();
     const onPointerDown = ({ target }: Event) => {

@@ -17,7 +17,7 @@ import { countOf } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
 import { stateOf } from "../words/state_text.ts";
 import { isTroubled } from "../words/tone.ts";
-import { pathIn } from "../world.ts";
+import { type Moment, pathIn } from "../world.ts";
 
 /** Items shown in each group. */
 const groupMax = 20;
@@ -51,12 +51,14 @@ export interface PaletteSection {
 
 /** Everything that can be found now, except durable actors. */
 export function sectionsNow(): readonly PaletteSection[] {
-  const own = new Set(ownActors(moment.peek()));
-  const others = [...moment.peek().actors.keys()].filter((id) => !own.has(id));
+  // Actors can stop while the palette is open.
+  const opened = moment.peek();
+  const own = new Set(ownActors(opened));
+  const others = [...opened.actors.keys()].filter((id) => !own.has(id));
   const actors = (ids: Iterable<string>) =>
     Array.from(ids, (id) => ({
-      text: actorText(id),
-      itemOf: () => actorItem(id),
+      text: actorText(opened, id),
+      itemOf: () => actorItem(opened, id),
     }));
   const named = (items: readonly PaletteItem[]) =>
     items.map((item) => ({ text: item.text, itemOf: () => item }));
@@ -114,9 +116,9 @@ export async function findDurable(
     .map(({ id, value }) => ({ ...durableItem(id), hint: value }));
 }
 
-function actorText(id: string): string {
-  const row = moment.peek().actors.get(id)!;
-  const path = pathIn(moment.peek(), id);
+function actorText(opened: Moment, id: string): string {
+  const row = opened.actors.get(id)!;
+  const path = pathIn(opened, id);
   return [
     path,
     callers.peek().get(path) ?? "",
@@ -129,11 +131,11 @@ function actorText(id: string): string {
   ].join("\n");
 }
 
-function actorItem(id: string): PaletteItem {
-  const row = moment.peek().actors.get(id)!;
+function actorItem(opened: Moment, id: string): PaletteItem {
+  const row = opened.actors.get(id)!;
   return {
     key: id,
-    text: pathIn(moment.peek(), id),
+    text: pathIn(opened, id),
     hint: stateOf(row),
     row,
     run: () => {

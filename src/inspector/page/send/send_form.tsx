@@ -5,7 +5,7 @@
  */
 import { useComputed, useSignal } from "@preact/signals";
 import type { JSX, TargetedSubmitEvent } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { SentEvent } from "../../watch/source.ts";
 import { withValue } from "../actor/context_at.ts";
 import { nowMs, selectedRow } from "../model.ts";
@@ -56,18 +56,18 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   };
   // The schema's fields arrive with the first preview of a type.
   const described = useRef("");
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!preview?.fields || described.current === type.peek()) return;
     described.current = type.peek();
     if (!isJson.peek()) showForm();
   }, [preview]);
-  useEffect(() => {
+  useLayoutEffect(() => {
     const before = document.activeElement;
     return () => {
       if (before instanceof HTMLElement) before.focus();
     };
   }, []);
-  useEffect(() => {
+  useLayoutEffect(() => {
     form.current!.querySelector<HTMLElement>("input, select, button.main")!
       .focus();
   }, [hasFields]);

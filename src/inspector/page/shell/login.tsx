@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { useEffect, useRef, useState } from "preact/hooks";
+import { useLayoutEffect, useRef, useState } from "preact/hooks";
 import type { JSX, TargetedSubmitEvent } from "preact";
 import { connect } from "../connection.ts";
 import { logIn } from "../requests.ts";
@@ -32,7 +32,7 @@ export function Login(): JSX.Element {
     else setProblem(answer.reason);
   };
   const form = useRef<HTMLFormElement>(null);
-  useEffect(
+  useLayoutEffect(
     () =>
       form.current?.querySelector<HTMLInputElement>(".field input")?.focus(),
     [],

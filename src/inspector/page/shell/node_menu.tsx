@@ -5,7 +5,7 @@
  */
 import { type Signal, signal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useEffect, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import { clusterMap } from "../cluster/glances.ts";
 import { search } from "../cluster/search.ts";
 import { StateMark } from "../cluster/state_mark.tsx";
@@ -27,7 +27,7 @@ const words: Signal<string> = signal("");
 export function NodeMenu(): JSX.Element {
   const place = useRef<HTMLDivElement>(null);
   const button = useRef<HTMLButtonElement>(null);
-  useEffect(() => {
+  useLayoutEffect(() => {
     if (!isOpen.value) return;
     place.current?.querySelector<HTMLElement>(".menu input, .menu button")
       ?.focus();

@@ -3,11 +3,7 @@
  *
  * @module
  */
-import {
-  type ReadonlySignal,
-  useSignal,
-  useSignalEffect,
-} from "@preact/signals";
+import { type ReadonlySignal, useSignal } from "@preact/signals";
 import type { JSX, RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { LongList } from "../list/long_list.tsx";
@@ -78,11 +74,11 @@ function usePlace(
   const all = lines.value;
   const key = useSignal<string | undefined>(undefined);
   const hasFocus = useRef(false);
-  useSignalEffect(() => {
+  useLayoutEffect(() => {
     const id = selected.value;
     if (id !== undefined) openTowards(id);
     key.value = lines.peek().find((line) => isOf(line, id))?.key;
-  });
+  }, [selected.value]);
   const chosen = all.findIndex((line) => isOf(line, selected.value));
   const current = Math.max(0, all.findIndex((line) => line.key === key.value));
   useLayoutEffect(() => {
