@@ -17,6 +17,7 @@ import {
   waitForConnectionState,
   waitForNotification,
   waitForState,
+  waitUntilEqual,
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 
@@ -224,7 +225,12 @@ Deno.test({
     }`,
     );
     await page.reload();
-    await page.waitForFunction("globalThis.stream");
+    // The content security policy blocks `waitForFunction` after its first attempt.
+    await waitUntilEqual(
+      page,
+      () => page.evaluate("typeof stream"),
+      () => "object",
+    );
     const receive = (frame: Frame) =>
       page.evaluate(
         `stream.dispatchEvent(new MessageEvent("frame", { data: '${
