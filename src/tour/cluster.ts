@@ -56,6 +56,7 @@ export class Cluster {
   readonly #startMs: number;
   readonly #fingerprint = new Fingerprint();
   readonly #computers = new Map<Place, Computer>();
+  readonly #starts: Record<Place, number> = { north: 0, south: 0, west: 0 };
   readonly #news: News;
   readonly #shop: Shop;
   readonly #done: RunStep[] = [];
@@ -144,6 +145,7 @@ export class Cluster {
         return {
           place,
           state: !computer ? "dead" : computer.node ? "running" : "starting",
+          starts: this.#starts[place],
           connected: (computer?.node?.nodes() ?? [])
             .map(({ node }) => placeOf(node)),
         };
@@ -171,6 +173,7 @@ export class Cluster {
 
   #start(place: Place): void {
     if (this.#computers.has(place)) return;
+    this.#starts[place]++;
     const power = new Power();
     const computer: Computer = { power };
     this.#computers.set(place, computer);

@@ -46,6 +46,8 @@ export interface ClusterView {
   readonly nodes: readonly {
     readonly place: Place;
     readonly state: "starting" | "running" | "dead";
+    /** How often it has started. */
+    readonly starts: number;
     /** The nodes that it is connected to. */
     readonly connected: readonly Place[];
   }[];

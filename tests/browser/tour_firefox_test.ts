@@ -50,6 +50,8 @@ Deno.test({
   assert(moment.steps.length >= 7);
   await checkRun(moment);
 
+  // The machine sleeps for only 4 s.
+  await run(`await press("1×");`);
   await run(
     `await press("Edit"); await press("Run it"); await press("Send yawn");`,
   );
@@ -58,6 +60,7 @@ Deno.test({
   );`);
   assert.deepEqual(page.errors, []);
 
+  await run(`await press("10×");`);
   await page.hide();
   await run("await until(() => document.hidden);");
   const timeMs = async (): Promise<number> =>

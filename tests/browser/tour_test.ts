@@ -33,7 +33,6 @@ Deno.test(
     const shows = (selector: string, text: string | RegExp) =>
       page.locator(selector).filter({ hasText: text }).first().waitFor();
     await press("Take the tour");
-    await press("10×");
 
     // What the chart and the map show after each button, besides the sentence with the result.
     const pictures: Readonly<Record<string, () => Promise<void>>> = {
@@ -53,8 +52,11 @@ Deno.test(
     for (const [at, { title, acts }] of story.entries()) {
       await page.getByRole("heading", { name: title, exact: true }).waitFor();
       for (const { label } of acts) {
+        // At a higher speed, some pictures last less than a second.
+        await press("1×");
         await press(label);
         await pictures[label]!();
+        await press("10×");
         await page.locator(".tour-result svg").waitFor();
       }
       await visit.screenshot(`tour-${at + 1}`);

@@ -128,3 +128,14 @@ async function until(
     await cluster.advance(50);
   }
 }
+
+Deno.test("each step of the story has a result, even if the page looks only minutes later", async () => {
+  const cluster = new Cluster({ seed: 3 });
+  await cluster.advance(10_000);
+  for (const { label, what, to, result } of story.flatMap(({ acts }) => acts)) {
+    const before = cluster.view();
+    cluster.do(what, to);
+    await cluster.advance(120_000);
+    assert(result(cluster.view(), before), label);
+  }
+});

@@ -90,8 +90,11 @@ node.spawn("grinder", grinder, {
       what: "kill",
       to: "south",
       waiting: "Waiting for the others to notice…",
-      result: (now) =>
-        knowers(now, "south") === 0
+      // A hidden or busy page can miss the time in which south is dead.
+      result: (now, before) =>
+        startsOf(now, "south") > startsOf(before, "south")
+          ? "south was gone for a while. It has started again, with its grinder."
+          : knowers(now, "south") === 0
           ? "north and west know that south is gone. It starts again in 9 s, with its grinder."
           : undefined,
     }],
@@ -179,6 +182,10 @@ await forEachSeed(1_000, async (seed) => {
     }],
   },
 ];
+
+function startsOf({ nodes }: ClusterView, place: Place): number {
+  return nodes.find((node) => node.place === place)!.starts;
+}
 
 /** How many others are connected to a node, as either side sees it. */
 function knowers({ nodes }: ClusterView, place: Place): number {

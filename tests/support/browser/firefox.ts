@@ -9,6 +9,9 @@ import { needs, whereIs } from "../needs.ts";
 /** Whether to skip tests that need Firefox. */
 export const noFirefox: boolean = needs("firefox-esr");
 
+/** Time limit for each command. */
+const answerMsMax = 180_000;
+
 interface Answer {
   readonly id?: number;
   readonly type: "success" | "error" | "event";
@@ -54,7 +57,12 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
     const id = waiting.size + 1;
     const answered = new Promise<Answer>((resolve) => waiting.set(id, resolve));
     socket.send(JSON.stringify({ id, method, params }));
+    const limit = setTimeout(() => {
+      const message = `no answer to ${JSON.stringify(params)}`;
+      waiting.get(id)!({ type: "error", message });
+    }, answerMsMax);
     const { type, result, message } = await answered;
+    clearTimeout(limit);
     assert.equal(type, "success", `${method}: ${message}`);
     return result;
   };
@@ -81,8 +89,10 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
     },
     async [Symbol.asyncDispose]() {
       const closed = new Promise((resolve) => socket.onclose = resolve);
+      const limit = setTimeout(() => process.kill("SIGKILL"), answerMsMax);
       await send("browser.close", {}).catch(() => {});
       await Promise.all([closed, process.status]);
+      clearTimeout(limit);
       await Deno.remove(profile, { recursive: true });
     },
   };
