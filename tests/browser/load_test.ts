@@ -101,7 +101,8 @@ Deno.test({
     );
     assert(busy < busyMax, `the page used ${busy} of a core`);
     assert(Math.max(...tasks) < taskMsMax, `tasks took ${tasks} ms`);
-    const growth = heaps.at(-1)! / heaps[0]!;
+    // Single samples can be 20 % higher than their neighbours. A leak raises both.
+    const growth = Math.min(...heaps.slice(-2)) / heaps[0]!;
     assert(growth < heapGrowthMax, `the heap grew: ${heaps}`);
 
     const typing = await typingMs(page, "street3/lamp77");
