@@ -39,6 +39,9 @@ const taskMsMax = 100;
 /** How much the heap may grow after the recording is full. */
 const heapGrowthMax = 1.25;
 
+/** On a busy machine, a minute has time for fewer samples of the heap. */
+const samplesMin = 6;
+
 const lamp: Logic = createMachine({
   id: "lamp",
   initial: "off",
@@ -87,7 +90,7 @@ Deno.test({
     const heaps: number[] = [];
     const tasks: number[] = [];
     const endMs = performance.now() + seconds * 1_000;
-    while (performance.now() < endMs) {
+    while (performance.now() < endMs || heaps.length < samplesMin) {
       tasks.push(await longestTaskMs(page, () => pause(10_000)));
       heaps.push(await heapOf(cdp));
     }

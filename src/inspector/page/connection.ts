@@ -167,7 +167,7 @@ function sendSelection(): void {
   if (viewer.value === undefined || past.value) return;
   const to = viewer.value;
   // Requests at the same time could arrive in the wrong order.
-  selecting = selecting.then(() =>
-    viewer.peek() === to && sendOptions(to, { selected: id ?? null })
-  );
+  selecting = selecting.then(async () => {
+    if (viewer.peek() === to) await sendOptions(to, { selected: id ?? null });
+  });
 }
