@@ -107,11 +107,14 @@ Deno.test({
     const others = page.getByRole("region", { name: /on other nodes$/ });
     const shown = (name: string) =>
       chartOf(page).getByRole("heading", { level: 2, name }).waitFor();
+    // Events confirm that the server has received the selection.
+    await panelOf(page).locator(".event").first().waitFor();
     await others.getByRole("button", { name: /pong west/ }).click();
     await shown("pong");
     assert.match(page.url(), /node=west/);
     await others.getByRole("button", { name: /oven north/ }).waitFor();
     assert.equal(await others.getByText("pong").count(), 0);
+    await panelOf(page).locator(".event").first().waitFor();
     await search(page, "lights");
     await page.getByRole("option", { name: /lights on north/ }).click();
     await shown("lights");

@@ -15,7 +15,7 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { selectActor } from "../support/browser/page.ts";
+import { search, selectActor } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 
 const browser = openBrowser();
@@ -39,7 +39,7 @@ const taskMsMax = 100;
 /** How much the heap may grow after the recording is full. */
 const heapGrowthMax = 1.25;
 
-/** On a busy machine, a minute has time for fewer samples of the heap. */
+/** Minimum number of heap samples, even on a slow machine. */
 const samplesMin = 6;
 
 const lamp: Logic = createMachine({
@@ -104,8 +104,7 @@ Deno.test({
     );
     assert(busy < busyMax, `the page used ${busy} of a core`);
     assert(Math.max(...tasks) < taskMsMax, `tasks took ${tasks} ms`);
-    // Single samples can be 20 % higher than their neighbours. A leak raises both.
-    const growth = Math.min(...heaps.slice(-2)) / heaps[0]!;
+    const growth = heaps.at(-1)! / heaps[0]!;
     assert(growth < heapGrowthMax, `the heap grew: ${heaps}`);
 
     const typing = await typingMs(page, "street3/lamp77");
@@ -145,9 +144,13 @@ async function usageOf(cdp: CDPSession) {
 
 /** The size of the heap in MB, without garbage. */
 async function heapOf(cdp: CDPSession): Promise<number> {
-  await cdp.send("HeapProfiler.collectGarbage");
-  const { usedSize } = await cdp.send("Runtime.getHeapUsage");
-  return usedSize / 1e6;
+  const sizes: number[] = [];
+  // An update between the two commands leaves new garbage.
+  while (sizes.length < 3) {
+    await cdp.send("HeapProfiler.collectGarbage");
+    sizes.push((await cdp.send("Runtime.getHeapUsage")).usedSize);
+  }
+  return Math.min(...sizes) / 1e6;
 }
 
 interface TraceEvent {
@@ -187,8 +190,7 @@ async function longestTaskMs(
 
 /** Median time between a key and its rendered result in the palette, in ms of processor time. */
 async function typingMs(page: Page, text: string): Promise<number> {
-  await page.keyboard.press("Control+K");
-  await page.getByRole("combobox").waitFor();
+  await search(page, "");
   const cdp = await page.context().newCDPSession(page);
   await cdp.send("Performance.enable");
   const times: number[] = [];

@@ -60,6 +60,7 @@ Deno.test({
       `${program.address}?token=token-of-another-program`,
     );
     const { page } = visit;
+    await panelOf(page).getByText("presses").waitFor();
     await page.getByLabel("Open a recording").setInputFiles(path);
     await waitForConnectionState(page, "file");
     await waitForNotification(page, /is open/);
@@ -191,6 +192,7 @@ Deno.test({
     await using visit = await browser.visit(program.address);
     const { page } = visit;
     await selectActor(page, "lamp");
+    await panelOf(page).getByText("presses").waitFor();
     await page.getByLabel("Open a recording").setInputFiles({
       name: "till.rookery.json",
       mimeType: "application/json",

@@ -125,10 +125,9 @@ export class Visit implements AsyncDisposable {
       message.type() === "warning";
     const text = message.text();
     if (!isError || this.#expectedErrors?.test(text)) return;
-    const { url } = message.location();
-    // A selection can still be on its way when the page closes its stream.
-    if (url.includes("/viewers/") && text.includes("status of 404")) return;
-    this.#errors.push(`${message.type()}: ${text} (${url})`);
+    this.#errors.push(
+      `${message.type()}: ${text} (${message.location().url})`,
+    );
   }
 
   #isServed(url: string): boolean {
