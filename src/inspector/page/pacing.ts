@@ -19,7 +19,7 @@ let pauseUntilMs = 0;
 let painting = 0;
 let delayed = 0;
 
-/** Runs an update after the current pause, together with the others that wait. It runs once, however often it was added. */
+/** Queues an update to run after the current pause. Queuing the same function again has no effect. */
 export function scheduleUpdate(update: () => void): void {
   if (waiting.size === 0) setTimeout(runUpdates);
   waiting.add(update);

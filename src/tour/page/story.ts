@@ -93,7 +93,7 @@ node.spawn("grinder", grinder, {
       // A hidden or busy page can miss the time in which south is dead.
       result: (now, before) =>
         startsOf(now, "south") > startsOf(before, "south")
-          ? "south was gone for a while. It has started again, with its grinder."
+          ? "south has restarted, and the grinder is running again."
           : knowers(now, "south") === 0
           ? "north and west know that south is gone. It starts again in 9 s, with its grinder."
           : undefined,

@@ -5,6 +5,7 @@
  */
 import { effect, type Signal, signal } from "@preact/signals";
 import type { Frame } from "../../watch/frame.ts";
+import { scheduleUpdate } from "../pacing.ts";
 import { Recording } from "./recording.ts";
 
 /** Minimum time between two changes of {@linkcode growth}, in ms. Frames arrive more often. */
@@ -86,10 +87,10 @@ export function goAlong(
 export function record(frame: Frame, bytes?: number): void {
   recording.peek().push(frame, bytes);
   news.value++;
-  pending ??= setTimeout(() => {
+  pending ??= setTimeout(scheduleUpdate, growthMs, () => {
     pending = undefined;
     growth.value++;
-  }, growthMs);
+  });
 }
 
 /** Starts a new recording, because the page shows another system from now on. */
