@@ -33,6 +33,7 @@ Deno.test({
     await using visit = await browser.visit(address, { expectedErrors });
     const { page } = visit;
     await selectActor(page, "rooms/cellar");
+    await panelOf(page).getByText("presses").waitFor();
     first.at("rooms/cellar").send({ type: "press" });
     await waitForState(page, "rooms/cellar", "on");
     await first[Symbol.asyncDispose]();
@@ -61,6 +62,9 @@ Deno.test({
     await using visit = await browser.visit(loginAddress, { expectedErrors });
     const { page } = visit;
     await selectActor(page, "http/server");
+    // Otherwise, the selection could reach the restarted node.
+    await panelOf(page).locator(".context").filter({ hasNotText: "Loading…" })
+      .waitFor();
     await first[Symbol.asyncDispose]();
 
     await using _second = await startInspectedNode({}, port);
