@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { addressOf, callFunction, ProcessHandle } from "./remote_actor.ts";
+import {
+  addressOf,
+  callFunction,
+  ProcessHandle,
+} from "./erlang/remote_actor.ts";
 import {
   ActorError,
   type Actors,
@@ -13,7 +17,7 @@ import {
   type RemoteActor,
   type SpawnOptions,
 } from "../api/erlang.ts";
-import { SpawnedActor, type StartOptions } from "./local_actor.ts";
+import { SpawnedActor, type StartOptions } from "./erlang/local_actor.ts";
 import type { Handles } from "./typed/actor_handle.ts";
 import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import type { RecipientEnd } from "../protocol/messaging/recipient.ts";
@@ -30,7 +34,7 @@ import {
 } from "../otp/mod.ts";
 import type { SupervisorOptions } from "../api/actors.ts";
 import { ProcessAccess } from "./access.ts";
-import { ScopedGroups } from "./groups.ts";
+import { ScopedGroups } from "./erlang/groups.ts";
 import { processLogic } from "./logic.ts";
 import { Supervisors } from "./supervisors.ts";
 import { reasonOfCrash } from "../protocol/distribution/exit.ts";

@@ -5,7 +5,7 @@
  * @module
  */
 import { DistributionError } from "../api/distribution.ts";
-import type { EmittedInDistribution } from "./distribution_events.ts";
+import type { EmittedInDistribution } from "./cluster/distribution_events.ts";
 import {
   actorsChild,
   distributionChild,
@@ -31,9 +31,9 @@ import type { ProcessAccess } from "./access.ts";
 import type { ResolvedDistribution } from "../protocol/distribution/settings.ts";
 import { processesPath, RunningActors, unconnectedCreation } from "./actors.ts";
 import type { ClusterActors } from "./typed/typed_actors.ts";
-import { RunningDistribution } from "./distribution.ts";
-import { GlobalNames, globalNamesPort } from "./global_names.ts";
-import { Mesh } from "./mesh.ts";
+import { RunningDistribution } from "./cluster/distribution.ts";
+import { GlobalNames, globalNamesPort } from "./erlang/global_names.ts";
+import { Mesh } from "./cluster/mesh.ts";
 
 interface NodeProcessesParts<Typed> {
   readonly settings: Pick<ResolvedSettings, "distribution">;

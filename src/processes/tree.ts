@@ -45,8 +45,8 @@ import {
 import { flagsOf } from "../wire/distribution/mod.ts";
 import { processesMachine } from "../../actors/distribution/processes.ts";
 import type { ProcessAccess } from "./access.ts";
-import { lookupIn } from "./lookups.ts";
-import { type Mesh, meshMs } from "./mesh.ts";
+import { lookupIn } from "./cluster/lookups.ts";
+import { type Mesh, meshMs } from "./cluster/mesh.ts";
 
 /** System ids of the distribution's actors. */
 export const distributionPaths = {

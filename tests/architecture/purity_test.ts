@@ -32,8 +32,8 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/api/durable.ts": "another version of a machine wrote a stored context",
   "src/durable/handle.ts": "src/api/durable.ts has the types",
   "src/processes/typed/actor_handle.ts": "src/api/actors.ts has the types",
-  "src/processes/pubsub.ts": "src/api/erlang_events.ts has the types",
-  "src/processes/typed/erlang_process.ts":
+  "src/processes/erlang/pubsub.ts": "src/api/erlang_events.ts has the types",
+  "src/processes/erlang/erlang_process.ts":
     "src/api/erlang_events.ts has the types",
   "src/protocol/erlang/term_type.ts":
     "a description has fields of different types",

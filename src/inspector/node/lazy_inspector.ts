@@ -11,7 +11,7 @@ import {
   type LifecycleEvent,
 } from "../../otp/mod.ts";
 import type { ProcessAccess } from "../../processes/access.ts";
-import { SpawnedActor } from "../../processes/local_actor.ts";
+import { SpawnedActor } from "../../processes/erlang/local_actor.ts";
 import { reasonOfCrash } from "../../protocol/distribution/exit.ts";
 import { reason } from "../../protocol/distribution/route.ts";
 import type { Term } from "../../wire/etf/mod.ts";

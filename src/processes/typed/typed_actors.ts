@@ -31,12 +31,12 @@ import type { LocalActor } from "../../api/erlang.ts";
 import type { Node } from "../../api/node.ts";
 import type { ProcessAccess } from "../access.ts";
 import type { RunningActors } from "../actors.ts";
-import { offerFunctions } from "../offered_functions.ts";
+import { offerFunctions } from "../erlang/offered_functions.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
-import { PubSubAdapter, pubsubOf } from "../pubsub.ts";
+import { PubSubAdapter, pubsubOf } from "../erlang/pubsub.ts";
 import { processLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
-import { ErlangProcessHandle } from "./erlang_process.ts";
+import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
 
 type Options = SpawnOptions<any, AnyActorLogic> & { readonly input?: unknown };

@@ -42,7 +42,7 @@ export class Functions {
   ) {
     this.#route = route;
     this.#numbering = numbering;
-    // Other Rookery nodes find the cluster with it: see src/processes/mesh.ts.
+    // Other Rookery nodes find the cluster with it: see src/processes/cluster/mesh.ts.
     this.define("erlang", "nodes", (args, done) => {
       if (args.length > 0) {
         return done({ ok: false, reason: new Atom("badarg") });

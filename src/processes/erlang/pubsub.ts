@@ -7,11 +7,11 @@
  * @module
  */
 import { fromTransition } from "xstate";
-import { ActorError } from "../api/actor_error.ts";
-import type { PubSub } from "../api/erlang_events.ts";
-import type { ActorEvent } from "../protocol/distribution/actor_event.ts";
-import { sendable } from "../protocol/distribution/sendable.ts";
-import type { EventTerms } from "../protocol/erlang/event_terms.ts";
+import { ActorError } from "../../api/actor_error.ts";
+import type { PubSub } from "../../api/erlang_events.ts";
+import type { ActorEvent } from "../../protocol/distribution/actor_event.ts";
+import { sendable } from "../../protocol/distribution/sendable.ts";
+import type { EventTerms } from "../../protocol/erlang/event_terms.ts";
 import {
   Atom,
   type Encodable,
@@ -20,9 +20,9 @@ import {
   type Term,
   text,
   Tuple,
-} from "../wire/etf/mod.ts";
-import type { RunningActors } from "./actors.ts";
-import { processLogic } from "./logic.ts";
+} from "../../wire/etf/mod.ts";
+import type { RunningActors } from "../actors.ts";
+import { processLogic } from "../logic.ts";
 
 /** The scope of all groups of Phoenix.PubSub. */
 const scope = "Elixir.Phoenix.PubSub";

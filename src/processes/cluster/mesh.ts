@@ -6,10 +6,10 @@
  *
  * @module
  */
-import type { Lookup } from "../ports/lookup_port.ts";
-import { Atom, type Term, Tuple } from "../wire/etf/mod.ts";
-import type { World } from "../ports/world.ts";
-import type { ProcessAccess } from "./access.ts";
+import type { Lookup } from "../../ports/lookup_port.ts";
+import { Atom, type Term, Tuple } from "../../wire/etf/mod.ts";
+import type { World } from "../../ports/world.ts";
+import type { ProcessAccess } from "../access.ts";
 
 /** Time limit of a question, in ms. */
 const answerMs = 5_000;

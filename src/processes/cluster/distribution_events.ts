@@ -3,12 +3,12 @@
  *
  * @module
  */
-import type { ConnectionsNotification } from "../../actors/distribution/connections_events.ts";
-import type { DiscoveryNotification } from "../../actors/distribution/discovery.ts";
-import type { EpmdNotification } from "../../actors/distribution/epmd.ts";
-import type { ListenerNotification } from "../../actors/distribution/listener.ts";
-import type { DistributionNotification } from "../api/distribution.ts";
-import { adviceFor } from "../protocol/advice.ts";
+import type { ConnectionsNotification } from "../../../actors/distribution/connections_events.ts";
+import type { DiscoveryNotification } from "../../../actors/distribution/discovery.ts";
+import type { EpmdNotification } from "../../../actors/distribution/epmd.ts";
+import type { ListenerNotification } from "../../../actors/distribution/listener.ts";
+import type { DistributionNotification } from "../../api/distribution.ts";
+import { adviceFor } from "../../protocol/advice.ts";
 
 export type EmittedInDistribution =
   | ConnectionsNotification

@@ -9,16 +9,16 @@ import {
   type LocalActor,
   type RemoteActor,
   type SpawnOptions,
-} from "../api/erlang.ts";
-import type { StandardSchema } from "../api/actors.ts";
-import type { EventTerms } from "../protocol/erlang/event_terms.ts";
-import type { RecipientEnd } from "../protocol/messaging/recipient.ts";
-import type { AnyRef } from "../otp/mod.ts";
-import type { ProcessAccess } from "./access.ts";
-import type { Groups } from "../protocol/distribution/groups.ts";
-import type { LocalProcess } from "../protocol/distribution/process_table.ts";
-import type { NamedProcess } from "../protocol/distribution/route.ts";
-import { sendable } from "../protocol/distribution/sendable.ts";
+} from "../../api/erlang.ts";
+import type { StandardSchema } from "../../api/actors.ts";
+import type { EventTerms } from "../../protocol/erlang/event_terms.ts";
+import type { RecipientEnd } from "../../protocol/messaging/recipient.ts";
+import type { AnyRef } from "../../otp/mod.ts";
+import type { ProcessAccess } from "../access.ts";
+import type { Groups } from "../../protocol/distribution/groups.ts";
+import type { LocalProcess } from "../../protocol/distribution/process_table.ts";
+import type { NamedProcess } from "../../protocol/distribution/route.ts";
+import { sendable } from "../../protocol/distribution/sendable.ts";
 import { ProcessHandle } from "./remote_actor.ts";
 import {
   type Encodable,
@@ -26,7 +26,7 @@ import {
   type Reference,
   type Term,
   termKey,
-} from "../wire/etf/mod.ts";
+} from "../../wire/etf/mod.ts";
 
 type Other = Pid | LocalActor;
 

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { NodeView } from "../api/node.ts";
-import { getOrInsert } from "../wire/built_ins.ts";
+import type { NodeView } from "../../api/node.ts";
+import { getOrInsert } from "../../wire/built_ins.ts";
 import {
   distributionNotificationsOf,
   type EmittedInDistribution,
@@ -14,28 +14,28 @@ import {
 import {
   DistributionError,
   type DistributionNotification,
-} from "../api/distribution.ts";
-import { distributionPaths } from "./tree.ts";
+} from "../../api/distribution.ts";
+import { distributionPaths } from "../tree.ts";
 import {
   SocketChanges,
   type SocketRefusal,
-} from "../protocol/socket_changes.ts";
-import { type AnyRef, restartChild } from "../otp/mod.ts";
+} from "../../protocol/socket_changes.ts";
+import { type AnyRef, restartChild } from "../../otp/mod.ts";
 import {
   actorsToRestart,
   type RestartedActor,
-} from "../protocol/distribution/difference.ts";
-import { explanationOf, refusalText } from "../protocol/advice.ts";
-import { Dialing } from "../protocol/distribution/dialing.ts";
-import { hostOf } from "../protocol/distribution/allow.ts";
-import type { ConnectionStore } from "../protocol/distribution/connection_store.ts";
+} from "../../protocol/distribution/difference.ts";
+import { explanationOf, refusalText } from "../../protocol/advice.ts";
+import { Dialing } from "../../protocol/distribution/dialing.ts";
+import { hostOf } from "../../protocol/distribution/allow.ts";
+import type { ConnectionStore } from "../../protocol/distribution/connection_store.ts";
 import {
   listenPort,
   type ResolvedDistribution,
-} from "../protocol/distribution/settings.ts";
+} from "../../protocol/distribution/settings.ts";
 import type { Mesh } from "./mesh.ts";
-import { reasonOf } from "../protocol/reason.ts";
-import { isNodeName } from "../wire/node_name.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { isNodeName } from "../../wire/node_name.ts";
 
 type ConnectAnswer = boolean | "ignored";
 

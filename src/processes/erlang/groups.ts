@@ -7,13 +7,13 @@ import {
   ActorError,
   type LocalActor,
   type ProcessGroups,
-} from "../api/erlang.ts";
+} from "../../api/erlang.ts";
 import { SpawnedActor } from "./local_actor.ts";
-import type { ProcessAccess } from "./access.ts";
-import type { GroupChange } from "../protocol/distribution/effects.ts";
-import type { Groups } from "../protocol/distribution/groups.ts";
-import { sendable } from "../protocol/distribution/sendable.ts";
-import type { Encodable, Pid, Term } from "../wire/etf/mod.ts";
+import type { ProcessAccess } from "../access.ts";
+import type { GroupChange } from "../../protocol/distribution/effects.ts";
+import type { Groups } from "../../protocol/distribution/groups.ts";
+import { sendable } from "../../protocol/distribution/sendable.ts";
+import type { Encodable, Pid, Term } from "../../wire/etf/mod.ts";
 
 type Actors = LocalActor | readonly LocalActor[];
 

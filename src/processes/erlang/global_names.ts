@@ -6,10 +6,10 @@
  *
  * @module
  */
-import { fromPort, type Logic } from "../otp/mod.ts";
-import type { World } from "../ports/world.ts";
-import { Atom, format, isAtom, Pid, type Term } from "../wire/etf/mod.ts";
-import type { ProcessAccess } from "./access.ts";
+import { fromPort, type Logic } from "../../otp/mod.ts";
+import type { World } from "../../ports/world.ts";
+import { Atom, format, isAtom, Pid, type Term } from "../../wire/etf/mod.ts";
+import type { ProcessAccess } from "../access.ts";
 import { callFunction } from "./remote_actor.ts";
 
 /** Time between checks, in ms. */

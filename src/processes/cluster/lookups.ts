@@ -3,21 +3,24 @@
  *
  * @module
  */
-import type { Lookup } from "../ports/lookup_port.ts";
-import { listEpmdNames } from "../ports/distribution/epmd_names.ts";
-import { getText } from "../ports/tcp/get_text.ts";
-import type { LookupEvent, World } from "../ports/world.ts";
-import { causeOf } from "../protocol/advice.ts";
-import { hostOf } from "../protocol/distribution/allow.ts";
+import type { Lookup } from "../../ports/lookup_port.ts";
+import { listEpmdNames } from "../../ports/distribution/epmd_names.ts";
+import { getText } from "../../ports/tcp/get_text.ts";
+import type { LookupEvent, World } from "../../ports/world.ts";
+import { causeOf } from "../../protocol/advice.ts";
+import { hostOf } from "../../protocol/distribution/allow.ts";
 import {
   nodesAt,
   type NodeSource,
   others,
   type PodQuery,
-} from "../protocol/distribution/node_sources.ts";
-import { endpointsPath, nodesInPods } from "../protocol/distribution/pods.ts";
-import { reasonOf } from "../protocol/reason.ts";
-import { isNodeName } from "../wire/node_name.ts";
+} from "../../protocol/distribution/node_sources.ts";
+import {
+  endpointsPath,
+  nodesInPods,
+} from "../../protocol/distribution/pods.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { isNodeName } from "../../wire/node_name.ts";
 
 interface LookupParts {
   readonly world: Pick<World, "clock" | "tcp" | "dns" | "readFile">;

@@ -8,16 +8,16 @@ import {
   type CallOptions,
   type Monitor,
   type RemoteActor,
-} from "../api/erlang.ts";
-import type { ProcessAccess } from "./access.ts";
-import type { Down, Outcome } from "../protocol/distribution/effects.ts";
-import { badRpcOf } from "../protocol/distribution/system_processes.ts";
+} from "../../api/erlang.ts";
+import type { ProcessAccess } from "../access.ts";
+import type { Down, Outcome } from "../../protocol/distribution/effects.ts";
+import { badRpcOf } from "../../protocol/distribution/system_processes.ts";
 import {
   type Address,
   type NamedProcess,
   nodeOf,
-} from "../protocol/distribution/route.ts";
-import { sendable } from "../protocol/distribution/sendable.ts";
+} from "../../protocol/distribution/route.ts";
+import { sendable } from "../../protocol/distribution/sendable.ts";
 import {
   Atom,
   type Encodable,
@@ -25,8 +25,8 @@ import {
   type Pid,
   type Term,
   Tuple,
-} from "../wire/etf/mod.ts";
-import { isNodeName } from "../wire/node_name.ts";
+} from "../../wire/etf/mod.ts";
+import { isNodeName } from "../../wire/node_name.ts";
 
 /** Default time limit of a call, in ms; the same as for `GenServer.call/2`. */
 const callTimeoutMs = 5_000;

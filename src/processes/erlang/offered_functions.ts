@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { FunctionModules } from "../api/erlang_events.ts";
-import { reasonOfCrash } from "../protocol/distribution/exit.ts";
-import type { FunctionOutcome } from "../protocol/distribution/functions.ts";
-import { sendable } from "../protocol/distribution/sendable.ts";
-import { plainValue } from "../protocol/erlang/plain_value.ts";
-import type { Encodable, Term } from "../wire/etf/mod.ts";
-import type { ProcessAccess } from "./access.ts";
+import type { FunctionModules } from "../../api/erlang_events.ts";
+import { reasonOfCrash } from "../../protocol/distribution/exit.ts";
+import type { FunctionOutcome } from "../../protocol/distribution/functions.ts";
+import { sendable } from "../../protocol/distribution/sendable.ts";
+import { plainValue } from "../../protocol/erlang/plain_value.ts";
+import type { Encodable, Term } from "../../wire/etf/mod.ts";
+import type { ProcessAccess } from "../access.ts";
 
 type Offered = (...args: unknown[]) => unknown;
 
