@@ -22,9 +22,9 @@
  * @module
  */
 export type { HostOptions, StoredState } from "../api/durable.ts";
-export { effectId } from "./effect_id.ts";
-export { MemoryStore } from "./memory_store.ts";
-export { type PostgresPool } from "./postgres_pool.ts";
-export { PostgresStore } from "./postgres_store.ts";
-export { SqliteStore, type SqliteStoreOptions } from "./sqlite_store.ts";
-export type * from "./store.ts";
+export { effectId } from "./machine/effect_id.ts";
+export { MemoryStore } from "./store/memory_store.ts";
+export { type PostgresPool } from "./store/postgres_pool.ts";
+export { PostgresStore } from "./store/postgres_store.ts";
+export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
+export type * from "../ports/store.ts";

@@ -23,14 +23,18 @@ import type { Clock, World } from "../ports/world.ts";
 import { format, type Pid, type Term } from "../wire/etf/mod.ts";
 import type { NodeNotification } from "../api/events.ts";
 import type { LocalActor } from "../api/erlang.ts";
-import { DurableHandle, type DurableHandles, reportDrop } from "./handle.ts";
-import { DurableHost, SCAN_MS } from "./host.ts";
-import { hostedType } from "./hosted_type.ts";
-import { NodeStore } from "./node_store.ts";
-import { eventOf } from "./problem_event.ts";
-import { Mailer, type MailFailure } from "./mail.ts";
-import { type Batch, type Outcome, partsOf } from "./message.ts";
-import type { DurableStore } from "./store.ts";
+import {
+  DurableHandle,
+  type DurableHandles,
+  reportDrop,
+} from "./client/handle.ts";
+import { DurableHost, SCAN_MS } from "./host/host.ts";
+import { hostedType } from "./machine/hosted_type.ts";
+import { NodeStore } from "./store/node_store.ts";
+import { eventOf } from "./host/problem_event.ts";
+import { Mailer, type MailFailure } from "./client/mail.ts";
+import { type Batch, type Outcome, partsOf } from "./record/message.ts";
+import type { DurableStore } from "../ports/store.ts";
 
 /** Longest id, which databases can index. */
 const ID_CHARS_MAX = 512;

@@ -93,7 +93,7 @@ async function bundle(): Promise<readonly string[]> {
     entryPoints: {
       ...Object.fromEntries(modules.map(({ file, source }) => [file, source])),
       command: "main.ts",
-      sqlite_worker: "src/durable/sqlite_worker.ts",
+      sqlite_worker: "src/durable/store/sqlite_worker.ts",
     },
     outdir: target.pathname,
     bundle: true,

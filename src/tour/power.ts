@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { DurableStore } from "../durable/store.ts";
+import type { DurableStore } from "../ports/store.ts";
 import type { Clock } from "../ports/world.ts";
 
 export class Power {

@@ -113,7 +113,7 @@ Deno.test("a program loads nothing at the start that few nodes use", () => {
       "src/http/rest.ts",
       "src/inspector/node/inspector.ts",
       "src/ports/http/server.ts",
-      "src/durable/open_store.ts",
+      "src/durable/store/open_store.ts",
       "src/metrics/open_telemetry.ts",
     ]
   ) {
@@ -165,7 +165,7 @@ const shims = filesUnder(["src/tour/page/shims"])
   .map((path) => path.split("/").at(-1)!.replace(".ts", "")).sort();
 
 /** Stores on a disk or a server, which the tour's build leaves out. */
-const storesElsewhere = "src/durable/open_store.ts";
+const storesElsewhere = "src/durable/store/open_store.ts";
 
 /** The files and packages that are loaded together with a file, by static imports. With `later`, also by others. */
 function loadedBy(entry: string, { later = false } = {}): readonly string[] {

@@ -15,7 +15,7 @@ interface Layer {
 /** Interfaces of everything that does I/O. Every folder may import them. */
 export const interfaces: readonly string[] = [
   "src/ports/world.ts",
-  "src/durable/store.ts",
+  "src/ports/store.ts",
 ];
 
 /**
@@ -203,17 +203,17 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const exceptions: Readonly<
   Record<string, Layer & { readonly because: string }>
 > = {
-  "src/durable/postgres_pool.ts": {
+  "src/durable/store/postgres_pool.ts": {
     ours: [],
     packages: ["node:process", "pg"],
     because: "it is the only file that uses the driver of PostgreSQL",
   },
-  "src/durable/sqlite_store.ts": {
+  "src/durable/store/sqlite_store.ts": {
     ours: [],
     packages: ["node:worker_threads"],
     because: "a disk sync must not block the event loop",
   },
-  "src/durable/sqlite_worker.ts": {
+  "src/durable/store/sqlite_worker.ts": {
     ours: [],
     packages: ["node:sqlite", "node:worker_threads"],
     because: "it is the only file that uses SQLite",

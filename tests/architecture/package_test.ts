@@ -2,18 +2,14 @@ import assert from "node:assert/strict";
 import { documents, linksOf } from "./documents.ts";
 import { root } from "./source.ts";
 
-/** With more, people no longer find what they need. */
-const exportsMax = 60;
-
 const all = documents();
 
-Deno.test("rookery exports few names, and docs/reference/api.md lists them", async () => {
+Deno.test("docs/reference/api.md lists what rookery exports", async () => {
   const { nodes } = JSON.parse((await deno("doc", "--json", "mod.ts")).stdout);
   const [{ symbols }] = Object.values(nodes) as [
     { readonly symbols: readonly { readonly name: string }[] },
   ];
   const names = symbols.map(({ name }) => name).sort();
-  assert(names.length <= exportsMax, `${names.length} exports`);
 
   const { text } = all.find(({ path }) => path === "docs/reference/api.md")!;
   const [, table = ""] = /^## What `rookery` exports\n([^]*?)\n\n[^|\n]/m

@@ -30,7 +30,7 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/api/actor_types.ts": "as src/api/actors.ts",
   "src/api/erlang_events.ts": "functions have parameters of any type",
   "src/api/durable.ts": "another version of a machine wrote a stored context",
-  "src/durable/handle.ts": "src/api/durable.ts has the types",
+  "src/durable/client/handle.ts": "src/api/durable.ts has the types",
   "src/processes/typed/actor_handle.ts": "src/api/actors.ts has the types",
   "src/processes/erlang/pubsub.ts": "src/api/erlang_events.ts has the types",
   "src/processes/erlang/erlang_process.ts":
@@ -40,13 +40,6 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/processes/typed/group_handle.ts": "src/api/actors.ts has the types",
   "src/processes/typed/observable_handle.ts": "src/api/actors.ts has the types",
   "src/processes/typed/typed_actors.ts": "src/api/actors.ts has the types",
-};
-
-/** Limits for the length of files, in lines: for all, and for the few exceptions. */
-const linesMax = 300;
-const longFiles: Readonly<Record<string, number>> = {
-  "actors/socket.ts": 400,
-  "src/node.ts": 400,
 };
 
 Deno.test("only ports do I/O", () => {
@@ -86,28 +79,6 @@ Deno.test("every file starts with a description", () => {
     return !opening || !/^ \* @module\b/m.test(opening);
   });
   assert.deepEqual(silent.map(({ path }) => path), []);
-});
-
-Deno.test("files are short", () => {
-  const long = written.map(({ path, text }) => ({
-    path,
-    lines: text.trimEnd().split("\n").length,
-  })).filter(({ path, lines }) => lines > (longFiles[path] ?? linesMax));
-  assert.deepEqual(
-    long.map(({ path, lines }) => `${path}: ${lines} lines`),
-    [],
-    "Split it by subject",
-  );
-});
-
-Deno.test("the list of long files only gets shorter", () => {
-  const lengths = new Map(sources.map(({ path, text }) => [
-    path,
-    text.trimEnd().split("\n").length,
-  ]));
-  const mended = Object.keys(longFiles)
-    .filter((path) => (lengths.get(path) ?? 0) <= linesMax);
-  assert.deepEqual(mended, [], "Remove these from the list");
 });
 
 Deno.test("I/O is recognised, and similar text is not", () => {

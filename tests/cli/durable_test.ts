@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createMachine, fromPromise } from "xstate";
 import { SqliteStore } from "rookery/durable";
-import type { Append } from "../../src/durable/store.ts";
+import type { Append } from "../../src/ports/store.ts";
 import { World } from "../durable/world.ts";
 import { ran } from "./client_world.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { groupAppends } from "../../src/durable/grouped_appends.ts";
-import type { Append } from "../../src/durable/store.ts";
+import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
+import type { Append } from "../../src/ports/store.ts";
 import { appendOf } from "./store_conformance.ts";
 
 /** A store that records its groups and refuses outdated appends. It fails for actors whose key is `bad`. */

@@ -7,9 +7,9 @@
 import { assign, fromPromise, sendTo, setup } from "xstate";
 import { reply } from "rookery";
 import { effectId } from "rookery/durable";
-import { MemoryStore } from "../../src/durable/memory_store.ts";
-import type { Batch, Outcome } from "../../src/durable/message.ts";
-import type { Append, DurableStore } from "../../src/durable/store.ts";
+import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import type { Batch, Outcome } from "../../src/durable/record/message.ts";
+import type { Append, DurableStore } from "../../src/ports/store.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import { mortalClock, mortalStore, Ref, TestNode, type View } from "./world.ts";
 

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import type { MemoryStore } from "../../src/durable/memory_store.ts";
-import type { DurableStore, StoredActor } from "../../src/durable/store.ts";
+import type { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import type { DurableStore, StoredActor } from "../../src/ports/store.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { type Mutation, violationsOf } from "./model.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { MemoryStore } from "../../src/durable/memory_store.ts";
-import { openStore } from "../../src/durable/open_store.ts";
-import { SqliteStore } from "../../src/durable/sqlite_store.ts";
+import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { openStore } from "../../src/durable/store/open_store.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
 import { freePort } from "../support/free_port.ts";
 
 Deno.test("a path opens a SQLite file", async () => {

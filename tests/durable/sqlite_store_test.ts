@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
-import { SqliteStore } from "../../src/durable/sqlite_store.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
 import { needs } from "../support/needs.ts";
 import { appendOf, testStore } from "./store_conformance.ts";
 

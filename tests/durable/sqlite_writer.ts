@@ -4,8 +4,8 @@
  *
  * @module
  */
-import { groupAppends } from "../../src/durable/grouped_appends.ts";
-import { SqliteStore } from "../../src/durable/sqlite_store.ts";
+import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
 import { appendOf } from "./store_conformance.ts";
 
 const store = new SqliteStore(Deno.args[0]!);

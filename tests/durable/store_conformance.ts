@@ -4,13 +4,13 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { groupAppends } from "../../src/durable/grouped_appends.ts";
+import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
 import type {
   Append,
   DurableStore,
   ListQuery,
   StoreOptions,
-} from "../../src/durable/store.ts";
+} from "../../src/ports/store.ts";
 
 /** Two stores on one database, as two nodes have them; both are open. */
 export interface StorePair extends AsyncDisposable {

@@ -5,19 +5,19 @@
  */
 import assert from "node:assert/strict";
 import type { AnyActorRef, AnyStateMachine } from "xstate";
-import type { HostedType } from "../../src/durable/activation_host.ts";
-import { DurableHost } from "../../src/durable/host.ts";
-import { MemoryStore } from "../../src/durable/memory_store.ts";
-import { versionOf } from "../../src/durable/machine_version.ts";
-import { Mailer } from "../../src/durable/mail.ts";
+import type { HostedType } from "../../src/durable/machine/hosted_type.ts";
+import { DurableHost } from "../../src/durable/host/host.ts";
+import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { versionOf } from "../../src/durable/machine/machine_version.ts";
+import { Mailer } from "../../src/durable/client/mail.ts";
 import {
   type Batch,
   type Message,
   type Outcome,
   partsOf,
   valueOf,
-} from "../../src/durable/message.ts";
-import type { Append, DurableStore } from "../../src/durable/store.ts";
+} from "../../src/durable/record/message.ts";
+import type { Append, DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
@@ -26,7 +26,7 @@ import {
   encodeValue,
   type References,
 } from "../../src/wire/values/encode.ts";
-import type { SentEvent } from "../../src/durable/message.ts";
+import type { SentEvent } from "../../src/durable/record/message.ts";
 
 export interface Event {
   readonly type: string;

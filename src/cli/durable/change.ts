@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { deletionOf, isDeleted } from "../../durable/deletion.ts";
-import { retryOf } from "../../durable/retry.ts";
-import type { Append, DurableStore, StoredActor } from "../../durable/store.ts";
+import { deletionOf, isDeleted } from "../../durable/record/deletion.ts";
+import { retryOf } from "../../durable/record/retry.ts";
+import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { RetryOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";

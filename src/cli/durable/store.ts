@@ -4,8 +4,8 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import { openStore } from "../../durable/open_store.ts";
-import type { DurableStore } from "../../durable/store.ts";
+import { openStore } from "../../durable/store/open_store.ts";
+import type { DurableStore } from "../../ports/store.ts";
 import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/reason.ts";
 import { readSecret, UsageError } from "../options/secret.ts";

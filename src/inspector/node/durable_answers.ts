@@ -4,12 +4,15 @@
  * @module
  */
 import { createActor } from "xstate";
-import type { HostedType } from "../../durable/activation_host.ts";
-import { partsOf } from "../../durable/message.ts";
-import { decodeRecord, type StoredRecord } from "../../durable/record.ts";
-import { parkedReason } from "../../durable/retry.ts";
-import type { DurableStore, Listed, StoredActor } from "../../durable/store.ts";
-import { fitState } from "../../durable/stored_fit.ts";
+import type { HostedType } from "../../durable/machine/hosted_type.ts";
+import { partsOf } from "../../durable/record/message.ts";
+import {
+  decodeRecord,
+  type StoredRecord,
+} from "../../durable/record/record.ts";
+import { parkedReason } from "../../durable/record/retry.ts";
+import type { DurableStore, Listed, StoredActor } from "../../ports/store.ts";
+import { fitState } from "../../durable/machine/stored_fit.ts";
 import type { Logic } from "../../otp/mod.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import { reasonOf } from "../../protocol/reason.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import * as v from "valibot";
-import type { DurableStore } from "../../durable/store.ts";
+import type { DurableStore } from "../../ports/store.ts";
 import { isNodeName } from "../../wire/node_name.ts";
 import type { Secret } from "../../wire/secret.ts";
 import {

@@ -13,7 +13,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     `export const pageScript="",pageCommon="",pageViews="",pageHtml="",pageStyle="",pageIcon="",elkWorker="";`,
   ],
   [
-    /\/durable\/open_store\.ts$/,
+    /\/durable\/store\/open_store\.ts$/,
     `export function openStore() { throw new Error("Browsers have no such store"); }`,
   ],
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
-import { hostedType } from "../../../src/durable/hosted_type.ts";
+import { hostedType } from "../../../src/durable/machine/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
 import {
   type DurableActor,

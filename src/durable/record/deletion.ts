@@ -4,7 +4,7 @@
  * @module
  */
 import type { Bookkeeping } from "./record.ts";
-import type { Append, DurableStore, StoredActor } from "./store.ts";
+import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 
 /** Actors that are deleted at once. */
 const PAGE = 500;

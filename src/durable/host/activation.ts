@@ -6,12 +6,12 @@
  *
  * @module
  */
-import type { AnyEvent } from "./xstate_internals.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
 import type { ActivationHost, Problem } from "./activation_host.ts";
 import { Inbox, type Item, OpenBatch } from "./inbox.ts";
 import { LoadedActor } from "./loaded_actor.ts";
-import { type Batch, type Outcome, TryAgain } from "./message.ts";
-import type { Append, StoredActor } from "./store.ts";
+import { type Batch, type Outcome, TryAgain } from "../record/message.ts";
+import type { Append, StoredActor } from "../../ports/store.ts";
 import { Watchers } from "./watchers.ts";
 
 export class Activation {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Append, DurableStore } from "./store.ts";
+import type { Append, DurableStore } from "../../ports/store.ts";
 
 /** Limits of one transaction, which keep its duration and the size of its message small. */
 export interface GroupLimits {

@@ -6,7 +6,7 @@
 import { PostgresStore } from "./postgres_store.ts";
 import type { PostgresPool } from "./postgres_pool.ts";
 import { SqliteStore } from "./sqlite_store.ts";
-import type { DurableStore, StoreOptions } from "./store.ts";
+import type { DurableStore, StoreOptions } from "../../ports/store.ts";
 
 /**
  * A path of a SQLite file, a URL that starts with `postgres://`, a pool of the npm package `pg`, or a store of your own.

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Clock } from "../ports/world.ts";
+import type { Clock } from "../../ports/world.ts";
 
 export class Pauses {
   readonly #clock: Clock;

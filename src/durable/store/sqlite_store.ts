@@ -15,7 +15,7 @@ import {
   type DurableStore,
   historyDefault,
   type StoreOptions,
-} from "./store.ts";
+} from "../../ports/store.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
 
 interface Call extends PromiseWithResolvers<unknown> {

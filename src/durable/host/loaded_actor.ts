@@ -4,26 +4,33 @@
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
-import { encodeValue } from "../wire/values/encode.ts";
-import type { HostedType, Input, LoadedActorHost } from "./activation_host.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
+import type { HostedType } from "../machine/hosted_type.ts";
+import type { Input } from "../machine/held_actor.ts";
+import type { LoadedActorHost } from "./activation_host.ts";
 import {
   afterFailure,
   isBackingOff,
   nextAttemptMs,
   TRYING,
-} from "./failures.ts";
-import { tombstoneOf, withoutAnswers } from "./deletion.ts";
-import { HeldActor } from "./held_actor.ts";
-import type { AnyEvent } from "./xstate_internals.ts";
-import { stateText } from "./machine_nodes.ts";
+} from "../record/failures.ts";
+import { tombstoneOf, withoutAnswers } from "../record/deletion.ts";
+import { HeldActor } from "../machine/held_actor.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
+import { stateText } from "../machine/machine_nodes.ts";
 import {
   decodeEvent,
   type Message,
   type Outcome,
   partsOf,
   type SentEvent,
-} from "./message.ts";
-import { failure, Request, type Slot, snapshotOutcome } from "./replies.ts";
+} from "../record/message.ts";
+import {
+  failure,
+  Request,
+  type Slot,
+  snapshotOutcome,
+} from "../record/replies.ts";
 import {
   addOutgoing,
   type Bookkeeping,
@@ -37,9 +44,9 @@ import {
   removeOutgoing,
   repeated,
   type Sent,
-} from "./record.ts";
-import type { Append, Step, StoredActor } from "./store.ts";
-import { fitState } from "./stored_fit.ts";
+} from "../record/record.ts";
+import type { Append, Step, StoredActor } from "../../ports/store.ts";
+import { fitState } from "../machine/stored_fit.ts";
 
 export class LoadedActor {
   readonly #id: string;

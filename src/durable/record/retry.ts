@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { stateText } from "./machine_nodes.ts";
+import { stateText } from "../machine/machine_nodes.ts";
 import type { Bookkeeping } from "./record.ts";
-import type { Append, StoredActor } from "./store.ts";
+import type { Append, StoredActor } from "../../ports/store.ts";
 
 interface Parsed {
   readonly machine?: { readonly snapshot: { readonly value: string } };

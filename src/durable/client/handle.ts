@@ -5,31 +5,31 @@
  */
 // deno-lint-ignore-file no-explicit-any -- src/api/durable.ts has the types
 import type { EventObject } from "xstate";
-import { ActorError } from "../api/actor_error.ts";
-import type { AskOptions } from "../api/actors.ts";
-import type { DurableActor, DurableAskOptions } from "../api/durable.ts";
+import { ActorError } from "../../api/actor_error.ts";
+import type { AskOptions } from "../../api/actors.ts";
+import type { DurableActor, DurableAskOptions } from "../../api/durable.ts";
 import {
   checkType,
   type Handles,
   snapshotOf,
-} from "../processes/typed/actor_handle.ts";
-import type { DurableTarget } from "../processes/typed/actor_reference.ts";
-import { errorOf, textOf } from "../processes/typed/request_errors.ts";
-import { ObservableHandle } from "../processes/typed/observable_handle.ts";
-import type { DropCode } from "../protocol/messaging/outcome.ts";
-import { decodeValue } from "../wire/values/decode.ts";
+} from "../../processes/typed/actor_handle.ts";
+import type { DurableTarget } from "../../processes/typed/actor_reference.ts";
+import { errorOf, textOf } from "../../processes/typed/request_errors.ts";
+import { ObservableHandle } from "../../processes/typed/observable_handle.ts";
+import type { DropCode } from "../../protocol/messaging/outcome.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
 import {
   copyPlain,
   encodeValue,
   type References,
-} from "../wire/values/encode.ts";
+} from "../../wire/values/encode.ts";
 import type { Mailer, MailFailure } from "./mail.ts";
 import {
   type Message,
   type Outcome,
   type SentEvent,
   valueOf,
-} from "./message.ts";
+} from "../record/message.ts";
 
 /** Default time limit, in ms. It covers the time in which a vanished node is noticed. */
 const ASK_MS = 10_000;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { NodeNotification } from "../api/events.ts";
-import { reasonOf } from "../protocol/reason.ts";
+import type { NodeNotification } from "../../api/events.ts";
+import { reasonOf } from "../../protocol/reason.ts";
 import type { Problem } from "./activation_host.ts";
 
 /** Returns the event that reports a problem of the actor `id`, such as `order/42`. */

@@ -4,11 +4,12 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { References } from "../wire/values/encode.ts";
-import type { HostedType, LoadedActorHost } from "./activation_host.ts";
-import { hostedType } from "./hosted_type.ts";
+import type { References } from "../../wire/values/encode.ts";
+import type { HostedType } from "../machine/hosted_type.ts";
+import type { LoadedActorHost } from "./activation_host.ts";
+import { hostedType } from "../machine/hosted_type.ts";
 import { LoadedActor } from "./loaded_actor.ts";
-import type { DurableStore } from "./store.ts";
+import type { DurableStore } from "../../ports/store.ts";
 
 /** Actors read from the store at once. */
 const PAGE = 500;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Clock } from "../ports/world.ts";
-import type { Outcome } from "./message.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { Outcome } from "../record/message.ts";
 
 /** How long a request waits, in ms. Shorter than an attempt to send a message. */
 const WATCH_MS = 4_000;

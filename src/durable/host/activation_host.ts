@@ -3,13 +3,13 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
-import type { HostOptions } from "../api/durable.ts";
-import type { Clock } from "../ports/world.ts";
-import type { References } from "../wire/values/encode.ts";
-import type { Outgoing } from "./record.ts";
-import type { Append, StoredActor } from "./store.ts";
-import type { AnyEvent } from "./xstate_internals.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { References } from "../../wire/values/encode.ts";
+import type { Input } from "../machine/held_actor.ts";
+import type { HostedType } from "../machine/hosted_type.ts";
+import type { Outgoing } from "../record/record.ts";
+import type { Append, StoredActor } from "../../ports/store.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
 
 /** What an activation needs from its node. */
 export interface ActivationHost {
@@ -36,13 +36,6 @@ export interface Problem {
   readonly retryInMs?: number;
 }
 
-/** A machine whose actors this node can run. */
-export interface HostedType extends HostOptions {
-  readonly machine: AnyStateMachine;
-  readonly version: string;
-  readonly input?: ((key: string) => unknown) | undefined;
-}
-
 export interface LoadedActorHost {
   readonly node: string;
   readonly references: References;
@@ -53,22 +46,5 @@ export interface LoadedActorHost {
   /** The id of a durable actor, if `target` is a reference to one. */
   durableIdOf(target: object): string | undefined;
   /** Running effects, by id. */
-  readonly running: Map<string, (event: AnyEvent) => void>;
-}
-
-/** An event that arrives outside a step. `effect` is the id of the effect that sent it. */
-export interface Input {
-  readonly to: string;
-  readonly event: AnyEvent;
-  readonly effect?: string | undefined;
-}
-
-export interface HeldActorHost {
-  wallMs(): number;
-  /** Receives events that effects and actions send. Pass them to `deliver` in a later step. */
-  input(input: Input): void;
-  /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
-  outgoing(target: object, event: AnyEvent): boolean;
-  /** Running effects by id. They continue when the actor is restored from its stored state. */
   readonly running: Map<string, (event: AnyEvent) => void>;
 }

@@ -16,7 +16,7 @@ import {
   type DurableStore,
   historyDefault,
   type StoreOptions,
-} from "./store.ts";
+} from "../../ports/store.ts";
 
 /** Each entry changes the schema from the version before. Never edit one that was released. */
 const migrations = [

@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { viewOf } from "../protocol/messaging/incoming_request.ts";
-import { Extension } from "../protocol/messaging/pending_request.ts";
+import { viewOf } from "../../protocol/messaging/incoming_request.ts";
+import { Extension } from "../../protocol/messaging/pending_request.ts";
 import {
   copyPlain,
   encodeValue,
   type References,
-} from "../wire/values/encode.ts";
+} from "../../wire/values/encode.ts";
 import type { FailureCode, Outcome } from "./message.ts";
-import type { AnyEvent } from "./xstate_internals.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
 
 /** Where the outcome of a message will be once its step is over. */
 export interface Slot {

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import type { StandardSchema } from "../api/actors.ts";
-import { validated } from "../processes/typed/validated.ts";
-import { decodeValue } from "../wire/values/decode.ts";
-import { copyPlain, type References } from "../wire/values/encode.ts";
-import type { AnyEvent } from "./xstate_internals.ts";
+import type { StandardSchema } from "../../api/actors.ts";
+import { validated } from "../../processes/typed/validated.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import { copyPlain, type References } from "../../wire/values/encode.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
 
 /** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
 export type SentEvent = AnyEvent | string;

@@ -8,7 +8,6 @@
  * @module
  */
 import { type AnyStateMachine, createActor } from "xstate";
-import type { HeldActorHost, Input } from "./activation_host.ts";
 import { effectIds } from "./effect_id.ts";
 import type { StoredMachine, StoredTimer } from "./stored_machine.ts";
 import {
@@ -22,6 +21,23 @@ import {
   type System,
   withoutUndefined,
 } from "./xstate_internals.ts";
+
+/** An event that arrives outside a step. `effect` is the id of the effect that sent it. */
+export interface Input {
+  readonly to: string;
+  readonly event: AnyEvent;
+  readonly effect?: string | undefined;
+}
+
+export interface HeldActorHost {
+  wallMs(): number;
+  /** Receives events that effects and actions send. Pass them to `deliver` in a later step. */
+  input(input: Input): void;
+  /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
+  outgoing(target: object, event: AnyEvent): boolean;
+  /** Running effects by id. They continue when the actor is restored from its stored state. */
+  readonly running: Map<string, (event: AnyEvent) => void>;
+}
 
 interface Timer extends Omit<StoredTimer, "from" | "to"> {
   readonly source: Ref;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { DurableStore } from "./store.ts";
+import type { DurableStore } from "../../ports/store.ts";
 
 /** Stores of the program that are open. Several nodes of a process may share one. */
 const opened = new WeakMap<DurableStore, Promise<void>>();

@@ -4,10 +4,16 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { HostOptions } from "../api/durable.ts";
-import type { HostedType } from "./activation_host.ts";
+import type { HostOptions } from "../../api/durable.ts";
 import { problemsOf } from "./machine_problems.ts";
 import { versionOf } from "./machine_version.ts";
+
+/** A machine whose actors this node can run. */
+export interface HostedType extends HostOptions {
+  readonly machine: AnyStateMachine;
+  readonly version: string;
+  readonly input?: ((key: string) => unknown) | undefined;
+}
 
 /** @throws {TypeError | RangeError} If the machine can't be stored, or if an option is invalid. */
 export function hostedType(

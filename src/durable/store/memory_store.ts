@@ -13,7 +13,7 @@ import {
   type Step,
   type StoredActor,
   type StoreOptions,
-} from "./store.ts";
+} from "../../ports/store.ts";
 
 interface Row extends Listed {
   readonly state: string;

@@ -14,7 +14,7 @@ import type {
   ListQuery,
   StoredActor,
   StoredStatus,
-} from "./store.ts";
+} from "../../ports/store.ts";
 
 /** A value that both databases take and return. */
 export type SqlValue = string | number | null;

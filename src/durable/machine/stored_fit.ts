@@ -3,10 +3,10 @@
  *
  * @module
  */
-import type { StoredState } from "../api/durable.ts";
-import { check as checkValue } from "../processes/typed/validated.ts";
-import { reasonOf } from "../protocol/reason.ts";
-import type { HostedType } from "./activation_host.ts";
+import type { StoredState } from "../../api/durable.ts";
+import { check as checkValue } from "../../processes/typed/validated.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import type { HostedType } from "./hosted_type.ts";
 import { misfitsOf } from "./machine_version.ts";
 import type { StoredMachine } from "./stored_machine.ts";
 

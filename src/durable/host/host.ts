@@ -3,17 +3,23 @@
  *
  * @module
  */
-import type { Clock } from "../ports/world.ts";
-import type { References } from "../wire/values/encode.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { References } from "../../wire/values/encode.ts";
 import { Activation } from "./activation.ts";
-import type { ActivationHost, HostedType } from "./activation_host.ts";
-import { deleteDone } from "./deletion.ts";
-import { groupAppends } from "./grouped_appends.ts";
-import { type Batch, type Outcome, partsOf, TryAgain } from "./message.ts";
-import { ownerOf } from "./placement.ts";
-import { failure } from "./replies.ts";
-import type { Due, DurableStore, StoredActor } from "./store.ts";
-import { Misfit } from "./stored_fit.ts";
+import type { ActivationHost } from "./activation_host.ts";
+import type { HostedType } from "../machine/hosted_type.ts";
+import { deleteDone } from "../record/deletion.ts";
+import { groupAppends } from "../store/grouped_appends.ts";
+import {
+  type Batch,
+  type Outcome,
+  partsOf,
+  TryAgain,
+} from "../record/message.ts";
+import { ownerOf } from "../client/placement.ts";
+import { failure } from "../record/replies.ts";
+import type { Due, DurableStore, StoredActor } from "../../ports/store.ts";
+import { Misfit } from "../machine/stored_fit.ts";
 
 /** Time between two searches for actors that are due, in ms. */
 export const SCAN_MS = 2_000;

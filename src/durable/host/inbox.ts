@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Input } from "./activation_host.ts";
-import type { Batch, Message, Outcome } from "./message.ts";
-import type { Slot } from "./replies.ts";
+import type { Input } from "../machine/held_actor.ts";
+import type { Batch, Message, Outcome } from "../record/message.ts";
+import type { Slot } from "../record/replies.ts";
 
 /** Messages that wait for one actor. Further ones must be sent again. */
 const WAITING_MAX = 4_096;

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { Clock } from "../ports/world.ts";
-import type { Batch, Message, Outcome } from "./message.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { Batch, Message, Outcome } from "../record/message.ts";
 import { Pauses } from "./pauses.ts";
 import { ownerOf } from "./placement.ts";
 

@@ -3,12 +3,12 @@
  *
  * @module
  */
-import { hasMarks, restore } from "../wire/values/decode.ts";
-import { encodeValue, type References } from "../wire/values/encode.ts";
+import { hasMarks, restore } from "../../wire/values/decode.ts";
+import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { Failures } from "./failures.ts";
-import type { StoredMachine } from "./stored_machine.ts";
+import type { StoredMachine } from "../machine/stored_machine.ts";
 import type { Outcome, SentEvent } from "./message.ts";
-import type { AnyEvent } from "./xstate_internals.ts";
+import type { AnyEvent } from "../machine/xstate_internals.ts";
 
 /** The answers that are kept for requests with an id. */
 const ANSWERS_MAX = 256;
