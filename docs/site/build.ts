@@ -39,7 +39,7 @@ async function buildTour(): Promise<void> {
   const site = new URL("dist/www/", import.meta.url);
   const { success } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "build", site.pathname],
-    cwd: new URL("../src/tour/page/", docs),
+    cwd: new URL("tour/page/", docs),
   }).spawn().status;
   if (!success) throw new Error("The tour could not be built");
   const front = new URL("index.html", site);

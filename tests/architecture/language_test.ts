@@ -31,7 +31,14 @@ const invented = new RegExp(
 const skipped = /^src\/inspector\/bundles\/|language_test\.ts$/;
 
 Deno.test("texts use the words of the field", () => {
-  const sources = filesUnder(["src", "actors", "tests", "mod.ts", "main.ts"])
+  const sources = filesUnder([
+    "src",
+    "actors",
+    "docs/tour",
+    "tests",
+    "mod.ts",
+    "main.ts",
+  ])
     .map((path) => ({
       path,
       text: Deno.readTextFileSync(new URL(path, root)),

@@ -3,7 +3,7 @@ import config from "../../deno.json" with { type: "json" };
 import pageConfig from "../../src/inspector/page/deno.json" with {
   type: "json",
 };
-import tourConfig from "../../src/tour/page/deno.json" with { type: "json" };
+import tourConfig from "../../docs/tour/page/deno.json" with { type: "json" };
 import npmConfig from "../../src/npm/deno.json" with { type: "json" };
 import siteConfig from "../../docs/site/deno.json" with { type: "json" };
 import { documents } from "./documents.ts";
@@ -37,7 +37,7 @@ for (
   const [name, { imports }, lockFile] of [
     ["the project", config, "deno.lock"],
     ["the inspector's page", pageConfig, "src/inspector/page/deno.lock"],
-    ["the tour", tourConfig, "src/tour/page/deno.lock"],
+    ["the tour", tourConfig, "docs/tour/page/deno.lock"],
     ["the documentation's site", siteConfig, "docs/site/deno.lock"],
     ["the npm package", npmConfig, "src/npm/deno.lock"],
   ] as const

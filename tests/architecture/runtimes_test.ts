@@ -3,7 +3,7 @@ import { layerOf } from "./layers.ts";
 import { filesUnder, placesOf, readSource, scan } from "./source.ts";
 
 /** The code that runs on Deno, Node and Bun. The page runs in browsers. */
-const sources = filesUnder(["actors", "src", "mod.ts", "main.ts"])
+const sources = filesUnder(["actors", "src", "docs/tour", "mod.ts", "main.ts"])
   .map(readSource)
   .filter(({ path }) =>
     !/^(npm|inspector\/(page|bundles)|tour\/page)$/.test(layerOf(path))

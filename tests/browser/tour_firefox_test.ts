@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { story } from "../../src/tour/page/story.ts";
+import { story } from "../../docs/tour/page/story.ts";
 import { noFirefox, openFirefox } from "../support/browser/firefox.ts";
 import {
   checkRun,

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { gzipSync } from "node:zlib";
 import type { Page } from "playwright-core";
-import { story } from "../../src/tour/page/story.ts";
+import { story } from "../../docs/tour/page/story.ts";
 import { noBrowser, openBrowser } from "../support/browser/browser.ts";
 import {
   checkRun,

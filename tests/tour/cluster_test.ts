@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { setup } from "xstate";
 import { forEachSeed, runLink } from "../../src/sim/mod.ts";
-import { Cluster } from "../../src/tour/cluster.ts";
-import { story } from "../../src/tour/page/story.ts";
-import type { ClusterView } from "../../src/tour/view.ts";
+import { Cluster } from "../../docs/tour/cluster.ts";
+import { story } from "../../docs/tour/page/story.ts";
+import type { ClusterView } from "../../docs/tour/view.ts";
 
 const steps = [
   { atMs: 4_000, what: "grind" },

@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import { Cluster } from "../../src/tour/cluster.ts";
+import { Cluster } from "../../docs/tour/cluster.ts";
 
 const steps = [
   { atMs: 4_000, what: "grind", to: "stone" },

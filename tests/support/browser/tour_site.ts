@@ -5,8 +5,8 @@
  */
 import assert from "node:assert/strict";
 import type { RunStep } from "../../../src/sim/mod.ts";
-import { Cluster } from "../../../src/tour/cluster.ts";
-import type { ClusterView } from "../../../src/tour/view.ts";
+import { Cluster } from "../../../docs/tour/cluster.ts";
+import type { ClusterView } from "../../../docs/tour/view.ts";
 import { type WebServer, webServer } from "../web_server.ts";
 
 const project = new URL("../../../", import.meta.url);
@@ -57,7 +57,7 @@ export async function tourSite(): Promise<TourSite> {
   const folder = await Deno.makeTempDir({ prefix: "rookery-tour-" });
   const { success, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "build", folder],
-    cwd: new URL("src/tour/page/", project),
+    cwd: new URL("docs/tour/page/", project),
     env: { NO_COLOR: "1" },
   }).output();
   const output = [stdout, stderr].map((it) => new TextDecoder().decode(it));

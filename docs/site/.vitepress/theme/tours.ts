@@ -4,7 +4,7 @@
  * @module
  */
 
-/** `src/tour/page/embed.tsx`, which is built apart from this. */
+/** `docs/tour/page/embed.tsx`, which is built apart from this. */
 interface Embed {
   embed(place: HTMLElement): () => void;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { server } from "../../inspector/page/server.ts";
+import { server } from "../../../src/inspector/page/server.ts";
 import type { ClusterClient } from "./cluster_client.ts";
 import { localFetch } from "./local_fetch.ts";
 import { LocalStream } from "./local_stream.ts";
@@ -18,4 +18,4 @@ if (tourCluster) {
   server.fetch = (address, init) => localFetch(tourCluster, address, init);
   server.openStream = (address) => new LocalStream(server.fetch, address);
 }
-await import("../../inspector/page/main.tsx");
+await import("../../../src/inspector/page/main.tsx");

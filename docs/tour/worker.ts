@@ -77,7 +77,7 @@ async function machineFrom(
   try {
     const [{ default: machine }, { chartOf }] = await Promise.all([
       import(address),
-      import("../inspector/chart/chart.ts"),
+      import("../../src/inspector/chart/chart.ts"),
     ]);
     const chart = chartOf(machine);
     if (!chart) throw new Error("Export a machine: export default setup(…)…");

@@ -3,14 +3,17 @@
  *
  * @module
  */
-import type { ChartNode } from "../../inspector/chart/chart.ts";
-import { headPath, linePath } from "../../inspector/page/chart/course.ts";
+import type { ChartNode } from "../../../src/inspector/chart/chart.ts";
+import {
+  headPath,
+  linePath,
+} from "../../../src/inspector/page/chart/course.ts";
 import type {
   Drawing,
   DrawnArrow,
   DrawnState,
-} from "../../inspector/page/chart/drawing.ts";
-import type { GlyphName } from "../../inspector/page/chart/glyphs.ts";
+} from "../../../src/inspector/page/chart/drawing.ts";
+import type { GlyphName } from "../../../src/inspector/page/chart/glyphs.ts";
 import {
   glyphWidth,
   labelHeight,
@@ -19,8 +22,8 @@ import {
   paddingX,
   rowHeight,
   triggerFont,
-} from "../../inspector/page/chart/measures.ts";
-import type { Line } from "../../inspector/page/chart/words.ts";
+} from "../../../src/inspector/page/chart/measures.ts";
+import type { Line } from "../../../src/inspector/page/chart/words.ts";
 
 export interface Picture {
   readonly width: number;

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { ChartNode } from "../inspector/chart/chart.ts";
-import type { Run, RunStep } from "../sim/run_link.ts";
+import type { ChartNode } from "../../src/inspector/chart/chart.ts";
+import type { Run, RunStep } from "../../src/sim/run_link.ts";
 import type { ClusterView, Deed } from "./view.ts";
 
 export type ToWorker =

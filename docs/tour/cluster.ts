@@ -7,11 +7,11 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { Node } from "../api/node.ts";
-import { startNode } from "../node.ts";
-import type { HttpNetwork } from "../ports/world.ts";
-import type { Run, RunStep } from "../sim/run_link.ts";
-import { type Simulation, simulation } from "../sim/world.ts";
+import type { Node } from "../../src/api/node.ts";
+import { startNode } from "../../src/node.ts";
+import type { HttpNetwork } from "../../src/ports/world.ts";
+import type { Run, RunStep } from "../../src/sim/run_link.ts";
+import { type Simulation, simulation } from "../../src/sim/world.ts";
 import { Fingerprint } from "./fingerprint.ts";
 import { News, placeOf } from "./news.ts";
 import { Power } from "./power.ts";

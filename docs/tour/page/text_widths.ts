@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Font } from "../../inspector/page/chart/measures.ts";
+import type { Font } from "../../../src/inspector/page/chart/measures.ts";
 
 /** Widths of the characters from the space to `~`, in hundredths of the font size. */
 const semibold = widths(

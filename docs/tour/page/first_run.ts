@@ -3,6 +3,6 @@
  *
  * @module
  */
-import type { Run } from "../../sim/run_link.ts";
+import type { Run } from "../../../src/sim/run_link.ts";
 
 export const firstRun: Run = { seed: 3, steps: [] };

@@ -4,12 +4,12 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { ActorError } from "../api/actor_error.ts";
-import type { ByKey } from "../api/actor_types.ts";
-import type { Node } from "../api/node.ts";
-import { MemoryStore } from "../durable/store/memory_store.ts";
-import type { Append } from "../ports/store.ts";
-import type { Clock } from "../ports/world.ts";
+import type { ActorError } from "../../src/api/actor_error.ts";
+import type { ByKey } from "../../src/api/actor_types.ts";
+import type { Node } from "../../src/api/node.ts";
+import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import type { Append } from "../../src/ports/store.ts";
+import type { Clock } from "../../src/ports/world.ts";
 import { grinderMachine } from "./grinder.ts";
 import { type News, placeOf } from "./news.ts";
 import { orderMachine } from "./order.ts";

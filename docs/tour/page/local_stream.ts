@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { ServerStream } from "../../inspector/page/server.ts";
+import type { ServerStream } from "../../../src/inspector/page/server.ts";
 
 type Listener = (event: { readonly data: string }) => void;
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { NodeEvent } from "../api/events.ts";
+import type { NodeEvent } from "../../src/api/events.ts";
 import type { NewsItem, Place } from "./view.ts";
 
 /** The page shows only a few. */

@@ -4,8 +4,8 @@
  * @module
  */
 import { assign, setup } from "xstate";
-import type { Reply } from "../api/actors.ts";
-import { reply } from "../api/reply.ts";
+import type { Reply } from "../../src/api/actors.ts";
+import { reply } from "../../src/api/reply.ts";
 
 export const grinderMachine = setup({
   types: {

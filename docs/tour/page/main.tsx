@@ -4,7 +4,7 @@
  * @module
  */
 import { hydrate } from "preact";
-import { runOfText, textOfRun } from "../../sim/run_link.ts";
+import { runOfText, textOfRun } from "../../../src/sim/run_link.ts";
 import { ClusterClient } from "./cluster_client.ts";
 import { firstRun } from "./first_run.ts";
 import { firstView } from "./first_view.ts";

@@ -4,8 +4,8 @@
  *
  * @module
  */
-import type { DurableStore } from "../ports/store.ts";
-import type { Clock } from "../ports/world.ts";
+import type { DurableStore } from "../../src/ports/store.ts";
+import type { Clock } from "../../src/ports/world.ts";
 
 export class Power {
   #isOn = true;

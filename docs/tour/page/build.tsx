@@ -9,9 +9,9 @@ import ElkConstructor from "elkjs/lib/elk.bundled.js";
 import * as esbuild from "esbuild";
 import { renderToString } from "preact-render-to-string";
 import type { AnyStateMachine } from "xstate";
-import { chartOf } from "../../inspector/chart/chart.ts";
-import type { Elk } from "../../inspector/page/chart/elk_graph.ts";
-import { layoutOf } from "../../inspector/page/chart/layout.ts";
+import { chartOf } from "../../../src/inspector/chart/chart.ts";
+import type { Elk } from "../../../src/inspector/page/chart/elk_graph.ts";
+import { layoutOf } from "../../../src/inspector/page/chart/layout.ts";
 import { Cluster } from "../cluster.ts";
 import { grinderMachine } from "../grinder.ts";
 import { orderMachine } from "../order.ts";
@@ -119,7 +119,7 @@ await Deno.copyFile(
   new URL("tour/inspector.html", target),
 );
 await Deno.copyFile(
-  new URL("../../inspector/page/icon.svg", here),
+  new URL("../../../src/inspector/page/icon.svg", here),
   new URL("icon.svg", target),
 );
 

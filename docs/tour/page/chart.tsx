@@ -5,8 +5,8 @@
  */
 import type { JSX } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
-import { glyphs } from "../../inspector/page/chart/glyphs.ts";
-import { noteGap } from "../../inspector/page/chart/measures.ts";
+import { glyphs } from "../../../src/inspector/page/chart/glyphs.ts";
+import { noteGap } from "../../../src/inspector/page/chart/measures.ts";
 import type {
   Frame,
   Picture,

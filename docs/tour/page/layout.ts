@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { ChartNode } from "../../inspector/chart/chart.ts";
-import { ElkThread } from "../../inspector/page/chart/elk_thread.ts";
-import { layoutOf } from "../../inspector/page/chart/layout.ts";
+import type { ChartNode } from "../../../src/inspector/chart/chart.ts";
+import { ElkThread } from "../../../src/inspector/page/chart/elk_thread.ts";
+import { layoutOf } from "../../../src/inspector/page/chart/layout.ts";
 import { type Picture, pictureOf } from "./picture.ts";
 import { textWidth } from "./text_widths.ts";
 
