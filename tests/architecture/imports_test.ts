@@ -11,8 +11,8 @@ import {
 } from "./source.ts";
 
 const sources = [
-  ...filesUnder(["actors", "src", "mod.ts", "main.ts"]),
-  ...filesUnder(["src/inspector/page", "src/tour/page"], ".tsx"),
+  ...filesUnder(["actors", "src", "docs/tour", "mod.ts", "main.ts"]),
+  ...filesUnder(["src/inspector/page", "docs/tour/page"], ".tsx"),
 ].map(readSource);
 
 Deno.test("imports follow the layers", () => {
@@ -123,7 +123,7 @@ Deno.test("a program loads nothing at the start that few nodes use", () => {
 });
 
 Deno.test("a simulated cluster needs only what the tour replaces in browsers", () => {
-  const loaded = loadedBy("src/tour/worker.ts", { later: true });
+  const loaded = loadedBy("docs/tour/worker.ts", { later: true });
   assert.deepEqual(
     loaded.filter((path) => path.startsWith("node:")),
     shims.map((name) => `node:${name}`),
@@ -160,8 +160,8 @@ Deno.test("a forbidden import is found in every form", () => {
   }
 });
 
-/** The modules of Node in src/tour/page/shims. */
-const shims = filesUnder(["src/tour/page/shims"])
+/** The modules of Node in docs/tour/page/shims. */
+const shims = filesUnder(["docs/tour/page/shims"])
   .map((path) => path.split("/").at(-1)!.replace(".ts", "")).sort();
 
 /** Stores on a disk or a server, which the tour's build leaves out. */

@@ -247,7 +247,7 @@ export const exceptions: Readonly<
     packages: [],
     because: "it starts a server for any XState program",
   },
-  "src/tour/page/build.tsx": {
+  "docs/tour/page/build.tsx": {
     ours: [],
     packages: [
       "elkjs/lib/elk.bundled.js",
@@ -256,12 +256,12 @@ export const exceptions: Readonly<
     ],
     because: "it builds the tour and isn't part of it",
   },
-  "src/tour/page/shims.ts": {
+  "docs/tour/page/shims.ts": {
     ours: [],
     packages: ["esbuild"],
     because: "it is a part of the build",
   },
-  "src/tour/page/shims/crypto.ts": {
+  "docs/tour/page/shims/crypto.ts": {
     ours: [],
     packages: ["@noble/hashes/legacy.js", "@noble/hashes/sha2.js"],
     because: "it replaces node:crypto in browsers",
@@ -327,7 +327,7 @@ export const exceptions: Readonly<
 export function layerOf(path: string): string {
   const [folder, first = "", second = "", ...deeper] = path.split("/");
   if (folder === "actors") return "actors";
-  if (folder !== "src") return path;
+  if (folder !== "src" && !path.startsWith("docs/tour/")) return path;
   const nested = `${first}/${second}`;
   return deeper.length > 0 && nested in layers ? nested : first;
 }

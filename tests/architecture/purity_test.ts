@@ -2,11 +2,11 @@ import assert from "node:assert/strict";
 import { layerOf } from "./layers.ts";
 import { filesUnder, placesOf, readSource, scan } from "./source.ts";
 
-const sources = filesUnder(["actors", "src", "mod.ts", "main.ts"])
+const sources = filesUnder(["actors", "src", "docs/tour", "mod.ts", "main.ts"])
   .map(readSource);
 
 /** JSX files, whose text looks like code. The page has its own check. */
-const drawn = filesUnder(["src/inspector/page", "src/tour/page"], ".tsx")
+const drawn = filesUnder(["src/inspector/page", "docs/tour/page"], ".tsx")
   .map(readSource);
 
 /** All handwritten files. */
