@@ -20,6 +20,26 @@ const pureLayers = new Set(["actors", "wire", "protocol"]);
 const world =
   /\bDate\s*\.\s*now\b|\bnew\s+Date\s*(?:\(\s*\)|(?![\s(]))|\bDate\s*\(\s*\)|\bperformance\b|\bMath\s*\.\s*random\b|(?<![\w$."'-])crypto\s*[.[]|\bset(?:Timeout|Interval|Immediate)\b|\bqueueMicrotask\b|\bDeno\b|\bprocess\s*[.[]|\bglobalThis\b|\bfetch\s*\(|\bnew\s+(?:WebSocket|Worker|EventSource|BroadcastChannel)\b|\blocalStorage\b|\bnavigator\b/g;
 
+/** The same without what other layers may use: the timers of a given clock, microtasks, and variables called `process`. */
+const io =
+  /\bDate\s*\.\s*now\b|\bnew\s+Date\s*(?:\(\s*\)|(?![\s(]))|\bMath\s*\.\s*random\b|(?<![\w$.#"'-])(?:globalThis\s*\.\s*)?(?:(?:performance|crypto|Deno|localStorage|navigator)\s*[.[]|process\s*\.\s*(?:env|argv|exit|std\w+|hrtime|kill|on|cwd)\b|(?:fetch|set(?:Timeout|Interval|Immediate))\s*\((?!\s*\w+\??:|[\w, ]*\) \{))|\bnew\s+(?:WebSocket|Worker|EventSource|BroadcastChannel)\b/g;
+
+/** Folders and files that may do I/O, with the reason. */
+const ioAllowed: Readonly<Record<string, string>> = {
+  "src/ports/": "they are the ports",
+  "src/durable/store/": "the stores implement a port",
+  "main.ts": "it is the command",
+  "src/cli/": "it is the command",
+  "src/npm/": "it builds the package",
+  "src/inspector/page/": "it runs in a browser",
+  "src/tour/": "it runs in a browser",
+  "src/durable/machine/effect_id.ts": "an actor outside a node has no World",
+  "src/inspector/reported/report.ts": "other programs report in real time",
+  "src/inspector/server/assets.ts": "a digest is a pure function of bytes",
+  "src/otp/system.ts": "the clocks of XState can't tell the time",
+  "src/sim/clock.ts": "it waits for a turn of the event loop",
+};
+
 /** The type `any`. */
 const anyType = /(?<![\w$.])any(?![\w$]|\s*\()/g;
 
@@ -43,6 +63,14 @@ const anyAllowed: Readonly<Record<string, string>> = {
 };
 
 Deno.test("only ports do I/O", () => {
+  const allowed = Object.keys(ioAllowed);
+  const places = sources
+    .filter(({ path }) => !allowed.some((place) => path.startsWith(place)))
+    .flatMap((source) => placesOf(source, io));
+  assert.deepEqual(places, [], "Use the node's World (src/ports/world.ts)");
+});
+
+Deno.test("machines, codecs and protocols are pure", () => {
   const impure = sources.filter(({ path }) => pureLayers.has(layerOf(path)))
     .flatMap((source) => placesOf(source, world));
   assert.deepEqual(
@@ -110,6 +138,23 @@ Deno.test("I/O is recognised, and similar text is not", () => {
   const hits = (text: string) => placesOf(scan("x.ts", text), world).length;
   assert.deepEqual(touches.filter((text) => hits(text) === 0), []);
   assert.deepEqual(innocent.filter((text) => hits(text) > 0), []);
+});
+
+Deno.test("a call of a global is I/O, and that of a port is not", () => {
+  const isIo = (text: string) => placesOf(scan("x.ts", text), io).length > 0;
+  const globals = [
+    "fetch(url)",
+    "globalThis.fetch(url)",
+    "setTimeout(f, 1)",
+    "Date.now()",
+    "process.env.HOME",
+  ];
+  const ports = [
+    "clock.setTimeout(f, 1)",
+    "fetch(request: Request)",
+    "process.send(x)",
+  ];
+  assert.deepEqual([...globals, ...ports].filter(isIo), globals);
 });
 
 Deno.test("the type any is recognised, and the word is not", () => {

@@ -7,11 +7,9 @@ import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
 import { patienceMs, program } from "../support/node_process.ts";
+import { exitCodeOf } from "../support/pty.ts";
 
 const ignore = needs("ip");
-
-/** How long it may take to stop. */
-const endMsMax = 2_000;
 
 Deno.test({
   name:
@@ -33,10 +31,8 @@ Deno.test({
     assert(actors.some(({ path }) => path === `actors/${name}`), name);
   }
 
-  const beganAtMs = performance.now();
   demo.process.kill("SIGINT");
-  assert.equal((await demo.process.status).code, 0);
-  assert(performance.now() - beganAtMs < endMsMax);
+  assert.equal(await exitCodeOf(demo.process, patienceMs), 0);
 });
 
 Deno.test({

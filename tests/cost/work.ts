@@ -15,6 +15,8 @@ import {
 } from "../../src/protocol/settings/configuration.ts";
 
 import { readConfiguration } from "../../src/protocol/settings/read_configuration.ts";
+import { Dialing } from "../../src/protocol/distribution/dialing.ts";
+import { NodeTable } from "../../src/protocol/distribution/node_table.ts";
 import { Redelivery } from "../../src/protocol/overlay/redelivery.ts";
 import { encodeHeartbeat } from "../../src/wire/libcluster/heartbeat.ts";
 import { group, start } from "../node/nodes.ts";
@@ -206,6 +208,17 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     for (const { node } of others) node.disconnect(hub.name);
     await sim.advanceAsync(1_000);
     assert.equal(hub.node.nodes().length, 0);
+  },
+
+  "claimed names that wait to be dialled"(n) {
+    const nodes = new NodeTable();
+    const dialing = new Dialing(() => 0.5);
+    for (let i = 0; i < n; i++) {
+      nodes.claim(`${i}`, `${i}@10.0.0.9`);
+      dialing.want(`${i}@10.0.0.9`, "discovered", 0, "10.0.0.9");
+    }
+    assert.deepEqual(dialing.take(0, (node) => nodes.isClaimed(node)), []);
+    return Promise.resolve();
   },
 
   async "peers of a topology"(n) {

@@ -265,7 +265,11 @@ Deno.test("links on other sites cause no failed logins", async () => {
   for (let i = 0; i < 20; i++) {
     await world.done(world.send("GET", `/?token=${i}`, { headers }));
   }
-  await cookieOf(world, { name: "root", password: "root-password" });
+  // After five failed logins, the next wrong one would be delayed.
+  const beganAtMs = world.sim.clock.nowMs();
+  const sent = { as: basic("root", "wrong") };
+  assert.equal((await world.ask("GET", "/tokens", sent)).status, 401);
+  assert.equal(world.sim.clock.nowMs(), beganAtMs);
 });
 
 Deno.test("the token of the link works only for the inspector", async () => {

@@ -9,8 +9,8 @@ import { connectedPair, spawnCounter } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir");
 
-/** Less than the shortest timeout of OTP, 5 s, so that a reply can't come from a timeout. */
-const promptMs = 4_000;
+/** How OTP and the test report that they gave up waiting. */
+const unanswered = /time ?out|\d+ ms passed/;
 
 Deno.test({
   name: "an Elixir process can call, cast and send to a Rookery actor",
@@ -162,7 +162,7 @@ Deno.test({
 
 Deno.test({
   name:
-    "every request that Elixir can send to a Rookery node gets a reply or an error at once",
+    "every request that Elixir can send to a Rookery node gets a reply or an error, and no timeout",
   ignore,
 }, async () => {
   await using pair = await connectedPair();
@@ -241,11 +241,13 @@ Deno.test({
     ],
   ];
   for (const [expression, expected] of outcomes) {
-    const startMs = performance.now();
-    const outcome = await beam.eval(`(${expression})`, 10_000)
+    const outcome = await beam.eval(`(${expression})`)
       .catch((error) => `${error.message}`);
-    const tookMs = performance.now() - startMs;
     assert.match(outcome, expected, expression);
-    assert.ok(tookMs < promptMs, `${expression} took ${tookMs} ms: ${outcome}`);
+    assert.doesNotMatch(
+      outcome.replace(expression, ""),
+      unanswered,
+      expression,
+    );
   }
 });

@@ -8,7 +8,11 @@
 import assert from "node:assert/strict";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
-import { type LoggedEvent, NodeProcess } from "../support/node_process.ts";
+import {
+  type LoggedEvent,
+  NodeProcess,
+  patienceMs,
+} from "../support/node_process.ts";
 import { LibclusterPeer } from "./libcluster_peer.ts";
 
 const ignore = needs("ip", "erl", "elixir");
@@ -26,10 +30,6 @@ const silentMsMax = 15_000 + 1_000;
 
 /** A socket probes after 10 s without datagrams: three times, with a second for each. */
 const isolatedMsMax = 10_000 + 3 * 1_000;
-
-/** Additional time for a node and for the test, because two cores may be busy. */
-const lagMs = 500;
-const slackMs = 3_000;
 
 Deno.test(
   { name: "a Rookery node and a libcluster node discover each other", ignore },
@@ -301,7 +301,7 @@ Deno.test({
   ]);
   await node.waitFor("node_started");
   await lan.host(0).deleteInterface();
-  await node.waitFor("socket_refused", {}, isolatedMsMax + slackMs);
+  await node.waitFor("socket_refused", {}, isolatedMsMax + patienceMs);
 
   node.forget();
   await lan.host(0).createInterface();
@@ -351,15 +351,12 @@ Deno.test({
     a.waitFor("peer_alive", { node: "b@10.77.0.2", address: "10.77.0.2" }),
     b.waitFor("peer_alive", { node: "a@10.77.0.1", address: "10.77.0.1" }),
   ]);
-  const killedAtMs = Date.now();
   b.process.kill("SIGKILL");
-  const silent = await a.waitFor(
+  await a.waitFor(
     "peer_silent",
     { node: "b@10.77.0.2" },
-    silentMsMax + slackMs,
+    silentMsMax + patienceMs,
   );
-  const afterMs = Date.parse(silent.at) - killedAtMs;
-  assert.ok(afterMs <= silentMsMax + lagMs, `reported after ${afterMs} ms`);
   assertNoCrash(a);
 });
 

@@ -23,7 +23,7 @@ async function startServing(
     ...["--no-gossip", "--name", "a@127.0.0.1", "--http", "127.0.0.1:8080"],
     ...["--tls", ...args],
   ]);
-  await node.waitFor(/node_started| started$/, 20_000);
+  await node.waitFor(/node_started| started$/);
   return node;
 }
 
@@ -84,7 +84,7 @@ Deno.test({
     await using reader = host.spawn([
       ...["curl", "-s", "-k", "-N", "-b", jar, `${origin}/inspector/stream`],
     ]);
-    await reader.waitFor(/^data: \{"atMs":\d+,"all":\[/, 20_000);
+    await reader.waitFor(/^data: \{"atMs":\d+,"all":\[/);
 
     const post = ["-X", "POST", "-H", `Origin: ${origin}`];
     assert.equal((await request("/inspector/logout", ...post)).status, 204);

@@ -143,7 +143,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a killed node is in quarantine and then unreachable, each in time",
+  name: "a killed node is in quarantine and then unreachable",
   ignore,
 }, async () => {
   await using lan = await segment(2);
@@ -157,9 +157,8 @@ Deno.test({
     multicastNode("b", hostB, {}, shortThresholds),
   );
   await a.waitFor("member_in", { member: "b" });
-  const killedAtMs = Date.now();
   b.process.kill("SIGKILL");
-  await assertNoticed(a, "b", killedAtMs, 0);
+  await assertNoticed(a, "b");
   assertNoFault(a);
 });
 

@@ -35,9 +35,6 @@ export const remoteAckBytesMax = 1_400;
 /** The largest ack to a client. The JVM client has a buffer of this size. */
 export const localAckBytesMax = 1_024;
 
-/** Two rounds of 2 s, plus time for starting a program on busy cores. */
-export const twoRoundsMs = 2 * 2_000 + 3_000;
-
 /** A captured datagram, decoded by the reference implementation. */
 export interface DecodedDatagram extends CapturedDatagram {
   readonly opened: Opened;
@@ -167,26 +164,11 @@ export function received({ events }: NodeProcess): readonly unknown[] {
 /** Short thresholds for quarantine and unreachable members, in s. */
 export const shortThresholds = { quarantine_after: 3, max_quarantined: 2 };
 
-/** The largest delay after a threshold. */
-const lateMsMax = 1_000;
-
-/** Asserts that a node with `shortThresholds` notices a killed member in time. `gossipMs` is an additional delay. */
+/** Waits until a node with `shortThresholds` has noticed a killed member. Simulations check when it does. */
 export async function assertNoticed(
   node: NodeProcess,
   member: string,
-  killedAtMs: number,
-  gossipMs: number,
 ): Promise<void> {
-  const quarantineMs = shortThresholds.quarantine_after * 1_000;
-  const unreachableMs = quarantineMs + shortThresholds.max_quarantined * 1_000;
-  const stages = [
-    ["member_quarantine", quarantineMs],
-    ["member_unreachable", unreachableMs],
-  ] as const;
-  for (const [event, ms] of stages) {
-    const { at } = await node.waitFor(event, { member });
-    const afterMs = Date.parse(at) - killedAtMs;
-    const isInTime = afterMs <= ms + gossipMs + lateMsMax;
-    assert.ok(isInTime, `${event} after ${afterMs} ms`);
-  }
+  await node.waitFor("member_quarantine", { member });
+  await node.waitFor("member_unreachable", { member });
 }

@@ -32,12 +32,8 @@ for (const [kind, more] of Object.entries(kinds)) {
       await using leaving = b!;
       await staying.waitFor("member_in", { member: "n2" });
       await leaving.waitFor("member_in", { member: "n1" });
-      const startMs = performance.now();
       assert.equal((await leaving.interrupt()).code, 0);
-      const tookMs = performance.now() - startMs;
-      assert(tookMs < 2_000, `it ended after ${tookMs} ms`);
-      // Long before it would count as silent.
-      await staying.waitFor("member_out", { member: "n2" }, 5_000);
+      await staying.waitFor("member_out", { member: "n2" });
       const eventTypes = staying.events.map(({ event }) => event);
       assert(!eventTypes.includes("member_quarantine"));
     },

@@ -59,14 +59,11 @@ Deno.test({
   });
   await js.waitFor("ack", { node: "a" });
   await js.waitFor("subscribed");
-  const killedAtMs = Date.now();
   c.process.kill("SIGKILL");
-  // A node may learn of its last digest from others, one round later.
-  const gossipMs = 2_000;
   await Promise.all([
     js.waitFor("event", { type: "member_quarantine", member: "c" }),
-    assertNoticed(a, "c", killedAtMs, gossipMs),
-    assertNoticed(b, "c", killedAtMs, gossipMs),
+    assertNoticed(a, "c"),
+    assertNoticed(b, "c"),
   ]);
   assertNoFault(a, b, js);
 });

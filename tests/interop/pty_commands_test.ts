@@ -17,9 +17,6 @@ import {
 
 const ignore = needs("ip", "script");
 
-/** Time limit for an interrupted command. */
-const endMsMax = 2_000;
-
 const enterScreen = "\u001b[?1049h";
 const leaveScreen = "\u001b[?25h\u001b[?1049l";
 
@@ -91,7 +88,7 @@ Deno.test({
   await second.waitFor("node_started");
   await terminal.waitFor(/8085 {2}\d+ actors, 0 restarts/, patienceMs);
   Deno.kill(await childOf(terminal), "SIGINT");
-  assert.equal(await exitCodeOf(terminal, endMsMax), 0);
+  assert.equal(await exitCodeOf(terminal, patienceMs), 0);
   await second.interrupt();
 
   const all = terminal.lines.join("\n");
@@ -139,7 +136,7 @@ Deno.test({
   await using terminal = onTerminal(host, ["demo"]);
   await terminal.waitFor(/^Press Ctrl\+C/, patienceMs);
   Deno.kill(await childOf(terminal), "SIGINT");
-  assert.equal(await exitCodeOf(terminal, endMsMax), 0);
+  assert.equal(await exitCodeOf(terminal, patienceMs), 0);
   const all = terminal.lines.join("\n");
   assert.doesNotMatch(all, permissionPrompt);
   assert(!printed(all).includes("\u001b"));

@@ -17,9 +17,6 @@ import {
 
 const ignore = needs("ip", "script");
 
-/** Time limit for an interrupted node. */
-const endMsMax = 2_000;
-
 Deno.test({
   name:
     "on a terminal, a node starts without permission prompts and prints formatted lines",
@@ -116,5 +113,5 @@ function exitCodeAfter(
   terminal: RunningProcess,
 ): Promise<number> {
   Deno.kill(pid, signal);
-  return exitCodeOf(terminal, endMsMax);
+  return exitCodeOf(terminal, patienceMs);
 }

@@ -131,13 +131,13 @@ Deno.test(
       ...stream,
       `${url}/v1/events?last_event_id=x`,
     ]);
-    await reader.waitFor(/^event: node_started/, 20_000);
+    await reader.waitFor(/^event: node_started/);
     await curl(host, "POST", "/overlays/office", "rest:rest-pass", {
       port: 6666,
       symmetric_key: "correct horse",
       multicast: { ip: "224.0.0.251" },
     });
-    await reader.waitFor(/^event: overlay_started/, 20_000);
+    await reader.waitFor(/^event: overlay_started/);
   },
 );
 

@@ -11,15 +11,10 @@ import {
   type SegmentHost,
 } from "../support/netns.ts";
 import { NodeProcess, patienceMs } from "../support/node_process.ts";
+import { exitCodeOf } from "../support/pty.ts";
 import { key, port } from "./overlay_lan.ts";
 
 const ignore = needs("ip", "curl", "sh");
-
-/** Time limit for the end of the node. */
-const endMsMax = 2_000;
-
-/** Time limit for others to notice. Without a notification, they would need 20 s, or the tick time of 60 s. */
-const noticedMsMax = 2_000;
 
 const cookie = ["--cookie", "monster"];
 
@@ -28,7 +23,7 @@ for (const tls of [[], ["--tls"]]) {
 
   Deno.test({
     name:
-      `SIGTERM stops a node within two seconds in spite of open ${scheme} connections, and other nodes notice at once`,
+      `SIGTERM stops a node in spite of open ${scheme} connections, and it notifies other nodes`,
     ignore,
   }, async () => {
     await using lan = await segment(2);
@@ -61,21 +56,16 @@ for (const tls of [[], ["--tls"]]) {
     ]);
     await silent.waitFor(/Connected to 127\.0\.0\.1/, patienceMs);
 
-    const beganAtMs = performance.now();
     node.process.kill("SIGTERM");
-    const { code } = await node.process.status;
-    const tookMs = performance.now() - beganAtMs;
-    assert.equal(code, 0);
-    assert(tookMs < endMsMax, `it ended after ${tookMs} ms`);
+    assert.equal(await exitCodeOf(node.process, patienceMs), 0);
 
     assert.equal((await reader.status).code, 0, "the stream ended regularly");
     assert(reader.lines.includes("event: node_stopped"));
-    await other.waitFor(
-      "node_down",
-      { node: `leaves@${here.address}` },
-      noticedMsMax,
-    );
-    await other.waitFor("member_out", { member: "leaves" }, noticedMsMax);
+    const down = await other.waitFor("node_down", {
+      node: `leaves@${here.address}`,
+    });
+    assert.notEqual(down.reason, "net_tick_timeout");
+    await other.waitFor("member_out", { member: "leaves" });
     const eventTypes = other.events.map(({ event }) => event);
     assert(!eventTypes.includes("member_quarantine"));
 

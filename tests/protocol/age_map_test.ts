@@ -35,19 +35,33 @@ Deno.test("an age map finds the entry that was set first, whatever is set and de
   }));
 });
 
-Deno.test("finding the oldest of 100,000 entries takes constant time, even after many deletions", () => {
+/** Replaces each of `count` entries, oldest first. Returns how often that iterated a map from its start. */
+function iterationsFor(count: number): number {
   const it = new AgeMap<number>();
-  const count = 100_000;
   for (let i = 0; i < count; i++) it.set(`${i}`, i);
-  const beganMs = performance.now();
-  for (let i = 0; i < count; i++) {
-    it.delete(it.oldest()![0]);
-    it.set(`${count + i}`, i);
+  const originals = Object.getOwnPropertyDescriptors(Map.prototype);
+  let iterations = 0;
+  for (const name of ["entries", "keys", "values", Symbol.iterator] as const) {
+    const iterate = Map.prototype[name];
+    Map.prototype[name] = function () {
+      iterations++;
+      return iterate.call(this);
+    };
   }
-  const tookMs = performance.now() - beganMs;
-  // Iterations from the start take 20 s.
-  assert(tookMs < 8_000, `${tookMs} ms`);
+  try {
+    for (let i = 0; i < count; i++) {
+      it.delete(it.oldest()![0]);
+      it.set(`${count + i}`, i);
+    }
+  } finally {
+    Object.defineProperties(Map.prototype, originals);
+  }
   assert.equal(it.oldest()![0], `${count}`);
+  return iterations;
+}
+
+Deno.test("an age map skips its deleted entries once, however many there are", () => {
+  assert.deepEqual([10, 10_000].map(iterationsFor), [1, 1]);
 });
 
 Deno.test("an age map doesn't grow when its entries are replaced", () => {

@@ -79,7 +79,7 @@ export class Capture implements AsyncDisposable {
   /** Waits until `isEnough` accepts the datagrams so far, and returns them. */
   async until(
     isEnough: (datagrams: readonly CapturedDatagram[]) => boolean,
-    timeoutMs = 15_000,
+    timeoutMs = 60_000,
   ): Promise<readonly CapturedDatagram[]> {
     const giveUpAtMs = performance.now() + timeoutMs;
     while (true) {

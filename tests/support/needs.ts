@@ -10,17 +10,20 @@
  */
 
 /**
- * Whether to skip a test: true if one of `programs` is not on PATH.
+ * Whether to skip a test: true if one of `programs` is not on PATH. `ip` also needs the permission to create
+ * network namespaces, which only root has, and not in every container.
  *
  * @throws {Error} If a program is missing and the environment has `ROOKERY_REQUIRE=all`.
  */
 export function needs(...programs: string[]): boolean {
-  const missing = programs.filter((program) => !whereIs(program));
+  const missing = programs.filter((program) =>
+    !whereIs(program) || (program === "ip" && !mayCreateNamespaces())
+  );
   if (missing.length > 0 && Deno.env.get("ROOKERY_REQUIRE") === "all") {
     throw new Error(
       `Cannot run this test: ${
         missing.join(", ")
-      } not on PATH, and ROOKERY_REQUIRE=all forbids leaving it out`,
+      } not on PATH or not permitted, and ROOKERY_REQUIRE=all forbids leaving it out`,
     );
   }
   return missing.length > 0;
@@ -34,6 +37,14 @@ export function whereIs(program: string): string | undefined {
   return [...folders, ...postgresFolders()].map((folder) =>
     `${folder}/${program}`
   ).find(isExecutable);
+}
+
+function mayCreateNamespaces(): boolean {
+  if (Deno.uid() !== 0) return false;
+  const status = Deno.readTextFileSync("/proc/self/status");
+  const capabilities = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(status)![1]}`);
+  const needed = 1n << 12n | 1n << 21n; // CAP_NET_ADMIN and CAP_SYS_ADMIN
+  return (capabilities & needed) === needed;
 }
 
 function isExecutable(path: string): boolean {

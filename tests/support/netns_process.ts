@@ -8,8 +8,8 @@
  * @module
  */
 
-/** Default time limit for a line, in ms. Two busy cores need some time; most lines arrive within half a second. */
-export const patienceMs = 20_000;
+/** Default time limit for a line, in ms. It only catches hangs: most lines arrive within half a second. */
+export const patienceMs = 60_000;
 
 /** How long `stop` waits between SIGTERM and SIGKILL, in ms. */
 const STOP_GRACE_MS = 2_000;

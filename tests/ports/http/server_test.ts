@@ -56,7 +56,8 @@ for (const tls of [undefined, "self_signed"] as const) {
   });
 
   Deno.test(`${scheme}: an idle connection is closed`, async () => {
-    await using server = await serving({ tls, limits: quick });
+    const limits = { ...httpLimits, idleMsMax: quick.idleMsMax };
+    await using server = await serving({ tls, limits });
     const answer = await server.request(
       "GET / HTTP/1.1\r\nHost: localhost\r\n\r\n",
     );
@@ -316,7 +317,7 @@ Deno.test("a closing server completes pending responses", async () => {
 Deno.test("a closing server doesn't wait forever", async () => {
   const begun = Promise.withResolvers<void>();
   const server = await serving({
-    limits: quick,
+    limits: { ...httpLimits, closingMsMax: quick.closingMsMax },
     respond() {
       begun.resolve();
       return new Promise(() => {});
@@ -332,8 +333,13 @@ for (const tls of [undefined, "self_signed"] as const) {
   const scheme = tls ? "HTTPS" : "HTTP";
 
   Deno.test(`${scheme}: a closing server doesn't wait for silent clients or half a request`, async () => {
-    // A TLS handshake may take far longer than closing.
-    const limits = { ...httpLimits, closingMsMax: 200 };
+    // No other limit ends the connections before the test gives up.
+    const limits = {
+      ...httpLimits,
+      headersMsMax: 600_000,
+      requestMsMax: 600_000,
+      closingMsMax: 200,
+    };
     const server = await serving({ tls, limits });
     const silent = connectTcp({ host: "127.0.0.1", port: server.local.port });
     silent.on("error", () => {});
@@ -343,11 +349,14 @@ for (const tls of [undefined, "self_signed"] as const) {
     half.on("error", () => {});
     const halfEnds = new Promise((resolve) => half.once("close", resolve));
     half.write("GET / HTTP/1.1\r\nHost: a");
-    const beganAtMs = performance.now();
+    const hung = new Error("the server waits for its clients");
+    const limit = setTimeout(() => {
+      for (const socket of [silent, half]) socket.destroy(hung);
+    }, 60_000);
     await server[Symbol.asyncDispose]();
-    const tookMs = performance.now() - beganAtMs;
-    assert(tookMs < limits.headersMsMax / 2, `closing took ${tookMs} ms`);
     await Promise.all([silentEnds, halfEnds]);
+    clearTimeout(limit);
+    for (const socket of [silent, half]) assert.notEqual(socket.errored, hung);
   });
 }
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { type AddressInfo, connect, createServer, type Socket } from "node:net";
+import { setImmediate } from "node:timers/promises";
 import { tcpNetwork } from "../../../src/ports/tcp/network.ts";
 import { SelfProbe } from "../../../src/ports/tcp/self_probe.ts";
-import { TCP_CLOSING_MS_MAX } from "../../../src/ports/world.ts";
 
 /** A server that probes itself, and a connection from `localAddress` that it accepted. */
 async function accepted(localAddress: string) {
@@ -45,12 +45,12 @@ Deno.test("a connection that is reset while a listener probes itself is forgotte
 
 Deno.test("a closed connection makes room at once, although its peer keeps it open", async () => {
   const bound = Promise.withResolvers<number>();
-  const released = Promise.withResolvers<void>();
+  let isReleased = false;
   let evict = () => {};
   const connections = {
     admit(_address: string, given: () => void) {
       evict = given;
-      return { prove() {}, release: released.resolve };
+      return { prove() {}, release: () => void (isReleased = true) };
     },
   };
   const listener = tcpNetwork.listen(
@@ -66,10 +66,10 @@ Deno.test("a closed connection makes room at once, although its peer keeps it op
   client.on("error", () => {});
   client.resume();
   await once(client, "end");
-  const beganAtMs = performance.now();
   evict();
-  await released.promise;
-  assert(performance.now() - beganAtMs < TCP_CLOSING_MS_MAX / 2);
+  // Far fewer turns of the event loop than pass while a connection lingers.
+  for (let turn = 0; turn < 20; turn++) await setImmediate();
+  assert(isReleased);
   client.destroy();
   listener.close();
   await tcpNetwork.settled!();

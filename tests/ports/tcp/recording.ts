@@ -16,7 +16,7 @@ import type {
 } from "../../../src/ports/world.ts";
 
 /** How long to wait on the real network before a case fails. */
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 60_000;
 
 /** The networks of two hosts, or of one that connects to itself. */
 interface TcpBenchParts {

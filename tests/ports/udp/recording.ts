@@ -16,7 +16,7 @@ import type {
 } from "../../../src/ports/world.ts";
 
 /** Time limit for an event on the real network, in ms. Only failing cases reach it. */
-const PATIENCE_MS = 10_000;
+const PATIENCE_MS = 60_000;
 
 interface BenchParts {
   readonly udp: UdpNetwork;

@@ -44,10 +44,15 @@ interface TestBrowser {
 export function openBrowser(): TestBrowser {
   let browser: Browser | undefined;
   Deno.test.beforeAll(async () => {
-    if (noBrowser) return;
-    const executablePath = whereIs("chromium")!;
-    browser = await chromium.launch({ executablePath, args: options });
+    if (!noBrowser) browser = await launchChromium();
   });
   Deno.test.afterAll(() => browser?.close());
   return { visit: (address, look) => Visit.open(browser!, address, look) };
+}
+
+export function launchChromium(): Promise<Browser> {
+  return chromium.launch({
+    executablePath: whereIs("chromium")!,
+    args: options,
+  });
 }

@@ -249,13 +249,16 @@ Deno.test("a message is read once before it is sent", () => {
   assert.equal(reads, 1);
 });
 
-Deno.test("byte strings stay intact when the buffer of another is transferred", () => {
+Deno.test("decoding still works after the buffer of a byte string was transferred", () => {
   const bytes = encodeTerm(["one", "two", new BitString(Uint8Array.of(64), 2)]);
   const first = decodeTerm(bytes);
   assert(first.ok);
   const [one] = first.value as readonly Uint8Array<ArrayBuffer>[];
   structuredClone(one!.buffer, { transfer: [one!.buffer] });
-  assert.deepEqual(decodeTerm(bytes), decodeTerm(bytes));
   const again = decodeTerm(bytes);
-  assert.deepEqual(again.ok && (again.value as Term[])[0], toTerm("one"));
+  assert.deepEqual(again.ok && again.value, [
+    new TextEncoder().encode("one"),
+    new TextEncoder().encode("two"),
+    new BitString(Uint8Array.of(64), 2),
+  ]);
 });

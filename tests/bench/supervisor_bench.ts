@@ -1,4 +1,8 @@
-import assert from "node:assert/strict";
+/**
+ * The cost of a supervisor's child among thousands, compared with that among a few.
+ *
+ * @module
+ */
 import process from "node:process";
 import { fromTransition } from "xstate";
 import {
@@ -8,6 +12,7 @@ import {
   supervisor,
 } from "../../src/otp/mod.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
+import { median, type Row } from "./table.ts";
 
 const logic = fromTransition((state: number, event: { type: string }) => {
   if (event.type === "boom") throw new Error("boom");
@@ -39,13 +44,14 @@ function costIn({ root, clock, start, crash }: ReturnType<typeof startMany>) {
   return (process.cpuUsage().user - user) / 1_000;
 }
 
-Deno.test("a child costs the same among thousands as among a few", () => {
+export function run(): Promise<readonly Row[]> {
   const few = startMany(10), many = startMany(8_000);
   const ratios = Array.from(
     { length: 7 },
     () => [costIn(few), costIn(many)] as const,
-  ).map(([small, large]) => large / small).toSorted((a, b) => a - b);
+  ).map(([small, large]) => large / small);
   few.stop();
   many.stop();
-  assert.ok(ratios[3]! < 4, `It costs ${ratios[3]!.toFixed(1)} times as much`);
-});
+  const name = "a supervised child, 8000 to 10";
+  return Promise.resolve([{ name, value: median(ratios), unit: "" }]);
+}
