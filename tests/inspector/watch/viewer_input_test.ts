@@ -1,0 +1,36 @@
+import assert from "node:assert/strict";
+import {
+  actionOf,
+  durableOf,
+  previewedOf,
+  viewerOptionsOf,
+} from "../../../src/inspector/watch/viewer_input.ts";
+
+Deno.test("a viewer's event keeps all its fields, whatever their names", () => {
+  const text = '{"type":"build","constructor":1,"prototype":2,"__proto__":3}';
+  const sent = { id: "order/1", event: JSON.parse(text) };
+  const action = { action: "send", ...sent };
+  const request = { what: "send", ...sent };
+  assert.deepEqual(previewedOf(sent), sent);
+  assert.deepEqual(actionOf(action), action);
+  assert.deepEqual(durableOf(request), request);
+});
+
+Deno.test("a viewer's options contain only known fields that were given", () => {
+  assert.deepEqual(viewerOptionsOf({ selected: null, x: 1 }), {
+    selected: null,
+  });
+});
+
+Deno.test("invalid requests about durable actors are refused", () => {
+  const requests = [
+    { what: "drop" },
+    { what: "delete", id: "order" },
+    { what: "actor", id: `order/${"1".repeat(1_000)}` },
+    { what: "list", type: "order", status: "lost" },
+    { what: "send", id: "order/1", event: null },
+    { what: "send", id: "order/1", event: { type: "" } },
+    { what: "send", id: "order/1", event: { type: "xstate.stop" } },
+  ];
+  assert.deepEqual(requests.filter(durableOf), []);
+});
