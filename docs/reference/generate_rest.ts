@@ -31,7 +31,8 @@ const introduction =
 
 # REST
 
-Every node has a REST API unless it was started with \`--no-http\`. It includes gossiperl's REST API, with the same paths,
+A node that the command starts has a REST API, unless you pass \`--no-http\`. A program's node has one only with the
+setting \`http\`. The API includes gossiperl's REST API, with the same paths,
 bodies, status codes and headers, and a larger API under \`/v1\`. A running node serves this reference as a web page at
 \`/docs\`, and as an OpenAPI document at \`/openapi.json\`.
 
@@ -76,8 +77,8 @@ are never repeated.
 | 422 | an event is invalid, or the actor replied with an error |
 | 429 | wrong credentials, after too many failed logins |
 
-The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. There are at
-most 768 connections (\`connections_max\`), including those of other nodes. Pages of other origins can read responses only if
+The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. Connections
+count towards [\`connections_max\`](../guides/operating.md#what-others-can-use). Pages of other origins can read responses only if
 \`origins\` lists them.
 
 At most 256 event streams can be open, 128 for each user or token, and 32 subscriptions to envelopes, 16 for each. When all

@@ -178,7 +178,8 @@ its \`member_name\`, \`ip\`, \`iface\` or \`port\` changes. \`http\` and \`distr
 reopen their sockets if address, port or TLS changes, and read renewed
 certificates. A new cookie, new limits and new rules for who may connect apply to
 new connections; existing ones stay. A new \`name\`, and adding or removing
-\`distribution\`, need a restart. Two overlays can't swap their ports in one step.
+\`distribution\` or its \`erl_epmd_port\`, need a restart.
+Two overlays can't swap their ports in one step.
 Overlays and topologies that were added over REST don't change.
 
 For completion in your editor, point \`"$schema"\` to
@@ -196,6 +197,10 @@ function section(name: string, part: JsonSchema): string {
   const kinds = (named.anyOf ?? [named]) as JsonSchema[];
   const rows = new Map(
     kinds.flatMap((kind) => Object.entries(kind.properties ?? {}))
+      // A setting that one kind ignores or forbids has no type there.
+      .filter(([, given]) =>
+        kinds.length === 1 || allowed(given as JsonSchema) !== "anything"
+      )
       .flatMap(([setting, given]) => rowsOf(setting, given as JsonSchema)),
   );
   const table = rows.size === 0
@@ -222,7 +227,10 @@ function allowed(schema: JsonSchema): string {
   if (values) {
     return values.map((value) => `\`${JSON.stringify(value)}\``).join(", ");
   }
-  if (anyOf) return anyOf.map((each) => allowed(each as JsonSchema)).join("; ");
+  if (anyOf) {
+    const kinds = new Set(anyOf.map((each) => allowed(each as JsonSchema)));
+    return [...kinds].join("; ");
+  }
   if (type === "integer") return `${minimum} to ${maximum}`;
   const words: Readonly<Record<string, string>> = {
     string: "a text",

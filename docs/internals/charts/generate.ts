@@ -72,7 +72,7 @@ function indexPage(drawn: readonly Drawn[]): string {
     ).join("\n");
   return `${notice}# The machines
 
-Every part of a node is an actor in this tree:
+A node runs its machines in this supervision tree:
 
 \`\`\`text
 ${treeOf(aboutOf("src/node.ts"))}
