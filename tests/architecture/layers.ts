@@ -73,7 +73,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   "inspector/bundles": { ours: [], packages: [] },
   "inspector": {
     ours: ["inspector/bundles", "protocol", "otp", "wire"],
-    packages: ["xstate"],
+    packages: ["valibot", "xstate"],
   },
   // Shows other programs, which report what their actors do.
   "inspector/reported": {
