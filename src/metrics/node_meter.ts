@@ -160,6 +160,7 @@ function measuredClock(clock: Clock, { lag }: NodeCounters): Clock {
   return {
     nowMs: () => clock.nowMs(),
     wallMs: (atMs) => clock.wallMs(atMs),
+    isAdvancing: () => clock.isAdvancing?.() ?? false,
     setTimeout(fire, delayMs) {
       const dueAtMs = clock.nowMs() + delayMs;
       return clock.setTimeout(() => {

@@ -89,6 +89,10 @@ export class AwakeClock implements Clock {
     return atMs + this.#aheadMs;
   }
 
+  isAdvancing(): boolean {
+    return this.#clock.isAdvancing?.() ?? false;
+  }
+
   setTimeout(fire: () => void, delayMs: number): AwakeTimer {
     const dueAtMs = this.nowMs() + delayMs;
     const arm = (ms: number) => this.#clock.setTimeout(due, ms);

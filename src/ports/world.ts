@@ -48,6 +48,8 @@ export interface Clock {
    * shorten. They don't have to watch for pauses, so an idle program sleeps longer.
    */
   readonly plain?: Clock;
+  /** For a simulated clock: whether it is being advanced. Many timers may fire before its time changes. */
+  isAdvancing?(): boolean;
 }
 
 /** A source of random numbers and bytes. */

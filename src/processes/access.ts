@@ -139,6 +139,11 @@ export class ProcessAccess {
     this.#recipients.set(process, recipient);
   }
 
+  /** Whether an actor owes a reply, or a promise runs in it. */
+  isWorking(process: LocalProcess): boolean {
+    return this.#recipients.get(process)?.isWorking ?? false;
+  }
+
   /** The schema with which a running actor was spawned. */
   acceptsOf(ref: AnyRef): StandardSchema | undefined {
     const process = this.registry.find(ref.id);

@@ -76,6 +76,7 @@ interface Entry {
   readonly spec: ChildSpec;
   /** Its own supervisor below `actors`, if it has one. */
   readonly supervisor: string | undefined;
+  readonly drains: boolean;
   /** Whether its first start is still under way. */
   isStarting: boolean;
   /** The error thrown during that start. */
@@ -86,6 +87,7 @@ export class RunningActors implements Actors {
   readonly access: ProcessAccess;
   readonly #entries = new Map<string, Entry>();
   readonly #supervisors: Supervisors;
+  #isStopping = false;
 
   constructor(
     { root, listenerFailed, dropped, undelivered, unreachable, ...us }:
@@ -121,7 +123,11 @@ export class RunningActors implements Actors {
       scope: "pg",
       group: sendable(group),
     }));
-    return this.start(name, processLogic(logic), { ...options, memberships });
+    return this.start(name, processLogic(logic), {
+      ...options,
+      memberships,
+      drains: true,
+    });
   }
 
   /** Starts an actor whose logic already handles exits of processes. */
@@ -146,8 +152,14 @@ export class RunningActors implements Actors {
     }
     const limits = intensity && { intensity };
     const spec = { id: name, logic, input, restart, ...limits };
-    const { supervisor: group } = options;
-    const entry: Entry = { actor, spec, supervisor: group, isStarting: true };
+    const { supervisor: group, drains = false } = options;
+    const entry: Entry = {
+      actor,
+      spec,
+      supervisor: group,
+      drains,
+      isStarting: true,
+    };
     stopChild(supervisor, name);
     this.#entries.set(name, entry);
     try {
@@ -229,6 +241,27 @@ export class RunningActors implements Actors {
     }
   }
 
+  /** Takes the program's actors out of the cluster, and starts no new ones. Returns whether other nodes knew any. */
+  withdraw(): boolean {
+    this.#isStopping = true;
+    this.access.messaging.beginStop();
+    let wasKnown = false;
+    for (const { actor, drains } of this.#entries.values()) {
+      if (drains && actor.withdraw()) wasKnown = true;
+    }
+    this.access.due(this.access.registry.settle());
+    return wasKnown;
+  }
+
+  /** Whether a request from or to the program is unanswered, or a promise runs in one of its actors. */
+  get isWorking(): boolean {
+    const { messaging, registry } = this.access;
+    return messaging.isWorking || registry.functions.isWorking ||
+      this.#entries.values().some(({ actor, drains }) =>
+        drains && actor.isWorking
+      );
+  }
+
   end(): void {
     this.access.end();
     this.#entries.clear();
@@ -275,7 +308,8 @@ export class RunningActors implements Actors {
 
   #supervisor(name?: string): AnyRef {
     const supervisor = this.#supervisors.find(name);
-    if (supervisor && !this.access.hasEnded) return supervisor;
+    const isStopped = this.#isStopping || this.access.hasEnded;
+    if (supervisor && !isStopped) return supervisor;
     const what = name === undefined ? "the node" : `the supervisor ${name}`;
     throw new ActorError(`Cannot spawn: ${what} was stopped`, "stopped");
   }

@@ -33,10 +33,11 @@ import { processesPath, RunningActors, unconnectedCreation } from "./actors.ts";
 import type { ClusterActors } from "./typed/typed_actors.ts";
 import { RunningDistribution } from "./cluster/distribution.ts";
 import { GlobalNames, globalNamesPort } from "./erlang/global_names.ts";
+import { drain } from "./drain.ts";
 import { Mesh } from "./cluster/mesh.ts";
 
 interface NodeProcessesParts<Typed> {
-  readonly settings: Pick<ResolvedSettings, "distribution">;
+  readonly settings: Pick<ResolvedSettings, "distribution" | "drain_ms">;
   readonly world: World;
   readonly ambient: Ambient;
   /** Open connections of every protocol. */
@@ -63,6 +64,7 @@ export class NodeProcesses<Typed extends ClusterActors> {
   /** Set by `start`, before anyone gets the node. */
   #actors!: RunningActors;
   #typed!: Typed;
+  #drained: { readonly done: Promise<unknown> | undefined } | undefined;
   readonly #reports: Throttle;
   /** Dropped events for actors, by reason. */
   readonly #dropped = new Map<DropCode, number>();
@@ -216,6 +218,15 @@ export class NodeProcesses<Typed extends ClusterActors> {
       ...[...this.#dropped]
         .map(([reason, count]) => ({ place: "actors", reason, count })),
     ];
+  }
+
+  /** Lets spawned actors finish their work, for at most `drain_ms`. Returns undefined if there is nothing to wait for. */
+  drain(): Promise<unknown> | undefined {
+    const { world, settings } = this.#parts;
+    this.#drained ??= {
+      done: this.#actors && drain(this.#actors, world.clock, settings.drain_ms),
+    };
+    return this.#drained.done;
   }
 
   end(): void {

@@ -68,6 +68,11 @@ export class VirtualClock implements Clock {
     return atMs;
   }
 
+  /** Whether time is being moved forward. */
+  isAdvancing(): boolean {
+    return this.#advancing;
+  }
+
   /** Number of pending timers. If it isn't 0 after everything was closed, something leaks. */
   get timersWaiting(): number {
     return this.#deadlines.size;

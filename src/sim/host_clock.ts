@@ -43,6 +43,10 @@ export class HostClock implements Clock {
     return this.#startMs + atMs + this.aheadMs;
   }
 
+  isAdvancing(): boolean {
+    return this.#clock.isAdvancing();
+  }
+
   setTimeout(fire: () => void, delayMs: number): object {
     const due = () => {
       if (this.#missed) this.#missed.add(timer);

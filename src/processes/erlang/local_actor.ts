@@ -13,6 +13,10 @@ import {
 import type { StandardSchema } from "../../api/actors.ts";
 import type { EventTerms } from "../../protocol/erlang/event_terms.ts";
 import type { RecipientEnd } from "../../protocol/messaging/recipient.ts";
+import {
+  DIRECTORY_SCOPE,
+  stoppingTerm,
+} from "../../protocol/messaging/directory.ts";
 import type { AnyRef } from "../../otp/mod.ts";
 import type { ProcessAccess } from "../access.ts";
 import type { Groups } from "../../protocol/distribution/groups.ts";
@@ -55,6 +59,8 @@ export interface StartOptions extends Omit<SpawnOptions, "groups"> {
   readonly global?: string;
   /** The supervisor that it belongs to; default `actors`. */
   readonly supervisor?: string | undefined;
+  /** Set for actors of the program: they leave their groups when the node stops, and may finish their work. */
+  readonly drains?: boolean;
   /** Set for typed actors. */
   readonly typed?: TypedOptions;
 }
@@ -143,6 +149,27 @@ export class SpawnedActor implements LocalActor {
     const known = this.#memberships.get(key);
     if (known && --known.times === 0) this.#memberships.delete(key);
     return known !== undefined;
+  }
+
+  /** Whether it owes a reply, or a promise runs in it. */
+  get isWorking(): boolean {
+    return this.#process !== undefined && this.#access.isWorking(this.#process);
+  }
+
+  /** Gives up its groups and its name in the cluster, since the node stops. Returns whether it had any. */
+  withdraw(): boolean {
+    const memberships = [...this.#memberships.values()];
+    this.#memberships.clear();
+    const pid = this.#process?.pid;
+    for (const { groups, group, times } of memberships) {
+      if (groups.scope === DIRECTORY_SCOPE) {
+        const stopping = stoppingTerm(group);
+        this.joined(groups, stopping);
+        if (pid) groups.join(stopping, [pid]);
+      }
+      if (pid) groups.leave(group, Array(times).fill(pid));
+    }
+    return memberships.length > 0;
   }
 
   /** Whether it runs or will restart on the node of `access`. */

@@ -61,6 +61,11 @@ export class ActorHandle extends ObservableHandle<Target>
     this.#handles = handles;
   }
 
+  /** Whether a node that stops waits for its requests. Hosts of durable actors ask by pid, also to wait for changes. */
+  protected get asksForWork(): boolean {
+    return !(this.target instanceof Pid);
+  }
+
   send(event: EventObject): boolean {
     const { messaging } = this.#handles;
     const text = eventText(event, this.#handles.references);
@@ -145,6 +150,7 @@ export class ActorHandle extends ObservableHandle<Target>
       subject,
       content,
       deadlineMs: messaging.deadline(timeoutMs),
+      isWork: subject === Subject.EVENT && this.asksForWork,
       node: undefined,
       settle: (outcome) => {
         signal?.removeEventListener("abort", abort);

@@ -99,4 +99,8 @@ class MemberHandle extends ActorHandle implements Member<any, any> {
     super(group, pid, handles);
     this.node = pid.node;
   }
+
+  protected override get asksForWork(): boolean {
+    return true;
+  }
 }

@@ -5,7 +5,7 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import type { StandardSchema } from "../../api/actors.ts";
-import { type AnyRef, kindOf, relay } from "../../otp/mod.ts";
+import { type AnyRef, childrenOf, kindOf, relay } from "../../otp/mod.ts";
 import type {
   Message,
   OpenRequest,
@@ -15,6 +15,7 @@ import { validated } from "./validated.ts";
 
 export class ActorRecipient implements Recipient {
   readonly requests = new Set<OpenRequest>();
+  erlangCalls = 0;
   readonly ref: AnyRef;
   readonly #sender: () => AnyRef | undefined;
   readonly accepts: StandardSchema | undefined;
@@ -32,6 +33,13 @@ export class ActorRecipient implements Recipient {
 
   get isCompleted(): boolean {
     return this.ref.getSnapshot().status === "done";
+  }
+
+  /** Whether it owes a reply, or a promise runs in it. */
+  get isWorking(): boolean {
+    return this.erlangCalls > 0 ||
+      this.requests.values().some(({ release }) => !release) ||
+      runsPromise(this.ref);
   }
 
   accept(event: Message): Message {
@@ -65,4 +73,8 @@ export class ActorRecipient implements Recipient {
         return "nothing yet";
     }
   }
+}
+
+function runsPromise(ref: AnyRef): boolean {
+  return kindOf(ref) === "promise" || childrenOf(ref).some(runsPromise);
 }

@@ -81,6 +81,7 @@ export class ClusterActors implements
       input,
       restart,
       supervisor,
+      drains: true,
       ...(intensity && { intensity }),
       ...(global !== undefined && { global }),
       typed: {

@@ -35,6 +35,7 @@ export class Functions {
   readonly #route: Route;
   readonly #numbering: Numbering;
   readonly #bodies = new Map<string, FunctionBody>();
+  #running = 0;
 
   constructor(
     route: Route & { readonly connections: Pick<ConnectionQueues, "up"> },
@@ -50,6 +51,11 @@ export class Functions {
       const visible = route.connections.up().filter(({ hidden }) => !hidden);
       done({ ok: true, value: visible.map(({ node }) => new Atom(node)) });
     });
+  }
+
+  /** Whether a call has no result yet. */
+  get isWorking(): boolean {
+    return this.#running > 0;
   }
 
   /** Makes a function callable. It replaces an earlier one. Module and name are those that Erlang uses. */
@@ -135,7 +141,13 @@ export class Functions {
     const body = module instanceof Atom && name instanceof Atom
       ? this.#bodies.get(`${module.name}:${name.name}`)
       : undefined;
-    if (body && Array.isArray(args)) return body(args, done);
+    if (body && Array.isArray(args)) {
+      this.#running++;
+      return body(args, (outcome) => {
+        this.#running--;
+        done(outcome);
+      });
+    }
     const frame = new Tuple<Term>([module!, name!, args!, []]);
     done({ ok: false, reason: new Atom("undef"), stack: [frame] });
   }

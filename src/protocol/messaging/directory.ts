@@ -2,7 +2,7 @@
  * Names and groups of actors in the whole cluster, and the nodes that host durable actors.
  *
  * Rookery nodes share them in the `pg` scope `rookery`, as `{name, <<"counter">>}`, `{group, <<"jobs">>}` and
- * `{hosts, <<"order">>}`.
+ * `{hosts, <<"order">>}`. While a node stops, its actors are listed under `stopping_name` and `stopping_group` instead.
  *
  * @module
  */
@@ -14,7 +14,7 @@ import { LeastBusy } from "./least_busy.ts";
 
 export const DIRECTORY_SCOPE = "rookery";
 
-type Kind = "name" | "group" | "hosts";
+type Kind = "name" | "group" | "hosts" | "stopping_name" | "stopping_group";
 
 /** The actor with a name; the nodes, if several have such an actor. */
 export type Owner = NamedProcess | readonly string[] | undefined;
@@ -29,6 +29,12 @@ interface Entry {
 /** The `pg` group that represents a name or a group of actors. */
 export function directoryTerm(kind: Kind, name: string): Term {
   return new Tuple<Term>([new Atom(kind), new TextEncoder().encode(name)]);
+}
+
+/** What takes the place of a name or a group while the actor's node stops. */
+export function stoppingTerm(term: Term): Term {
+  const [kind, name] = (term as Tuple<Term>).elements as readonly [Atom, Term];
+  return new Tuple<Term>([new Atom(`stopping_${kind.name}`), name]);
 }
 
 export class Directory {
@@ -69,8 +75,15 @@ export class Directory {
   /** Whether an actor on that node has the name. */
   isOn(name: string, node: string): boolean {
     const owner = this.owner(name);
-    if (!owner) return false;
-    return "node" in owner ? owner.node === node : owner.includes(node);
+    const isOwner = owner &&
+      ("node" in owner ? owner.node === node : owner.includes(node));
+    return isOwner || this.stopping("name", name, node).length > 0;
+  }
+
+  /** The actors of a node that had this name, or were in this group, until the node began to stop. */
+  stopping(kind: "name" | "group", name: string, node: string): readonly Pid[] {
+    const entry = this.#entries.get(`stopping_${kind} ${name}`);
+    return entry?.members.values().filter((pid) => pid.node === node) ?? [];
   }
 
   /** The members of a group. For an empty group, returns a new object, whose changes have no effect. */

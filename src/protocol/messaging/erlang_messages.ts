@@ -83,7 +83,7 @@ const SHOWN_CHARS = 200;
 /** A call or, without `send`, a message that nobody waits for. */
 class ErlangRequest extends PendingRequest<Term | undefined> {
   readonly #type: AnyTermType | undefined;
-  readonly #send: ((answer: Term) => void) | undefined;
+  #send: ((answer: Term) => void) | undefined;
 
   constructor(
     recipient: Recipient,
@@ -93,6 +93,7 @@ class ErlangRequest extends PendingRequest<Term | undefined> {
     super(recipient);
     this.#type = type;
     this.#send = send;
+    if (send) recipient.erlangCalls++;
   }
 
   /** Answers for an actor that has handled the event without reading `reply`. */
@@ -131,7 +132,11 @@ class ErlangRequest extends PendingRequest<Term | undefined> {
 
   protected override post(answer: Term | undefined): void {
     this.recipient.requests.delete(this);
-    if (answer !== undefined) this.#send?.(answer);
+    const send = this.#send;
+    if (!send) return;
+    this.#send = undefined;
+    this.recipient.erlangCalls--;
+    if (answer !== undefined) send(answer);
   }
 }
 

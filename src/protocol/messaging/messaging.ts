@@ -9,7 +9,12 @@ import { Pid } from "../../wire/etf/identifiers.ts";
 import { hasMarks } from "../../wire/values/decode.ts";
 import { pidKey } from "../distribution/numbering.ts";
 import type { Address } from "../distribution/route.ts";
-import type { DropCode, OutgoingRequest } from "./outcome.ts";
+import {
+  type DropCode,
+  type OutgoingRequest,
+  type RequestFailure,
+  Subject,
+} from "./outcome.ts";
 import { Peer, type PeerHost } from "./peer.ts";
 import type { Recipient, RecipientEnd } from "./recipient.ts";
 import type { MessageSocket, MessagingHost, Target } from "./messaging_host.ts";
@@ -60,6 +65,33 @@ export class Messaging {
   /** Whether `sweep` must be called, since something may time out. */
   get isWaiting(): boolean {
     return this.#isWaiting;
+  }
+
+  /** Whether this node waits for the reply to an event. */
+  get isWorking(): boolean {
+    return this.#peers.values().some(({ isWorking }) => isWorking);
+  }
+
+  /** Keeps finding the actors of this node after they have given up their names and groups. */
+  beginStop(): void {
+    this.#room.stoppingNode = this.#host.node;
+  }
+
+  /** Resolves once the messages have arrived that a node sent before this question reached it, or can't arrive. */
+  roundTrip(
+    node: string,
+    timeoutMs: number,
+  ): Promise<RequestFailure | undefined> {
+    const nobody = { name: "", node };
+    return new Promise((resolve) => {
+      this.#sendRequest(nobody, nobody, {
+        subject: Subject.SNAPSHOT,
+        content: 0,
+        deadlineMs: this.deadline(timeoutMs),
+        isWork: false,
+        settle: (outcome) => resolve(outcome.ok ? undefined : outcome.code),
+      });
+    });
   }
 
   /**
@@ -229,11 +261,12 @@ export class Messaging {
         by,
       );
     count(1);
-    const { subject, content, deadlineMs } = request;
+    const { subject, content, deadlineMs, isWork } = request;
     const giveUp = peer.request(address, {
       subject,
       content,
       deadlineMs,
+      isWork,
       settle: (outcome) => {
         count(-1);
         request.settle(outcome);

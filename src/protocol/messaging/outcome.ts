@@ -55,6 +55,8 @@ export interface OutgoingRequest {
   /** The event as JSON, or the version of the caller's latest snapshot. */
   readonly content: string | number;
   readonly deadlineMs: number;
+  /** Whether a node that stops waits for the outcome. */
+  readonly isWork: boolean;
   /** The actor's node, once it is known. */
   node?: string | undefined;
   /** Receives the outcome, once. */

@@ -10,7 +10,8 @@
  *     [4, id, code, error]        there will be no reply
  *     [5, id]                     the caller no longer waits
  *
- * `to` is the name of an actor, or the three numbers of its pid.
+ * `to` is the name of an actor, or the three numbers of its pid. A request to the empty name fails behind all
+ * messages that wait to be sent, which tells a node that stops that it has received them.
  *
  * @module
  */
@@ -70,6 +71,11 @@ export class Peer {
   /** Whether a request to the other node is unanswered. */
   get isWaiting(): boolean {
     return this.#sent.size > 0;
+  }
+
+  /** Whether a request to the other node is unanswered that this node should wait for before it stops. */
+  get isWorking(): boolean {
+    return this.#sent.values().some(({ isWork }) => isWork);
   }
 
   sendEvent(to: Address, event: string): void {
@@ -177,7 +183,10 @@ export class Peer {
     const id = message[1] as number;
     const content = message[3];
     const recipient = this.#host.find(this.#targetOf(message[2]));
-    if (!recipient) return this.post(`[4,${id},"noproc",null]`);
+    if (!recipient) {
+      const urgency = message[2] === "" ? "request" : "answer";
+      return this.#send(`[4,${id},"noproc",null]`, urgency);
+    }
     if (this.#received.size >= REQUESTS_MAX) {
       return this.post(`[4,${id},"busy",null]`);
     }

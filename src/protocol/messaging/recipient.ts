@@ -15,6 +15,8 @@ export type RecipientEnd =
 
 /** An unanswered request. */
 export interface OpenRequest {
+  /** Set if the request only waits for the next snapshot. */
+  readonly release: (() => void) | undefined;
   /** Ends the request because the actor has ended. `version` belongs to the actor's last snapshot. */
   end(end: RecipientEnd, version: number): void;
 }
@@ -25,6 +27,8 @@ export interface Recipient {
   readonly isCompleted: boolean;
   /** Unanswered requests. */
   readonly requests: Set<OpenRequest>;
+  /** Number of unanswered calls of Erlang processes. They aren't kept in `requests`, since no caller says when it gives up. */
+  erlangCalls: number;
   /**
    * Checks an event from another actor or node.
    *

@@ -40,6 +40,9 @@ export class WaitingRoom {
   readonly #directory: Directory;
   readonly #mayBeOn: (name: string, node: string) => boolean;
   readonly #queues = new Map<string, Queue>();
+  #turns = 0;
+  /** The name of this node, once it stops. Its running work can still call its actors, which others no longer find. */
+  stoppingNode: string | undefined;
 
   /** `mayBeOn` returns whether messages for that name may go to that node. */
   constructor(
@@ -108,7 +111,13 @@ export class WaitingRoom {
 
   /** The actor's address, or the nodes if several have an actor with that name. */
   #lookUp(wanted: Wanted): Address | readonly string[] | undefined {
-    if ("anywhere" in wanted) return this.#directory.owner(wanted.anywhere);
+    const node = this.stoppingNode;
+    if ("anywhere" in wanted) {
+      const name = wanted.anywhere;
+      return node && this.#directory.stopping("name", name, node).length > 0
+        ? { name, node }
+        : this.#directory.owner(name);
+    }
     if ("group" in wanted) {
       const { group, tried } = wanted;
       const members = this.#directory.group(group);
@@ -116,7 +125,9 @@ export class WaitingRoom {
       for (const key of tried) if (!members.has(key)) tried.delete(key);
       const pid = members.next((key) => !tried.has(key));
       if (pid) tried.add(pidKey(pid));
-      return pid;
+      if (pid || !node) return pid;
+      const own = this.#directory.stopping("group", group, node);
+      return own[this.#turns++ % own.length];
     }
     return this.#mayBeOn(wanted.name, wanted.node) ? wanted : undefined;
   }

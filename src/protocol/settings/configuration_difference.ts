@@ -76,6 +76,7 @@ function ownChanges(
     "allow_chaos",
     "wait_for_network",
     "connections_max",
+    "drain_ms",
   ] as const)
     .filter((setting) => before[setting] !== after[setting])
     .map((setting): [string, ChangeKind] => [setting, "needs_restart"]);

@@ -63,6 +63,11 @@ export interface NodeSettings {
    * the number of files that the process may open (`ulimit -n`), and above the number of nodes in the cluster.
    */
   readonly connections_max?: number;
+  /**
+   * Longest time that a node that stops lets running requests and promises finish, in ms. Default: 5,000. With 0, they
+   * are cut off at once.
+   */
+  readonly drain_ms?: number;
 }
 
 /** Settings of durable actors. */
@@ -203,6 +208,7 @@ export const nodeEntries = {
   allow_chaos: v.optional(flag(), false),
   wait_for_network: v.optional(flag(), false),
   connections_max: v.optional(whole(16, 1_048_576), 768),
+  drain_ms: v.optional(whole(0, 86_400_000), 5_000),
 };
 
 const durableSchema = v.strictObject({

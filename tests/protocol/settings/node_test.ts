@@ -17,6 +17,7 @@ const others = {
   warnings: true,
   wait_for_network: false,
   connections_max: 768,
+  drain_ms: 5_000,
 };
 
 Deno.test("the defaults are libcluster's and our own", () => {

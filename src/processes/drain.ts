@@ -1,0 +1,59 @@
+/**
+ * Lets the spawned actors of a node that stops finish their work.
+ *
+ * They give up their names and groups, so that callers choose other actors or wait for a successor. Messages that were
+ * sent before a caller learnt of that are still on their way. So each node is asked a question: its answer arrives behind
+ * them. Then the node waits until nothing runs.
+ *
+ * @module
+ */
+import { ActorError } from "../api/actor_error.ts";
+import { waitUpTo } from "../ports/wait_up_to.ts";
+import type { Clock } from "../ports/world.ts";
+import { Atom, Tuple } from "../wire/etf/mod.ts";
+import type { RunningActors } from "./actors.ts";
+
+/** Time between two checks for running work, in ms. Counting it as it comes and goes would slow down every call. */
+const CHECK_MS = 10;
+
+/** Resolves when the work is done, or after `limitMs`. Returns undefined if there is nothing to wait for. */
+export function drain(
+  actors: RunningActors,
+  clock: Clock,
+  limitMs: number,
+): Promise<unknown> | undefined {
+  if (limitMs === 0) return undefined;
+  const callers = actors.withdraw()
+    ? actors.access.registry.connections.up().filter(({ hidden }) => !hidden)
+    : [];
+  if (callers.length === 0 && !actors.isWorking) return undefined;
+  let isOver = false, timer: unknown;
+  const finish = async (): Promise<void> => {
+    await Promise.all(
+      callers.map(({ node }) => roundTrip(actors, node, limitMs)),
+    );
+    while (!isOver && actors.isWorking) {
+      await new Promise((next) => timer = clock.setTimeout(next, CHECK_MS));
+    }
+  };
+  return waitUpTo(finish(), limitMs, clock).finally(() => {
+    isOver = true;
+    clock.clearTimeout(timer);
+  });
+}
+
+async function roundTrip(
+  actors: RunningActors,
+  node: string,
+  timeoutMs: number,
+): Promise<void> {
+  const { messaging, registry } = actors.access;
+  if (await messaging.roundTrip(node, timeoutMs) !== "foreign") return;
+  const ping = new Tuple([new Atom("is_auth"), new Atom(registry.node)]);
+  try {
+    await actors.actor({ name: "net_kernel", node }).call(ping, { timeoutMs });
+  } catch (error) {
+    // A node that can't answer sends nothing else either.
+    if (!(error instanceof ActorError)) throw error;
+  }
+}
