@@ -312,6 +312,8 @@ export class RunningNode extends ActorMethods implements Node {
   }
 
   async stop(): Promise<void> {
+    const drained = this.#processes.drain();
+    if (drained) await drained;
     // Without durable actors, everything stops at once.
     const handedOver = this.#processes.typed?.close();
     if (handedOver) await handedOver;

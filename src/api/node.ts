@@ -176,7 +176,10 @@ export interface Node<Actors extends object = AnyActors>
    * the old settings stay in force.
    */
   reconfigureDistribution(settings: DistributionSettings): Promise<void>;
-  /** Stops the node and everything in it, newest actors first. Safe to call twice. */
+  /**
+   * Stops the node and everything in it, newest actors first. Before that, running requests and promises get up to
+   * `drain_ms` to finish. Safe to call twice.
+   */
   stop(): Promise<void>;
 }
 
