@@ -75,7 +75,7 @@ async function steps(): Promise<string> {
   );
   const first = "repository" in JSON.parse(manifest) ? "" : `
 First add "repository", the public address of this repository, to the manifest
-in src/npm/build.ts. npm refuses provenance without it.
+in src/npm/manifest.ts. npm refuses provenance without it.
 `;
   return `
 Rookery ${version} is ready. Nothing has been published yet.

@@ -11,39 +11,34 @@
  */
 import * as esbuild from "esbuild";
 import config from "../../deno.json" with { type: "json" };
+import { externals, manifestOf, modules, nodeMin } from "./manifest.ts";
 
 const root = new URL("../../", import.meta.url);
 const target = new URL("dist/npm/", root);
 
-/** The names of the package's modules, and their sources. */
-const modules = Object.entries(config.exports).map(([name, source]) => ({
-  name,
-  file: name === "." ? "index" : name.slice(2),
-  source,
-}));
+const common = {
+  absWorkingDir: Deno.realPathSync(root),
+  bundle: true,
+  platform: "node",
+  // The other form of jsonc-parser can't be bundled.
+  mainFields: ["module", "main"],
+  target: `node${nodeMin}`,
+  legalComments: "none",
+  nodePaths: [`${import.meta.dirname}/node_modules`],
+} satisfies esbuild.BuildOptions;
 
-/** The oldest version whose internals src/otp can use. tests/npm runs the tests of src/otp with it. */
-const xstateMin = "5.22.1";
+/** Modules that work on older versions of Node, too. */
+const anyNode = ["otp", "etf"];
 
-const manifest = {
-  name: "rookery",
-  version: config.version,
-  description: "Runs XState actors in a cluster, with supervision",
-  keywords: ["actor", "cluster", "erlang", "otp", "supervisor", "xstate"],
-  license: config.license,
-  type: "module",
-  engines: { node: ">=22" },
-  bin: { rookery: "rookery.js" },
-  exports: Object.fromEntries(modules.map(({ name, file, source }) => [name, {
-    types: source.replace("./", "./types/").replace(/\.ts$/, ".d.ts"),
-    default: `./${file}.js`,
-  }])),
-  peerDependencies: { xstate: `^${xstateMin}`, pg: "^8.11.0" },
-  // Only programs that keep durable actors in PostgreSQL need it.
-  peerDependenciesMeta: { pg: { optional: true } },
-  // The range includes old versions, because a newer copy than the program's ignores its exporter.
-  dependencies: { "@opentelemetry/api": "^1.7.0" },
-};
+/** Code that runs `refuse`, which can use `message`, if Node is too old. */
+function nodeCheck(refuse: string): string {
+  return `const version = globalThis.process?.versions?.node;
+if (parseInt(version) < ${nodeMin}) {
+  const message = "Rookery needs Node ${nodeMin} or later, but this is Node " + version;
+  ${refuse}
+}
+`;
+}
 
 /** The code reads only these versions from deno.json. */
 const onlyVersions: esbuild.Plugin = {
@@ -51,24 +46,41 @@ const onlyVersions: esbuild.Plugin = {
   setup(build) {
     const { version, imports: { xstate } } = config;
     const contents = JSON.stringify({ version, imports: { xstate } });
-    build.onLoad({ filter: /\/deno\.json$/ }, () => ({
+    build.onLoad({ filter: /[\\/]deno\.json$/ }, () => ({
       contents,
       loader: "json",
     }));
   },
 };
 
-/** Where the bundles have the worker that uses SQLite, as seen from the code that they share. */
+/** Replaces `startWorker` by one that has the worker's code as text, because a program's bundler wouldn't copy a file. */
 const sqliteWorker: esbuild.Plugin = {
   name: "sqlite-worker",
   setup(build) {
-    build.onLoad({ filter: /\/sqlite_store\.ts$/ }, async ({ path }) => {
+    build.onLoad({ filter: /[\\/]sqlite_store\.ts$/ }, async ({ path }) => {
+      const { outputFiles: [worker] } = await esbuild.build({
+        ...common,
+        entryPoints: [path.replace(/store\.ts$/, "worker.ts")],
+        format: "cjs",
+        write: false,
+      });
+      // Node's options decide whether it runs as CommonJS or as a module.
+      const code = `((require, module) => {${
+        worker!.text
+      }})(process.getBuiltinModule, {})`;
       const text = await Deno.readTextFile(path);
       const contents = text.replace(
-        'new URL("./sqlite_worker.ts"',
-        'new URL("../sqlite_worker.js"',
+        /^function startWorker\(\s*workerData\b[^]*?^\}/m,
+        () =>
+          `function startWorker(workerData) {
+            return new Worker(${
+            JSON.stringify(code)
+          }, { eval: true, workerData });
+          }`,
       );
-      if (contents === text) throw new Error("The worker's path has changed");
+      if (contents === text) {
+        throw new Error(`${path} has no startWorker(workerData)`);
+      }
       return { contents, loader: "ts" };
     });
   },
@@ -79,8 +91,23 @@ await Deno.remove(target, { recursive: true }).catch((error) => {
 });
 await Deno.mkdir(target, { recursive: true });
 const [bundled] = await Promise.all([bundle(), declare()]);
-await write("package.json", `${JSON.stringify(manifest, undefined, 2)}\n`);
-await write("rookery.js", '#!/usr/bin/env node\nimport "./command.js";\n');
+await write(
+  "package.json",
+  `${JSON.stringify(manifestOf(""), undefined, 2)}\n`,
+);
+await write(
+  "rookery.js",
+  `#!/usr/bin/env node
+${nodeCheck('console.error("error: " + message); process.exit(1);')}
+await import("./command.js");
+`,
+);
+await write("shared/node_version.js", nodeCheck("throw new Error(message);"));
+for (const { file } of modules.filter(({ file }) => !anyNode.includes(file))) {
+  const text = await Deno.readTextFile(new URL(`${file}.js`, target));
+  // In the same line, so that the source map still fits.
+  await write(`${file}.js`, `import "./shared/node_version.js"; ${text}`);
+}
 await write("LICENSES.md", await licences(bundled));
 for (const file of ["README.md", "CHANGELOG.md", "LICENSE"]) {
   await Deno.copyFile(new URL(file, root), new URL(file, target));
@@ -89,31 +116,20 @@ for (const file of ["README.md", "CHANGELOG.md", "LICENSE"]) {
 /** Bundles the code. Returns the names of the packages in it. */
 async function bundle(): Promise<readonly string[]> {
   const { warnings, metafile } = await esbuild.build({
-    absWorkingDir: root.pathname,
+    ...common,
     entryPoints: {
       ...Object.fromEntries(modules.map(({ file, source }) => [file, source])),
       command: "main.ts",
-      sqlite_worker: "src/durable/store/sqlite_worker.ts",
     },
-    outdir: target.pathname,
-    bundle: true,
+    outdir: Deno.realPathSync(target),
     format: "esm",
     // Modules share their code, so that each class exists once.
     splitting: true,
     chunkNames: "shared/[name]-[hash]",
-    platform: "node",
-    // The other form of jsonc-parser can't be bundled.
-    mainFields: ["module", "main"],
-    target: "node22",
     // It would name functions anew each time they are created, which takes a third of the time of a call between actors.
     keepNames: false,
     sourcemap: true,
-    legalComments: "none",
-    external: Object.keys({
-      ...manifest.peerDependencies,
-      ...manifest.dependencies,
-    }),
-    nodePaths: [new URL("node_modules", import.meta.url).pathname],
+    external: [...externals],
     plugins: [onlyVersions, sqliteWorker],
     metafile: true,
   });

@@ -10,8 +10,8 @@
 import * as esbuild from "esbuild";
 import config from "../../deno.json" with { type: "json" };
 
-const root = new URL("../../", import.meta.url);
-const denoApi = new URL("tests/runtimes/deno_api.ts", root).pathname;
+const root = Deno.realPathSync(new URL("../../", import.meta.url));
+const denoApi = `${root}/tests/runtimes/deno_api.ts`;
 const [outdir, ...entryPoints] = Deno.args;
 
 /** Resolves `rookery` and its modules to the sources, as deno.json does. */
@@ -19,10 +19,7 @@ const ownModules: esbuild.Plugin = {
   name: "own-modules",
   setup(build) {
     build.onResolve({ filter: /^rookery(\/|$)/ }, ({ path }) => ({
-      path: new URL(
-        config.imports[path as keyof typeof config.imports],
-        root,
-      ).pathname,
+      path: root + config.imports[path as keyof typeof config.imports].slice(1),
     }));
   },
 };
@@ -35,12 +32,15 @@ const files: esbuild.Plugin = {
       if (module.with.type === "text") return undefined;
       const { path } = module;
       const text = await Deno.readTextFile(path);
-      const file = path.slice(root.pathname.length);
+      const file = path.slice(root.length + 1);
       const usesDeno = /^(docs|tests)\//.test(file) && path !== denoApi &&
         /\bDeno\./.test(text);
       const prelude = usesDeno ? `import { Deno } from "${denoApi}"; ` : "";
       const contents = text
-        .replaceAll("import.meta.url", JSON.stringify(`file://${path}`))
+        .replaceAll(
+          "import.meta.url",
+          JSON.stringify(`file://${encodeURI(path)}`),
+        )
         .replaceAll("import.meta.main", `${entryPoints.includes(file)}`);
       return {
         contents: prelude + contents,
@@ -51,10 +51,10 @@ const files: esbuild.Plugin = {
 };
 
 await esbuild.build({
-  absWorkingDir: root.pathname,
+  absWorkingDir: root,
   entryPoints,
   outdir,
-  outbase: root.pathname,
+  outbase: root,
   bundle: true,
   splitting: true,
   format: "esm",
@@ -73,7 +73,7 @@ await esbuild.build({
   sourcemap: "linked",
   // `pg` works without its native part.
   external: ["bun:test", "pg-native"],
-  nodePaths: [new URL("node_modules", import.meta.url).pathname],
+  nodePaths: [`${import.meta.dirname}/node_modules`],
   plugins: [ownModules, files],
   logLevel: "warning",
 });

@@ -32,7 +32,7 @@ const ioAllowed: Readonly<Record<string, string>> = {
   "src/cli/": "it is the command",
   "src/npm/": "it builds the package",
   "src/inspector/page/": "it runs in a browser",
-  "src/tour/": "it runs in a browser",
+  "docs/tour/": "it runs in a browser",
   "src/durable/machine/effect_id.ts": "an actor outside a node has no World",
   "src/inspector/reported/report.ts": "other programs report in real time",
   "src/inspector/server/assets.ts": "a digest is a pure function of bytes",

@@ -1,5 +1,5 @@
 /**
- * Installs the npm package in an empty folder, and runs the counter of the README, new projects and the examples for web
+ * Installs the npm package in an empty folder, and runs the counter, new projects and the examples for web
  * frameworks with it on Node and Bun.
  *
  * @module
@@ -27,7 +27,7 @@ const folders: string[] = [];
 
 for (const runtime of ["node22", "node26", "bun"]) {
   Deno.test({
-    name: `${runtime}: a second process calls the counter of the README`,
+    name: `${runtime}: a second process calls the counter`,
     ignore: needs("ip", "npm", runtime),
   }, async () => {
     const cwd = await installed();
@@ -214,7 +214,7 @@ Deno.test({
   assert(bytes > 1_000 && bytes <= otpBytesMax, `it has ${bytes} bytes`);
 });
 
-/** A folder with the package, XState, TypeScript and the programs of the README. */
+/** A folder with the package, XState, TypeScript and the programs of the counter. */
 function installed(): Promise<string> {
   return installing ??= install();
 }
@@ -257,11 +257,13 @@ async function install(): Promise<string> {
   const packages = [`./${tarball.trim()}`, "xstate"];
   const types = ["typescript", "@types/node"];
   await run(["npm", "install", "--no-audit", ...packages, ...types], folder);
-  const readme = await Deno.readTextFile(new URL("README.md", root));
-  const programs = [...readme.matchAll(/^```ts.*\n([^]*?)^```/gm)];
-  for (const [at, name] of ["counter", "host", "caller"].entries()) {
+  for (const name of ["counter", "host", "caller"]) {
+    const source = new URL(`docs/examples/counter/${name}.ts`, root);
     // `npm init` makes .ts files CommonJS modules.
-    const text = programs[at]![1]!.replace("./counter.ts", "./counter.mts");
+    const text = (await Deno.readTextFile(source)).replace(
+      "./counter.ts",
+      "./counter.mts",
+    );
     await Deno.writeTextFile(`${folder}/${name}.mts`, text);
   }
   await Deno.writeTextFile(`${folder}/rookery.jsonc`, "{ /* empty */ }");

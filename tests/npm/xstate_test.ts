@@ -1,22 +1,25 @@
 /**
- * Runs the tests of src/otp with the oldest XState that the npm package permits, and with the development build that Next and
+ * Runs tests that use internals with the oldest XState that the npm package permits, and with the development build that Next and
  * Vite choose. All other tests use the newest production build.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import config from "../../deno.json" with { type: "json" };
+import manifest from "../../package.json" with { type: "json" };
 
 const root = new URL("../../", import.meta.url);
 
-const build = Deno.readTextFileSync(new URL("src/npm/build.ts", root));
-const [, oldest] = /xstateMin = "([\d.]+)"/.exec(build)!;
+const oldest = manifest.peerDependencies.xstate.slice(1);
 const [, newest] = /@([\d.]+)$/.exec(config.imports.xstate)!;
 
-Deno.test("src/otp works with the oldest XState", async () => {
-  const { success, output } = await withXState(oldest!, "test", [
+Deno.test("supervision and durable actors work with the oldest XState", async () => {
+  const { success, output } = await withXState(oldest, "test", [
     "--ignore=tests/otp/xstate_latest_test.ts",
     "tests/otp",
+    ...["features", "machine", "order", "xstate_contract"].map((name) =>
+      `tests/durable/${name}_test.ts`
+    ),
   ]);
   assert(success, output);
 });

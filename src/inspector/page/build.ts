@@ -21,7 +21,7 @@ interface Asset {
 }
 
 const common = {
-  absWorkingDir: here.pathname,
+  absWorkingDir: import.meta.dirname,
   bundle: true,
   minify: true,
   write: false,
