@@ -44,6 +44,16 @@ export function effect<TContext, TEvent extends EventObject>(
     run({ context, event, self, outbox: new DeferredOutbox(self) });
 }
 
+/**
+ * Makes an action run right after its step, before observers see its state. While a custom action runs, XState's
+ * development build warns about each `assign()` and `sendTo()`, also about those of the actors that it starts.
+ */
+export function afterStep<TContext, TEvent>(
+  run: (args: { context: TContext; event: TEvent; self: AnyRef }) => void,
+): typeof run {
+  return (args) => scopeOf(args.self).defer(() => run(args));
+}
+
 class DeferredOutbox implements Outbox {
   readonly #self: AnyRef;
 

@@ -25,6 +25,7 @@ import {
   stopInReverse,
   type WaitingChanged,
 } from "./children.ts";
+import { afterStep } from "./effects.ts";
 import { marked } from "./kind.ts";
 import type { Logic } from "./logic.ts";
 import {
@@ -127,32 +128,32 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
       noneWaiting: ({ context }) => context.waiting.size === 0,
     },
     actions: {
-      startAll: ({ context, self }) => {
+      startAll: afterStep(({ context, self }) => {
         onTermination(self, () => stopInReverse(self.getSnapshot()));
         start(self, [...context.specs.values()]);
-      },
-      startOne: ({ context, event, self }) => {
+      }),
+      startOne: afterStep(({ context, event, self }) => {
         if (event.type !== "child.start") return;
         context.specs.set(event.spec.id, event.spec);
         start(self, [event.spec]);
-      },
-      stopOne: ({ event, self }) => stop(self, idOf(event)),
-      restartOne: ({ context, event, self }) => {
+      }),
+      stopOne: afterStep(({ event, self }) => stop(self, idOf(event))),
+      restartOne: afterStep(({ context, event, self }) => {
         const id = idOf(event);
         const ids = context.waiting.has(id) ? affectedBy(context, id) : [id];
         context.spent.delete(id);
         restart(self, ids);
         checkWaiting(self);
-      },
-      forget: ({ context, event, self }) => {
+      }),
+      forget: afterStep(({ context, event, self }) => {
         const id = idOf(event);
         const ids = context.waiting.has(id) ? affectedBy(context, id) : [];
         forget(context, id);
         // Siblings that were stopped with it needn't wait for it any more.
         restart(self, ids);
         checkWaiting(self);
-      },
-      restartAffected: ({ context, event, self }) => {
+      }),
+      restartAffected: afterStep(({ context, event, self }) => {
         const id = idOf(event);
         const spending = spendingAfter(context, event);
         if (spending) {
@@ -165,8 +166,8 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
         restart(self, forgetTemporary(context, affectedBy(context, id)));
         // The siblings that restarted with it may have been waiting.
         checkWaiting(self);
-      },
-      suspend: ({ context, event, self }) => {
+      }),
+      suspend: afterStep(({ context, event, self }) => {
         const id = idOf(event);
         const spending = spendingAfter(context, event)!;
         const { resumesAtMs } = spending;
@@ -182,8 +183,8 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
         }
         reportSuspension(self, specOf(context, event)!, spending, event);
         checkWaiting(self);
-      },
-      resume: ({ context, self }) => {
+      }),
+      resume: afterStep(({ context, self }) => {
         const nowMs = context.nowMs();
         context.resumesAtMs = Infinity;
         for (const [id, atMs] of [...context.waiting]) {
@@ -196,7 +197,7 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
           }
         }
         checkWaiting(self);
-      },
+      }),
     },
   }).createMachine({
     id: spec.id,
