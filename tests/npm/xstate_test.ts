@@ -13,14 +13,19 @@ const root = new URL("../../", import.meta.url);
 const oldest = manifest.peerDependencies.xstate.slice(1);
 const [, newest] = /@([\d.]+)$/.exec(config.imports.xstate)!;
 
-Deno.test("supervision and durable actors work with the oldest XState", async () => {
+Deno.test("src/otp works with the oldest XState", async () => {
   const { success, output } = await withXState(oldest, "test", [
     "--ignore=tests/otp/xstate_latest_test.ts",
     "tests/otp",
-    ...["features", "machine", "order", "xstate_contract"].map((name) =>
-      `tests/durable/${name}_test.ts`
-    ),
   ]);
+  assert(success, output);
+});
+
+Deno.test("durable actors work with the oldest XState", async () => {
+  const files = ["features", "machine", "order", "xstate_contract"].map((
+    name,
+  ) => `tests/durable/${name}_test.ts`);
+  const { success, output } = await withXState(oldest, "test", files);
   assert(success, output);
 });
 
