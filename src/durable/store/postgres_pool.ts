@@ -29,7 +29,14 @@ interface Driver {
 
 /** Loads the driver, and creates a pool. It connects when it is used. */
 export async function createPool(url: string): Promise<OwnPool> {
-  const { default: driver }: { default: Driver } = await import("pg");
+  // Bundlers accept a missing package only if the import handles its failure.
+  const { default: driver }: { default: Driver } = await import("pg")
+    .catch((cause: Error) => {
+      throw new Error(
+        `Cannot load the driver for PostgreSQL: ${cause.message}. Run "npm install pg", and keep it out of bundles (esbuild: --external:pg)`,
+        { cause },
+      );
+    });
   return new driver.Pool({
     connectionString: url,
     Client: hasEnvironment() ? driver.Client : withoutEnvironment(driver),
