@@ -9,6 +9,7 @@
  * @module
  */
 import type { AnyRef, AnyState } from "./logic.ts";
+import { sharedSystemOf } from "./system.ts";
 
 /** The used parts of an inspection event. */
 export interface Inspected {
@@ -48,7 +49,7 @@ export function onInspection(
   ref: AnyRef,
   listener: InspectionListener,
 ): () => void {
-  const system = ref.system as unknown as Inspecting;
+  const system = sharedSystemOf(ref) as unknown as Inspecting;
   const hook = hooks.get(system) ?? hookInto(system);
   hook.listeners = [...hook.listeners, listener];
   return () => {

@@ -60,7 +60,7 @@ const disposers = new WeakMap<AnyRef, () => void>();
  * well as `ref` and its ancestors.
  */
 export function adopt(ref: AnyRef): Lifecycle {
-  const { system } = ref;
+  const system = sharedSystemOf(ref);
   const known = adoptedSystems.get(system);
   if (known) return known.lifecycle;
 
@@ -82,6 +82,11 @@ export function adopt(ref: AnyRef): Lifecycle {
     if (isRunning(each)) track(adopted, each);
   }
   return adopted.lifecycle;
+}
+
+/** The system of the whole tree, also for an actor that has a view of it (`own_system.ts`). */
+export function sharedSystemOf({ system }: AnyRef): System {
+  return (system as { readonly shared?: System }).shared ?? system;
 }
 
 /** The history of the system of `ref`. */
@@ -164,7 +169,7 @@ export function childPath(parent: AnyRef, id: string): string {
 
 /** The actor's running children, in start order. */
 export function childrenOf(ref: AnyRef): readonly AnyRef[] {
-  return [...adoptedSystems.get(ref.system)?.children.get(ref) ?? []];
+  return [...adoptedSystems.get(sharedSystemOf(ref))?.children.get(ref) ?? []];
 }
 
 /** Whether XState's event about an ended actor refers to this one, and not to an earlier one with the same name. */
@@ -207,7 +212,7 @@ export function terminate(ref: AnyRef): void {
   // XState keeps the actor registered if it is in the middle of a step or never started. Its successor needs the system
   // id.
   (ref.system as unknown as SystemInternals)._unregister(ref);
-  const adopted = adoptedSystems.get(ref.system);
+  const adopted = adoptedSystems.get(sharedSystemOf(ref));
   if (adopted) untrack(adopted, ref);
 }
 
@@ -286,7 +291,7 @@ function endEventOf(ref: AnyRef): LifecycleNotification {
 }
 
 /** Whether the actor was created in a step that threw, so that it will never start. */
-function isLost(ref: AnyRef): boolean {
+export function isLost(ref: AnyRef): boolean {
   if (statusOf(ref) !== notStarted) return false;
   for (let above = parentOf(ref); above; above = parentOf(above)) {
     if (statusOf(above) === ended) return true;

@@ -7,7 +7,7 @@
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import { pathOf } from "./system.ts";
+import { pathOf, sharedSystemOf } from "./system.ts";
 
 /** A completed step that a timer started. */
 export interface TimerStep {
@@ -39,7 +39,7 @@ export function onTimerSteps(
   nowMs: () => number,
   listener: (step: TimerStep) => void,
 ): void {
-  const system = ref.system as unknown as Relaying;
+  const system = sharedSystemOf(ref) as unknown as Relaying;
   const { _relay: relay } = system;
   system._relay = (source, target, event) => {
     // Only timers and the actor itself send to itself, so that all other events take no extra time.

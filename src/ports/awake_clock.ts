@@ -93,7 +93,9 @@ export class AwakeClock implements Clock {
     return this.#clock.isAdvancing?.() ?? false;
   }
 
-  setTimeout(fire: () => void, delayMs: number): AwakeTimer {
+  setTimeout(fire: () => void, givenMs: number): AwakeTimer {
+    // Machines compute delays. NaN and negative ones are due at once, as on every platform.
+    const delayMs = givenMs > 0 ? givenMs : 0;
     const dueAtMs = this.nowMs() + delayMs;
     const arm = (ms: number) => this.#clock.setTimeout(due, ms);
     const due = () => {

@@ -62,7 +62,6 @@ export class ProcessAccess {
   readonly handles: Handles;
   /** Without a distribution, there are none. */
   globalNames: NamedActors | undefined;
-  readonly #references: ActorReferences;
   readonly #recipients = new Map<LocalProcess, ActorRecipient>();
   /** Completed actors by name, oldest first. They still answer with their last snapshot. */
   readonly #completed = new Map<string, ActorRecipient>();
@@ -84,8 +83,7 @@ export class ProcessAccess {
     this.listenerFailed = listenerFailed;
     this.#processes = processes;
     this.#dropped = dropped;
-    const references = new ActorReferences(registry.node, () => this.handles);
-    this.#references = references;
+    const references = new ActorReferences(() => this.handles);
     this.messaging = new Messaging({
       node: registry.node,
       references,
@@ -131,7 +129,6 @@ export class ProcessAccess {
   /** Makes a started actor available for events and requests. */
   started(process: LocalProcess, ref: AnyRef, accepts?: StandardSchema): void {
     const { name = "" } = process;
-    this.#references.started(ref, name);
     const target = { name, node: this.registry.node };
     remember(ref, new ActorHandle(name, target, this.handles));
     this.#completed.delete(name);

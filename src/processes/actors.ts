@@ -81,6 +81,8 @@ interface Entry {
   isStarting: boolean;
   /** The error thrown during that start. */
   failure?: unknown;
+  /** Whether an incarnation has finished, which it may do in its first step. */
+  hasCompleted?: boolean;
 }
 
 export class RunningActors implements Actors {
@@ -165,6 +167,11 @@ export class RunningActors implements Actors {
     try {
       startChild(supervisor, spec);
     } catch (cause) {
+      if (entry.hasCompleted && !("failure" in entry)) {
+        entry.isStarting = false;
+        if (actor.isOver) this.#stop(actor);
+        return actor;
+      }
       this.#stop(actor);
       if (!("failure" in entry)) throw cause;
       const message = `Cannot spawn ${name}: it crashed during its start`;
@@ -224,12 +231,15 @@ export class RunningActors implements Actors {
       case "started":
         return entry.actor.began(ref);
       case "crashed":
+        // An `async` action can fail after its incarnation has ended.
+        if (!entry.actor.runsAs(ref)) return;
         if (entry.isStarting) entry.failure = event.error;
         return this.#over(entry, ref, reasonOfCrash(event.error), {
           type: "crashed",
           error: event.error,
         });
       case "completed":
+        entry.hasCompleted = true;
         return this.#over(entry, ref, reason.normal, { type: "completed" });
       case "stopped":
         // A supervisor that restarts several actors forgets the temporary ones.
@@ -300,7 +310,7 @@ export class RunningActors implements Actors {
     }
     // An actor that crashes during `spawn` isn't restarted: the caller gets the error. The supervisor receives this
     // event before it learns of the end.
-    if (isStarting || actor.isOver) {
+    if ((isStarting && end.type === "crashed") || actor.isOver) {
       parentOf(ref)?.send({ type: "child.stop", id });
     }
     actor.ended(ref, why, end);

@@ -1,17 +1,21 @@
 /**
- * Wraps a user's logic, so that the actor ends when another process sends it an exit signal.
+ * Wraps a user's logic, so that the actor has a system of its own, and ends when another process sends it an exit signal.
  *
  * @module
  */
-import { kindOfLogic, type Logic } from "../otp/mod.ts";
+import { kindOfLogic, type Logic, parentOf } from "../otp/mod.ts";
+import { useOwnSystem } from "../otp/own_system.ts";
 import { ExitOrder } from "../protocol/distribution/exit.ts";
 
 /** Returns `logic` with support for {@linkcode ExitOrder}. */
 export function processLogic(logic: Logic): Logic {
   // Inherits from the logic, so that inspectors find the properties of a machine on it.
   const process: Logic = Object.create(logic);
-  process.getInitialSnapshot = (scope, input) =>
-    logic.getInitialSnapshot(scope, input);
+  process.getInitialSnapshot = (scope, input) => {
+    // A preview of a step creates an actor outside the tree.
+    if (parentOf(scope.self)) useOwnSystem(scope.self);
+    return logic.getInitialSnapshot(scope, input);
+  };
   process.getPersistedSnapshot = (state, options) =>
     logic.getPersistedSnapshot(state, options);
   if (logic.start) {

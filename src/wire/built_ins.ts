@@ -60,3 +60,8 @@ export function getOrInsert<Key, Value>(
   map.set(key, created);
   return created;
 }
+
+/** Typed arrays that only some runtimes have, by name. */
+export const newerViews: Readonly<
+  Record<string, new (buffer: ArrayBuffer) => unknown>
+> = typeof Float16Array === "undefined" ? {} : { Float16Array };

@@ -5,6 +5,7 @@
  */
 import type { StandardSchema } from "../../api/actors.ts";
 import { validated } from "../../processes/typed/validated.ts";
+import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { copyPlain, type References } from "../../wire/values/encode.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
@@ -106,8 +107,7 @@ export function decodeEvent(
     (typeof sent === "string"
       ? decodeValue(sent, references)
       : copyPlain(sent)) as AnyEvent;
-  // XState's own events may come only from the actor's children.
-  if (typeof event?.type === "string" && !event.type.startsWith("xstate.")) {
+  if (isSendableType(event?.type)) {
     return accepts ? validated(event, accepts) : event;
   }
   throw new TypeError(`Invalid event ${JSON.stringify(event?.type)}`);

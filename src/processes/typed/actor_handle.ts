@@ -11,10 +11,12 @@ import { Pid } from "../../wire/etf/mod.ts";
 import type { Messaging } from "../../protocol/messaging/messaging.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import {
+  LAST_SNAPSHOT,
   type OutgoingRequest,
   type RequestOutcome,
   Subject,
 } from "../../protocol/messaging/outcome.ts";
+import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { ActorReference } from "./actor_reference.ts";
 import { errorOf } from "./request_errors.ts";
@@ -48,6 +50,8 @@ const RETRY_MS = 1_000;
 interface VersionedSnapshot {
   readonly snapshot: any;
   readonly version: number;
+  /** Where the actor runs. */
+  readonly node: string | undefined;
 }
 
 type Success = RequestOutcome & { readonly ok: true };
@@ -89,14 +93,19 @@ export class ActorHandle extends ObservableHandle<Target>
   protected async *snapshots(
     endMs: number,
     signal?: AbortSignal,
+    onlyEnd = false,
   ): AsyncGenerator<any, void, void> {
     const { messaging, nowMs } = this.#handles;
-    let known = 0, failures = 0;
+    const first = onlyEnd ? LAST_SNAPSHOT : 0;
+    let known = first, failures = 0;
+    let node = onlyEnd ? messaging.lastNodeOf(this.target) : undefined;
     while (nowMs() < endMs) {
       const timeoutMs = Math.min(WATCH_MS, endMs - nowMs());
       try {
         const options = { timeoutMs, ...(signal && { signal }) };
-        const latest = await this.#snapshotAfter(known, options);
+        const latest = await this.#on(node).#snapshotAfter(known, options);
+        // If the actor finishes before the next request, only its node still knows it.
+        node = latest.node;
         known = latest.version;
         failures = 0;
         yield latest.snapshot;
@@ -104,12 +113,21 @@ export class ActorHandle extends ObservableHandle<Target>
       } catch (error) {
         if (!this.#mayReturn(error)) throw error;
         if (error.code === "timeout") continue;
+        if (onlyEnd && error.code === "exit") throw error.cause ?? error;
+        node = undefined;
         // The next incarnation numbers its snapshots from the start.
-        if (error.code !== "busy") known = 0;
+        if (error.code !== "busy") known = first;
         if (failures++ === 0) continue;
         await messaging.pause(Math.min(RETRY_MS, endMs - nowMs()));
       }
     }
+  }
+
+  /** A handle that asks this node for the actor's name. */
+  #on(node: string | undefined): ActorHandle {
+    if (node === undefined || this.target instanceof Pid) return this;
+    const { name } = this;
+    return new ActorHandle(name, { name, node, isDirect: true }, this.#handles);
   }
 
   /** Whether the actor may answer later: it is restarting or busy, or nothing has changed. */
@@ -125,8 +143,8 @@ export class ActorHandle extends ObservableHandle<Target>
     options?: AskOptions,
   ): Promise<VersionedSnapshot> {
     return new Promise((resolve, reject) => {
-      const done = ({ value, version = 0 }: Success) =>
-        resolve({ snapshot: snapshotOf(value), version });
+      const done = ({ value, version = 0 }: Success, node?: string) =>
+        resolve({ snapshot: snapshotOf(value), version, node });
       const what = "its snapshot";
       this.#request(Subject.SNAPSHOT, known, what, options, done, reject);
     });
@@ -138,7 +156,7 @@ export class ActorHandle extends ObservableHandle<Target>
     content: OutgoingRequest["content"],
     name: string,
     { timeoutMs = ASK_MS, signal }: AskOptions = {},
-    resolve: (outcome: Success) => void,
+    resolve: (outcome: Success, node?: string) => void,
     reject: (error: unknown) => void,
   ): void {
     if (!(timeoutMs >= 0)) {
@@ -154,7 +172,7 @@ export class ActorHandle extends ObservableHandle<Target>
       node: undefined,
       settle: (outcome) => {
         signal?.removeEventListener("abort", abort);
-        if (outcome.ok) return resolve(outcome);
+        if (outcome.ok) return resolve(outcome, request.node);
         const { node } = request;
         const attempt = {
           name: this.name,
@@ -190,7 +208,7 @@ export function eventText(event: EventObject, references: References): string {
 
 /** @throws {TypeError} If actors can't send events of this type to each other. */
 export function checkType({ type }: EventObject): void {
-  if (typeof type === "string" && !type.startsWith("xstate.")) return;
+  if (isSendableType(type)) return;
   throw new TypeError(`Cannot send an event of the type ${String(type)}`);
 }
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { EventObject } from "xstate";
+import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 
 /** Type and key of a durable actor. */
@@ -12,12 +12,14 @@ export interface DurableTarget {
   readonly key: string;
 }
 
+type State = Snapshot<unknown>;
+
 /** The handle behind a reference. */
 interface Handle {
   readonly name: string;
   readonly target: Target | DurableTarget;
   send(event: EventObject): boolean;
-  subscribe(observer: unknown): { unsubscribe(): void };
+  follow(observer: Observer<State>, onlyEnd: boolean): { unsubscribe(): void };
 }
 
 /** The part of XState's `ActorRef` that other actors use. */
@@ -25,6 +27,7 @@ export class ActorReference {
   readonly handle: Handle;
   readonly id: string;
   readonly sessionId: string;
+  #last: State | undefined;
 
   constructor(handle: Handle) {
     this.handle = handle;
@@ -40,12 +43,29 @@ export class ActorReference {
     this.handle.send(event);
   }
 
-  subscribe(observer: unknown): { unsubscribe(): void } {
-    return this.handle.subscribe(observer);
+  /** XState's `toPromise` has no `next`. It waits for `complete`, and then reads the output from `getSnapshot`. */
+  subscribe(
+    given: Observer<State> | ((snapshot: State) => void),
+  ): { unsubscribe(): void } {
+    const observer: Observer<State> = typeof given === "function"
+      ? { next: given }
+      : given;
+    return this.handle.follow({
+      next: (snapshot) => {
+        this.#last = snapshot.status === "active" ? undefined : snapshot;
+        observer.next?.(snapshot);
+      },
+      error: (error) => observer.error?.(error),
+      complete: () => {
+        if (this.#last?.status === "error") observer.error?.(this.#last.error);
+        else observer.complete?.();
+      },
+    }, !observer.next);
   }
 
-  /** Assumes that the actor runs, since asking it would take time. */
+  /** Assumes that the actor runs until a subscriber has seen its end, since asking it would take time. */
   getSnapshot(): unknown {
-    return { status: "active", output: undefined, error: undefined };
+    return this.#last ??
+      { status: "active", output: undefined, error: undefined };
   }
 }

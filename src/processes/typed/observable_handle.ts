@@ -33,10 +33,14 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
 
   abstract send(event: EventObject): boolean;
 
-  /** Yields the snapshot now and after each change, until the actor has finished or that time is reached. */
+  /**
+   * Yields the snapshot now and after each change, until the actor has finished or that time is reached. With `onlyEnd`,
+   * it may skip all but the last, and doesn't wait for a restart.
+   */
   protected abstract snapshots(
     endMs: number,
     signal?: AbortSignal,
+    onlyEnd?: boolean,
   ): AsyncGenerator<any, void, void>;
 
   get ref(): any {
@@ -45,6 +49,14 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
 
   subscribe(
     observer: ((snapshot: any) => void) | Partial<Observer<any>>,
+  ): { unsubscribe(): void } {
+    return this.follow(observer, false);
+  }
+
+  /** Subscribes to {@linkcode snapshots}. */
+  follow(
+    observer: ((snapshot: any) => void) | Partial<Observer<any>>,
+    onlyEnd: boolean,
   ): { unsubscribe(): void } {
     const { next, error, complete } = typeof observer === "function"
       ? { next: observer, error: undefined, complete: undefined }
@@ -59,7 +71,9 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
       }
     };
     const follow = async () => {
-      for await (const snapshot of this.snapshots(Infinity, stop.signal)) {
+      for await (
+        const snapshot of this.snapshots(Infinity, stop.signal, onlyEnd)
+      ) {
         notify(() => next?.(snapshot));
       }
     };

@@ -13,6 +13,11 @@ export function remember(self: object, handle: Actor<EventObject>): void {
   handles.set(self, handle);
 }
 
+/** The stored handle, if `self` has one. */
+export function remembered(self: object): Actor<EventObject> | undefined {
+  return handles.get(self);
+}
+
 /**
  * Returns the handle of an actor by its `self`, so that the actor can read its name or pass on its handle.
  *

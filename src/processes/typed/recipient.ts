@@ -5,17 +5,28 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import type { StandardSchema } from "../../api/actors.ts";
-import { type AnyRef, childrenOf, kindOf, relay } from "../../otp/mod.ts";
+import {
+  type AnyRef,
+  childrenOf,
+  kindOf,
+  type LogicKind,
+  relay,
+} from "../../otp/mod.ts";
 import type {
+  CopiedReply,
   Message,
   OpenRequest,
   Recipient,
 } from "../../protocol/messaging/recipient.ts";
+import { runsAction } from "../../otp/own_system.ts";
+import { followCopies } from "./forwarded_reply.ts";
 import { validated } from "./validated.ts";
 
 export class ActorRecipient implements Recipient {
   readonly requests = new Set<OpenRequest>();
+  readonly requestTypes = new Set<string>();
   erlangCalls = 0;
+  #kind: LogicKind | undefined;
   readonly ref: AnyRef;
   readonly #sender: () => AnyRef | undefined;
   readonly accepts: StandardSchema | undefined;
@@ -39,7 +50,7 @@ export class ActorRecipient implements Recipient {
   get isWorking(): boolean {
     return this.erlangCalls > 0 ||
       this.requests.values().some(({ release }) => !release) ||
-      runsPromise(this.ref);
+      runsAction(this.ref) || runsPromise(this.ref);
   }
 
   accept(event: Message): Message {
@@ -48,6 +59,10 @@ export class ActorRecipient implements Recipient {
 
   deliver(event: Message): void {
     relay(this.#sender() ?? this.ref, this.ref, event);
+  }
+
+  followCopies(copied: CopiedReply): Promise<void> {
+    return followCopies(this.ref, copied);
   }
 
   snapshot(): object {
@@ -61,7 +76,7 @@ export class ActorRecipient implements Recipient {
   }
 
   silence(before: object, event: Message): ReturnType<Recipient["silence"]> {
-    switch (kindOf(this.ref)) {
+    switch (this.#kind ??= kindOf(this.ref)) {
       case "machine":
         return (before as AnyMachineSnapshot).can(event)
           ? "snapshot"

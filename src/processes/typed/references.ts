@@ -10,27 +10,19 @@ import { format, Pid } from "../../wire/etf/mod.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { ActorHandle, type Handles } from "./actor_handle.ts";
 import { ActorReference } from "./actor_reference.ts";
+import { remembered } from "./own_handles.ts";
 
 export class ActorReferences implements References {
   readonly #handles: () => Handles;
-  readonly #node: string;
-  /** Names of this node's running actors. */
-  readonly #names = new WeakMap<object, string>();
 
-  constructor(node: string, handles: () => Handles) {
-    this.#node = node;
+  constructor(handles: () => Handles) {
     this.#handles = handles;
   }
 
-  started(ref: object, name: string): void {
-    this.#names.set(ref, name);
-  }
-
   write(value: object): unknown {
-    const name = this.#names.get(value);
-    if (name !== undefined) return [name, this.#node];
-    if (!(value instanceof ActorReference)) return undefined;
-    const { target } = value.handle;
+    const ref: object = remembered(value)?.ref ?? value;
+    if (!(ref instanceof ActorReference)) return undefined;
+    const { target } = ref.handle;
     if (target instanceof Pid) return numbersOf(target);
     if ("key" in target) return [target.type, null, target.key];
     if ("anywhere" in target) return [target.anywhere];

@@ -37,7 +37,11 @@ export class Messaging {
   readonly #foreign = new Set<string>();
   /** Messages whose actor has not been found yet. */
   readonly #room: WaitingRoom;
-  readonly #versions = new WeakMap<object, number>();
+  /** The latest snapshot of each actor that has a number. */
+  readonly #versions = new WeakMap<
+    Recipient,
+    { snapshot: object; version: number }
+  >();
   #pauses: Pause[] = [];
   #lastVersion = 0;
   #isWaiting = false;
@@ -139,6 +143,15 @@ export class Messaging {
     let giveUp = () => this.#room.remove(item);
     this.#room.add(item);
     return () => giveUp();
+  }
+
+  /** The node that may have the last snapshot of an actor that the directory no longer lists. */
+  lastNodeOf(target: Target): string | undefined {
+    if (!("anywhere" in target)) {
+      return "name" in target ? target.node : undefined;
+    }
+    const { directory, node } = this.#host;
+    return directory.owner(target.anywhere) ? undefined : node;
   }
 
   /** The end of a wait that begins now. */
@@ -305,9 +318,9 @@ export class Messaging {
 
   #versionOf(recipient: Recipient): number {
     const snapshot = recipient.snapshot();
-    const known = this.#versions.get(snapshot);
-    if (known) return known;
-    this.#versions.set(snapshot, ++this.#lastVersion);
+    const known = this.#versions.get(recipient);
+    if (known && known.snapshot === snapshot) return known.version;
+    this.#versions.set(recipient, { snapshot, version: ++this.#lastVersion });
     return this.#lastVersion;
   }
 }

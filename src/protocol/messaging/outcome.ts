@@ -49,6 +49,9 @@ export const Subject = {
   SNAPSHOT: 2,
 } as const;
 
+/** In place of a version: asks for the snapshot with which the actor finishes. Earlier releases send the current one. */
+export const LAST_SNAPSHOT = -1;
+
 /** A request made by this node. */
 export interface OutgoingRequest {
   readonly subject: typeof Subject[keyof typeof Subject];

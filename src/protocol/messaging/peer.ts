@@ -5,7 +5,7 @@
  *
  *     [0, to, event]              an event
  *     [1, id, to, event]          a request: an event whose sender waits for a reply
- *     [2, id, to, version]        asks for a snapshot newer than that version
+ *     [2, id, to, version]        asks for a snapshot newer than that version; with -1, for the last one
  *     [3, id, value, version?]    the reply; with a version, it is a snapshot
  *     [4, id, code, error]        there will be no reply
  *     [5, id]                     the caller no longer waits
@@ -22,15 +22,19 @@ import type { Address } from "../distribution/route.ts";
 import { IncomingRequest } from "./incoming_request.ts";
 import {
   type DropCode,
+  LAST_SNAPSHOT,
   type OutgoingRequest,
   type RequestFailure,
   type RequestOutcome,
   Subject,
 } from "./outcome.ts";
-import type { Message, Recipient } from "./recipient.ts";
+import { isSendableType, type Message, type Recipient } from "./recipient.ts";
 
 /** Limit of unanswered requests, in each direction. */
 export const REQUESTS_MAX = 65_536;
+
+/** Limit of `Recipient.requestTypes`, since callers can make up types. */
+const REQUEST_TYPES_MAX = 256;
 
 /** The interface between a peer and this node. */
 export interface PeerHost {
@@ -204,10 +208,14 @@ export class Peer {
       return request.fail("error", error);
     }
     const before = recipient.snapshot();
-    request.attachTo(event);
-    recipient.deliver(event);
+    const { requestTypes } = recipient;
+    const isKnown = requestTypes.has(event.type);
+    if (isKnown) request.attachTo(event);
+    recipient.deliver(isKnown ? event : request.watched(event));
     if (!request.isTaken) {
       this.#host.later(() => this.#settleSilent(request, before, event));
+    } else if (!isKnown && requestTypes.size < REQUEST_TYPES_MAX) {
+      requestTypes.add(event.type);
     }
   }
 
@@ -218,7 +226,11 @@ export class Peer {
     event: Message,
   ): void {
     if (request.isTaken || !this.#received.has(request.id)) return;
-    const { recipient } = request;
+    const { recipient, copied } = request;
+    if (copied) {
+      request.copied = undefined;
+      return void copied.then(() => this.#settleSilent(request, before, event));
+    }
     switch (recipient.silence(before, event)) {
       case "snapshot":
         return request.showSnapshot(this.#host.versionOf(recipient));
@@ -230,6 +242,7 @@ export class Peer {
   #awaitSnapshot(request: IncomingRequest, known: number): void {
     const { recipient } = request;
     const look = () => {
+      if (known === LAST_SNAPSHOT && !recipient.isCompleted) return;
       const version = this.#host.versionOf(recipient);
       if (version !== known) request.showSnapshot(version);
     };
@@ -265,8 +278,7 @@ export class Peer {
   ): Message {
     const event =
       (isMarked ? restore(content, this.#host.references) : content) as Message;
-    // XState's own events may come only from the actor's parent and children.
-    if (typeof event?.type !== "string" || event.type.startsWith("xstate.")) {
+    if (!isSendableType(event?.type)) {
       throw new TypeError(`Invalid event ${JSON.stringify(event?.type)}`);
     }
     return recipient.accept(event);

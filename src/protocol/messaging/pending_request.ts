@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { ADDED_REPLY } from "../../wire/values/encode.ts";
+import { CopyWatch } from "./copied_event.ts";
 import type {
   Message,
   OpenRequest,
@@ -16,11 +18,18 @@ export interface ReplyFunction {
   readonly signal: AbortSignal;
 }
 
+/** A number of reads that nothing undoes. */
+const ANSWERED = 2 ** 29;
+
 /** `Answer` is what callers of this kind receive. */
 export abstract class PendingRequest<Answer> implements OpenRequest {
   readonly recipient: Recipient;
   /** Ends the subscription that the answer depends on. */
   release: (() => void) | undefined;
+  /** Set if the actor has copied the event. Resolves when nobody is expected to read the copy's `reply` any more. */
+  copied: Promise<void> | undefined;
+  #copyWatch: CopyWatch | undefined;
+  #copiedReply: ReplyFunction | undefined;
   #reply: ReplyFunction | undefined;
   #abort: AbortController | undefined;
   /** How often `reply` was read, except by `JSON.stringify`. */
@@ -51,21 +60,39 @@ export abstract class PendingRequest<Answer> implements OpenRequest {
   }
 
   /** Adds `reply` to the event. An actor that reads it is expected to answer. */
-  attachTo(event: Message): void {
+  attachTo(event: object): void {
     new Attached(event, this);
     // In V8, this takes half the time of `Object.defineProperty`.
     (event as unknown as WithGetters).__defineGetter__("reply", readReply);
   }
 
+  /** Like `attachTo`, but copying the returned event doesn't count as reading `reply`. It is slower to use. */
+  watched(event: Message): Message {
+    this.attachTo(event);
+    const proxy = new Proxy<Message>(event, this.#copyWatch = new CopyWatch());
+    new Attached(proxy, this);
+    return proxy;
+  }
+
   /** Returns the event's `reply`. */
   read(): ReplyFunction {
+    if (this.#copyWatch?.isCopying) return this.#readForCopy();
     this.#reads++;
     return this.#reply ??= newReply(this);
   }
 
   /** Undoes the last {@linkcode read}: printing an event is no promise to answer. */
-  unread(): void {
-    this.#reads--;
+  unread(reply: object): void {
+    if (reply === this.#reply) this.#reads--;
+  }
+
+  #readForCopy(): ReplyFunction {
+    const reply = this.#copiedReply ??= newReply(this);
+    if (this.#isOpen) {
+      const attachTo = (copy: object): void => this.attachTo(copy);
+      this.copied ??= this.recipient.followCopies({ reply, attachTo });
+    }
+    return reply;
   }
 
   /** Aborts when the caller gives up. */
@@ -115,6 +142,8 @@ export abstract class PendingRequest<Answer> implements OpenRequest {
           "Read it there, for example `const { reply } = event`, and call it later",
       );
     }
+    // It may have been called through a copy of the event.
+    this.#reads = ANSWERED;
     if (isPromise(answer)) {
       answer.then(
         (value) => this.answer(value),
@@ -171,7 +200,10 @@ function readReply(this: object): ReplyFunction {
   return Attached.requestOf(this).read();
 }
 
+Object.assign(readReply, { [ADDED_REPLY]: true });
+
 const replyMembers = Object.create(Function.prototype, {
+  [ADDED_REPLY]: { value: true },
   signal: {
     get(this: object) {
       return Attached.requestOf(this).signal;
@@ -179,15 +211,22 @@ const replyMembers = Object.create(Function.prototype, {
   },
   toJSON: {
     value(this: object) {
-      Attached.requestOf(this).unread();
+      Attached.requestOf(this).unread(this);
     },
   },
 });
 
+function reply(this: PendingRequest<unknown>, answer: unknown): void {
+  this.answer(answer);
+}
+
+// A bound function has the prototype of its target, which is faster than setting it for each.
+Object.setPrototypeOf(reply, replyMembers);
+
 function newReply(request: PendingRequest<unknown>): ReplyFunction {
-  const reply = (answer: unknown) => request.answer(answer);
-  new Attached(reply, request);
-  return Object.setPrototypeOf(reply, replyMembers);
+  const bound = reply.bind(request);
+  new Attached(bound, request);
+  return bound as ReplyFunction;
 }
 
 function isPromise(value: unknown): value is PromiseLike<unknown> {

@@ -8,6 +8,19 @@ export interface Message {
   readonly type: string;
 }
 
+/** Whether actors can send events of this type. XState's other events come only from an actor's parent and children. */
+export function isSendableType(type: unknown): boolean {
+  return typeof type === "string" &&
+    (!type.startsWith("xstate.") || type === "xstate.route");
+}
+
+/** The `reply` in copies of an event. */
+export interface CopiedReply {
+  readonly reply: unknown;
+  /** Makes reading `reply` of this copy a promise to answer. */
+  attachTo(copy: object): void;
+}
+
 /** How an actor ended. */
 export type RecipientEnd =
   | { readonly type: "crashed"; readonly error: unknown }
@@ -37,6 +50,10 @@ export interface Recipient {
    */
   accept(event: Message): Message;
   deliver(event: Message): void;
+  /** Types of events whose `reply` the actor has read before. */
+  readonly requestTypes: Set<string>;
+  /** Resolves when the actors that get a copy of the current event have had their chance to read its `reply`. */
+  followCopies(copied: CopiedReply): Promise<void>;
   /** The latest snapshot. The object stays the same until something changes. */
   snapshot(): object;
   /** Calls `onChange` after each handled event. Returns a function that stops this. */

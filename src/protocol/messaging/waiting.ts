@@ -15,8 +15,8 @@ export const WAITING_MAX = 1_024;
 export type Wanted =
   /** By name, on any node. */
   | { readonly anywhere: string }
-  /** By name on one node. */
-  | NamedProcess
+  /** By name on one node. With `isDirect`, also if the directory doesn't list it, as after it has finished. */
+  | NamedProcess & { readonly isDirect?: true }
   /** Any member of a group that isn't in `tried`. The chosen one is added to it. */
   | { readonly group: string; readonly tried: Set<string> };
 
@@ -59,6 +59,7 @@ export class WaitingRoom {
 
   /** The address for a message that needn't wait. */
   find(wanted: Wanted): Address | undefined {
+    if ("isDirect" in wanted) return wanted;
     if (this.#queues.size > 0 && this.#queues.has(keyOf(wanted))) {
       return undefined;
     }

@@ -3,8 +3,11 @@
  *
  * @module
  */
+import { Buffer } from "node:buffer";
+import { newerViews } from "../built_ins.ts";
 import { bytesInBase64, decodeBase64 } from "../base64.ts";
-import { MARK, type References } from "./encode.ts";
+import { classNamed, type RegisteredClass } from "./classes.ts";
+import { CLASS_MARK, MARK, type References } from "./encode.ts";
 
 /**
  * Returns the encoded value.
@@ -31,7 +34,7 @@ export function restore(value: unknown, references?: References): unknown {
   if (typeof value !== "object" || value === null) return value;
   const record = value as Record<string, unknown>;
   if (Object.hasOwn(record, MARK)) {
-    return special(record[MARK], record.is, references);
+    return special(record, references);
   }
   for (const key of Object.keys(record)) {
     const before = record[key];
@@ -42,7 +45,11 @@ export function restore(value: unknown, references?: References): unknown {
   return value;
 }
 
-function special(kind: unknown, is: unknown, references?: References): unknown {
+function special(
+  record: Record<string, unknown>,
+  references?: References,
+): unknown {
+  const { [MARK]: kind, is } = record;
   const inner = () => restore(is, references);
   switch (kind) {
     case "undefined":
@@ -61,16 +68,56 @@ function special(kind: unknown, is: unknown, references?: References): unknown {
       const [source, flags] = is as [string, string];
       return new RegExp(source, flags);
     }
-    case "object":
-      return withFields({}, inner());
+    case "object": {
+      const object = withFields<Record<string, unknown>>({}, inner());
+      if (object[MARK] !== CLASS_MARK || record.plain) return object;
+      return instanceOf(String(object.name), object.value);
+    }
     case "error":
-      return errorOf(inner());
+      return withClass(errorOf(inner()), record.class, references);
     case "bytes":
       return bytesOf(is);
     case "actor":
       if (references) return references.read(is);
   }
   throw new TypeError(`Cannot read a value of the kind ${String(kind)}`);
+}
+
+function instanceOf(name: string, data: unknown): object {
+  const registered = classNamed(name);
+  if (registered) return decoded(registered, data);
+  throw new TypeError(
+    `Cannot read an instance of ${name}: call registerClass() for it in this process too`,
+  );
+}
+
+function decoded({ name, codec }: RegisteredClass, data: unknown): object {
+  try {
+    return codec.decode(data);
+  } catch (cause) {
+    throw new TypeError(
+      `Cannot read an instance of ${name}: decode() threw ${cause}`,
+      { cause },
+    );
+  }
+}
+
+/** Where the class of an error isn't registered, the error itself says more than a complaint about that would. */
+function withClass(
+  error: Error,
+  written: unknown,
+  references?: References,
+): object {
+  const [name, data] = (written ?? [""]) as [string, unknown];
+  const registered = classNamed(name);
+  if (!registered) return error;
+  const instance = decoded(registered, restore(data, references));
+  if (!Object.isExtensible(instance)) return instance;
+  define(instance, "stack", error.stack, false);
+  if ("cause" in error && (instance as Error).cause === undefined) {
+    define(instance, "cause", error.cause, false);
+  }
+  return instance;
 }
 
 const errors: Readonly<Record<string, new (message: string) => Error>> = {
@@ -90,7 +137,9 @@ function errorOf(is: unknown): Error {
     unknown,
   ];
   const Kind = Object.hasOwn(errors, name) ? errors[name]! : Error;
-  const error = new Kind(message);
+  const error = name === "AggregateError"
+    ? new AggregateError([], message)
+    : new Kind(message);
   if (error.name !== name) define(error, "name", name, false);
   define(error, "stack", stack, false);
   return withFields(error, fields);
@@ -124,6 +173,7 @@ const views: Readonly<Record<string, new (buffer: ArrayBuffer) => unknown>> = {
   Uint16Array,
   Int32Array,
   Uint32Array,
+  ...newerViews,
   Float32Array,
   Float64Array,
   BigInt64Array,
@@ -138,6 +188,7 @@ function bytesOf(is: unknown): unknown {
   const length = decodeBase64(text, bytes);
   if (length < 0) throw new TypeError("Cannot read bytes: invalid base64");
   const buffer = bytes.buffer.slice(0, length);
+  if (name === "Buffer") return Buffer.from(buffer);
   if (!Object.hasOwn(views, name)) return buffer;
   return new views[name]!(buffer);
 }

@@ -8,9 +8,20 @@
  */
 import { base64Bytes, encodeBase64 } from "../base64.ts";
 import { asciiText } from "../text.ts";
+import { classOf, type RegisteredClass } from "./classes.ts";
+import { isConnection, isCredential, isRequest } from "./http_parts.ts";
 
 /** The key that marks a value that JSON doesn't have. */
 export const MARK = "$";
+
+/**
+ * An instance of a registered class is written like the object `{ $: CLASS_MARK, name, value }`. Releases without classes
+ * read that, and write it back unchanged. A real object with that `$` is marked `"plain":true`.
+ */
+export const CLASS_MARK = "rookery.class";
+
+/** A property of the function or getter that a request adds to its event as `reply`. It is no part of the event's data. */
+export const ADDED_REPLY: unique symbol = Symbol("added reply");
 
 /** Converts references to actors to JSON and back. */
 export interface References {
@@ -26,6 +37,20 @@ export interface EncodeOptions {
   readonly lenient?: boolean;
   /** What error messages call the purpose; default `send`. */
   readonly verb?: "send" | "store";
+  /** A lower limit for the length of the text. */
+  readonly charsMax?: number;
+}
+
+/** The text of a value would exceed its limit. */
+export class TooLongError extends RangeError {
+  readonly charsMax: number;
+
+  constructor(verb: string, chars: number, charsMax: number) {
+    super(
+      `Cannot ${verb} ${chars} characters or more: the limit is ${charsMax}. Split it, or pass a reference to the data`,
+    );
+    this.charsMax = charsMax;
+  }
 }
 
 /** Deeper values are searched for cycles. */
@@ -41,78 +66,81 @@ const DEPTH_MAX = 500;
  * Returns text that `decodeValue` converts back to an equal value.
  *
  * @throws {TypeError} If a part can't be sent. The message contains its path, such as `post.tags[1]`.
- * @throws {RangeError} If the text is too long to be sent.
+ * @throws {TooLongError} As soon as the text gets too long.
  */
 export function encodeValue(
   value: unknown,
   options: EncodeOptions = {},
 ): string {
-  const encoded = isPlain(value, 0)
-    ? value
-    : new Encoder(options).value(value, "");
-  const text = JSON.stringify(encoded);
-  if (text.length <= TEXT_CHARS_MAX) return text;
-  const advice = "Split it, or pass a reference to the data";
-  throw new RangeError(
-    `Cannot ${
-      options.verb ?? "send"
-    } ${text.length} characters: the limit is ${TEXT_CHARS_MAX}. ${advice}`,
-  );
+  const charsMax = Math.min(options.charsMax ?? TEXT_CHARS_MAX, TEXT_CHARS_MAX);
+  if (roomAfter(value, charsMax, 0) >= 0) {
+    const text = JSON.stringify(value);
+    if (text.length <= charsMax) return text;
+  }
+  return new Encoder(options, charsMax).text(value) ?? UNDEFINED;
 }
 
-/** Whether JSON preserves the whole value. */
-function isPlain(value: unknown, depth: number): boolean {
+/**
+ * Estimates how many of `room` characters are left after a value. Negative if none are, or if JSON doesn't preserve it.
+ * Parts that occur many times can make a value that is small in memory endless as text.
+ */
+function roomAfter(value: unknown, room: number, depth: number): number {
   switch (typeof value) {
     case "string":
+      return room - value.length - 3;
     case "boolean":
-      return true;
+      return room - 5;
     case "number":
-      return Number.isFinite(value) && !Object.is(value, -0);
+      if (!Number.isFinite(value) || Object.is(value, -0)) return -1;
+      return room - ((value | 0) === value ? 4 : 12);
     case "object":
       break;
     default:
-      return false;
+      return -1;
   }
-  if (value === null) return true;
-  if (depth > PLAIN_DEPTH_MAX) return false;
+  room -= 4;
+  if (value === null) return room;
+  if (depth > PLAIN_DEPTH_MAX) return -1;
   if (Array.isArray(value)) {
-    for (let at = 0; at < value.length; at++) {
-      if (!isPlain(value[at], depth + 1)) return false;
+    for (let at = 0; at < value.length && room >= 0; at++) {
+      room = roomAfter(value[at], room, depth + 1);
     }
-    return true;
+    return room;
   }
-  if (!hasPlainPrototype(value)) return false;
+  if (!hasPlainPrototype(value)) return -1;
   for (const key in value) {
-    if (key === MARK) return false;
-    if (!isPlain((value as Record<string, unknown>)[key], depth + 1)) {
-      return false;
-    }
+    if (room < 0 || key === MARK || isAddedReply(value, key)) return -1;
+    const field = (value as Record<string, unknown>)[key];
+    room = roomAfter(field, room - key.length - 3, depth + 1);
   }
-  return true;
+  return room;
 }
 
-/** Returns a deep copy of a value that JSON preserves, in less time than JSON takes; undefined for other values. */
-export function copyPlain(value: unknown, depth = 0): unknown {
-  if (typeof value !== "object" || value === null) {
-    return isPlain(value, depth) ? value : undefined;
-  }
-  if (depth > PLAIN_DEPTH_MAX) return undefined;
+/**
+ * Returns a deep copy of a value that JSON preserves, in less time than JSON takes; undefined for other values, and for
+ * those that may be too long to be sent.
+ */
+export function copyPlain(value: unknown): unknown {
+  return roomAfter(value, TEXT_CHARS_MAX, 0) < 0 ? undefined : copyOf(value);
+}
+
+function copyOf(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) return value;
   if (Array.isArray(value)) {
     const list: unknown[] = [];
     for (const item of value) {
-      const copy = copyPlain(item, depth + 1);
+      const copy = copyOf(item);
       if (copy === undefined) return undefined;
       list.push(copy);
     }
     return list;
   }
-  if (!hasPlainPrototype(value)) return undefined;
   if (Object.getOwnPropertySymbols(value).length > 0) return undefined;
   const record = { ...value } as Record<string, unknown>;
   for (const key in record) {
     const field = record[key];
-    const copy = copyPlain(field, depth + 1);
-    if (copy === undefined || key === MARK) return undefined;
+    const copy = copyOf(field);
+    if (copy === undefined) return undefined;
     if (copy !== field) record[key] = copy;
   }
   return record;
@@ -123,139 +151,266 @@ function hasPlainPrototype(value: object): boolean {
   return prototype === Object.prototype || prototype === null;
 }
 
-/** Replaces what JSON would lose. Everything else stays the same object. */
+/** Doesn't read `reply`, which would be a promise to answer. */
+function isAddedReply(record: object, key: string): boolean {
+  if (key !== "reply") return false;
+  const property = Object.getOwnPropertyDescriptor(record, key);
+  const reply = property?.get ?? property?.value;
+  return typeof reply === "function" && ADDED_REPLY in reply;
+}
+
+const UNDEFINED = `{"${MARK}":"undefined"}`;
+
+/** The text of an object is kept for its next occurrence from this length on. */
+const REUSED_CHARS_MIN = 512;
+
+/** Writes one value. Methods return undefined for a part that is left out. */
 class Encoder {
   readonly #options: EncodeOptions;
+  readonly #charsMax: number;
   /** Objects that contain the current one, to find cycles. */
-  readonly #open = new Set<object>();
+  readonly #open: object[] = [];
+  readonly #path: (string | number)[] = [];
+  readonly #written = new Map<object, string>();
+  /** Length of all that is written so far. */
+  #chars = 0;
+  /** Number of cycles that were cut. */
+  #cycles = 0;
+  /** Set within an error: its objects that lead to a cycle. Each is written once, since the paths among them are countless. */
+  #inError: Set<object> | undefined;
 
-  constructor(options: EncodeOptions) {
+  constructor(options: EncodeOptions, charsMax: number) {
     this.#options = options;
+    this.#charsMax = charsMax;
   }
 
-  value(value: unknown, path: string): unknown {
+  text(value: unknown): string | undefined {
+    const before = this.#chars;
+    const text = this.#value(value);
+    // Its parts were counted meanwhile.
+    this.#chars = before;
+    this.#count(text?.length ?? 0);
+    return text;
+  }
+
+  #count(chars: number): void {
+    if ((this.#chars += chars) <= this.#charsMax) return;
+    const { verb = "send" } = this.#options;
+    throw new TooLongError(verb, this.#chars, this.#charsMax);
+  }
+
+  #value(value: unknown): string | undefined {
     switch (typeof value) {
       case "string":
+        this.#count(value.length);
+        return JSON.stringify(value);
       case "boolean":
-        return value;
+        return String(value);
       case "number":
-        return numberOf(value);
+        return numberText(value);
       case "undefined":
-        return marked("undefined");
+        return UNDEFINED;
       case "bigint":
-        return marked("bigint", String(value));
+        return marked("bigint", `"${value}"`);
       case "function":
       case "symbol":
-        return this.#refuse(path, `it is a ${typeof value}`);
+        return this.#refuse(
+          `it is a ${typeof value}. Use data instead, such as a name for it`,
+        );
     }
-    return value === null ? null : this.#object(value as object, path);
+    return value === null ? "null" : this.#object(value as object);
   }
 
-  #object(object: object, path: string): unknown {
-    if (this.#open.has(object)) return this.#refuse(path, "it contains itself");
-    if (this.#open.size >= DEPTH_MAX) {
-      return this.#refuse(path, `it is nested more than ${DEPTH_MAX} deep`);
+  #object(object: object): string | undefined {
+    const inError = this.#inError;
+    const known = !inError && this.#written.get(object);
+    if (known) return known;
+    if (this.#open.includes(object) || inError?.has(object)) {
+      this.#cycles++;
+      return this.#refuse("it contains itself. Refer back with an id instead");
     }
-    this.#open.add(object);
-    const encoded = Array.isArray(object)
-      ? this.#list(object, path)
-      : isRecord(object)
-      ? this.#record(object, path)
-      : this.#special(object, path);
-    this.#open.delete(object);
-    return encoded;
-  }
-
-  #list(list: readonly unknown[], path: string): readonly unknown[] {
-    let encoded: unknown[] | undefined;
-    for (let at = 0; at < list.length; at++) {
-      const item = this.value(list[at], `${path}[${at}]`);
-      if (item === list[at] && at in list) continue;
-      encoded ??= [...list];
-      encoded[at] = item;
-    }
-    return encoded ?? list;
-  }
-
-  #record(record: object, path: string): unknown {
-    const entries = this.#entries(record, path);
-    if (MARK in record) return marked("object", entries);
-    return Object.fromEntries(entries);
-  }
-
-  #entries(
-    record: object,
-    path: string,
-  ): readonly (readonly [string, unknown])[] {
-    return Object.entries(record)
-      .map((
-        [key, item],
-      ) => [key, this.value(item, path === "" ? key : `${path}.${key}`)]);
-  }
-
-  #special(value: object, path: string): unknown {
-    if (value instanceof Date) return marked("date", numberOf(value.getTime()));
-    if (value instanceof Map) {
-      return marked("map", this.#list([...value], path));
-    }
-    if (value instanceof Set) {
-      return marked("set", this.#list([...value], path));
-    }
-    if (value instanceof RegExp) {
-      return marked("regexp", [value.source, value.flags]);
-    }
-    if (value instanceof Error) return this.#error(value, path);
-    if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) {
-      return marked("bytes", [nameOf(value), base64(bytesOf(value))]);
-    }
-    const reference = this.#options.references?.write(value);
-    if (reference !== undefined) return marked("actor", reference);
-    if ("sessionId" in value && "send" in value) {
+    if (this.#open.length >= DEPTH_MAX) {
       return this.#refuse(
-        path,
-        "it is an actor that only its parent can reach",
+        `it is nested more than ${DEPTH_MAX} deep. Use a flat list`,
       );
     }
-    if (this.#options.lenient) return this.#record(value, path);
-    const advice = "Use a plain object";
+    const cycles = this.#cycles;
+    this.#open.push(object);
+    const text = Array.isArray(object)
+      ? this.#list(object)
+      : isRecord(object)
+      ? this.#record(object)
+      : this.#instance(object);
+    this.#open.pop();
+    if (this.#cycles > cycles) inError?.add(object);
+    else if (!inError && text && text.length >= REUSED_CHARS_MIN) {
+      this.#written.set(object, text);
+    }
+    return text;
+  }
+
+  #part(key: string | number, value: unknown): string | undefined {
+    this.#path.push(key);
+    const text = this.text(value);
+    this.#path.pop();
+    return text;
+  }
+
+  #list(items: Iterable<unknown>): string {
+    let text = "", at = 0;
+    for (const item of items) {
+      if (at > 0) text += ",";
+      text += this.#part(at++, item) ?? this.text(undefined);
+      this.#chars++;
+    }
+    return `[${text}]`;
+  }
+
+  #record(record: object): string | undefined {
+    if (this.#isClientRequest(record)) return undefined;
+    const keys = Object.keys(record);
+    if (!(MARK in record)) return `{${this.#fields(record, keys, false)}}`;
+    const more = record[MARK] === CLASS_MARK ? `,"plain":true` : "";
+    return marked("object", `[${this.#fields(record, keys, true)}]`, more);
+  }
+
+  /** Outside errors, a request of plain data is the program's own. The `config` of a response has a class for headers. */
+  #isClientRequest(record: object): boolean {
+    if (!this.#inError && !this.#options.lenient) return false;
+    if (!isRequest(record, this.#path.at(-1))) return false;
+    const { headers } = record as { headers?: { toJSON?: unknown } };
+    return this.#inError !== undefined ||
+      (typeof headers?.toJSON === "function" && this.#path.at(-1) === "config");
+  }
+
+  #fields(record: object, keys: Iterable<string>, asPairs: boolean): string {
+    let text = "";
+    for (const key of keys) {
+      if (isAddedReply(record, key)) continue;
+      if (this.#inError && isCredential(key, this.#path.at(-1))) continue;
+      const part = this.#part(key, (record as Record<string, unknown>)[key]);
+      if (part === undefined && this.#inError) continue;
+      const name = this.text(key), value = part ?? this.text(undefined);
+      if (text !== "") text += ",";
+      text += asPairs ? `[${name},${value}]` : `${name}:${value}`;
+    }
+    return text;
+  }
+
+  #instance(value: object): string | undefined {
+    const registered = classOf(value);
+    if (isError(value)) return this.#error(value, registered);
+    if (registered) {
+      const name = JSON.stringify(registered.name);
+      const data = this.#data(value, registered);
+      return marked(
+        "object",
+        `[["${MARK}","${CLASS_MARK}"],["name",${name}],["value",${data}]]`,
+      );
+    }
+    if (value instanceof Date) {
+      return marked("date", numberText(value.getTime()));
+    }
+    if (value instanceof Map) return marked("map", this.#list(value));
+    if (value instanceof Set) return marked("set", this.#list(value));
+    if (value instanceof RegExp) {
+      return marked("regexp", this.#list([value.source, value.flags]));
+    }
+    if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) {
+      this.#count(base64Bytes(value.byteLength));
+      return marked(
+        "bytes",
+        `["${bytesName(value)}","${base64(bytesOf(value))}"]`,
+      );
+    }
+    const reference = this.#options.references?.write(value);
+    if (reference !== undefined) {
+      return marked("actor", JSON.stringify(reference));
+    }
+    if ("sessionId" in value && "send" in value) {
+      return this.#refuse(
+        "it is an actor that only its parent can reach. Use its id, `self` of the top machine, or the `ref` of a handle",
+      );
+    }
+    if (this.#options.lenient && !this.#inError && !isConnection(value)) {
+      return this.#record(value);
+    }
     return this.#refuse(
-      path,
-      `it is an instance of ${nameOf(value)}. ${advice}`,
+      `it is an instance of ${
+        nameOf(value)
+      }. Use a plain object, or registerClass()`,
     );
   }
 
-  /** Includes the cause and custom fields such as `code`, except those that can't be sent. */
-  #error(error: Error, path: string): unknown {
-    const { name, message, stack } = error;
-    const rest = new Encoder({ ...this.#options, lenient: true });
-    for (const open of this.#open) rest.#open.add(open);
-    const own: Record<string, unknown> = { ...error };
-    if ("cause" in error) own.cause = error.cause;
-    if (error instanceof AggregateError) own.errors = error.errors;
-    return marked("error", [
-      name,
-      message,
-      stack ?? "",
-      rest.#entries(own, path),
-    ]);
+  /** The program has chosen this data, so the rules for the fields of errors don't apply to it. */
+  #data(instance: object, { name, codec }: RegisteredClass): string {
+    let data: unknown;
+    try {
+      data = codec.encode(instance);
+    } catch (cause) {
+      throw this.#refusal(`encode() of ${name} threw ${cause}`, { cause });
+    }
+    const inError = this.#inError;
+    this.#inError = undefined;
+    const text = this.text(data) ?? UNDEFINED;
+    this.#inError = inError;
+    return text;
   }
 
-  #refuse(path: string, why: string): unknown {
-    if (this.#options.lenient) return marked("undefined");
+  /** Includes the cause and fields such as `code`, as far as they are plain data. */
+  #error(error: Error, registered: RegisteredClass | undefined): string {
+    const head = [error.name, error.message, error.stack ?? ""]
+      .map((part) => this.text(String(part)));
+    const keys = new Set(Object.keys(error));
+    if ("cause" in error) keys.add("cause");
+    if (error instanceof AggregateError) keys.add("errors");
+    const outer = this.#inError;
+    this.#inError ??= new Set();
+    const fields = this.#fields(error, keys, true);
+    this.#inError = outer;
+    const more = registered &&
+      `,"class":[${JSON.stringify(registered.name)},${
+        this.#data(error, registered)
+      }]`;
+    return marked("error", `[${head.join()},[${fields}]]`, more);
+  }
+
+  #refuse(why: string): undefined {
+    if (this.#options.lenient || this.#inError) return undefined;
+    throw this.#refusal(why);
+  }
+
+  #refusal(why: string, options?: ErrorOptions): TypeError {
     const { verb = "send" } = this.#options;
-    throw new TypeError(
-      `Cannot ${verb} ${path === "" ? "this value" : path}: ${why}`,
+    const path = this.#path.map((key, at) =>
+      typeof key === "number" ? `[${key}]` : at === 0 ? key : `.${key}`
+    ).join("");
+    return new TypeError(
+      `Cannot ${verb} ${path || "this value"}: ${why}`,
+      options,
     );
   }
 }
 
-function marked(kind: string, is?: unknown): unknown {
-  return is === undefined ? { [MARK]: kind } : { [MARK]: kind, is };
+function marked(kind: string, is: string, more: string = ""): string {
+  return `{"${MARK}":"${kind}","is":${is}${more}}`;
 }
 
-function numberOf(value: number): unknown {
-  if (Object.is(value, -0)) return marked("number", "-0");
-  return Number.isFinite(value) ? value : marked("number", String(value));
+function numberText(value: number): string {
+  if (Object.is(value, -0)) return marked("number", `"-0"`);
+  return Number.isFinite(value) ? `${value}` : marked("number", `"${value}"`);
+}
+
+/** Whether it is an error, from this realm or another. */
+function isError(value: object): value is Error {
+  return value instanceof Error ||
+    Object.prototype.toString.call(value) === "[object Error]";
+}
+
+/** The built-in class of bytes, also for an instance of a subclass. */
+function bytesName(value: ArrayBufferView | ArrayBuffer): string {
+  if (value instanceof Uint8Array && "readUInt8" in value) return "Buffer";
+  return (value as ArrayBuffer)[Symbol.toStringTag];
 }
 
 /** Whether it is a plain object, from this realm or another. */

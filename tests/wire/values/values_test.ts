@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
 import fc from "fast-check";
 import { decodeValue } from "../../../src/wire/values/decode.ts";
-import { encodeValue } from "../../../src/wire/values/encode.ts";
+import { copyPlain, encodeValue } from "../../../src/wire/values/encode.ts";
+import { registerClass } from "../../../src/wire/values/classes.ts";
 
 function sent(value: unknown): unknown {
   return decodeValue(encodeValue(value));
@@ -132,4 +134,130 @@ Deno.test("text that nobody encoded is an error, or harmless", () => {
       );
     }
   }
+});
+
+Deno.test("a Buffer stays one, and other subclasses of bytes become their built-in class", () => {
+  const text = `{"$":"bytes","is":["Buffer","aGVsbG8="]}`;
+  assert.equal(encodeValue(Buffer.from("hello")), text);
+  assert.deepEqual(decodeValue(text), Buffer.from("hello"));
+  class Samples extends Int16Array {}
+  assert.deepEqual(sent(new Samples([1, -2])), new Int16Array([1, -2]));
+});
+
+Deno.test("an error leaves out instances, cycles, requests and credentials in headers", () => {
+  const request = { method: "GET", headers: { "x-own": "key" } };
+  const error = Object.assign(new Error("declined"), {
+    authorization: { id: "auth_1", at: new Date(5) },
+    client: new (class Client {
+      password = "key";
+    })(),
+    request,
+    response: {
+      status: 402,
+      request,
+      headers: { "Set-Cookie": "key", "retry-after": "5" },
+    },
+  });
+  Object.assign(error.response, { error });
+  assert.deepEqual({ ...sent(error) as object }, {
+    authorization: error.authorization,
+    response: { status: 402, headers: { "retry-after": "5" } },
+  });
+  assert.deepEqual(decodeValue(encodeValue({ request }, { lenient: true })), {
+    request,
+  });
+
+  const peers = Array.from({ length: 30 }, () => ({}));
+  for (const peer of peers) Object.assign(peer, peers);
+  assert.ok(
+    encodeValue(Object.assign(new Error("mesh"), { peers })).length < 5_000,
+  );
+});
+
+Deno.test("encoding stops at its limit", () => {
+  for (const leaf of ["x".repeat(100), new Date(0)]) {
+    let endless: unknown = leaf;
+    for (let i = 0; i < 50; i++) endless = [endless, endless];
+    assert.throws(() => encodeValue(endless), RangeError);
+    assert.equal(copyPlain(endless), undefined);
+  }
+  let reads = 0;
+  const rows = Array.from({ length: 10_000 }, () => ({
+    get id() {
+      return ++reads;
+    },
+  }));
+  assert.throws(() => encodeValue(rows, { charsMax: 100 }), /the limit is 100/);
+  assert.ok(reads < 50, `${reads} reads`);
+  fc.assert(
+    fc.property(
+      fc.anything({ withMap: true, withTypedArray: true }),
+      (value) => {
+        const text = encodeValue(value);
+        assert.equal(encodeValue(value, { charsMax: text.length }), text);
+        assert.throws(
+          () => encodeValue(value, { charsMax: text.length - 1 }),
+          RangeError,
+        );
+      },
+    ),
+  );
+});
+
+Deno.test("instances of registered classes arrive as such", () => {
+  class Money {
+    constructor(readonly cents: bigint) {}
+  }
+  class Declined extends Error {
+    constructor(readonly amount: Money) {
+      super("declined");
+    }
+  }
+  const codec = {
+    encode: ({ cents }: Money) => cents,
+    decode: (cents: bigint) => new Money(cents),
+  };
+  registerClass("Money", Money, codec);
+  registerClass("Declined", Declined, {
+    encode: ({ amount }) => amount,
+    decode: (amount) => new Declined(amount),
+  });
+  const amount = new Money(5n), error = new Declined(amount);
+  assert.deepEqual(
+    sent(new Map([[amount, error]])),
+    new Map([[amount, error]]),
+  );
+  assert.equal((sent(error) as Error).stack, error.stack);
+  const text = encodeValue(amount);
+  assert.equal(
+    text,
+    `{"$":"object","is":[["$","rookery.class"],["name","Money"],["value",{"$":"bigint","is":"5"}]]}`,
+  );
+  const lookalike = { $: "rookery.class", name: "Money", value: 5n };
+  assert.deepEqual(sent(lookalike), lookalike);
+
+  assert.throws(
+    () => decodeValue(text.replace("Money", "Euro")),
+    /Euro: call registerClass/,
+  );
+  const unknown = decodeValue(
+    encodeValue(error).replace(`"class":["`, `$&Other`),
+  );
+  assert.equal((unknown as Error).message, "declined");
+  class Tip extends Money {}
+  assert.throws(
+    () => sent({ tip: new Tip(1n) }),
+    /tip: it is an instance of Tip/,
+  );
+  assert.throws(() => registerClass("Money", Tip, codec), /another class/);
+  assert.throws(
+    () => registerClass("Cash", Money, codec),
+    /registered as Money/,
+  );
+  assert.throws(() => registerClass("Tip", Tip, {} as never), /encode, decode/);
+  registerClass("Tip", Tip, { ...codec, encode: () => assert.fail("no") });
+  assert.throws(
+    () => sent({ tip: new Tip(1n) }),
+    /tip: encode\(\) of Tip threw/,
+  );
 });

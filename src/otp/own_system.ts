@@ -1,0 +1,155 @@
+/**
+ * Gives an actor of a tree what it would have as the root of a system: system ids of its own. It also makes the `async`
+ * actions of the actor and its descendants fail like others.
+ *
+ * The actor gets a view of the tree's system, which its descendants inherit (XState 5.33.4;
+ * `tests/processes/typed/machines_test.ts` checks this).
+ *
+ * @module
+ */
+import { crash } from "./crash.ts";
+import type { Inspected } from "./inspection.ts";
+import type { AnyRef } from "./logic.ts";
+import { isLost, lifecycle, logicOf, pathOf, systemIdOf } from "./system.ts";
+
+interface System {
+  get(id: string): AnyRef | undefined;
+  getAll?(): Record<string, AnyRef>;
+  _set(id: string, ref: AnyRef): void;
+  _unregister(ref: AnyRef): void;
+  _sendInspectionEvent(event: Inspected): void;
+}
+
+interface View extends System {
+  /** Read by `sharedSystemOf`. */
+  readonly shared: System;
+  /** Number of `async` actions that have not settled. */
+  actionsRunning: number;
+}
+
+interface Action {
+  exec?: (info: unknown, params: unknown) => unknown;
+}
+
+interface ActorInternals {
+  system: View;
+  readonly _actorScope: { system: View; actionExecutor(action: Action): void };
+}
+
+/** For each tree: the actors in all its views by system id, oldest first. */
+const holdersByTree = new WeakMap<System, Map<string, Set<AnyRef>>>();
+
+/** How many ids an actor remembers of children that have ended. It may make up new ones for ever. */
+const FORMER_IDS_MAX = 256;
+
+/** Call it before `self` computes its first snapshot. */
+export function useOwnSystem(self: AnyRef): void {
+  const actor = self as unknown as ActorInternals;
+  actor.system = actor._actorScope.system = viewOf(actor.system, self);
+  watchActions(self);
+}
+
+/** Whether an `async` action runs in an actor with its own system, or below it. */
+export function runsAction(ref: AnyRef): boolean {
+  return (ref as unknown as ActorInternals).system.actionsRunning > 0;
+}
+
+function viewOf(shared: System, self: AnyRef): View {
+  const holders = holdersByTree.get(shared) ?? new Map<string, Set<AnyRef>>();
+  holdersByTree.set(shared, holders);
+  const own = new Map<string, AnyRef>();
+  let former: Set<string> | undefined;
+  const unlist = (id: string, ref: AnyRef): void => {
+    const refs = holders.get(id);
+    if (refs?.delete(ref) && refs.size === 0) holders.delete(id);
+  };
+  const get = (id: string): AnyRef | undefined => {
+    if (own.has(id)) return own.get(id);
+    const other = shared.get(id) ?? holders.get(id)?.values().next().value;
+    // While its own child doesn't run, an actor must not mistake another's for it.
+    return other && !former?.has(id) && !invokes(self, id) ? other : undefined;
+  };
+  const members: View = {
+    shared,
+    actionsRunning: 0,
+    get,
+    // Lists the actor's own ids, and finds the others too.
+    getAll: () =>
+      new Proxy(Object.fromEntries(own), {
+        get: (all, id) => Reflect.get(all, id) ?? get(id as string),
+      }),
+    _set(id, ref): void {
+      if (ref === self) return shared._set(id, ref);
+      const holder = own.get(id);
+      if (holder && holder !== ref) {
+        if (!isLost(holder)) {
+          throw new Error(`Actor with system ID '${id}' already exists.`);
+        }
+        unlist(id, holder);
+      }
+      own.set(id, ref);
+      holders.set(id, (holders.get(id) ?? new Set<AnyRef>()).add(ref));
+    },
+    _unregister(ref): void {
+      const id = systemIdOf(ref);
+      // Children that never started don't unregister themselves.
+      if (ref === self) own.forEach((child, id) => unlist(id, child));
+      else if (id !== undefined && own.get(id) === ref) {
+        own.delete(id);
+        unlist(id, ref);
+        former ??= new Set();
+        if (former.size < FORMER_IDS_MAX) former.add(id);
+      }
+      shared._unregister(ref);
+    },
+    _sendInspectionEvent(event): void {
+      // Sent by the constructor of each actor, before its first actions are known.
+      if (event.type === "@xstate.actor") watchActions(event.actorRef);
+      shared._sendInspectionEvent(event);
+    },
+  };
+  return Object.assign(Object.create(shared), members);
+}
+
+/** Whether a state of the actor's machine invokes a child with that system id. */
+function invokes(ref: AnyRef, id: string): boolean {
+  const { idMap } = logicOf(ref) as {
+    readonly idMap?: Map<string, { invoke: { systemId?: string }[] }>;
+  };
+  return idMap?.values().some(({ invoke }) =>
+    invoke.some(({ systemId }) => systemId === id)
+  ) ?? false;
+}
+
+/** XState ignores what an action returns, so a rejection would end the process. */
+function watchActions(ref: AnyRef): void {
+  const scope = (ref as unknown as ActorInternals)._actorScope;
+  const execute = scope.actionExecutor;
+  scope.actionExecutor = (action) => {
+    const { exec } = action;
+    if (exec) {
+      action.exec = (info, params) => {
+        const result = exec(info, params);
+        // Not any object with `then`: calling that would run the query of a query builder.
+        if (result instanceof Promise) void follow(result, ref, scope.system);
+      };
+    }
+    execute(action);
+  };
+}
+
+async function follow(
+  action: Promise<unknown>,
+  ref: AnyRef,
+  view: View,
+): Promise<void> {
+  view.actionsRunning++;
+  try {
+    await action;
+  } catch (error) {
+    if (crash(ref, error)) return;
+    lifecycle(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
+  } finally {
+    view.actionsRunning--;
+  }
+}

@@ -1,0 +1,78 @@
+/**
+ * Classes whose instances can be sent and stored.
+ *
+ * @module
+ */
+
+/** Converts the instances of a class to data and back. */
+export interface ClassCodec<Instance, Data> {
+  /** Returns any value that can be sent, also with instances of other registered classes. */
+  encode(instance: Instance): Data;
+  /** Also gets what earlier versions of your program have stored. */
+  decode(data: Data): Instance;
+}
+
+export interface RegisteredClass {
+  readonly name: string;
+  readonly codec: ClassCodec<object, unknown>;
+}
+
+const byName = new Map<string, RegisteredClass>();
+const byPrototype = new Map<object, RegisteredClass>();
+
+/**
+ * Lets instances of a class be part of events, replies, snapshots and stored states. Call it in every process, before
+ * `startNode`. `name` is stored with each instance, so never change it. Subclasses need their own registration.
+ *
+ * @example
+ * ```ts
+ * import { registerClass } from "rookery";
+ *
+ * registerClass("URL", URL, {
+ *   encode: (url) => url.href,
+ *   decode: (href) => new URL(href),
+ * });
+ * ```
+ *
+ * @throws {TypeError} If another class has that name, or the class has another name.
+ */
+export function registerClass<Instance extends object, Data>(
+  name: string,
+  type: { readonly prototype: Instance },
+  codec: ClassCodec<Instance, Data>,
+): void {
+  const isComplete = typeof name === "string" && name !== "" &&
+    typeof type === "function" &&
+    typeof codec?.encode === "function" && typeof codec.decode === "function";
+  const prototype = type?.prototype;
+  if (!isComplete || !prototype) {
+    throw new TypeError(
+      'Cannot register a class. Write registerClass("Name", Class, { encode, decode })',
+    );
+  }
+  const refusal = (why: string): TypeError =>
+    new TypeError(`Cannot register the class ${name}: ${why}`);
+  if (
+    prototype === Object.prototype || Array.isArray(prototype) ||
+    prototype instanceof Array
+  ) throw refusal("plain objects and arrays are always sent as they are");
+  const known = byPrototype.get(prototype);
+  if (known !== byName.get(name)) {
+    throw refusal(
+      known
+        ? `it is registered as ${known.name}`
+        : "another class has that name",
+    );
+  }
+  const registered: RegisteredClass = { name, codec };
+  byName.set(name, registered);
+  byPrototype.set(prototype, registered);
+}
+
+export function classOf(instance: object): RegisteredClass | undefined {
+  return byPrototype.get(Object.getPrototypeOf(instance));
+}
+
+export function classNamed(name: string): RegisteredClass | undefined {
+  return byName.get(name);
+}
