@@ -95,6 +95,7 @@ export type { OverlayClientSettings } from "./src/protocol/overlay/client_settin
 export type { ThriftField } from "./src/wire/thrift/fields.ts";
 export type { ScalarName, ScalarValue } from "./src/wire/thrift/scalars.ts";
 export type { Endpoint, World } from "./src/ports/world.ts";
+export { type ClassCodec, registerClass } from "./src/wire/values/classes.ts";
 export { Secret } from "./src/wire/secret.ts";
 
 /**

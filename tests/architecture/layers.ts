@@ -316,6 +316,11 @@ export const exceptions: Readonly<
     packages: ["node:buffer"],
     because: "comparing bytes is a pure function",
   },
+  "src/wire/values/decode.ts": {
+    ours: [],
+    packages: ["node:buffer"],
+    because: "a Buffer arrives as a Buffer",
+  },
   "src/wire/text.ts": {
     ours: [],
     packages: ["node:buffer"],

@@ -4,7 +4,11 @@
  * @module
  */
 import { hasMarks, restore } from "../../wire/values/decode.ts";
-import { encodeValue, type References } from "../../wire/values/encode.ts";
+import {
+  encodeValue,
+  type References,
+  TooLongError,
+} from "../../wire/values/encode.ts";
 import type { Failures } from "./failures.ts";
 import type { StoredMachine } from "../machine/stored_machine.ts";
 import type { Outcome, SentEvent } from "./message.ts";
@@ -69,14 +73,26 @@ export function encodeMachine(
   references: References,
   bytesMax: number,
 ): string {
-  const text = encodeValue(machine, { references, verb: "store" });
+  const tooLarge = (bytes: number | string): RangeError =>
+    new RangeError(
+      `The state would take ${bytes} bytes: the limit is ${bytesMax}. Store large data elsewhere and keep a reference to it`,
+    );
+  // Goes beyond the limit, to tell the size of a state that is only somewhat too large.
+  const charsMax = 2 * bytesMax;
+  let text: string;
+  try {
+    text = encodeValue(machine, { references, verb: "store", charsMax });
+  } catch (error) {
+    if (!(error instanceof TooLongError) || error.charsMax < charsMax) {
+      throw error;
+    }
+    throw tooLarge(`more than ${charsMax}`);
+  }
   // Counts UTF-16 units first, since most states are far below the limit.
   if (text.length * 3 <= bytesMax) return text;
   const { length } = new TextEncoder().encode(text);
   if (length <= bytesMax) return text;
-  throw new RangeError(
-    `The state would take ${length} bytes: the limit is ${bytesMax}. Store large data elsewhere and keep a reference to it`,
-  );
+  throw tooLarge(length);
 }
 
 /** Returns the text of the whole record. Forgets the oldest answers if all together take more than `answersMax` characters. */
@@ -232,11 +248,14 @@ export function historyText(
   sent: SentEvent | undefined,
   references: References,
 ): string {
-  const full = typeof sent === "string"
-    ? sent
-    : sent
-    ? JSON.stringify(sent)
-    : encodeValue(event, { references, lenient: true });
-  if (full.length <= HISTORY_CHARS_MAX) return full;
+  const charsMax = HISTORY_CHARS_MAX;
+  try {
+    const full = typeof sent === "string"
+      ? sent
+      : encodeValue(sent ?? event, { references, lenient: true, charsMax });
+    if (full.length <= charsMax) return full;
+  } catch {
+    // It is too long, or one of its getters throws. Neither is a reason to undo the step.
+  }
   return JSON.stringify({ type: event.type });
 }
