@@ -8,12 +8,12 @@ import { encodeValue } from "../../wire/values/encode.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
 import type { Input } from "../machine/held_actor.ts";
 import type { LoadedActorHost } from "./activation_host.ts";
-import {
-  afterFailure,
-  isBackingOff,
-  nextAttemptMs,
-  TRYING,
-} from "../record/failures.ts";
+import { remember as rememberHandle } from "../../processes/typed/own_handles.ts";
+import type { ActorReference } from "../../processes/typed/actor_reference.ts";
+import { uuidOf } from "../../protocol/uuid.ts";
+import { Agenda, type Setback } from "../machine/agenda.ts";
+import type { Changes } from "../machine/machine_changes.ts";
+import { machineText } from "../machine/machine_text.ts";
 import { tombstoneOf, withoutAnswers } from "../record/deletion.ts";
 import { HeldActor } from "../machine/held_actor.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
@@ -35,7 +35,6 @@ import {
   addOutgoing,
   type Bookkeeping,
   decodeRecord,
-  encodeMachine,
   encodeRecord,
   historyText,
   newBookkeeping,
@@ -46,7 +45,7 @@ import {
   type Sent,
 } from "../record/record.ts";
 import type { Append, Step, StoredActor } from "../../ports/store.ts";
-import { fitState } from "../machine/stored_fit.ts";
+import { changed, fitState } from "../machine/stored_fit.ts";
 
 export class LoadedActor {
   readonly #id: string;
@@ -54,6 +53,13 @@ export class LoadedActor {
   #seq: number;
   readonly #accepts: HostedType["accepts"];
   readonly #held: HeldActor;
+  readonly #agenda: Agenda;
+  /** How its machine differs from the one that stored it. */
+  readonly changes: Changes | undefined;
+  /** Whether it has yet to start what was added to its machine. */
+  #isBehind = false;
+  /** From the latest `release`. Nothing can fail before the first one. */
+  #onError!: (error: unknown) => void;
   readonly #books: Bookkeeping;
   /** What is stored instead as long as the actor doesn't exist: its first event creates it, and not a reader. */
   #former: Bookkeeping | undefined;
@@ -80,6 +86,11 @@ export class LoadedActor {
     const { references } = host;
     const heldHost = {
       ...host,
+      newEffectId: () => uuidOf(host.random.bytes(16)),
+      created: (self: object) =>
+        rememberHandle(self, this.#reference().handle as never),
+      input: (input: Input) => host.input(input) || this.#arrivedLate(input),
+      report: (error: unknown) => this.#onError(error),
       outgoing: (target: object, event: AnyEvent) => {
         const to = host.durableIdOf(target);
         if (to === undefined) return false;
@@ -90,9 +101,25 @@ export class LoadedActor {
     const record = stored && decodeRecord(stored.state, references);
     if (record?.machine) {
       this.#books = record.bookkeeping;
-      const fitting = fitState(id, type, record.machine, this.#books.version);
+      const { state, ...changes } = fitState(
+        id,
+        type,
+        record.machine,
+        this.#books.version,
+      );
       this.#books.version = version;
-      this.#held = new HeldActor(id, machine, heldHost, { stored: fitting });
+      this.#held = new HeldActor(id, machine, heldHost, state);
+      this.#agenda = new Agenda(
+        this.#held,
+        host,
+        state.failures,
+        this.#books.failures,
+      );
+      this.changes = changes;
+      this.#isBehind = changes.additions.length > 0;
+      // It was parked while other work was running, and then lost its process.
+      this.isChanged = stored?.dueAtMs === 0 && this.#agenda.isParked &&
+        !this.isBusy;
       return;
     }
     const former = record?.bookkeeping ?? newBookkeeping(version);
@@ -101,6 +128,7 @@ export class LoadedActor {
       input: input?.(partsOf(id)[1]),
       lastNumber: record?.lastNumber ?? 0,
     });
+    this.#agenda = new Agenda(this.#held, host, undefined, undefined);
     this.#record({ type: "xstate.init" });
     this.#former = former;
     this.isChanged = false;
@@ -117,15 +145,19 @@ export class LoadedActor {
   /** Whether it needs a node even without messages. */
   get isBusy(): boolean {
     if (this.outbox.length > 0) return true;
-    return this.exists && this.#held.isWorking &&
-      !isBackingOff(this.#books.failures, this.#host);
+    return this.exists && this.#agenda.isBusy;
   }
 
   /** When it must continue by itself, by the wall clock; `Infinity` for never. */
   get nextDueAtMs(): number {
     if (!this.exists) return Infinity;
-    const attemptMs = nextAttemptMs(this.#books.failures);
-    return attemptMs === TRYING ? this.#held.nextDueAtMs : attemptMs;
+    const isDue = this.#isRetried || (this.#isBehind && !this.#agenda.isParked);
+    return isDue ? this.#host.wallMs() : this.#agenda.nextDueAtMs;
+  }
+
+  /** Whether `retry` was called, here or on the store. */
+  get #isRetried(): boolean {
+    return this.#books.failures?.count === 0;
   }
 
   /**
@@ -134,18 +166,22 @@ export class LoadedActor {
    * @throws What the machine throws.
    */
   continue(): void {
-    let hasFired = false;
-    this.#held.fireTimers((event) => {
-      hasFired = true;
-      this.#record(event);
-    });
     this.isChanged = true;
-    const { failures } = this.#books;
-    if (!failures) return;
-    // The failed work starts again when this state is stored.
-    const isTrying = this.#held.isWorking && !hasFired;
-    if (isTrying) this.#books.failures = { ...failures, retryAtMs: TRYING };
-    else delete this.#books.failures;
+    // Each is stored alone, so that a failure is blamed on its cause.
+    if (this.#isBehind || this.#isRetried) return this.#catchUp();
+    this.#agenda.continue((event) => this.#record(event));
+  }
+
+  /** Applies a call of `retry`, and starts what was added to the machine. */
+  #catchUp(): void {
+    if (this.#isRetried) {
+      this.#agenda.retry();
+      delete this.#books.failures;
+    }
+    if (!this.#isBehind) return;
+    this.#isBehind = false;
+    this.#held.catchUp(this.changes!.additions, changed);
+    this.#record(changed);
   }
 
   /**
@@ -154,9 +190,30 @@ export class LoadedActor {
    * @throws What the machine throws.
    */
   receiveInput(input: Input): void {
-    this.#held.deliver(input);
+    this.isChanged = true;
+    if (!this.#held.deliver(input)) return;
     this.#record(input.event);
-    if (input.effect !== undefined) delete this.#books.failures;
+    if (input.run) this.#agenda.succeeded(input.run);
+  }
+
+  /** A custom action may send or fail after the actor has left the memory. */
+  #arrivedLate({ to, event, run, change }: Input): void {
+    if (run) return;
+    if (change) return this.#onError(change.error);
+    try {
+      if (to === 0) return this.#reference().send(event);
+      throw new Error(
+        `Cannot send "${event.type}" to a child so late. Use sendTo with a delay, or invoke the work`,
+      );
+    } catch (error) {
+      this.#onError(error);
+    }
+  }
+
+  /** The reference that others have for this actor. */
+  #reference(): ActorReference {
+    const [type, key] = partsOf(this.#id);
+    return this.#host.references.read([type, null, key]) as ActorReference;
   }
 
   /** Removes a message from the outbox, since its recipient has processed it. */
@@ -200,10 +257,14 @@ export class LoadedActor {
       return { outcome: failure("parked", references, failures.reason) };
     }
     if (before.status !== "active") {
+      // A machine that finishes in its first step is created too.
+      this.isChanged ||= !this.exists;
+      this.#former = undefined;
       return { outcome: failure("completed", references) };
     }
     const request = isRequest ? new Request(event, this.#host) : undefined;
-    this.#held.deliver({ to: "", event });
+    this.#catchUp();
+    this.#held.send(event);
     if (request) request.isOver = true;
     if (request?.outcome.type === "done") {
       const isIgnored = this.#held.snapshot === before && !before.can(event);
@@ -238,13 +299,20 @@ export class LoadedActor {
     return { outcome };
   }
 
-  /** Plans another attempt after a timer or invoked work has failed. Returns the delay; undefined if it is parked. */
-  failed(error: unknown): number | undefined {
-    const wallMs = this.#host.wallMs();
-    this.#books.failures = afterFailure(this.#books.failures, error, wallMs);
+  /** Plans another attempt after `receiveInput`, or else `continue`, has failed. Returns what to report. */
+  failed(error: unknown, input: Input | undefined): Setback | undefined {
     this.isChanged = true;
-    const { retryAtMs } = this.#books.failures;
-    return retryAtMs === null ? undefined : retryAtMs - wallMs;
+    return this.#agenda.failed(error, input);
+  }
+
+  /** Returns the text of the machine's state, and updates the summary of its failures. */
+  #machineText(): string {
+    this.#catchUp();
+    this.#agenda.prune();
+    const { failures, summary } = this.#agenda;
+    if (summary) this.#books.failures = summary;
+    else delete this.#books.failures;
+    return machineText(this.#held, failures, this.#host);
   }
 
   /**
@@ -253,11 +321,12 @@ export class LoadedActor {
    * @throws {TypeError | RangeError} If it can't be stored.
    */
   toAppend(): Append {
-    const { references, stateBytesMax, node } = this.#host;
+    const { stateBytesMax, node } = this.#host;
     const row = { id: this.#id, seq: this.#seq, writer: node };
-    const stored = this.#held.store();
-    if (this.#former) return tombstoneOf(row, this.#former, stored.lastNumber);
-    const machine = encodeMachine(stored, references, stateBytesMax);
+    if (this.#former) {
+      return tombstoneOf(row, this.#former, this.#held.lastNumber);
+    }
+    const machine = this.#machineText();
     const { status, value } = this.#held.snapshot as AnyMachineSnapshot;
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
     const isParked = this.#books.failures?.retryAtMs === null;
@@ -271,12 +340,18 @@ export class LoadedActor {
     };
   }
 
-  /** Performs the effects of the stored state. Call it when that was loaded or accepted. */
-  release(onError: (error: unknown) => void): void {
-    if (!this.exists) return;
-    this.#held.release(onError);
-    if (isBackingOff(this.#books.failures, this.#host)) return;
-    this.#held.resume(onError);
+  /**
+   * Performs the effects of the stored state. Call it when that was loaded or accepted. With `startsWork`, it also starts
+   * all work that should run and doesn't yet.
+   */
+  release(onError: (error: unknown) => void, startsWork = true): void {
+    this.#onError = onError;
+    if (!this.exists || this.#isBehind) return;
+    const starts = startsWork && !this.#agenda.isParked;
+    const mayStart = (id: string): boolean =>
+      starts && this.#agenda.mayStart(id);
+    this.#held.release(mayStart);
+    this.#held.resume(mayStart);
   }
 
   /** The store has accepted the latest state. */

@@ -8,6 +8,7 @@ import type { References } from "../../wire/values/encode.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
 import type { LoadedActorHost } from "./activation_host.ts";
 import { hostedType } from "../machine/hosted_type.ts";
+import type { Changes } from "../machine/machine_changes.ts";
 import { LoadedActor } from "./loaded_actor.ts";
 import type { DurableStore } from "../../ports/store.ts";
 
@@ -25,6 +26,10 @@ export interface TypeReport {
   readonly misfits: number;
   /** An actor may have several reasons. */
   readonly reasons: readonly Reason[];
+  /** What fitting actors start when they are loaded, because it was added to their states. */
+  readonly additions: readonly Reason[];
+  /** What may have been added, but doesn't start. */
+  readonly doubts: readonly Reason[];
 }
 
 interface Reason {
@@ -64,27 +69,26 @@ function isMachine(value: unknown): value is AnyStateMachine {
     "implementations" in value && "getStateNodeById" in value;
 }
 
-/** Loads each actor of a type as a node would. */
+/** Loads each actor of a type as a node would. Calls `onBehind` for those that have something to start. */
 export async function checkStored(
   store: DurableStore,
   type: string,
   hosted: HostedType,
+  onBehind?: (id: string) => Promise<void>,
 ): Promise<TypeReport> {
-  const reasons = new Map<string, { actors: number; examples: string[] }>();
+  const reasons = new Tally(), additions = new Tally(), doubts = new Tally();
   let actors = 0, misfits = 0, after: string | undefined;
   do {
     const query = { type, limit: PAGE, ...(after !== undefined && { after }) };
     const page = await store.list(query);
     const stored = await Promise.all(page.map(({ id }) => store.load(id)));
     for (const [at, { id }] of page.entries()) {
-      const found = problemsOf(id, hosted, stored[at]);
-      if (found.length > 0) misfits++;
-      for (const reason of found) {
-        const known = reasons.get(reason) ?? { actors: 0, examples: [] };
-        reasons.set(reason, known);
-        known.actors++;
-        if (known.examples.length < EXAMPLES) known.examples.push(id);
-      }
+      const found = changesOf(id, hosted, stored[at]);
+      if (found.misfits.length > 0) misfits++;
+      reasons.add(id, found.misfits);
+      additions.add(id, found.additions.map(({ text }) => text));
+      doubts.add(id, found.doubts);
+      if (found.additions.length > 0) await onBehind?.(id);
     }
     actors += page.length;
     after = page.length === PAGE ? page.at(-1)!.id : undefined;
@@ -93,35 +97,58 @@ export async function checkStored(
     type,
     actors,
     misfits,
-    reasons: [...reasons].map(([reason, known]) => ({ reason, ...known }))
-      .sort((a, b) => b.actors - a.actors),
+    reasons: reasons.sorted(),
+    additions: additions.sorted(),
+    doubts: doubts.sorted(),
   };
+}
+
+class Tally {
+  readonly #reasons = new Map<string, Reason>();
+
+  add(id: string, reasons: readonly string[]): void {
+    for (const reason of new Set(reasons)) {
+      const { actors = 0, examples = [] } = this.#reasons.get(reason) ?? {};
+      this.#reasons.set(reason, {
+        reason,
+        actors: actors + 1,
+        examples: [...examples, id].slice(0, EXAMPLES),
+      });
+    }
+  }
+
+  /** The most frequent first. */
+  sorted(): readonly Reason[] {
+    return [...this.#reasons.values()].sort((a, b) => b.actors - a.actors);
+  }
 }
 
 const references: References = { write: () => undefined, read: () => ({}) };
 
-function problemsOf(
+function changesOf(
   id: string,
   type: HostedType,
   stored: Awaited<ReturnType<DurableStore["load"]>>,
-): readonly string[] {
+): Changes {
+  const none = { misfits: [], additions: [], doubts: [] };
   const host: LoadedActorHost = {
     node: "",
     references,
     stateBytesMax: Infinity,
     wallMs: () => 0,
-    input: () => {},
+    random: { next: () => 0, bytes: (count) => new Uint8Array(count) },
+    input: () => true,
     durableIdOf: () => undefined,
     running: new Map(),
   };
   try {
-    new LoadedActor(id, type, host, stored);
-    return [];
+    return new LoadedActor(id, type, host, stored).changes ?? none;
   } catch (error) {
     const { message } = error as Error;
     const [first = "", ...others] = message.split("\n- ");
     // The same for all actors.
-    return others.length > 0 ? others : [first.replace(` ${id}`, "")];
+    const misfits = others.length > 0 ? others : [first.replace(` ${id}`, "")];
+    return { ...none, misfits };
   }
 }
 

@@ -8,7 +8,7 @@
 export const effectIds = new WeakMap<object, string>();
 
 /**
- * Returns an id for the work of an invoked actor, to pass on as an idempotency key.
+ * Returns an id for the work of an invoked actor, to pass on as an idempotency key, for example in an HTTP header.
  *
  * In a durable actor, the id stays the same when a crash makes the work run again. Entering the state again makes a new
  * one. Outside durable actors, each actor has a random id.

@@ -1,47 +1,59 @@
 /**
  * Runs an XState actor whose effects are held back until its new state is stored. Knows of no store, node or message.
  *
- * All use of XState's internals is in this file. An actor's inspection event `@xstate.actor` comes before its first step.
- * At that moment, `#hookSystem`, `#hookActor` and `#hookEffect` replace parts of its scope, system and logic.
- * tests/durable/xstate_contract_test.ts checks XState 5.33.4 for them.
+ * An actor's inspection event `@xstate.actor` comes before its first step. At that moment, `#hookSystem`, `#hookActor`
+ * and `#hookWork` replace parts of its scope, system and logic.
  *
  * @module
  */
-import { type AnyStateMachine, createActor } from "xstate";
+import { type AnyStateMachine, createActor, enqueueActions } from "xstate";
 import { effectIds } from "./effect_id.ts";
-import type { StoredMachine, StoredTimer } from "./stored_machine.ts";
+import { Family, numberOf, placeOf } from "./family.ts";
+import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
+import { type Addition, markSettled } from "./machine_changes.ts";
+import { type Input, Run, runs } from "./run.ts";
+import type { StoredChild, StoredMachine } from "./stored_machine.ts";
+import { type Timer, Timers } from "./timers.ts";
 import {
+  type Action,
+  afterActions,
   type AnyEvent,
-  ended,
+  isRunning,
+  isWork,
   type Logic,
-  pathOf,
+  nameOf,
   type Ref,
-  running,
   type Snapshot,
+  stepWith,
   type System,
-  withoutUndefined,
 } from "./xstate_internals.ts";
 
-/** An event that arrives outside a step. `effect` is the id of the effect that sent it. */
-export interface Input {
-  readonly to: string;
-  readonly event: AnyEvent;
-  readonly effect?: string | undefined;
-}
+export type { Input };
 
 export interface HeldActorHost {
   wallMs(): number;
-  /** Receives events that effects and actions send. Pass them to `deliver` in a later step. */
+  newEffectId(): string;
+  /** Gets the `self` of the machine before its first step. */
+  created(self: object): void;
+  /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
   input(input: Input): void;
   /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
   outgoing(target: object, event: AnyEvent): boolean;
-  /** Running effects by id. They continue when the actor is restored from its stored state. */
-  readonly running: Map<string, (event: AnyEvent) => void>;
+  /** Receives errors of actions and cleanups that no machine handles. */
+  report(error: unknown): void;
+  /** Running work by effect id. It continues when the actor is restored from its stored state. */
+  readonly running: Map<string, Run>;
 }
 
-interface Timer extends Omit<StoredTimer, "from" | "to"> {
-  readonly source: Ref;
-  readonly target: Ref;
+/** Decides whether the work with this effect id may start now. */
+export type MayStart = (effectId: string) => boolean;
+
+/** Work that the state calls for. */
+export interface Work {
+  readonly ref: Ref;
+  readonly logic: Logic;
+  /** Its name in `setup({ actors })`, or the position of an inline `invoke`. */
+  readonly name: string;
 }
 
 /** Actions that only change the actor's own system, and the `reply` action. They are part of the step. */
@@ -56,20 +68,25 @@ const immediate = new Set([
 ]);
 
 export class HeldActor {
-  readonly #id: string;
+  readonly timers: Timers;
+  readonly #machine: AnyStateMachine;
   readonly #host: HeldActorHost;
-  readonly #root: Ref;
+  readonly #family: Family;
+  readonly #work = new Map<string, Work>();
+  /** The restored actors by path. */
+  readonly #restored: ReadonlyMap<string, Ref> | undefined;
   /** Effects of the steps since the last `release`. */
-  #effects: (() => void)[] = [];
-  /** Starts the work that was running when the actor was stored. */
-  readonly #interrupted: (() => void)[] = [];
-  readonly #timers = new Map<string, Timer>();
-  readonly #running = new Map<Ref, number>();
-  #lastNumber: number;
-  #isStepping = true;
+  readonly #effects: ((mayStart: MayStart) => void)[] = [];
+  /** Children whose action has thrown. They do nothing more, and fail in a later step. */
+  readonly #failing = new WeakSet<Ref>();
+  #phase: "restoring" | "stepping" | "idle" = "restoring";
+  /** Whether an actor has ended in this step. */
+  #hasEnded = false;
+  /** Why this step fails as a whole, even if a parent would handle the error. */
+  #refusal: { readonly error: unknown } | undefined;
 
   /**
-   * Starts or restores the actor `id`, such as `order/42`. Restoring changes `stored`.
+   * Starts or restores the actor `id`, such as `order/42`. Restoring starts no work and runs no action.
    *
    * @throws What the machine throws.
    */
@@ -77,240 +94,334 @@ export class HeldActor {
     id: string,
     machine: AnyStateMachine,
     host: HeldActorHost,
-    from: { readonly stored: StoredMachine } | {
+    from: StoredMachine | {
       readonly input: unknown;
       readonly lastNumber: number;
     },
   ) {
-    this.#id = id;
+    this.#machine = machine;
     this.#host = host;
-    const stored = "stored" in from ? from.stored : undefined;
-    this.#lastNumber = (stored ?? from as { lastNumber: number }).lastNumber;
-    const numbers = { ...stored?.running };
-    this.#root = createActor(machine, {
-      id,
-      ...("input" in from && { input: from.input }),
-      ...(stored && { snapshot: stored.snapshot as never }),
-      inspect: (event) => {
-        if (event.type !== "@xstate.actor") return;
-        const ref = event.actorRef as unknown as Ref;
-        if (!ref._parent) this.#hookSystem(ref.system);
-        this.#hookActor(ref, numbers);
-      },
-    }) as unknown as Ref;
-    const root = this.#root as unknown as ReturnType<typeof createActor>;
-    root.subscribe({ error: () => {} });
-    root.start();
-    for (const { from, to, ...timer } of stored?.timers ?? []) {
-      const source = this.#find(from);
-      const target = typeof to === "string" ? this.#find(to) : to as Ref;
-      if (!source || !target) continue;
-      const key = timerKey(source, timer.id);
-      this.#timers.set(key, { ...timer, source, target });
+    const family = this.#family = new Family(id, from.lastNumber);
+    this.timers = new Timers(family);
+    let restoring: StoredChild | undefined;
+    const inspect = ({ actorRef }: { actorRef: unknown }): void => {
+      const stored = restoring;
+      restoring = undefined;
+      this.#hookActor(actorRef as Ref, stored);
+    };
+    const create: Create = (logic, options, stored) => {
+      restoring = stored;
+      return createActor(logic as AnyStateMachine, {
+        id,
+        inspect,
+        ...options,
+      }) as unknown as Ref;
+    };
+    if ("input" in from) {
+      this.#step(() => create(machine, { input: from.input }).start());
+      return;
     }
-    this.#endStep();
-    if (stored) this.#interrupted = this.#effects.splice(0);
+    const { timers, refs } = restoreFamily(family, machine, from, create);
+    for (const timer of timers) this.timers.add(timer);
+    this.#restored = refs;
+    this.#phase = "idle";
+    const earlier = new Set(
+      Array.from(host.running.values(), (run) => run.family),
+    );
+    for (const other of earlier) other.forwardTo(family);
   }
 
   /** The snapshot of the machine itself. */
   get snapshot(): object {
-    return this.#root.getSnapshot();
+    return this.#family.root._snapshot;
+  }
+
+  /** By effect id. */
+  get work(): ReadonlyMap<string, Work> {
+    return this.#work;
   }
 
   /**
-   * Delivers an event and all that follows from it within the actor.
+   * Delivers an event from outside, and all that follows from it within the actor.
    *
    * @throws What the machine throws. Discard the actor then.
    */
-  deliver({ to, event, effect }: Input): void {
-    const target = this.#find(to);
-    const isCurrent = effect === undefined ||
-      [...this.#running.keys()].some((ref) => effectIds.get(ref) === effect);
-    if (target && isCurrent) this.#step(undefined, target, event);
+  send(event: AnyEvent): void {
+    this.#step(() => this.#family.root.send(event));
   }
 
-  /** Fires the timers that are due, in order. Calls `onFired` after each. Throws as `deliver` does. */
-  fireTimers(onFired: (event: AnyEvent) => void): void {
-    const nowMs = this.#host.wallMs();
-    const due = [...this.#timers].filter(([, { dueAtMs }]) => dueAtMs <= nowMs)
-      .sort(([, a], [, b]) => a.dueAtMs - b.dueAtMs);
-    for (const [key, { source, target, event }] of due) {
-      // An earlier one may have cancelled it.
-      if (!this.#timers.delete(key)) continue;
-      this.#step(source, target, event);
-      onFired(event);
+  /** Returns false if its sender or recipient has ended. Throws as `send` does. */
+  deliver({ to, event, run, change }: Input): boolean {
+    const family = this.#family;
+    const target = family.members.get(to);
+    if (
+      run &&
+      !(this.#work.has(run.effectId) &&
+        this.#host.running.get(run.effectId) === run)
+    ) return false;
+    if (!target || !isRunning(target)) {
+      if (change && !run) this.#later(() => this.#host.report(change.error));
+      return false;
+    }
+    this.#step(() => {
+      if (!change) return target.send(family.withCurrent(event));
+      stepWith(
+        target,
+        event,
+        (snapshot) => ({ ...snapshot, ...family.withCurrent(change) }),
+      );
+    });
+    return true;
+  }
+
+  /** Returns false if it was cancelled. Throws as `send` does. */
+  fire(timer: Timer): boolean {
+    if (!this.timers.delete(timer)) return false;
+    const { source, target, event } = timer;
+    this.#step(() => source.system._relay(source, target, event));
+    return true;
+  }
+
+  /** Starts what was added to the active states since the actor was stored. Throws as `send` does. */
+  catchUp(additions: readonly Addition[], { type }: AnyEvent): void {
+    for (const [path, added] of Map.groupBy(additions, ({ path }) => path)) {
+      const ref = this.#restored!.get(path)!;
+      if (!isRunning(ref)) continue;
+      let isEntering = true;
+      const event = new Proxy({ type }, {
+        get(target, key): unknown {
+          if (!isEntering || key in target || typeof key === "symbol") {
+            return Reflect.get(target, key);
+          }
+          throw new TypeError(
+            `it reads event.${key}, but the event that entered the state is gone`,
+          );
+        },
+      });
+      const actions = added.filter(({ node }) =>
+        node && ref._snapshot._nodes!.includes(node)
+      ).flatMap(({ actions }) => actions);
+      actions.push(enqueueActions(() => isEntering = false));
+      this.#step(() =>
+        stepWith(ref, event, (snapshot, event, scope) => {
+          try {
+            return afterActions(actions, snapshot, event, scope);
+          } catch (error) {
+            this.#refusal ??= { error };
+            throw error;
+          }
+        })
+      );
     }
   }
 
-  /** When the next timer is due, by the wall clock; `Infinity` without one. */
-  get nextDueAtMs(): number {
-    let nextMs = Infinity;
-    for (const { dueAtMs } of this.#timers.values()) {
-      nextMs = Math.min(nextMs, dueAtMs);
-    }
-    return nextMs;
+  /** Returns everything that is needed to restore the actor. See `storeFamily`. */
+  store(keeps: (value: unknown) => boolean): StoredMachine {
+    const stored = storeFamily(this.#family, this.timers, keeps);
+    markSettled(this.#machine, stored);
+    return stored;
   }
 
-  /** Whether invoked work is running. */
-  get isWorking(): boolean {
-    for (const ref of this.#running.keys()) {
-      if (ref._processingStatus === ended) this.#running.delete(ref);
-    }
-    return this.#running.size > 0;
+  get lastNumber(): number {
+    return this.#family.lastNumber;
   }
 
-  /** Returns everything that is needed to restore the actor. */
-  store(): StoredMachine {
-    const numbers: Record<string, number> = {};
-    if (this.isWorking) {
-      for (const [ref, number] of this.#running) numbers[pathOf(ref)] = number;
-    }
-    return {
-      snapshot: withoutUndefined(this.#root.getPersistedSnapshot()),
-      timers: [...this.#timers.values()].map(
-        ({ source, target, ...timer }) => ({
-          ...timer,
-          from: pathOf(source),
-          to: target.system === source.system ? pathOf(target) : target,
-        }),
-      ),
-      running: numbers,
-      lastNumber: this.#lastNumber,
-    };
-  }
-
-  /** Starts the work again that was running when the actor was stored. */
-  resume(onError: (error: unknown) => void): void {
-    this.#perform(this.#interrupted, onError);
-  }
-
-  /** Performs the effects of the steps so far. Call it once the state is stored. */
-  release(onError: (error: unknown) => void): void {
-    this.#perform(this.#effects, onError);
-  }
-
-  #perform(effects: (() => void)[], onError: (error: unknown) => void): void {
-    for (const effect of effects.splice(0)) {
+  /** Performs the effects of the steps so far, in their order. Call it once the state is stored. */
+  release(mayStart: MayStart): void {
+    for (const effect of this.#effects.splice(0)) {
       try {
-        effect();
+        effect(mayStart);
       } catch (error) {
-        onError(error);
+        this.#host.report(error);
       }
     }
   }
 
-  #step(source: Ref | undefined, target: Ref, event: AnyEvent): void {
-    this.#isStepping = true;
-    this.#root.system._relay(source, target, event);
-    this.#endStep();
+  /** Starts all work that should run and doesn't yet. */
+  resume(mayStart: MayStart): void {
+    for (const [id, work] of this.#work) this.#start(id, work, mayStart);
   }
 
-  #endStep(): void {
-    this.#isStepping = false;
-    const { status, error } = this.#root.getSnapshot();
+  /** Ends the run of work. If the state still calls for that work, `resume` starts it again. */
+  stopRun(effectId: string): void {
+    const { running } = this.#host;
+    running.get(effectId)?.stop();
+    running.delete(effectId);
+  }
+
+  #start(id: string, { ref, logic }: Work, mayStart: MayStart): void {
+    const { running, input, report } = this.#host;
+    if (running.has(id) || !mayStart(id) || this.#isFailing(ref)) return;
+    const run = new Run(ref, logic, { family: this.#family, input, report });
+    running.set(id, run);
+    run.start();
+  }
+
+  #step(begin: () => void): void {
+    this.#phase = "stepping";
+    try {
+      begin();
+      if (this.#hasEnded) this.#tidy();
+    } finally {
+      this.#phase = "idle";
+    }
+    if (this.#refusal) throw this.#refusal.error;
+    const { status, error } = this.#family.root._snapshot;
     if (status === "error") throw error;
   }
 
-  #find(path: string): Ref | undefined {
-    if (path === "") return this.#root;
-    let ref: Ref | undefined = this.#root;
-    for (const id of path.split("/").slice(1)) {
-      ref = ref?.getSnapshot().children?.[decodeURIComponent(id)];
+  /** Removes what ended actors have left behind. */
+  #tidy(): void {
+    this.#family.stopOrphans();
+    for (const timer of this.timers) {
+      const { source, target } = timer;
+      if (
+        !isRunning(source) || (this.#family.has(target) && !isRunning(target))
+      ) this.timers.delete(timer);
     }
-    return ref;
+    this.#hasEnded = false;
   }
 
-  #later(effect: () => void): void {
-    this.#effects.push(effect);
+  #later(effect: (mayStart: MayStart) => void): void {
+    if (this.#phase !== "restoring") this.#effects.push(effect);
   }
 
   #hookSystem(system: System): void {
     const { scheduler, _relay: relay, _sendInspectionEvent: inspect } = system;
+    const family = this.#family, host = this.#host;
     // Copying the others for `inspect` takes time in each step.
     system._sendInspectionEvent = (event) => {
       if (event.type === "@xstate.actor") inspect(event);
     };
     system._relay = (source, target, event) => {
-      if (target.system !== system) {
-        if (this.#host.outgoing(target, event)) return;
-        return this.#later(() => target.send(event));
+      if (this.#phase === "restoring") return;
+      const run = source && runs.get(source);
+      if (run && source === target) return run.send(event);
+      if (run || this.#phase === "idle") {
+        if (run?.isActive === false) return;
+        if (!family.has(target)) return target.send(event);
+        return host.input({ to: numberOf(target), event, run });
       }
-      if (this.#isStepping) return relay(source, target, event);
-      const effect = source && effectIds.get(source);
-      // Work that has been stopped may still send events.
-      if (effect !== undefined && !this.#host.running.has(effect)) return;
-      this.#host.input({ to: pathOf(target), event, effect });
+      if (family.has(target)) {
+        return relay(source, family.current(target), event);
+      }
+      if (!host.outgoing(target, event)) this.#later(() => target.send(event));
     };
     scheduler.schedule = (source, target, event, delayMs, id) => {
-      const known = id ?? `#${++this.#lastNumber}`;
-      const dueAtMs = this.#host.wallMs() + delayMs;
-      const timer = { id: known, source, target, event, dueAtMs };
-      this.#timers.set(timerKey(source, known), timer);
+      if (Number.isNaN(delayMs)) {
+        const message = `The delay of "${event.type}" in ${
+          placeOf(source)
+        } is NaN. Return a number of milliseconds`;
+        this.#refusal ??= { error: new RangeError(message) };
+      }
+      const dueAtMs = host.wallMs() + Math.max(0, delayMs);
+      this.timers.add({ id, source, target, event, dueAtMs });
     };
-    scheduler.cancel = (source, id) => {
-      this.#timers.delete(timerKey(source, id));
-    };
+    scheduler.cancel = (source, id) => this.timers.cancel(source, id);
+    // XState calls this however an actor ends.
     scheduler.cancelAll = (ref) => {
-      for (const [key, { source }] of this.#timers) {
-        if (source === ref) this.#timers.delete(key);
+      this.#hasEnded = true;
+      const id = effectIds.get(ref);
+      if (id !== undefined && this.#work.delete(id)) {
+        this.#later(() => this.stopRun(id));
       }
     };
   }
 
-  #hookActor(ref: Ref, numbers: Record<string, number>): void {
+  #hookActor(ref: Ref, stored: StoredChild | undefined): void {
+    this.#family.add(ref, stored?.number);
+    if (!ref._parent) {
+      this.#hookSystem(ref.system);
+      // The step is undone instead.
+      ref._reportError = () => {};
+      this.#host.created(ref);
+    }
     const scope = ref._actorScope;
     const { actionExecutor, emit } = scope;
     scope.actionExecutor = (action) => {
       if (immediate.has(action.type)) return actionExecutor(action);
-      this.#later(() => action.exec?.(action.info, action.params));
+      actionExecutor({
+        ...action,
+        exec: () => this.#later(() => this.#act(ref, action)),
+      });
     };
     scope.emit = (event) => {
-      if (this.#isStepping) this.#later(() => emit(event));
-      else emit(event);
+      if (this.#phase === "idle") emit(event);
+      else this.#later(() => emit(event));
     };
-    const { logic } = ref;
-    // Machines and transition functions only compute. Other logic has a `start`, in which it does its work.
-    if (logic.start && !("root" in logic)) this.#hookEffect(ref, numbers);
+    if (isWork(ref.logic)) this.#hookWork(ref, stored?.effectId);
   }
 
-  #hookEffect(ref: Ref, numbers: Record<string, number>): void {
-    const { logic, _actorScope: scope } = ref;
-    const { running: effects } = this.#host;
-    const path = pathOf(ref);
-    const number = numbers[path] ?? ++this.#lastNumber;
-    // The next actor at this path does other work.
-    delete numbers[path];
-    const id = `${this.#id}${path}#${number}`;
+  #hookWork(ref: Ref, storedId: string | undefined): void {
+    const { logic, src } = ref;
+    const name = typeof src === "string"
+      ? src
+      : nameOf(ref._parent!.logic as unknown as AnyStateMachine, src) ?? ref.id;
+    const work = { ref, logic, name };
+    const id = storedId ?? this.#host.newEffectId();
     effectIds.set(ref, id);
     // Inherits from the logic, so that its other properties stay visible.
     ref.logic = Object.assign(Object.create(logic) as Logic, {
-      start: () => {
-        if (ref.getSnapshot().status !== "active") return;
-        this.#running.set(ref, number);
-        this.#later(() => {
-          // It may have ended in the same step, or still run since before the actor was restored.
-          if (ref._processingStatus !== running || effects.has(id)) return;
-          effects.set(id, (event) => {
-            logic.transition(ref.getSnapshot(), event, scope);
-          });
-          logic.start!(ref.getSnapshot(), scope);
-        });
+      start: (): void => {
+        this.#work.set(id, work);
+        this.#later((mayStart) => this.#start(id, work, mayStart));
       },
       transition: (snapshot: Snapshot, event: AnyEvent): Snapshot => {
-        const isOwn = /^xstate\.(promise|observable)\./.test(event.type);
-        const next = event.type === "xstate.stop"
-          ? { ...snapshot, status: "stopped" }
-          : isOwn
-          ? logic.transition(snapshot, event, scope)
-          : snapshot;
-        if (!isOwn) this.#later(() => effects.get(id)?.(event));
-        if (next.status !== "active") this.#later(() => effects.delete(id));
-        return next;
+        if (event.type === "xstate.stop") {
+          return { ...snapshot, status: "stopped" };
+        }
+        this.#later((mayStart) => {
+          this.#start(id, work, mayStart);
+          const run = this.#host.running.get(id);
+          if (run) run.send(event);
+          else if (!this.#isFailing(ref)) {
+            throw new Error(
+              `Cannot send "${event.type}" to ${
+                placeOf(ref)
+              }: it waits to be started`,
+            );
+          }
+        });
+        return snapshot;
       },
     });
   }
+
+  #act(ref: Ref, { exec, info, params }: Action): void {
+    if (this.#isFailing(ref)) return;
+    const fail = (error: unknown): void => {
+      if (!isRunning(ref) || !isErrorHandled(ref)) {
+        return this.#host.report(error);
+      }
+      this.#failing.add(ref);
+      const event = { type: "xstate.error", error };
+      this.#host.input({
+        to: numberOf(ref),
+        event,
+        change: { status: "error", error },
+      });
+    };
+    try {
+      const result = exec?.(info, params);
+      if (result instanceof Promise) result.catch(fail);
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  #isFailing(ref: Ref | undefined): boolean {
+    return ref !== undefined &&
+      (this.#failing.has(ref) || this.#isFailing(ref._parent));
+  }
 }
 
-function timerKey({ sessionId }: Ref, id: string): string {
-  return `${sessionId}.${id}`;
+/** Whether an ancestor has a transition for the failure of an actor. */
+function isErrorHandled({ id, _parent: parent }: Ref): boolean {
+  if (!parent) return false;
+  const type = `xstate.error.actor.${id}`;
+  const matches = (key: string): boolean =>
+    key === type || (key.endsWith("*") && type.startsWith(key.slice(0, -1)));
+  return parent._snapshot._nodes?.some(({ transitions }) =>
+    [...transitions.keys()].some(matches)
+  ) || isErrorHandled(parent);
 }

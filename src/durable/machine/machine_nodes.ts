@@ -27,7 +27,17 @@ export interface MachineNode {
   readonly exit: readonly Implementation[];
   readonly transitions: ReadonlyMap<string, readonly Transition[]>;
   readonly always?: readonly Transition[];
-  readonly invoke: readonly { readonly id: string; readonly src: string }[];
+  readonly invoke: readonly Invoke[];
+  readonly after: readonly (Transition & { readonly delay: unknown })[];
+  readonly parent?: MachineNode;
+  readonly config: { readonly invoke?: { src: unknown } | { src: unknown }[] };
+}
+
+export interface Invoke {
+  readonly id: string;
+  readonly src: string;
+  readonly systemId?: string | undefined;
+  readonly onSnapshot?: unknown;
 }
 
 /** All states of a machine, the root first. */

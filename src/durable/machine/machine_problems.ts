@@ -10,6 +10,7 @@ import {
   nodesOf,
   transitionsOf,
 } from "./machine_nodes.ts";
+import { nameOf } from "./xstate_internals.ts";
 
 type Kind = "action" | "actor" | "delay" | "guard";
 
@@ -41,7 +42,9 @@ function problemsIn(
   };
   const check = (place: string, kind: Kind, name: unknown) => {
     if (typeof name !== "string" || name in named[kind]) return;
-    found.push(`${place}: the ${kind} "${name}" is not implemented`);
+    found.push(
+      `${place}: the ${kind} "${name}" is not implemented. Add it to setup({ ${kind}s })`,
+    );
   };
   const checkAction = (place: string, action: Implementation) => {
     if (typeof action !== "function") {
@@ -53,7 +56,7 @@ function problemsIn(
     const { type, src, to, delay } = action as unknown as BuiltIn;
     if (type === "xstate.spawnChild") {
       if (typeof src === "string") check(place, "actor", src);
-      else {
+      else if (nameOf(machine, src) === undefined) {
         found.push(
           `${place}: spawnChild needs the name of an actor. Add it to setup({ actors })`,
         );

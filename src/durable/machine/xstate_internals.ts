@@ -1,9 +1,11 @@
 /**
- * The parts of XState 5.33.4 that its types hide and `held_actor.ts` uses. `tests/durable/xstate_contract_test.ts` checks
- * them.
+ * The parts of XState that its types hide and this folder uses. `tests/durable/xstate_contract_test.ts` and
+ * `tests/oracle` check them.
  *
  * @module
  */
+import type { AnyStateMachine } from "xstate";
+import type { Implementation, MachineNode } from "./machine_nodes.ts";
 
 export interface AnyEvent {
   readonly type: string;
@@ -12,28 +14,40 @@ export interface AnyEvent {
 export interface Snapshot {
   readonly status: string;
   readonly error?: unknown;
-  readonly children?: Readonly<Record<string, Ref>>;
+  readonly children?: Record<string, Ref | undefined>;
+  readonly machine?: AnyStateMachine;
+  /** The active states. */
+  readonly _nodes?: MachineNode[];
+  [field: string]: unknown;
 }
 
 export interface Action {
   readonly type: string;
   readonly info: unknown;
   readonly params: unknown;
-  readonly exec?: (info: unknown, params: unknown) => void;
+  readonly exec?: (info: unknown, params: unknown) => unknown;
 }
 
 export interface Scope {
+  id: string;
+  sessionId: string;
+  readonly self: Ref;
+  defer(effect: () => void): void;
   actionExecutor(action: Action): void;
   emit(event: unknown): void;
 }
 
 export interface Logic {
+  readonly config?: unknown;
+  getPersistedSnapshot(snapshot: Snapshot): unknown;
   start?(snapshot: Snapshot, scope: Scope): void;
   transition(snapshot: Snapshot, event: AnyEvent, scope: Scope): Snapshot;
 }
 
 export interface System {
+  get(systemId: string): Ref | undefined;
   _relay(source: Ref | undefined, target: Ref, event: AnyEvent): void;
+  _unregister(ref: Ref): void;
   _sendInspectionEvent(event: AnyEvent): void;
   readonly scheduler: {
     schedule(
@@ -49,42 +63,96 @@ export interface System {
 }
 
 export interface Ref {
-  readonly id: string;
-  readonly sessionId: string;
+  id: string;
+  sessionId: string;
+  readonly src: unknown;
   readonly system: System;
+  readonly options: { readonly id?: string; readonly systemId?: string };
   readonly _parent?: Ref;
-  readonly _processingStatus: number;
   readonly _actorScope: Scope;
+  readonly _syncSnapshot?: boolean;
+  _processingStatus: number;
+  _snapshot: Snapshot;
   logic: Logic;
+  observers: unknown;
+  eventListeners: unknown;
   getSnapshot(): Snapshot;
-  getPersistedSnapshot(): unknown;
   send(event: AnyEvent): void;
+  start(): void;
+  _stop(): void;
+  _reportError(error: unknown): void;
 }
 
 /** XState's `ProcessingStatus`, which it doesn't export. */
 export const running = 1, ended = 2;
 
-/** Returns "" for the root, and `/a/b` for the child `b` of its child `a`. */
-export function pathOf(ref: Ref): string {
-  if (!ref._parent) return "";
-  return `${pathOf(ref._parent)}/${encodeURIComponent(ref.id)}`;
+export function isRunning(ref: Ref): boolean {
+  return ref._processingStatus === running;
 }
 
-/** Drops `output: undefined` and the like, so that most snapshots are plain JSON. */
-export function withoutUndefined(persisted: unknown): unknown {
-  const given = persisted as Record<string, unknown>;
-  const kept: Record<string, unknown> = {};
-  for (const key in given) {
-    if (given[key] !== undefined) kept[key] = given[key];
-  }
-  const { children } = given;
-  if (!children) return kept;
-  const below = Object.entries(children as Record<string, object>).map(
-    ([id, child]) => {
-      const { snapshot, ...others } = child as Record<string, unknown>;
-      const cleaned = withoutUndefined(others) as object;
-      return [id, { ...cleaned, snapshot: withoutUndefined(snapshot) }];
-    },
+export function isMachine(logic: object): logic is AnyStateMachine {
+  return "root" in logic;
+}
+
+/** Machines and transition functions only compute. Other logic has a `start`, in which it does its work. */
+export function isWork(logic: Logic): boolean {
+  return logic.start !== undefined && !isMachine(logic);
+}
+
+/** Returns the logic of a child, by its name or the position of an inline `invoke`. */
+export function logicOf(
+  machine: AnyStateMachine,
+  src: string,
+): Logic | undefined {
+  const inline = /^xstate\.invoke\.(\d+)\.(.*)/.exec(src);
+  const { idMap } = machine as unknown as { idMap: Map<string, MachineNode> };
+  const logic = inline
+    ? [idMap.get(inline[2]!)?.config.invoke].flat()[Number(inline[1])]?.src
+    : machine.implementations.actors[src];
+  return typeof logic === "object" ? logic as Logic : undefined;
+}
+
+/** Returns the name that `setup({ actors })` gives to a logic. */
+export function nameOf(
+  machine: AnyStateMachine,
+  logic: unknown,
+): string | undefined {
+  const { actors } = machine.implementations;
+  return Object.keys(actors).find((name) => actors[name] === logic);
+}
+
+/** Lets a running actor take one step with `transition` in place of its own. */
+export function stepWith(
+  ref: Ref,
+  event: AnyEvent,
+  transition: Logic["transition"],
+): void {
+  const { logic } = ref;
+  ref.logic = Object.create(logic);
+  ref.logic.transition = (...given): Snapshot => {
+    ref.logic = logic;
+    return transition(...given);
+  };
+  ref.send(event);
+}
+
+/** Returns the snapshot of a machine after a transition that has these actions and no target. */
+export function afterActions(
+  actions: readonly Implementation[],
+  snapshot: Snapshot,
+  event: AnyEvent,
+  scope: Scope,
+): Snapshot {
+  const machine = snapshot.machine!;
+  const extended = Object.create(machine);
+  extended.getTransitionData = (state: never, given: AnyEvent): unknown =>
+    given === event
+      ? [{ source: machine.root, actions }]
+      : machine.getTransitionData(state, given);
+  const next = scope.self.logic.transition(
+    { ...snapshot, machine: extended },
+    event,
+    scope,
   );
-  return { ...kept, children: Object.fromEntries(below) };
+  return { ...next, machine };
 }

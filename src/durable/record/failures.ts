@@ -22,6 +22,17 @@ export interface Failures {
   readonly retryAtMs: number | null;
 }
 
+/** The failures of one timer or one piece of work. */
+export interface OwnFailures extends Failures {
+  /** The name of the work in `setup({ actors })`, or the type of the timer's event. */
+  readonly name: string;
+  /** The encoded output of work that has succeeded. The next attempt delivers it, and doesn't run the work. */
+  readonly output?: string;
+}
+
+/** By effect id, or by the key of a timer. */
+export type FailuresByKey = Readonly<Record<string, OwnFailures>>;
+
 /** Counts a failure, and plans the next attempt. */
 export function afterFailure(
   before: Failures | undefined,
@@ -34,15 +45,18 @@ export function afterFailure(
   return { count, reason: reasonOf(error), retryAtMs };
 }
 
-/** Whether failed work must not start yet. */
-export function isBackingOff(
-  failures: Failures | undefined,
-  clock: { wallMs(): number },
-): boolean {
-  return failures !== undefined && nextAttemptMs(failures) > clock.wallMs();
-}
-
 /** The time of the next attempt; `Infinity` for a parked actor. */
 export function nextAttemptMs(failures: Failures | undefined): number {
   return failures ? failures.retryAtMs ?? Infinity : TRYING;
+}
+
+/** Returns the failures that stand for the whole actor: those with the latest next attempt. */
+export function worstOf(all: Iterable<Failures>): Failures | undefined {
+  let worst: Failures | undefined;
+  for (const { count, reason, retryAtMs } of all) {
+    if (count > 0 && (retryAtMs ?? Infinity) >= nextAttemptMs(worst)) {
+      worst = { count, reason, retryAtMs };
+    }
+  }
+  return worst;
 }

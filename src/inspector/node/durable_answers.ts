@@ -3,7 +3,6 @@
  *
  * @module
  */
-import { createActor } from "xstate";
 import type { HostedType } from "../../durable/machine/hosted_type.ts";
 import { partsOf } from "../../durable/record/message.ts";
 import {
@@ -12,7 +11,7 @@ import {
 } from "../../durable/record/record.ts";
 import { parkedReason } from "../../durable/record/retry.ts";
 import type { DurableStore, Listed, StoredActor } from "../../ports/store.ts";
-import { fitState } from "../../durable/machine/stored_fit.ts";
+import { fitState, snapshotOf } from "../../durable/machine/stored_fit.ts";
 import type { Logic } from "../../otp/mod.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import { reasonOf } from "../../protocol/reason.ts";
@@ -116,11 +115,8 @@ async function preview(
   const record = stored && decodeRecord(stored.state, references);
   if (!record?.machine) return { reason: "This actor doesn't exist" };
   const { version } = record.bookkeeping;
-  const snapshot = fitState(id, type, record.machine, version)
-    .snapshot as never;
-  // It is never started, so nothing runs.
-  const copy = createActor(machine, { snapshot }).getSnapshot();
-  if (copy.status === "error") throw copy.error;
+  const fit = fitState(id, type, record.machine, version);
+  const copy = snapshotOf(id, type, fit);
   return previewOf(machine, copy, event, eventSchema(accepts));
 }
 

@@ -1,0 +1,258 @@
+/**
+ * What a durable actor does by itself, and when: timers, work, and further attempts of each after a failure.
+ *
+ * @module
+ */
+import { decodeValue } from "../../wire/values/decode.ts";
+import {
+  afterFailure,
+  type Failures,
+  type FailuresByKey,
+  nextAttemptMs,
+  type OwnFailures,
+  TRYING,
+  worstOf,
+} from "../record/failures.ts";
+import { numberOf, placeOf } from "./family.ts";
+import type { HeldActor } from "./held_actor.ts";
+import { isStorageError, type Limits, textOf } from "./machine_text.ts";
+import type { Input, Run } from "./run.ts";
+import { keyOf } from "./timers.ts";
+import type { AnyEvent } from "./xstate_internals.ts";
+
+interface AgendaHost extends Limits {
+  wallMs(): number;
+  readonly running: ReadonlyMap<string, Run>;
+}
+
+/** A failure, and what follows from it. After `action`, there is nothing to try again. */
+export interface Setback {
+  readonly type: "retry" | "parked" | "action";
+  readonly error: unknown;
+  readonly retryInMs?: number;
+}
+
+/** A timer, or the stored output of work. */
+interface Delivery {
+  readonly key: string;
+  readonly name: string;
+  readonly atMs: number;
+  readonly output?: string;
+}
+
+export class Agenda {
+  readonly #held: HeldActor;
+  readonly #host: AgendaHost;
+  readonly #failures: Map<string, OwnFailures>;
+
+  /** The first format has only a `summary`, which doesn't say what has failed. */
+  constructor(
+    held: HeldActor,
+    host: AgendaHost,
+    failures: FailuresByKey | undefined,
+    summary: Failures | undefined,
+  ) {
+    this.#held = held;
+    this.#host = host;
+    this.#failures = new Map(Object.entries(failures ?? {}));
+    if (summary && !failures) {
+      for (const [id, { name }] of held.work) {
+        this.#failures.set(id, { ...summary, name });
+      }
+      const timer = held.work.size === 0 ? this.#nextDelivery() : undefined;
+      if (timer) {
+        this.#failures.set(timer.key, { ...summary, name: timer.name });
+      }
+    }
+    this.prune();
+  }
+
+  get failures(): FailuresByKey | undefined {
+    return this.#failures.size > 0
+      ? Object.fromEntries(this.#failures)
+      : undefined;
+  }
+
+  get summary(): Failures | undefined {
+    return worstOf(this.#failures.values());
+  }
+
+  get isParked(): boolean {
+    return this.summary?.retryAtMs === null;
+  }
+
+  /** Whether work runs or should run. A parked actor lets its promises finish, so that they need not run again. */
+  get isBusy(): boolean {
+    const { isParked } = this;
+    for (const id of this.#held.work.keys()) {
+      if (
+        isParked ? this.#host.running.get(id)?.isPromise : this.mayStart(id)
+      ) return true;
+    }
+    return false;
+  }
+
+  /** By the wall clock; `Infinity` for never. */
+  get nextDueAtMs(): number {
+    if (this.isParked) return Infinity;
+    let nextMs = this.#nextDelivery()?.atMs ?? Infinity;
+    for (const [id, { retryAtMs }] of this.#failures) {
+      if (this.#held.work.has(id) && retryAtMs !== TRYING) {
+        nextMs = Math.min(nextMs, retryAtMs!);
+      }
+    }
+    return nextMs;
+  }
+
+  /** Whether work is not waiting for its next attempt. */
+  mayStart(effectId: string): boolean {
+    return nextAttemptMs(this.#failures.get(effectId)) === TRYING;
+  }
+
+  /**
+   * Does what is due, and calls `onStep` after each step of the machine. Work starts again once that is stored.
+   *
+   * @throws What the machine throws. Restore the actor then, and call `failed`.
+   */
+  continue(onStep: (event: AnyEvent) => void): void {
+    if (this.isParked) return;
+    const held = this.#held, nowMs = this.#host.wallMs();
+    for (const [id, own] of this.#failures) {
+      if (
+        !held.work.has(id) || own.output !== undefined ||
+        nextAttemptMs(own) > nowMs
+      ) continue;
+      this.#failures.set(id, { ...own, retryAtMs: TRYING });
+    }
+    const next = this.#nextDelivery();
+    if (!next || next.atMs > nowMs) return;
+    if (next.output !== undefined) {
+      const output = decodeValue(next.output, this.#host.references);
+      const event = { type: "xstate.promise.resolve", data: output };
+      const to = numberOf(held.work.get(next.key)!.ref);
+      held.deliver({
+        to,
+        event,
+        change: { status: "done", output, input: undefined },
+      });
+      return onStep(event);
+    }
+    for (const timer of held.timers.due(nowMs)) {
+      if (held.fire(timer)) onStep(timer.event);
+      if (this.#failures.has(next.key)) break;
+    }
+  }
+
+  /** The machine has accepted something from this run. */
+  succeeded({ effectId }: Run): void {
+    this.#failures.delete(effectId);
+  }
+
+  /** Plans the next attempt after `input`, or else `continue`, has failed. Returns what to report. */
+  failed(error: unknown, input: Input | undefined): Setback | undefined {
+    if (input) return this.#inputFailed(error, input);
+    const nowMs = this.#host.wallMs();
+    const next = this.#nextDelivery();
+    // The stored state itself can't be stored again.
+    if (!next || next.atMs > nowMs) throw error;
+    const due = this.#held.timers.due(nowMs);
+    if (due.length === 1 || this.#failures.has(next.key)) {
+      return this.#count(
+        next,
+        error,
+        next.output !== undefined && isStorageError(error),
+      );
+    }
+    // Any of them may be the cause. With an entry, each fires alone.
+    for (const timer of due) {
+      const key = keyOf(timer);
+      if (!this.#failures.has(key)) {
+        this.#failures.set(key, {
+          name: timer.event.type,
+          count: 0,
+          reason: "",
+          retryAtMs: TRYING,
+        });
+      }
+    }
+  }
+
+  /** Makes all that waits for another attempt due, and counts its attempts anew. */
+  retry(): void {
+    const nowMs = this.#host.wallMs();
+    for (const [key, own] of this.#failures) {
+      this.#failures.set(key, {
+        ...own,
+        count: 0,
+        retryAtMs: own.retryAtMs === TRYING ? TRYING : nowMs,
+      });
+    }
+  }
+
+  /** Forgets the failures of timers and work that are over. */
+  prune(): void {
+    if (this.#failures.size === 0) return;
+    const timers = new Set(Array.from(this.#held.timers, keyOf));
+    for (const key of this.#failures.keys()) {
+      if (!timers.has(key) && !this.#held.work.has(key)) {
+        this.#failures.delete(key);
+      }
+    }
+  }
+
+  #inputFailed(error: unknown, { run, change }: Input): Setback {
+    const work = run && this.#held.work.get(run.effectId);
+    if (!work) return { type: "action", error };
+    const subject = { key: run.effectId, name: work.name };
+    this.#held.stopRun(run.effectId);
+    if (change?.status !== "done") return this.#count(subject, error, false);
+    const output = textOf(change.output, this.#host);
+    if (output !== undefined) {
+      return this.#count({ ...subject, output }, error, isStorageError(error));
+    }
+    const message = `${
+      placeOf(work.ref)
+    } has succeeded, but its result is lost, so retry() runs it again`;
+    return this.#count(subject, new Error(message, { cause: error }), true);
+  }
+
+  #count(
+    { key, name, output }: Omit<Delivery, "atMs">,
+    error: unknown,
+    isHopeless: boolean,
+  ): Setback {
+    const nowMs = this.#host.wallMs();
+    const next = afterFailure(this.#failures.get(key), error, nowMs);
+    const retryAtMs = isHopeless ? null : next.retryAtMs;
+    this.#failures.set(key, {
+      ...next,
+      retryAtMs,
+      name,
+      ...(output !== undefined && { output }),
+    });
+    return retryAtMs === null
+      ? { type: "parked", error }
+      : { type: "retry", error, retryInMs: retryAtMs - nowMs };
+  }
+
+  /** Timers keep their order, so later ones wait for one that fails. */
+  #nextDelivery(): Delivery | undefined {
+    const { first } = this.#held.timers;
+    let next: Delivery | undefined;
+    if (first) {
+      const key = keyOf(first);
+      next = {
+        key,
+        name: first.event.type,
+        atMs: Math.max(first.dueAtMs, nextAttemptMs(this.#failures.get(key))),
+      };
+    }
+    for (const [key, own] of this.#failures) {
+      const { name, output } = own, atMs = nextAttemptMs(own);
+      if (output !== undefined && atMs <= (next?.atMs ?? Infinity)) {
+        next = { key, name, atMs, output };
+      }
+    }
+    return next;
+  }
+}

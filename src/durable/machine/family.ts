@@ -1,0 +1,95 @@
+/**
+ * The XState actors within one durable actor: the machine itself and all its descendants.
+ *
+ * Each has a number that is stored with it and never used again. XState's own ids don't identify an actor: a successor
+ * has the same one, and those that XState makes up start anew in each process.
+ *
+ * @module
+ */
+import { replaceParts } from "./replace_parts.ts";
+import { isRunning, type Ref } from "./xstate_internals.ts";
+
+/** A property, so that the `self` of a run inherits it. */
+const identity = Symbol("identity");
+
+interface Member extends Ref {
+  [identity]?: { readonly actor: string; readonly number: number };
+}
+
+/** The machine itself has the number 0. */
+export function numberOf(ref: Ref): number {
+  return (ref as Member)[identity]!.number;
+}
+
+/** Names an actor in messages, such as `order/42/payment`. */
+export function placeOf(ref: Ref): string {
+  return ref._parent ? `${placeOf(ref._parent)}/${ref.id}` : ref.id;
+}
+
+export class Family {
+  readonly #id: string;
+  /** By number. */
+  readonly members = new Map<number, Ref>();
+  lastNumber: number;
+
+  constructor(id: string, lastNumber: number) {
+    this.#id = id;
+    this.lastNumber = lastNumber;
+  }
+
+  get root(): Ref {
+    return this.members.get(0)!;
+  }
+
+  /** Adds an actor before its first step. */
+  add(ref: Member, stored: number | undefined): void {
+    const number = ref._parent ? stored ?? ++this.lastNumber : 0;
+    const scope = ref._actorScope;
+    ref[identity] = { actor: this.#id, number };
+    ref.sessionId = scope.sessionId = `${this.#id}#${number}`;
+    ref.id = scope.id = ref.options.id ?? `x-${number}`;
+    this.members.set(number, ref);
+  }
+
+  /** Whether a value is one of these actors, perhaps from an earlier load. */
+  has(value: object): value is Required<Member> {
+    return (value as Member)[identity]?.actor === this.#id;
+  }
+
+  /** Returns the actor of this load for one of any load. */
+  current(ref: Ref): Ref {
+    return this.members.get(numberOf(ref)) ?? ref;
+  }
+
+  withCurrent<Value>(value: Value): Value {
+    return replaceParts(
+      value,
+      (part) => this.has(part) ? this.current(part) : part,
+    );
+  }
+
+  /** XState leaves children running if their parent throws, or no longer lists them. */
+  stopOrphans(): void {
+    for (const ref of this.inOrder()) {
+      if (!ref._parent || isRunning(ref._parent)) continue;
+      // One that never started has its `systemId` too.
+      ref.system._unregister(ref);
+      ref._stop();
+    }
+  }
+
+  /** The oldest first. */
+  inOrder(): readonly Ref[] {
+    return [...this.members.values()].sort((a, b) => numberOf(a) - numberOf(b));
+  }
+
+  /** Work that still runs has references to these actors. From now on, they show the state of those in `next`. */
+  forwardTo(next: Family): void {
+    for (const [number, ref] of this.members) {
+      ref.getSnapshot = () => (next.members.get(number) ?? ref)._snapshot;
+    }
+    this.root.system.get = (systemId) => next.root.system.get(systemId);
+    next.root.observers = this.root.observers;
+    next.root.eventListeners = this.root.eventListeners;
+  }
+}

@@ -1,0 +1,412 @@
+/**
+ * Compares a stored state with machines that may have changed since.
+ *
+ * An active state may declare something that is not under way, such as a delay without a timer: a gap. Either that is
+ * over, or it was added later. To tell which, each stored snapshot lists the gaps that it had as `settled`.
+ *
+ * @module
+ */
+import { type AnyStateMachine, spawnChild, type StateValue } from "xstate";
+import {
+  type Implementation,
+  type Invoke,
+  type MachineNode,
+  nodesOf,
+  type Transition,
+  transitionsOf,
+} from "./machine_nodes.ts";
+import {
+  hasEnded,
+  pathOf,
+  type StoredChild,
+  type StoredMachine,
+  type StoredSnapshot,
+} from "./stored_machine.ts";
+import { isMachine, isWork, logicOf } from "./xstate_internals.ts";
+
+/** Something new in an active state of the actor at `path`, and the actions that start it. */
+export interface Addition {
+  readonly path: string;
+  readonly node?: MachineNode;
+  readonly text: string;
+  readonly actions: readonly Implementation[];
+}
+
+export interface Changes {
+  /** Why the machine can't continue. */
+  readonly misfits: string[];
+  /** Those of children come first. */
+  readonly additions: Addition[];
+  /** What may be new, but is taken to be over. */
+  readonly doubts: string[];
+}
+
+type Gap =
+  & { readonly key: string; readonly node: MachineNode }
+  & (
+    | { readonly type: "delay"; readonly delay: unknown }
+    | { readonly type: "invoke"; readonly invoke: Invoke }
+    | { readonly type: "always" }
+    /** A transition for the end of a child or of inner states. */
+    | { readonly type: "end" }
+  );
+
+/** The machine itself or one of its running child machines. */
+interface Part {
+  readonly machine: AnyStateMachine;
+  readonly snapshot: StoredSnapshot;
+  readonly path: string;
+  readonly active: readonly MachineNode[];
+  /** Why the stored state value is none of this machine. */
+  readonly lost: readonly string[];
+}
+
+/** Adds to a state of this very machine what `changesOf` needs later. */
+export function markSettled(
+  machine: AnyStateMachine,
+  stored: StoredMachine,
+): void {
+  const timers = timerKeysOf(stored);
+  for (const part of partsOf(machine, stored.snapshot, "")) {
+    const { snapshot, active } = part;
+    if (snapshot.status !== "active") continue;
+    const gaps = gapsOf(part, timers);
+    if (gaps.length > 0) snapshot.settled = gaps.map(({ key }) => key);
+    for (const { id } of active.flatMap(({ invoke }) => invoke)) {
+      const child = snapshot.children![id];
+      if (child) child.isInvoked = true;
+    }
+  }
+}
+
+/** Doesn't check the context. Updates the options of invoked children in `stored`. */
+export function changesOf(
+  machine: AnyStateMachine,
+  stored: StoredMachine,
+  isSameVersion: boolean,
+): Changes {
+  const changes: Changes = { misfits: [], additions: [], doubts: [] };
+  const timers = timerKeysOf(stored);
+  const delays = Map.groupBy(
+    stored.timers.filter(({ id }) => id.startsWith("xstate.after.")),
+    ({ to }) => to,
+  );
+  const isFirstFormat = stored.running !== undefined;
+  for (const part of partsOf(machine, stored.snapshot, "")) {
+    const { machine, snapshot, path, active, lost } = part;
+    const misfits = [...lost];
+    for (const { event: { type } } of delays.get(path) ?? []) {
+      if (nodesOf(machine).some(({ transitions }) => transitions.has(type))) {
+        continue;
+      }
+      misfits.push(`No transition handles the timer "${type}"`);
+    }
+    const invokes = active.flatMap(({ invoke }) => invoke);
+    const unclaimed: string[] = [];
+    for (const [id, child] of Object.entries(snapshot.children!)) {
+      const invoke = invokes.findLast((invoke) => invoke.id === id);
+      if (!invoke && (child.isInvoked || isFirstFormat)) unclaimed.push(id);
+      if (hasEnded(child)) continue;
+      if (invoke) update(child, invoke);
+      const misfit = misfitOf(part, id, child, invoke);
+      if (misfit) misfits.push(misfit);
+      else if (
+        child.effectId === undefined && isWork(logicOf(machine, child.src)!)
+      ) {
+        changes.additions.push({
+          path,
+          text: `The new child "${id}" starts`,
+          actions: [],
+        });
+      }
+    }
+    changes.misfits.push(...misfits);
+    if (misfits.length > 0 || snapshot.status !== "active") continue;
+    for (const gap of gapsOf(part, timers)) {
+      if (snapshot.settled?.includes(gap.key)) continue;
+      if (!isFirstFormat || isSurelyNew(machine, gap, isSameVersion)) {
+        addGap(changes, path, gap, unclaimed);
+      } else if (!isSameVersion) {
+        changes.doubts.push(
+          `"${gap.key}" in "${gap.node.id}" counts as over. If it is new, add it in \`migrate\``,
+        );
+      }
+    }
+    addRegions(changes, part);
+  }
+  changes.additions.sort((a, b) => b.path.length - a.path.length);
+  return changes;
+}
+
+function addGap(
+  { additions, misfits }: Changes,
+  path: string,
+  gap: Gap,
+  unclaimed: readonly string[],
+): void {
+  const { node, key } = gap;
+  const add = (text: string, actions: readonly Implementation[]): void =>
+    void additions.push({ path, node, text, actions });
+  switch (gap.type) {
+    case "delay":
+      return add(`The new delay "${gap.delay}" of "${node.id}" starts`, [
+        node.entry.findLast((action) =>
+          (action as { id?: string }).id === key
+        )!,
+      ]);
+    case "always":
+      return add(`The new \`always\` of "${node.id}" is evaluated`, []);
+    case "invoke":
+      if (unclaimed.length === 0) {
+        return add(`The new invoke "${key}" of "${node.id}" starts`, [
+          startOf(gap.invoke),
+        ]);
+      }
+      return void misfits.push(
+        `The new invoke "${key}" of "${node.id}" may repeat the child "${
+          unclaimed[0]
+        }". Rename or remove that child in \`migrate\``,
+      );
+    case "end":
+      misfits.push(
+        `"${node.id}" waits for "${key}", which has already happened. Set the next state in \`migrate\``,
+      );
+  }
+}
+
+function addRegions(
+  { additions, misfits }: Changes,
+  { active, path }: Part,
+): void {
+  const [root] = active;
+  if (isComplete(root!, active)) {
+    misfits.push(
+      `"${
+        root!.id
+      }" would be done in this state. Set another state in \`migrate\``,
+    );
+  }
+  for (const parent of active) {
+    if (parent.type !== "parallel") continue;
+    for (const node of regionsOf(parent)) {
+      if (active.includes(node)) continue;
+      const entered = initialStatesOf(node);
+      if (entered.some(({ type }) => type === "final" || type === "history")) {
+        misfits.push(
+          `The new region "${node.id}" begins in a final or history state. Set its state in \`migrate\``,
+        );
+      }
+      const actions = entered.flatMap((
+        { entry, invoke, initial },
+      ) => [...entry, ...invoke.map(startOf), ...initial?.actions ?? []]);
+      additions.push({
+        path,
+        node,
+        text: `The new region "${node.id}" is entered`,
+        actions,
+      });
+    }
+  }
+}
+
+function update(
+  child: StoredChild,
+  { src, onSnapshot, systemId }: Invoke,
+): void {
+  // Other logic may have taken its position.
+  if (child.src.startsWith("xstate.invoke.")) child.src = src;
+  if (child.src !== src) return;
+  if (onSnapshot) child.syncSnapshot = true;
+  child.systemId ??= systemId;
+}
+
+/** Why a running child can't continue. */
+function misfitOf(
+  { machine, lost }: Part,
+  id: string,
+  child: StoredChild,
+  invoke: Invoke | undefined,
+): string | undefined {
+  const { src, snapshot, effectId, isInvoked } = child;
+  const logic = logicOf(machine, src);
+  // Without an id of its own, an invoked actor has that of its state.
+  const isOfLostState = !invoke &&
+    `${/^\d+\.(.*)/.exec(id)?.[1]}.`.startsWith(`${machine.id}.`) &&
+    !nodesOf(machine).some((node) =>
+      node.invoke.some((other) => other.id === id)
+    );
+  if (!logic || isOfLostState) {
+    return `The actor "${src}" of the child "${id}" is gone`;
+  }
+  if (isInvoked && !invoke && lost.length === 0) {
+    return `No active state invokes the child "${id}" any more. Rename or remove it in \`migrate\``;
+  }
+  const wasMachine = snapshot.value !== undefined &&
+    snapshot.children !== undefined;
+  if (
+    isMachine(logic) !== wasMachine ||
+    (effectId !== undefined && !isWork(logic))
+  ) {
+    return `The actor "${src}" of the child "${id}" is another kind of logic now. Remove the child in \`migrate\``;
+  }
+}
+
+function* partsOf(
+  machine: AnyStateMachine,
+  snapshot: StoredSnapshot,
+  path: string,
+): Generator<Part> {
+  const active: MachineNode[] = [], lost: string[] = [];
+  const enter = (node: MachineNode, value: StateValue): void => {
+    active.push(node);
+    const inner = Object.entries(
+      typeof value === "string" ? { [value]: {} } : value,
+    );
+    if (node.type === "compound" && inner.length !== 1) {
+      lost.push(
+        `The state "${node.id}" ${
+          inner.length === 0 ? "has inner states now" : "is no longer parallel"
+        }`,
+      );
+    }
+    for (const [key, value] of inner) {
+      const below = node.states[key];
+      if (below && below.type !== "history") enter(below, value!);
+      else lost.push(`The state "${key}" no longer exists in "${node.id}"`);
+    }
+  };
+  enter(machine.root as unknown as MachineNode, snapshot.value!);
+  yield { machine, snapshot, path, active, lost };
+  for (const [key, child] of Object.entries(snapshot.children!)) {
+    if (hasEnded(child) || !child.snapshot.children) continue;
+    const logic = logicOf(machine, child.src);
+    if (logic && isMachine(logic)) {
+      yield* partsOf(logic, child.snapshot, pathOf(path, key));
+    }
+  }
+}
+
+function timerKeysOf({ timers }: StoredMachine): ReadonlySet<string> {
+  return new Set(timers.map(({ from, id }) => `${from} ${id}`));
+}
+
+function gapsOf(
+  { active, snapshot, path }: Part,
+  timers: ReadonlySet<string>,
+): readonly Gap[] {
+  const gaps = new Map<string, Gap>();
+  const add = (gap: Gap): void => void gaps.set(gap.key, gap);
+  for (const node of active) {
+    const addEnd = (key: string): void => {
+      if (node.transitions.get(key)?.some(({ target }) => target)) {
+        add({ type: "end", key, node });
+      }
+    };
+    for (const { eventType: key, delay } of node.after) {
+      if (!timers.has(`${path} ${key}`)) {
+        add({ type: "delay", key, node, delay });
+      }
+    }
+    for (const invoke of node.invoke) {
+      const child = snapshot.children![invoke.id];
+      if (!child) add({ type: "invoke", key: invoke.id, node, invoke });
+      else if (hasEnded(child)) {
+        addEnd(`xstate.${child.snapshot.status}.actor.${invoke.id}`);
+      }
+    }
+    for (const { target } of node.always ?? []) {
+      if (target) {
+        add({
+          type: "always",
+          key: `always.${node.id}.${target[0]?.id}`,
+          node,
+        });
+      }
+    }
+    if (isComplete(node, active)) addEnd(`xstate.done.state.${node.id}`);
+  }
+  return [...gaps.values()];
+}
+
+/** The first format lists nothing as settled. A gap in it is new if this machine could not have left it. */
+function isSurelyNew(
+  machine: AnyStateMachine,
+  { type, key, node }: Gap,
+  isSameVersion: boolean,
+): boolean {
+  if (type === "always") return !isSameVersion;
+  if (type === "invoke") return !mayUndo(machine, "actorRef", key, []);
+  const transitions = node.transitions.get(key)!;
+  const leaves = ({ target }: Transition): boolean =>
+    target?.some((to) => !isWithin(to, node)) ?? false;
+  if (!transitions.every(leaves) || transitions.every(({ guard }) => guard)) {
+    return false;
+  }
+  // XState cancels each delay in an exit action.
+  return !isSameVersion ||
+    (type === "delay" && !mayUndo(machine, "sendId", key, node.exit));
+}
+
+/** Whether a `stopChild` or a `cancel` of a machine may have `id` in this property. */
+function mayUndo(
+  machine: AnyStateMachine,
+  property: "actorRef" | "sendId",
+  id: string,
+  except: readonly unknown[],
+): boolean {
+  const inline = nodesOf(machine).flatMap((
+    node,
+  ) => [
+    ...node.entry,
+    ...node.exit,
+    ...node.initial?.actions ?? [],
+    ...transitionsOf(node).flatMap(({ actions }) => actions),
+  ]);
+  return [...inline, ...Object.values(machine.implementations.actions)].some(
+    (action) => {
+      if (typeof action !== "function" || except.includes(action)) return false;
+      const subject = Reflect.get(action, property);
+      return "collect" in action || subject === id ||
+        typeof subject === "function";
+    },
+  );
+}
+
+function isWithin(node: MachineNode | undefined, outer: MachineNode): boolean {
+  return node !== undefined && (node === outer || isWithin(node.parent, outer));
+}
+
+function isComplete(
+  node: MachineNode,
+  active: readonly MachineNode[],
+): boolean {
+  if (node.type !== "parallel") {
+    return active.some(({ type, parent }) =>
+      type === "final" && parent === node
+    );
+  }
+  const regions = regionsOf(node);
+  return regions.length > 0 &&
+    regions.every((region) =>
+      region.type === "final" || isComplete(region, active)
+    );
+}
+
+function regionsOf({ states }: MachineNode): readonly MachineNode[] {
+  return Object.values(states).filter(({ type }) => type !== "history");
+}
+
+function initialStatesOf(node: MachineNode): readonly MachineNode[] {
+  const inner = node.type === "parallel"
+    ? regionsOf(node)
+    : node.initial?.target ?? [];
+  return [node, ...inner.flatMap(initialStatesOf)];
+}
+
+/** The action with which XState starts an invoked actor. */
+function startOf(invoke: Invoke): Implementation {
+  return spawnChild(
+    invoke.src,
+    { ...invoke, syncSnapshot: Boolean(invoke.onSnapshot) } as never,
+  );
+}

@@ -1,0 +1,55 @@
+/**
+ * Replaces parts of a value without changing it.
+ *
+ * @module
+ */
+
+/** Deeper values can't be stored anyway. */
+const DEPTH_MAX = 500;
+
+/**
+ * Passes each object in arrays, plain objects, maps and sets to `replace`, and searches those that it returns unchanged.
+ * Copies only what contains a replacement, or with `copiesAll` everything that it searches.
+ */
+export function replaceParts<Value>(
+  value: Value,
+  replace: (part: object) => unknown,
+  copiesAll = false,
+): Value {
+  const seen = new Map<object, unknown>();
+  const visit = (part: unknown, depth: number): unknown => {
+    if (typeof part !== "object" || part === null || depth > DEPTH_MAX) {
+      return part;
+    }
+    if (seen.has(part)) return seen.get(part);
+    seen.set(part, part);
+    let next = replace(part);
+    if (next === part) next = search(part, depth + 1);
+    if (next !== part) seen.set(part, next);
+    return next;
+  };
+  const list = (items: unknown[], depth: number): unknown[] | undefined => {
+    let copy = copiesAll ? [...items] : undefined;
+    for (let at = 0; at < items.length; at++) {
+      const next = visit(items[at], depth);
+      if (!Object.is(next, items[at])) (copy ??= [...items])[at] = next;
+    }
+    return copy;
+  };
+  const search = (part: object, depth: number): unknown => {
+    if (Array.isArray(part)) return list(part, depth) ?? part;
+    const prototype = Object.getPrototypeOf(part);
+    if (prototype === Object.prototype || prototype === null) {
+      const values = list(Object.values(part), depth);
+      return values
+        ? Object.fromEntries(
+          Object.keys(part).map((key, at) => [key, values[at]]),
+        )
+        : part;
+    }
+    if (prototype !== Map.prototype && prototype !== Set.prototype) return part;
+    const items = list([...part as Iterable<unknown>], depth);
+    return items ? new prototype.constructor(items) : part;
+  };
+  return visit(value, 0) as Value;
+}

@@ -1,0 +1,152 @@
+/**
+ * One run of invoked or spawned work: a promise, a callback, an observable or other logic with a `start`.
+ *
+ * A run lives outside the steps of its machine, with a `self` and a snapshot of its own, so that a step that is undone
+ * doesn't affect it. In the machine, the child only takes over the snapshots that the run reports.
+ *
+ * @module
+ */
+import { effectIds } from "./effect_id.ts";
+import { type Family, numberOf } from "./family.ts";
+import type {
+  AnyEvent,
+  Logic,
+  Ref,
+  Scope,
+  Snapshot,
+} from "./xstate_internals.ts";
+
+/** What arrives outside a step, from work or from a custom action. */
+export interface Input {
+  /** The number of an actor in the family. */
+  readonly to: number;
+  readonly event: AnyEvent;
+  readonly run?: Run | undefined;
+  /** What the event changes in the actor's snapshot. The actor's own logic doesn't get the event then. */
+  readonly change?: Snapshot;
+}
+
+interface RunHost {
+  readonly family: Family;
+  input(input: Input): void;
+  report(error: unknown): void;
+}
+
+/** Runs by their `self`. */
+export const runs = new WeakMap<object, Run>();
+
+const stop = { type: "xstate.stop" };
+
+export class Run {
+  readonly effectId: string;
+  /** The number of its child in the family. */
+  readonly number: number;
+  /** The load of the actor that started it. */
+  readonly family: Family;
+  readonly #logic: Logic;
+  readonly #scope: Scope;
+  readonly #host: RunHost;
+  #snapshot: Snapshot;
+  /** The first one is under way. */
+  readonly #tasks: (() => void)[] = [];
+  #isStopped = false;
+
+  constructor(child: Ref, logic: Logic, host: RunHost) {
+    this.effectId = effectIds.get(child)!;
+    this.number = numberOf(child);
+    this.family = host.family;
+    this.#logic = logic;
+    this.#host = host;
+    this.#snapshot = { ...child._snapshot, status: "active" };
+    const self: Ref = Object.create(child);
+    self.getSnapshot = () => this.#snapshot;
+    effectIds.set(self, this.effectId);
+    runs.set(self, this);
+    this.#scope = {
+      ...child._actorScope,
+      self,
+      defer: (task) => this.#do(task),
+    };
+  }
+
+  /** A promise ends by itself. Other work may run until it is stopped. */
+  get isPromise(): boolean {
+    return isPromiseLogic(this.#logic);
+  }
+
+  get isActive(): boolean {
+    return !this.#isStopped && this.#snapshot.status === "active";
+  }
+
+  start(): void {
+    this.#do(() => this.#logic.start!(this.#snapshot, this.#scope), true);
+  }
+
+  send(event: AnyEvent): void {
+    this.#do(() => {
+      if (!this.isActive) return;
+      this.#change(
+        event,
+        this.#logic.transition(this.#snapshot, event, this.#scope),
+      );
+    });
+  }
+
+  /** Aborts, unsubscribes or cleans up, unless the work has ended. Never throws. */
+  stop(): void {
+    if (this.isActive) this.#cleanUp(this.#snapshot);
+  }
+
+  #cleanUp(snapshot: Snapshot): void {
+    this.#isStopped = true;
+    this.#snapshot = { ...snapshot, status: "stopped" };
+    this.#do(() => this.#logic.transition(snapshot, stop, this.#scope));
+  }
+
+  #change(event: AnyEvent, change: Snapshot): void {
+    if (change === this.#snapshot) return;
+    this.#snapshot = change;
+    this.#host.input({ to: this.number, event, run: this, change });
+  }
+
+  /** Does one thing at a time, as a mailbox would. */
+  #do(task: () => void, isStart = false): void {
+    if (this.#tasks.push(task) > 1) return;
+    for (const next of this.#tasks) {
+      try {
+        next();
+      } catch (error) {
+        this.#fail(error, !isStart || next !== task);
+      }
+    }
+    this.#tasks.length = 0;
+  }
+
+  #fail(error: unknown, hasStarted: boolean): void {
+    if (!this.isActive) return this.#host.report(error);
+    const before = this.#snapshot;
+    const event = { type: "xstate.error", error };
+    this.#change(event, { ...before, status: "error", error });
+    // Otherwise each attempt of a callback would leave its resources behind.
+    if (hasStarted) this.#cleanUp(before);
+  }
+}
+
+const promiseLogics = new WeakMap<Logic, boolean>();
+
+/** XState doesn't mark the kinds of logic, but only that of a promise is done after this event. */
+function isPromiseLogic(logic: Logic): boolean {
+  if (typeof logic.config !== "function") return false;
+  if (!promiseLogics.has(logic)) {
+    try {
+      const { status } = logic.transition({ status: "active" }, {
+        type: "xstate.promise.resolve",
+      }, {} as Scope);
+      promiseLogics.set(logic, status === "done");
+    } catch {
+      // That of a callback looks for its listeners.
+      promiseLogics.set(logic, false);
+    }
+  }
+  return promiseLogics.get(logic)!;
+}

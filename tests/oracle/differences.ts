@@ -1,0 +1,86 @@
+/**
+ * The differences in timing and cleanup that docs/guides/durable_machines.md allows, applied to a plain actor. The oracle
+ * compares a run up to the first step in which they matter.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any -- it changes what XState's types hide
+import type { VirtualClock } from "rookery/sim";
+import { Outside } from "./machines.ts";
+
+export class AllowedDifferences extends Outside {
+  readonly #clock: VirtualClock;
+  readonly #refs: any[] = [];
+
+  constructor(clock: VirtualClock) {
+    super();
+    this.#clock = clock;
+  }
+
+  /** Events from actions and work arrive after the step, unless the work was stopped. */
+  override send(send: () => void, work?: any): void {
+    this.#clock.setTimeout(() => (!work || isRunning(work)) && send(), 0);
+  }
+
+  /** So do their errors. */
+  override throw(self: any, error: Error): void {
+    this.send(() => {
+      self._snapshot = { ...self._snapshot, status: "error", error };
+      self._error(error);
+    }, self);
+  }
+
+  /** Call it with each new actor. */
+  watch(ref: any): void {
+    this.#refs.push(ref);
+    if (ref._parent) return;
+    const { system } = ref, clock = this.#clock;
+    const relay = system._relay;
+    let depth = 0;
+    const step = (run: () => void): void => {
+      depth++;
+      run();
+      if (depth === 1) this.#stopOrphans();
+      depth--;
+    };
+    system._relay = (...given: unknown[]): void => step(() => relay(...given));
+    const start = ref.start.bind(ref);
+    ref.start = (): void => step(start);
+    // Of several timers with one id, the last can always be cancelled, and all end with their actor.
+    const timers: { source: unknown; id: string; timer: object }[] = [];
+    Object.assign(system.scheduler, {
+      schedule(
+        source: any,
+        target: any,
+        event: any,
+        ms: number,
+        id: string,
+      ): void {
+        const timer = clock.setTimeout(
+          () => isRunning(source) && system._relay(source, target, event),
+          ms,
+        );
+        timers.push({ source, id, timer });
+      },
+      cancel(source: unknown, id: string): void {
+        clock.clearTimeout(
+          timers.findLast((set) => set.source === source && set.id === id)
+            ?.timer,
+        );
+      },
+    });
+  }
+
+  /** No child outlives its parent. */
+  #stopOrphans(): void {
+    for (const ref of this.#refs) {
+      if (!ref._parent || isRunning(ref._parent)) continue;
+      ref.system._unregister(ref);
+      ref._stop();
+    }
+  }
+}
+
+export function isRunning(ref: any): boolean {
+  return ref._processingStatus === 1;
+}

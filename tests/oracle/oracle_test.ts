@@ -1,0 +1,44 @@
+/**
+ * Random machines behave in Rookery as they do with `createActor`.
+ *
+ * `ROOKERY_MACHINES=1000` sets the number of machines, and `ROOKERY_SEED=7` runs only that one.
+ */
+import { forEachSeed } from "rookery/sim";
+import { seedOf, tries } from "../support/sim_scenario.ts";
+import { compareEdited } from "./edits.ts";
+import { type Plan, planOf } from "./plans.ts";
+import { compareSpawned, type Expected, expectedOf, Hosted } from "./runs.ts";
+
+function oracle(
+  name: string,
+  compare: (
+    plan: Plan,
+    expected: readonly Expected[],
+    seed: number,
+  ) => Promise<unknown>,
+): void {
+  const one = Deno.env.get("ROOKERY_SEED");
+  const length = Number(Deno.env.get("ROOKERY_MACHINES") ?? tries(80));
+  const seeds = one === undefined
+    ? Array.from({ length }, (_, at) => at < 40 ? at : seedOf(`${name} ${at}`))
+    : [Number(one)];
+  Deno.test(name, () =>
+    forEachSeed(seeds, async (seed) => {
+      const plan = planOf(seed);
+      await compare(plan, await expectedOf(plan), seed);
+    }, (seed) =>
+      `ROOKERY_SEED=${seed} deno test -A tests/oracle --filter "${name}"`));
+}
+
+oracle("a spawned machine behaves as a plain one", compareSpawned);
+
+oracle("a durable machine behaves as a plain one", async (plan, expected) => {
+  await using hosted = new Hosted();
+  await hosted.deploy(plan.machines);
+  await hosted.compare(expected);
+});
+
+oracle(
+  "an edited machine continues or is reported, as the check says",
+  (plan, expected, seed) => compareEdited(seed, plan, expected),
+);
