@@ -61,6 +61,8 @@ export interface StoredState {
     /** In ms since the Unix epoch. */
     readonly dueAtMs: number;
   }[];
+  /** What the active states declare, but must not start: events of delays, and ids of invoked actors. */
+  readonly settled?: readonly string[];
 }
 
 /** How a node runs the durable actors of a type. */

@@ -201,6 +201,7 @@ export class NodeActors extends ClusterActors
     const { registry, handles } = this.#running.access;
     return new DurableHost({
       node: registry.node,
+      random: this.#parts.world.random,
       clock,
       store: this.#store.store,
       stateBytesMax: settings?.state_bytes_max ?? 0,

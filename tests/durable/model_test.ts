@@ -69,16 +69,21 @@ function mutations(): Readonly<Record<string, Mutation>> {
       bookkeeping.outbox = [];
     }),
     "timers are forgotten": forgetting(({ machine }) => {
-      if (machine) machine.timers = [];
+      // A missing delay would count as new, and start again.
+      for (const timer of machine?.timers ?? []) timer.dueAtMs = 8e15;
     }),
     "work gets a new id after a crash": forgetting(({ machine }) => {
-      if (machine) machine.running = {};
+      for (const child of Object.values(machine?.snapshot.children ?? {})) {
+        delete child.effectId;
+      }
     }),
     "deleted actors forget what they have processed": forgetting((record) => {
       if (!record.machine) record.bookkeeping.senders = [];
     }),
-    "work of a new actor gets an id of a deleted one": forgetting((record) => {
-      if (!record.machine) record.lastNumber = 0;
+    "different work gets the same id": forgetting(({ machine }) => {
+      for (const child of Object.values(machine?.snapshot.children ?? {})) {
+        child.effectId = "same";
+      }
     }),
     "a new actor numbers its messages like a deleted one": forgetting(
       ({ machine, bookkeeping }) => {
@@ -94,8 +99,10 @@ function mutations(): Readonly<Record<string, Mutation>> {
 }
 
 interface StoredRecord {
-  readonly machine?: { timers: unknown[]; running: object };
-  lastNumber?: number;
+  readonly machine?: {
+    timers: { dueAtMs: number }[];
+    snapshot: { children: Record<string, { effectId?: string }> };
+  };
   readonly bookkeeping: {
     senders: { answers?: unknown }[];
     answers: unknown[];

@@ -19,7 +19,7 @@ import {
 } from "../../src/durable/record/message.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
-import { VirtualClock } from "../../src/sim/mod.ts";
+import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
 import {
   copyPlain,
@@ -102,6 +102,7 @@ export class TestNode {
     });
     this.host = new DurableHost({
       node: name,
+      random: new SeededRandom(this.#name),
       clock,
       store,
       references,

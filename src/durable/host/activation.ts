@@ -6,8 +6,8 @@
  *
  * @module
  */
-import type { AnyEvent } from "../machine/xstate_internals.ts";
-import type { ActivationHost, Problem } from "./activation_host.ts";
+import type { Run } from "../machine/run.ts";
+import type { ActivationHost } from "./activation_host.ts";
 import { Inbox, type Item, OpenBatch } from "./inbox.ts";
 import { LoadedActor } from "./loaded_actor.ts";
 import { type Batch, type Outcome, TryAgain } from "../record/message.ts";
@@ -20,7 +20,7 @@ export class Activation {
   readonly #inbox = new Inbox();
   #actor!: LoadedActor;
   #stored: StoredActor | undefined;
-  #running = new Map<string, (event: AnyEvent) => void>();
+  #running = new Map<string, Run>();
   readonly #watchers: Watchers;
   /** Number of the last message from the outbox that was posted. */
   #posted = 0;
@@ -163,15 +163,9 @@ export class Activation {
   }
 
   #retryLater(item: Item | undefined, error: unknown): void {
-    if (item && "input" in item && item.input.effect !== undefined) {
-      // So that it starts again.
-      this.#running.delete(item.input.effect);
-    }
-    const retryInMs = this.#actor.failed(error);
-    const problem: Problem = retryInMs === undefined
-      ? { type: "parked", error }
-      : { type: "retry", error, retryInMs };
-    this.#host.report(this.#id, problem);
+    const input = item && "input" in item ? item.input : undefined;
+    const problem = this.#actor.failed(error, input);
+    if (problem) this.#host.report(this.#id, problem);
   }
 
   /** The new state, if it has changed. Throws if it can't be stored. */
@@ -223,13 +217,13 @@ export class Activation {
   /** After a deletion, the next event creates a new actor. Nothing of the deleted one may reach it. */
   #startOver(): void {
     this.#stopWork();
+    this.#running = new Map();
     this.#inbox.dropInputs();
     this.#restore();
   }
 
   #stopWork(): void {
-    for (const stop of this.#running.values()) stop({ type: "xstate.stop" });
-    this.#running = new Map();
+    for (const run of this.#running.values()) run.stop();
   }
 
   #restore(): void {
@@ -237,12 +231,15 @@ export class Activation {
     const running = this.#running;
     this.#actor = new LoadedActor(this.#id, host.typeOf(this.#id), {
       node: host.node,
+      random: host.random,
       references: host.references,
       stateBytesMax: host.stateBytesMax,
       wallMs: () => host.clock.wallMs(),
       durableIdOf: (target) => host.durableIdOf(target),
       input: (input) => {
-        if (running === this.#running) this.#add({ input });
+        if (running !== this.#running) return true;
+        if (!this.#hasEnded) this.#add({ input });
+        return !this.#hasEnded;
       },
       running,
     }, this.#stored);

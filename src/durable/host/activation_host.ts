@@ -3,17 +3,18 @@
  *
  * @module
  */
-import type { Clock } from "../../ports/world.ts";
+import type { Clock, Random } from "../../ports/world.ts";
 import type { References } from "../../wire/values/encode.ts";
 import type { Input } from "../machine/held_actor.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
 import type { Outgoing } from "../record/record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
-import type { AnyEvent } from "../machine/xstate_internals.ts";
+import type { Run } from "../machine/run.ts";
 
 /** What an activation needs from its node. */
 export interface ActivationHost {
   readonly node: string;
+  readonly random: Random;
   readonly clock: Clock;
   readonly references: References;
   readonly stateBytesMax: number;
@@ -38,13 +39,14 @@ export interface Problem {
 
 export interface LoadedActorHost {
   readonly node: string;
+  readonly random: Random;
   readonly references: References;
   readonly stateBytesMax: number;
   wallMs(): number;
-  /** Receives events that effects and actions send. */
-  input(input: Input): void;
+  /** Receives events that effects and actions send. Returns false if the actor has left the memory. */
+  input(input: Input): boolean;
   /** The id of a durable actor, if `target` is a reference to one. */
   durableIdOf(target: object): string | undefined;
   /** Running effects, by id. */
-  readonly running: Map<string, (event: AnyEvent) => void>;
+  readonly running: Map<string, Run>;
 }

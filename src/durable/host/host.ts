@@ -38,7 +38,7 @@ const BROKEN_MS = 60_000;
 
 /** What the host needs from its node. */
 export interface DurableHostParts
-  extends Pick<ActivationHost, "durableIdOf" | "post" | "report"> {
+  extends Pick<ActivationHost, "durableIdOf" | "post" | "random" | "report"> {
   readonly node: string;
   readonly clock: Clock;
   readonly store: DurableStore;
@@ -69,6 +69,7 @@ export class DurableHost {
     const isClosing = () => this.#isClosing;
     this.#activationHost = {
       node: parts.node,
+      random: parts.random,
       clock: parts.clock,
       references: parts.references,
       stateBytesMax: parts.stateBytesMax,
