@@ -20,8 +20,6 @@ type Kind = "name" | "group" | "hosts" | "stopping_name" | "stopping_group";
 export type Owner = NamedProcess | readonly string[] | undefined;
 
 interface Entry {
-  /** Cached until the next change. Only for names. */
-  owner?: Owner;
   readonly members: LeastBusy<Pid>;
   readonly watchers: Set<() => void>;
 }
@@ -39,6 +37,8 @@ export function stoppingTerm(term: Term): Term {
 
 export class Directory {
   readonly #entries = new Map<string, Entry>();
+  /** Results of `owner`, until the name changes. Every call of an actor needs one. */
+  readonly #owners = new Map<string, Owner>();
   #isClosed = false;
 
   /** Whether the node has stopped, so that nothing will change any more. */
@@ -62,14 +62,18 @@ export class Directory {
       if (type === "joined") entry.members.add(pidKey(pid), pid);
       else entry.members.remove(pidKey(pid));
     }
-    delete entry.owner;
+    if (key.startsWith("name ")) this.#owners.delete(key.slice("name ".length));
     for (const watcher of [...entry.watchers]) watcher();
     this.#tidy(key, entry);
   }
 
   owner(name: string): Owner {
+    const known = this.#owners.get(name);
+    if (known) return known;
     const entry = this.#entries.get(`name ${name}`);
-    return entry && (entry.owner ??= ownerOf(name, entry.members.values()));
+    const owner = entry && ownerOf(name, entry.members.values());
+    if (owner) this.#owners.set(name, owner);
+    return owner;
   }
 
   /** Whether an actor on that node has the name. */
