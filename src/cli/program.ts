@@ -14,7 +14,7 @@ import { SettingsError } from "../protocol/settings/checks.ts";
 import type { FindNodes } from "./client/options.ts";
 import { invocation } from "./invocation.ts";
 import { withHttpOptions } from "./options/http.ts";
-import { collect, number } from "./options/values.ts";
+import { collect, collectList, number } from "./options/values.ts";
 import { UsageError } from "./options/secret.ts";
 import type { UpOptions } from "./options/up.ts";
 
@@ -154,7 +154,7 @@ function commandLine(
     .option(
       "--multicast-addr <address>",
       "multicast group; repeatable (default: 230.1.1.251 and 233.252.1.32)",
-      collect,
+      collectList,
     )
     .option("--port <port>", "UDP port of the groups (default: 45892)", number)
     .option("--if-addr <address>", "address to bind (default: 0.0.0.0)")
@@ -186,7 +186,7 @@ function commandLine(
     .option(
       "--connect <name@host>",
       "always stay connected to this node, or to all nodes that a place lists: dns:NAME, srv:NAME, epmd:HOST, kubernetes:SELECTOR; repeatable",
-      collect,
+      collectList,
     )
     .option("--hidden", "connect as a hidden node")
     .option(

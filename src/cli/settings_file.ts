@@ -11,6 +11,8 @@ import {
 import type { ChangeKind } from "../protocol/settings/changes.ts";
 import {
   type Problem,
+  problemsMax,
+  readText,
   textCharsMax,
 } from "../protocol/settings/configuration_text.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
@@ -28,8 +30,33 @@ import { readFile, UsageError } from "./options/secret.ts";
 /** A UTF-16 code unit takes up to three bytes in UTF-8. */
 const fileBytesMax = 3 * textCharsMax;
 
+/** Reads the file, and warns about variables in it. */
 export function readSettingsText(path: string): string {
-  return readFile(path, "the settings", fileBytesMax);
+  const text = readFile(path, "the settings", fileBytesMax);
+  const read = readText(text);
+  if (!read.ok) return text;
+  const { value, placeOf } = read.value;
+  for (const setting of variablesIn(value, []).slice(0, problemsMax)) {
+    const message = `${
+      setting.join(".")
+    } looks like an environment variable, but Rookery uses the text as it is. Write the value into the file`;
+    console.error(
+      `warning: ${problemLine(path, { ...placeOf(setting), message })}`,
+    );
+  }
+  return text;
+}
+
+/** `${NAME}`, `$(NAME)`, `$NAME` and `%NAME%`. */
+const variable =
+  /\$\{[A-Za-z_][^{}]*\}|\$\(\w+\)|(?:^|@)\$[A-Z_][A-Z\d_]*$|^%[A-Z_]\w*%$/;
+
+/** The paths of the settings that look like variables. */
+function variablesIn(value: unknown, path: string[]): string[][] {
+  if (typeof value === "string") return variable.test(value) ? [path] : [];
+  return Object.entries(value ?? {}).flatMap(([key, inner]) =>
+    variablesIn(inner, [...path, key])
+  );
 }
 
 /** `office.json:3:16 topologies.gossip.port: given 0; …`. */

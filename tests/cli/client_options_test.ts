@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { ran } from "./client_world.ts";
 
 const mistakes: [string, readonly string[], RegExp][] = [
-  ["an invalid URL", ["--url", "10.0.0.1:8080"], /^error: --url must be/],
+  ["an invalid URL", ["--url", "10.0.0.1:port"], /^error: --url must be/],
   ["another scheme", ["--url", "ftp://10.0.0.1"], /^error: --url must be/],
   [
     "a password in a URL",

@@ -147,7 +147,7 @@ Deno.test("an address that others can reach needs TLS or --insecure-http", async
 });
 
 const mistakes: [string, Parameters<typeof httpOf>[0], RegExp][] = [
-  ["a port alone", { http: "8080" }, /^--http must be/],
+  ["an address alone", { http: "127.0.0.1" }, /^--http must be/],
   ["IPv6 without brackets", { http: "::1:8080" }, /^--http must be/],
   ["a user without a password", { restUser: "rest" }, /^--rest-user must be/],
   ["a password without a user", { superuser: ":x" }, /^--superuser must be/],

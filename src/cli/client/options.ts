@@ -8,7 +8,7 @@ import type { HttpClient } from "../../ports/http/client.ts";
 import type { LocalAccess } from "../../ports/world.ts";
 import { base64Of } from "../../wire/built_ins.ts";
 import { RestClient } from "./rest.ts";
-import { readSecret, UsageError } from "../options/secret.ts";
+import { readSecret, readText, UsageError } from "../options/secret.ts";
 
 export interface ClientOptions {
   readonly url?: string;
@@ -100,7 +100,7 @@ async function firstNode(
 }
 
 function urlOf(text: string): URL {
-  const url = URL.parse(text);
+  const url = URL.parse(withScheme(text.trim()));
   const isHttp = url?.protocol === "http:" || url?.protocol === "https:";
   // Process lists show arguments, and errors show the URL: --user can read credentials from a file.
   const isBare = url?.username === "" && url.password === "" &&
@@ -109,6 +109,15 @@ function urlOf(text: string): URL {
   throw new UsageError(
     "--url must be http://<host>:<port> or https://<host>:<port>, without credentials",
   );
+}
+
+/** Completes `8080` and `host:8080`. Credentials for another host need TLS, unless the user writes `http://`. */
+function withScheme(text: string): string {
+  if (/^https?:|:\/\//i.test(text)) return text;
+  const place = text.replace(/^:?(?=\d+$)/, "127.0.0.1:");
+  const host = URL.parse(`http://${place}`)?.hostname ?? "";
+  const isLocal = /^(localhost|127(\.\d+){3}|\[::1\])$/.test(host);
+  return `${isLocal ? "http" : "https"}://${place}`;
 }
 
 async function authorizationOf(
@@ -125,7 +134,7 @@ async function authorizationOf(
     return `Basic ${base64Of(new TextEncoder().encode(credentials))}`;
   }
   if (token === undefined) return undefined;
-  const bearer = await readSecret(token);
+  const bearer = (await readText(token, "the secret")).trim();
   // A header can't contain other characters.
   if (!/^[\x21-\x7e]+$/.test(bearer)) {
     throw new UsageError("--token must be a token, @FILE or -");

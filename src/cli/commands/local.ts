@@ -5,7 +5,7 @@
  */
 import { type Command, InvalidArgumentError } from "commander";
 import { invocation } from "../invocation.ts";
-import { collect, number } from "../options/values.ts";
+import { collect, collectList, number } from "../options/values.ts";
 import type { CheckOptions } from "./check.ts";
 import type { DoctorOptions } from "./doctor.ts";
 
@@ -108,7 +108,7 @@ export function addDoctor(
     .option(
       "--multicast-addr <address>",
       "multicast group; repeatable (default: 230.1.1.251 and 233.252.1.32)",
-      collect,
+      collectList,
     )
     .option("--port <port>", "UDP port of the groups (default: 45892)", number)
     .option(
@@ -136,7 +136,7 @@ export function addDoctor(
       "port of EPMD on every host (default: 4369)",
       number,
     )
-    .option("--connect <name@host>", "check this node; repeatable", collect)
+    .option("--connect <name@host>", "check this node; repeatable", collectList)
     .option("--seconds <seconds>", "how long to listen (default: 6)", seconds)
     .option("--json", "print one JSON object per line")
     .addHelpText(

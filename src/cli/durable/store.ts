@@ -8,7 +8,7 @@ import { openStore } from "../../durable/store/open_store.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/reason.ts";
-import { readSecret, UsageError } from "../options/secret.ts";
+import { readText, UsageError } from "../options/secret.ts";
 
 export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 
@@ -17,7 +17,7 @@ export async function useStore(
   argument: string,
   run: (store: DurableStore) => Promise<number>,
 ): Promise<number> {
-  const source = await readSecret(argument);
+  const source = sourceIn(await readText(argument, "the secret"));
   refuseMissing(source);
   try {
     await using store = await openStore(source);
@@ -27,6 +27,13 @@ export async function useStore(
     printError((error as Error).message);
     return storeCodes.unavailable;
   }
+}
+
+/** Removes white space around a URL or a path, unless it is part of a file's name. */
+function sourceIn(text: string): string {
+  const path = text.replace(/\r?\n$/, "");
+  if (path === "") throw new UsageError("--store is empty");
+  return isPermitted({ name: "read" }) && existsSync(path) ? path : text.trim();
 }
 
 export function printError(text: string): void {

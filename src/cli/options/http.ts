@@ -9,7 +9,7 @@
 import type { Command } from "commander";
 import type { HttpSettings, HttpUser } from "../../protocol/settings/http.ts";
 import { hexOf } from "../../wire/built_ins.ts";
-import { collect } from "./values.ts";
+import { collectList } from "./values.ts";
 import { readSecret, readText, UsageError } from "./secret.ts";
 
 export interface HttpOptions {
@@ -51,7 +51,7 @@ export function withHttpOptions(command: Command): Command {
   return command
     .option(
       "--http <host:port>",
-      "address of the HTTP server (default: 127.0.0.1, first free port from 8080 to 8099)",
+      "address or port of the HTTP server (default: 127.0.0.1, first free port from 8080 to 8099)",
     )
     .option("--no-http", "turn off the HTTP server")
     .option("--tls", "use HTTPS with a self-signed certificate")
@@ -72,12 +72,12 @@ export function withHttpOptions(command: Command): Command {
     .option(
       "--http-host <name>",
       "host name that clients may use without TLS, besides localhost; repeatable",
-      collect,
+      collectList,
     )
     .option(
       "--trusted-proxy <address>",
       "trust X-Forwarded-For and Forwarded from this reverse proxy, an address or CIDR block; repeatable",
-      collect,
+      collectList,
     );
 }
 
@@ -188,13 +188,14 @@ function checkWithoutHttp(options: HttpOptions): void {
   }
 }
 
-/** `127.0.0.1:8080`, `[::1]:8080`. */
+/** `8080`, `127.0.0.1:8080`, `[::1]:8080`. */
 function placeOf(text: string): Pick<HttpSettings, "address" | "port"> {
+  if (/^:?\d+$/.test(text)) return { port: Number(text.replace(":", "")) };
   const [, bracketed, plain, port] =
-    /^(?:\[([^\]]+)\]|([^:[\]]+)):(\d+)$/.exec(text) ?? [];
+    /^(?:http:\/\/)?(?:\[([^\]]+)\]|([^:[\]]+)):(\d+)\/?$/.exec(text) ?? [];
   if (port === undefined) {
     throw new UsageError(
-      "--http must be <address>:<port>, such as 127.0.0.1:8080 or [::1]:8080",
+      "--http must be <port> or <address>:<port>, such as 8080, 127.0.0.1:8080 or [::1]:8080",
     );
   }
   const name = bracketed ?? plain ?? "";

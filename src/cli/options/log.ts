@@ -25,8 +25,8 @@ export function loggingOf(
   let level: string | undefined;
   for (const text of logs ?? []) {
     const at = text.lastIndexOf("=");
-    if (at < 0) level = text;
-    else levels.push([text.slice(0, at), text.slice(at + 1)]);
+    if (at < 0) level = levelOf(text);
+    else levels.push([text.slice(0, at), levelOf(text.slice(at + 1))]);
   }
   const result = v.safeParse(loggingSchema, {
     level,
@@ -36,4 +36,8 @@ export function loggingOf(
   if (result.success) return result.output;
   const [problem = ""] = problemsOf(result.issues, new Set());
   throw new UsageError(`--log ${problem}`);
+}
+
+function levelOf(text: string): string {
+  return text.trim().toLowerCase().replace(/^warn$/, "warning");
 }

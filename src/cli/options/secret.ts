@@ -6,6 +6,7 @@
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { isPermitted } from "../../ports/permissions.ts";
+import { printable } from "../../protocol/reason.ts";
 import { readBytes } from "../../wire/bytes.ts";
 
 /** The command line is wrong. */
@@ -17,15 +18,40 @@ const textBytesMax = 65_536;
 /** What was read from standard input, which can be read only once. */
 let stdinReader: string | undefined;
 
-/** Reads a secret like {@linkcode readText}, without the line break at the end of a file. */
+/**
+ * Reads a secret like {@linkcode readText}, without the line break at the end of a file. Other invisible characters
+ * stay and cause a warning, since running nodes may have them in their secret, too.
+ */
 export async function readSecret(argument: string): Promise<string> {
   const text = await readText(argument, "the secret");
   const secret = text === argument ? text : text.replace(/\r?\n$/, "");
   if (secret === "" && argument !== "") {
     throw new UsageError("The secret is empty");
   }
+  const [, flaw] = flaws.find(([pattern]) => pattern.test(secret)) ?? [];
+  if (flaw === undefined) return secret;
+  const place = text === argument
+    ? "an argument"
+    : argument === "-"
+    ? "standard input"
+    : argument.slice(1);
+  console.error(printable(
+    `warning: The secret in ${place} ${flaw}. That is part of the secret, so it matches only secrets with the same characters`,
+  ));
   return secret;
 }
+
+/** What editors and shells add to a secret unnoticed. */
+const flaws: readonly (readonly [RegExp, string])[] = [
+  [/\0/, "has zero bytes, as in a file saved as UTF-16 instead of UTF-8"],
+  [/^\uFEFF/, "starts with a byte order mark"],
+  [/\r$/, "ends with a carriage return"],
+  [/\n[^\S\n]*$/, "ends with a blank line"],
+  [/\s$/, "ends with a space or tab"],
+  [/^[\r\n]/, "starts with a blank line"],
+  [/^\s/, "starts with a space or tab"],
+  [/\n/, "has several lines"],
+];
 
 /** Returns the argument itself, the text of `@FILE`, or for `-` that of standard input. Errors call it `what`. */
 export async function readText(

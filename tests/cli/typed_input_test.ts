@@ -1,0 +1,147 @@
+/**
+ * Input as people type and save it.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { httpOf } from "../../src/cli/options/http.ts";
+import { loggingOf } from "../../src/cli/options/log.ts";
+import { collectList } from "../../src/cli/options/values.ts";
+import { openStore } from "../../src/durable/store/open_store.ts";
+import { ran } from "./client_world.ts";
+
+/** Runs a command, in whose arguments FILE is a file with this text. */
+async function run(args: readonly string[], text = "") {
+  const file = await Deno.makeTempFile();
+  await Deno.writeTextFile(file, text);
+  let request: Request | undefined;
+  const { code, err } = await ran(
+    args.map((arg) => arg.replace("FILE", file)),
+    (sent) => {
+      request = sent;
+      return Promise.resolve(Response.json({ overlays: [] }));
+    },
+  ).finally(() => Deno.remove(file));
+  const authorization = request?.headers.get("authorization");
+  return {
+    code,
+    err: err.replaceAll(file, "FILE"),
+    url: request?.url,
+    authorization,
+  };
+}
+
+Deno.test("a byte order mark and the last line break aren't part of a secret", async () => {
+  const { err, authorization } = await run(
+    ["overlays", "--user", "@FILE"],
+    "\uFEFFa:horse\r\n",
+  );
+  assert.deepEqual([err, authorization], ["", `Basic ${btoa("a:horse")}`]);
+});
+
+Deno.test("other invisible characters stay in a secret, and a warning names them", async () => {
+  const flaws = {
+    "a:horse ": "ends with a space",
+    "a:horse\t": "ends with a space or tab",
+    "a:horse\r": "ends with a carriage return",
+    "a:horse\r\n": "ends with a blank line",
+    "\na:horse": "starts with a blank line",
+    " a:horse": "starts with a space",
+    "a:horse\n# ours": "has several lines",
+    "a\0:\0h\0": "has zero bytes",
+  };
+  for (const [secret, flaw] of Object.entries(flaws)) {
+    const { err, authorization } = await run(
+      ["overlays", "--user", "@FILE"],
+      `${secret}\r\n`,
+    );
+    assert.equal(authorization, `Basic ${btoa(secret)}`);
+    assert(err.startsWith(`warning: The secret in FILE ${flaw}`), err);
+    assert.doesNotMatch(err, /horse/);
+  }
+});
+
+Deno.test("white space around a token is removed", async () => {
+  const { err, authorization } = await run(
+    ["overlays", "--token", "@FILE"],
+    "\uFEFF\n horse \r\n\r\n",
+  );
+  assert.deepEqual([err, authorization], ["", "Bearer horse"]);
+});
+
+Deno.test("white space around a store is removed, unless its file has that name", async () => {
+  const folder = await Deno.makeTempDir();
+  try {
+    for (const [name, end] of [["a.db", " \r\n\r\n"], ["b.db ", "\n"]]) {
+      await using _store = await openStore(`${folder}/${name}`);
+      const { code, err } = await run(
+        ["durable", "counts", "--store", "@FILE"],
+        `${folder}/${name}${end}`,
+      );
+      assert.equal(code, 0, err);
+    }
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
+
+Deno.test("--url without a scheme uses HTTP only on this host", async () => {
+  const origins = {
+    "localhost:8080": "http://localhost:8080",
+    "127.0.0.1:8095/": "http://127.0.0.1:8095",
+    "[::1]:8095": "http://[::1]:8095",
+    "8095": "http://127.0.0.1:8095",
+    ":8095": "http://127.0.0.1:8095",
+    "shop.example:8080": "https://shop.example:8080",
+    "127.0.0.1.example:8080": "https://127.0.0.1.example:8080",
+  };
+  for (const [text, origin] of Object.entries(origins)) {
+    const { url } = await run(["overlays", "--url", text]);
+    assert.equal(new URL(url!).origin, origin);
+  }
+});
+
+Deno.test("--http with only a port leaves the address as it is", async () => {
+  for (const http of ["8095", ":8095", "http://[::1]:8095/"]) {
+    const { settings } = await httpOf({ http }, { given: { address: "::1" } });
+    assert.deepEqual([settings?.address, settings?.port], ["::1", 8095]);
+  }
+});
+
+Deno.test("--log takes levels in any case, and warn", () => {
+  const { level, levels } = loggingOf(["INFO", "actors/Shop=Warn"])!;
+  assert.deepEqual([level, levels], ["info", { "actors/Shop": "warning" }]);
+});
+
+Deno.test("commas separate the values of a list, except in a selector", () => {
+  assert.deepEqual(collectList("b@h, dns:c,", ["a@h"]), [
+    "a@h",
+    "b@h",
+    "dns:c",
+  ]);
+  assert.deepEqual(collectList("a@h, kubernetes:app=web,tier=1"), [
+    "a@h",
+    "kubernetes:app=web,tier=1",
+  ]);
+  assert.throws(() => collectList(" , "), /empty/);
+});
+
+Deno.test("a variable in a settings file gets a warning that doesn't show it", async () => {
+  const check = (cookie: string) =>
+    run(
+      ["check", "FILE"],
+      `// \${COMMENT}\n{"distribution":{"cookie":"${cookie}"}}`,
+    );
+  for (
+    const cookie of ["${HORSE}", "${HORSE:-x}", "$HORSE", "$(HORSE)", "%HORSE%"]
+  ) {
+    const { code, err } = await check(cookie);
+    assert.equal(code, 0);
+    assert.match(
+      err,
+      /^warning: FILE:2:\d+ distribution\.cookie looks like an environment variable.*$/,
+    );
+    assert.doesNotMatch(err, /HORSE/);
+  }
+  assert.equal((await check("pa$$word")).err, "");
+});
