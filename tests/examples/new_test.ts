@@ -4,8 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-// Downloads what the project needs, which the host below can't.
-import "../../mod.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 
@@ -26,7 +24,10 @@ Deno.test({
     const [enter, start, call, test] = commands as string[][];
     assert.deepEqual(enter, ["cd", "my-cluster"]);
     const cwd = `${parent}/my-cluster`;
-    await host.run([deno, "check"], { cwd });
+    // Not on the host, which can't download the project's packages.
+    const check = await new Deno.Command(deno, { args: ["check"], cwd })
+      .output();
+    assert(check.success, new TextDecoder().decode(check.stderr));
 
     const counter = host.spawn(start!, { cwd });
     await counter.waitFor(/The counter runs/);

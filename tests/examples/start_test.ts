@@ -1,9 +1,11 @@
 /**
- * docs/start.md, followed step by step in an empty folder.
+ * docs/start.md, followed step by step with Deno. tests/npm has the installation for Node and Bun.
  *
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import config from "../../deno.json" with { type: "json" };
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 
@@ -15,25 +17,28 @@ Deno.test({
   ignore: needs("ip"),
 }, async () => {
   const page = await Deno.readTextFile(new URL("docs/start.md", root));
-  const folder = await Deno.makeTempDir();
+  const parent = await Deno.makeTempDir({ prefix: "rookery start " });
+  const folder = `${parent}/my-cluster`;
+  const commands = [...page.matchAll(/\bdeno (run [^&`\n]+)/g)]
+    .map(([, args]) => [Deno.execPath(), ...args!.trim().split(" ")]);
+  assert.equal(commands.length, 4);
+  const [create = [], counter = [], caller = [], rookery = []] = commands;
+  const viewer = [
+    ...rookery,
+    .../^npx rookery (.+)$/m.exec(page)![1]!.split(" "),
+  ];
   try {
-    await Deno.symlink(root.pathname, `${folder}/rookery`);
+    await Deno.symlink(fileURLToPath(root), `${parent}/rookery`);
+    await run(create, parent);
     for (const [name, code] of filesIn(page)) {
-      await Deno.writeTextFile(`${folder}/${name}`, code);
+      assert.equal(await Deno.readTextFile(`${folder}/${name}`), code);
     }
-    // Downloads the packages, which the host below can't.
-    for (const args of [["install"], ["run", "rookery/main.ts", "--version"]]) {
-      const command = new Deno.Command(Deno.execPath(), { args, cwd: folder });
-      assert((await command.output()).success);
-    }
-    const commands = [...page.matchAll(/^npx -y deno@[\d.]+ (.+)$/gm)]
-      .map(([, args]) => [Deno.execPath(), ...args!.split(" ")]);
-    assert.equal(commands.length, 3);
-    const [counter, caller, viewer] = commands as [
-      string[],
-      string[],
-      string[],
-    ];
+    // These also download the packages, which the host below can't.
+    const imports = Object.keys(config.exports).map((path) =>
+      `import "rookery${path.slice(1)}";`
+    );
+    await run([Deno.execPath(), "eval", imports.join("")], folder);
+    await run([...rookery, "--version"], folder);
 
     await using host = await loneHost();
     const running = host.spawn(counter, { cwd: folder });
@@ -47,9 +52,15 @@ Deno.test({
     await viewing.waitFor(/listening on http:/);
     await viewing.waitFor(/host@127\.0\.0\.1 is up/);
   } finally {
-    await Deno.remove(folder, { recursive: true });
+    await Deno.remove(parent, { recursive: true });
   }
 });
+
+async function run([program, ...args]: string[], cwd: string): Promise<void> {
+  const { success, stderr } = await new Deno.Command(program!, { args, cwd })
+    .output();
+  assert(success, new TextDecoder().decode(stderr));
+}
 
 /** The files that a page shows: each block of code behind a sentence that ends with the file's name. */
 function filesIn(page: string): readonly (readonly [string, string])[] {

@@ -1,22 +1,33 @@
 /**
- * Installs the npm package in an empty folder, and runs the counter, new projects and the examples for web
- * frameworks with it on Node and Bun.
+ * Installs the npm package from a git URL and from its tarball, in folders with spaces in their names. Runs the
+ * examples, new projects, bundlers and test runners with it.
  *
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import config from "../../deno.json" with { type: "json" };
 import { needs, whereIs } from "../support/needs.ts";
 import { killShop } from "../examples/order.ts";
 import { loneHost } from "../support/netns.ts";
+import { toolFiles } from "./tools.ts";
 
 const root = new URL("../../", import.meta.url);
 
 /** Beside XState, in bytes. */
 const otpBytesMax = 15_000;
 
+const tarball = `rookery-${config.version}.tgz`;
+
+/** Saves requests to the registry. */
+const npmSettings = {
+  npm_config_audit: "false",
+  npm_config_prefer_offline: "true",
+};
+
 let installing: Promise<string> | undefined;
+let cloning: Promise<string> | undefined;
 let preparing: Promise<string> | undefined;
 
 addEventListener("unload", () => {
@@ -28,7 +39,7 @@ const folders: string[] = [];
 for (const runtime of ["node22", "node26", "bun"]) {
   Deno.test({
     name: `${runtime}: a second process calls the counter`,
-    ignore: needs("ip", "npm", runtime),
+    ignore: needs("ip", "git", "npm", runtime),
   }, async () => {
     const cwd = await installed();
     const program = whereIs(runtime)!;
@@ -44,7 +55,7 @@ for (const runtime of ["node22", "node26", "bun"]) {
 
   Deno.test({
     name: `${runtime}: the installed command runs the demo`,
-    ignore: needs("ip", "npm", runtime),
+    ignore: needs("ip", "git", "npm", runtime),
   }, async () => {
     const cwd = await installed();
     const command = [whereIs(runtime)!, "node_modules/.bin/rookery"];
@@ -66,7 +77,7 @@ for (const runtime of ["node22", "node26", "bun"]) {
 for (const [runtime, name] of [["node22", "node"], ["bun", "bun"]] as const) {
   Deno.test({
     name: `${runtime}: a new project runs as its instructions say`,
-    ignore: needs("ip", "npm", runtime),
+    ignore: needs("ip", "git", "npm", runtime),
   }, async () => {
     const parent = await installed();
     const bin = `${parent}/bin-${runtime}`;
@@ -85,12 +96,7 @@ for (const [runtime, name] of [["node22", "node"], ["bun", "bun"]] as const) {
     assert.deepEqual(enter, ["cd", folder]);
     const cwd = `${parent}/${folder}`;
 
-    // Takes the tarball in place of the released package.
-    const file = `${cwd}/package.json`;
-    const manifest = JSON.parse(await Deno.readTextFile(file));
-    assert.equal(manifest.dependencies.rookery, `^${config.version}`);
-    manifest.dependencies.rookery = `file:../rookery-${config.version}.tgz`;
-    await Deno.writeTextFile(file, JSON.stringify(manifest));
+    assert.equal(await sourceIn(cwd), `file:${parent}/${tarball}`);
     await run(install!, cwd, env);
     await run([name === "bun" ? "bun" : "npm", "run", "check"], cwd, env);
 
@@ -103,24 +109,121 @@ for (const [runtime, name] of [["node22", "node"], ["bun", "bun"]] as const) {
   });
 }
 
-for (const runtime of ["node22", "bun"]) {
-  Deno.test({
-    name: `${runtime}: an order ships although its process is killed`,
-    ignore: needs("ip", "npm", runtime),
-  }, async () => {
-    const cwd = `${await webApps()}/order`;
-    const command = [whereIs(runtime)!, "shop.ts"];
+Deno.test({
+  name:
+    "a new project depends on the commit that the command was installed from",
+  ignore: needs("git", "npm", "node22"),
+}, async () => {
+  const cwd = await fromGit();
+  await run([whereIs("node22")!, "node_modules/.bin/rookery", "new", "a"], cwd);
+  const commit = await run(["git", "rev-parse", "HEAD"], `${cwd}/source.git`);
+  assert.equal(
+    await sourceIn(`${cwd}/a`),
+    `${await sourceIn(cwd)}#${commit.trim()}`,
+  );
+});
+
+Deno.test({
+  name:
+    "a new project gets a copy of the package if its runtime can't install from git",
+  ignore: needs("git", "npm", "bun"),
+}, async () => {
+  const command = `${await fromGit()}/node_modules/rookery/dist/npm/rookery.js`;
+  for (
+    const [runtime, ...options] of [["bun"], [Deno.execPath(), "run", "-A"]]
+  ) {
+    const cwd = await newFolder();
+    await run([runtime!, ...options, command, "new", cwd], await fromGit());
+    await run([runtime!, "install"], cwd);
+    await run([runtime!, "test"], cwd);
+  }
+});
+
+Deno.test({
+  name:
+    "an order ships although its process is killed: from git and the tarball, on Node and Bun",
+  ignore: needs("ip", "git", "npm", "node22", "bun"),
+}, async () => {
+  const ship = async (runtime: string, parent: string): Promise<void> => {
+    const cwd = await Deno.makeTempDir({ dir: parent });
+    await Deno.copyFile(
+      new URL("docs/examples/order/shop.ts", root),
+      `${cwd}/shop.mts`,
+    );
+    const command = [whereIs(runtime)!, "shop.mts"];
     await using host = await loneHost();
     await killShop((...args) => host.spawn([...command, ...args], { cwd }));
-    await Deno.remove(`${cwd}/orders.db`);
+  };
+  const [git, packed] = [await fromGit(), await installed()];
+  // At once, since each waits for its order.
+  const results = await Promise.allSettled([
+    ship("node22", git),
+    ship("node22", packed),
+    ship("bun", packed),
+  ]);
+  assert.deepEqual(results.filter(({ status }) => status === "rejected"), []);
+});
+
+for (const [format, file] of [["esm", "app.mjs"], ["cjs", "app.cjs"]]) {
+  Deno.test({
+    name:
+      `a program bundled as ${format} uses SQLite without any other file, and without pg`,
+    ignore: needs("ip", "git", "npm", "node22"),
+  }, async () => {
+    const cwd = await newFolder();
+    await run([
+      ...["node_modules/.bin/esbuild", "tools/app.js", "--bundle", "--minify"],
+      ...["--platform=node", `--format=${format}`, `--outfile=${cwd}/${file}`],
+    ], await installed());
+    await using host = await loneHost();
+    const count = (store: string): Promise<string> =>
+      host.run([whereIs("node22")!, file!, store], { cwd });
+    assert.equal(await count("a.db"), "2 2 200\n");
+    assert.equal(await count("a.db"), "2 3 200\n");
+    await assert.rejects(
+      count("postgres://127.0.0.1/a"),
+      /^Error: .{0,500}npm install pg/m,
+    );
   });
 }
+
+const testRunners = {
+  vitest: ["../node_modules/.bin/vitest", "run", "--globals"],
+  Jest: ["--experimental-vm-modules", "../node_modules/.bin/jest"],
+};
+
+for (const [name, args] of Object.entries(testRunners)) {
+  Deno.test({
+    name: `${name} runs a cluster without warnings`,
+    ignore: needs("ip", "git", "npm", "node22"),
+  }, async () => {
+    const cwd = `${await installed()}/tools`;
+    await using host = await loneHost();
+    await host.run([whereIs("node22")!, ...args], { cwd });
+  });
+}
+
+Deno.test({
+  name:
+    "on Node 20, the command and the library name the version that they need",
+  ignore: needs("git", "npm", "node20"),
+}, async () => {
+  const cwd = await installed(), node = whereIs("node20")!;
+  await assert.rejects(run([node, "node_modules/.bin/rookery", "demo"], cwd), {
+    message:
+      /^.*\nerror: Rookery needs Node 22 or later, but this is Node 20\S+\n$/,
+  });
+  await assert.rejects(
+    run([node, "tools/app.js"], cwd),
+    /^Error: Rookery needs Node 22/m,
+  );
+});
 
 for (const runtime of ["node22", "bun"]) {
   Deno.test({
     name:
       `${runtime}: an Express app calls the counter, and serves the inspector`,
-    ignore: needs("ip", "npm", "curl", runtime),
+    ignore: needs("ip", "git", "npm", "curl", runtime),
   }, async () => {
     const cwd = await webApps();
     const program = whereIs(runtime)!;
@@ -145,7 +248,7 @@ for (const runtime of ["node22", "bun"]) {
 Deno.test({
   name:
     "bun: Next's route handlers call the counter, with one node per process",
-  ignore: needs("ip", "npm", "bun"),
+  ignore: needs("ip", "git", "npm", "bun"),
 }, async () => {
   const cwd = await webApps();
   await Deno.writeTextFile(
@@ -171,7 +274,7 @@ Deno.test({
 
 Deno.test({
   name: "the types of every module satisfy a strict project",
-  ignore: needs("npm", "node22"),
+  ignore: needs("git", "npm", "node22"),
 }, async () => {
   const cwd = await installed();
   const names = Object.keys(config.exports)
@@ -195,7 +298,7 @@ Deno.test({
 
 Deno.test({
   name: "rookery/otp is small, and loads nothing but XState",
-  ignore: needs("npm"),
+  ignore: needs("git", "npm"),
 }, async () => {
   const folder = `${await installed()}/node_modules/rookery`;
   const files = new Map<string, number>();
@@ -206,7 +309,9 @@ Deno.test({
     files.set(path, gzipSync(text).length);
     for (const [, from] of text.matchAll(/^(?:import|\}) .*?"([^"]+)";$/gm)) {
       const isFile = from!.startsWith(".");
-      await add(isFile ? new URL(from!, `file://${path}`).pathname : from!);
+      await add(
+        isFile ? fileURLToPath(new URL(from!, pathToFileURL(path))) : from!,
+      );
     }
   };
   await add(`${folder}/otp.js`);
@@ -227,12 +332,10 @@ function webApps(): Promise<string> {
 async function prepare(): Promise<string> {
   const parent = await installed();
   const cwd = `${parent}/web`;
-  const packages = ["express", "@types/express"];
-  await run(["npm", "install", "--no-audit", ...packages], parent);
   await Deno.mkdir(cwd);
   await Deno.writeTextFile(`${cwd}/package.json`, '{ "type": "module" }');
-  for (const name of ["counter", "express", "next", "order"]) {
-    const source = new URL(`docs/examples/${name}`, root).pathname;
+  for (const name of ["counter", "express", "next"]) {
+    const source = fileURLToPath(new URL(`docs/examples/${name}`, root));
     await run(["cp", "-r", source, cwd], parent);
   }
   const tsc = ["../node_modules/.bin/tsc", "--strict", "--noEmit"];
@@ -245,18 +348,62 @@ async function prepare(): Promise<string> {
   return cwd;
 }
 
-async function install(): Promise<string> {
-  const folder = await Deno.makeTempDir({ prefix: "rookery-npm-" });
+/** A folder with the package, installed from a repository that has the working tree as its only commit. */
+function fromGit(): Promise<string> {
+  return cloning ??= installFromGit();
+}
+
+async function installFromGit(): Promise<string> {
+  const folder = await newFolder();
+  const repository = `${folder}/source.git`;
+  await run(["git", "init", "--bare", repository], folder);
+  const git = [
+    ...["git", `--git-dir=${repository}`, "--work-tree=."],
+    ...["-c", "user.name=test", "-c", "user.email=test@example.com"],
+  ];
+  const env = { GIT_CONFIG_GLOBAL: "/dev/null" };
+  await run([...git, "add", "--all"], fileURLToPath(root), env);
+  await run([...git, "commit", "--message=test"], fileURLToPath(root), env);
+  await run(["npm", "init", "-y"], folder);
+  await run(["npm", "install", `git+file://${repository}`, "xstate"], folder);
+  return folder;
+}
+
+async function newFolder(): Promise<string> {
+  const folder = await Deno.makeTempDir({ prefix: "rookery npm " });
   folders.push(folder);
-  await run([Deno.execPath(), "task", "npm"], root.pathname);
-  const tarball = await run(
-    ["npm", "pack", "--silent", new URL("dist/npm", root).pathname],
+  return await Deno.realPath(folder);
+}
+
+/** Where a project gets the package from. */
+async function sourceIn(folder: string): Promise<string> {
+  const text = await Deno.readTextFile(`${folder}/package.json`);
+  return JSON.parse(text).dependencies.rookery;
+}
+
+async function install(): Promise<string> {
+  const folder = await newFolder();
+  // What `deno task npm` built during that installation.
+  await run(
+    ["npm", "pack", `${await fromGit()}/node_modules/rookery/dist/npm`],
     folder,
   );
   await run(["npm", "init", "-y"], folder);
-  const packages = [`./${tarball.trim()}`, "xstate"];
-  const types = ["typescript", "@types/node"];
-  await run(["npm", "install", "--no-audit", ...packages, ...types], folder);
+  await run([
+    ...[
+      "npm",
+      "install",
+      `./${tarball}`,
+      "xstate",
+      "typescript",
+      "@types/node",
+    ],
+    ...["express", "@types/express", "esbuild", "vitest", "jest"],
+  ], folder);
+  await Deno.mkdir(`${folder}/tools`);
+  for (const [name, text] of Object.entries(toolFiles)) {
+    await Deno.writeTextFile(`${folder}/tools/${name}`, text);
+  }
   for (const name of ["counter", "host", "caller"]) {
     const source = new URL(`docs/examples/counter/${name}.ts`, root);
     // `npm init` makes .ts files CommonJS modules.
@@ -276,7 +423,11 @@ async function run(
   cwd: string,
   env: Record<string, string> = {},
 ): Promise<string> {
-  const command = new Deno.Command(program!, { args, cwd, env });
+  const command = new Deno.Command(program!, {
+    args,
+    cwd,
+    env: { ...npmSettings, ...env },
+  });
   const { success, stdout, stderr } = await command.output();
   const [out, err] = [stdout, stderr].map((it) => new TextDecoder().decode(it));
   assert(success, `${program} ${args.join(" ")}\n${out}${err}`);

@@ -5,8 +5,9 @@
  *
  * @module
  */
-import { mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
 import process from "node:process";
+import { fileURLToPath } from "node:url";
 import config from "../../../deno.json" with { type: "json" };
 import caller from "../../../docs/examples/counter/caller.ts" with {
   type: "text",
@@ -22,10 +23,13 @@ import { isPermitted } from "../../ports/permissions.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { isClone } from "../invocation.ts";
 import { UsageError } from "../options/secret.ts";
+import { sourceOf } from "../package_source.ts";
 
 interface Template {
   /** File names and texts, besides the programs. */
   readonly files: Readonly<Record<string, string>>;
+  /** Whether the project needs a copy of the package that runs this command. */
+  readonly needsCopy: boolean;
   /** Commands that start the host, for a first terminal. */
   readonly start: readonly string[];
   /** Commands for a second one. */
@@ -39,15 +43,14 @@ const programs = {
   "counter_test.ts": test,
 };
 
-const versions = {
-  rookery: `^${config.version}`,
-  xstate: `^${config.imports.xstate.replace(/.*@/, "")}`,
-};
+const xstate = `^${config.imports.xstate.replace(/.*@/, "")}`;
+
+/** Where a project has Rookery if it can't install it from its source. */
+const copy = "vendor/rookery";
 
 /** Writes the project and prints the next commands. */
 export function writeProject(folder: string): void {
-  const { files, start, then } = templateOf();
-  write(folder, { ...programs, ...files });
+  const { start, then } = write(folder);
   const indented = (commands: readonly string[]) =>
     commands.map((command) => `  ${command}`);
   const name = /^[\w./-]+$/.test(folder) ? folder : `'${folder}'`;
@@ -64,7 +67,7 @@ export function writeProject(folder: string): void {
 }
 
 /** @throws {UsageError} If the folder has files already, or can't be written. */
-function write(folder: string, files: Readonly<Record<string, string>>): void {
+function write(folder: string): Template {
   try {
     const isAllowed = isPermitted({ name: "read", path: folder }) &&
       isPermitted({ name: "write", path: folder });
@@ -73,13 +76,32 @@ function write(folder: string, files: Readonly<Record<string, string>>): void {
     if (readdirSync(folder).length > 0) {
       throw new Error("it has files already. Choose another folder");
     }
+    const template = templateOf();
+    const files = { ...programs, ...template.files };
     for (const [name, text] of Object.entries(files)) {
       writeFileSync(`${folder}/${name}`, text);
     }
+    if (template.needsCopy) copyPackage(`${folder}/${copy}`);
+    return template;
   } catch (error) {
     throw new UsageError(
       `Cannot create a project in ${folder}: ${reasonOf(error)}`,
     );
+  }
+}
+
+/** The folder of the built package, which has this module in `shared`. */
+function packageFolder(): string {
+  return fileURLToPath(new URL("../", import.meta.url));
+}
+
+function copyPackage(target: string): void {
+  const folder = packageFolder();
+  mkdirSync(target, { recursive: true });
+  for (const name of readdirSync(folder)) {
+    // It must use the project's XState.
+    if (name === "node_modules") continue;
+    cpSync(folder + name, `${target}/${name}`, { recursive: true });
   }
 }
 
@@ -88,28 +110,43 @@ function templateOf(): Template {
   // `bunx` runs this command with Node if it is installed.
   const isBun = process.versions.bun !== undefined ||
     process.env.npm_config_user_agent?.startsWith("bun/");
-  return isBun ? bun() : node();
+  const source = sourceOf(packageFolder());
+  if (!isBun) return node(source);
+  // Bun doesn't build what it installs from git.
+  return bun(/^git|#/.test(source ?? "") ? undefined : source);
 }
 
-function node(): Template {
+function node(source: string | undefined): Template {
   return {
-    files: npmFiles("node", {
-      start: "node host.ts",
-      call: "node caller.ts",
-      test: "node --test",
-    }, "^26.0.0"),
+    needsCopy: source === undefined,
+    files: npmFiles(
+      "node",
+      {
+        start: "node host.ts",
+        call: "node caller.ts",
+        test: "node --test",
+      },
+      "^26.0.0",
+      source,
+    ),
     start: ["npm install", "npm start"],
     then: ["npm run call", "npm test"],
   };
 }
 
-function bun(): Template {
+function bun(source: string | undefined): Template {
   return {
-    files: npmFiles("bun", {
-      start: "bun host.ts",
-      call: "bun caller.ts",
-      test: "bun test",
-    }, "^1.4.0"),
+    needsCopy: source === undefined,
+    files: npmFiles(
+      "bun",
+      {
+        start: "bun host.ts",
+        call: "bun caller.ts",
+        test: "bun test",
+      },
+      "^1.4.0",
+      source,
+    ),
     start: ["bun install", "bun run start"],
     then: ["bun run call", "bun test"],
   };
@@ -119,6 +156,7 @@ function npmFiles(
   runtime: "node" | "bun",
   scripts: Readonly<Record<string, string>>,
   typesVersion: string,
+  rookery = `file:${copy}`,
 ): Template["files"] {
   return {
     "package.json": json({
@@ -127,13 +165,14 @@ function npmFiles(
       // Older versions can't run TypeScript.
       ...(runtime === "node" && { engines: { node: ">=22.18" } }),
       scripts: { ...scripts, check: "tsc" },
-      dependencies: versions,
+      dependencies: { rookery, xstate },
       devDependencies: {
         [`@types/${runtime}`]: typesVersion,
         typescript: "^7.0.0",
       },
     }),
     "tsconfig.json": json({
+      exclude: ["vendor"],
       compilerOptions: {
         strict: true,
         target: "es2024",
@@ -155,16 +194,28 @@ function deno(): Template {
   const modules = Object.entries(config.imports)
     .filter(([name]) => /^rookery\b/.test(name))
     .map(([name, path]) => [name, new URL(path, root).href]);
-  const imports = isClone
-    ? { ...Object.fromEntries(modules), xstate: config.imports.xstate }
+  const sources = isClone
+    ? {
+      imports: {
+        ...Object.fromEntries(modules),
+        xstate: config.imports.xstate,
+      },
+    }
     : {
-      rookery: `npm:rookery@${versions.rookery}`,
-      xstate: `npm:xstate@${versions.xstate}`,
+      imports: {
+        rookery: `npm:rookery@${config.version}`,
+        xstate: `npm:xstate@${xstate}`,
+      },
+      // Deno installs neither tarballs nor git URLs.
+      links: [`./${copy}`],
+      nodeModulesDir: "auto",
+      exclude: ["vendor"],
     };
   return {
+    needsCopy: !isClone,
     files: {
       "deno.json": json({
-        imports,
+        ...sources,
         tasks: {
           start: "deno run --allow-net host.ts",
           call: "deno run --allow-net caller.ts",
