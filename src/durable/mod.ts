@@ -28,3 +28,4 @@ export { type PostgresPool } from "./store/postgres_pool.ts";
 export { PostgresStore } from "./store/postgres_store.ts";
 export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
 export type * from "../ports/store.ts";
+export type * from "../ports/coordination.ts";

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { Commit, Coordination, Head } from "./coordination.ts";
 
 /** The latest state of a durable actor. */
 export interface StoredActor {
@@ -19,6 +20,8 @@ export interface StoredActor {
   readonly dueAtMs: number | null;
   /** The node that wrote it. */
   readonly writer: string;
+  /** From `load` of a store with {@link Coordination}, if a node wrote the state. */
+  readonly head?: Head;
 }
 
 /** Whether events can still change the actor. A `parked` one failed too often and waits for an operator. */
@@ -37,6 +40,8 @@ export interface Append extends StoredActor {
   readonly value: string;
   /** What led to this state, for people. Nothing is restored from it. */
   readonly steps: readonly Step[];
+  /** What a store with {@link Coordination} writes in the same transaction. Pass it on as it is. */
+  readonly commit?: Commit;
 }
 
 /** An entry of an actor's history. */
@@ -56,7 +61,7 @@ export interface Due {
 }
 
 /** An actor in a list for operators. */
-export interface Listed extends Omit<StoredActor, "state"> {
+export interface Listed extends Omit<StoredActor, "state" | "head"> {
   readonly id: string;
   readonly status: StoredStatus;
   readonly value: string;
@@ -86,14 +91,26 @@ export interface StoreOptions {
 /** Enough to see how an actor got into its state. At 200 bytes a step, 100,000 actors need up to 2 GB. */
 export const historyDefault = 100;
 
-/** Keeps durable actors. A method that rejects may have done its work. */
-export interface DurableStore extends AsyncDisposable {
+/**
+ * Keeps durable actors. A method that rejects may have done its work. A store has all methods of {@link Coordination} or
+ * none.
+ */
+export interface DurableStore extends AsyncDisposable, Partial<Coordination> {
   /** Creates or updates its tables. Called once, before everything else. */
   open(): Promise<void>;
+  /** Problems that `open` found and that don't keep the store from working. */
+  readonly openWarnings?: readonly string[];
+  /** Changes replies and events that are stored apart from states, for example to encrypt them. */
+  sealText?(text: string): string | Promise<string>;
+  /** Undoes `sealText`. */
+  unsealText?(text: string): string | Promise<string>;
   load(id: string): Promise<StoredActor | undefined>;
   /** Returns whether each append was accepted. Contains each actor at most once. */
   append(batch: readonly Append[]): Promise<readonly boolean[]>;
-  /** The actors that are due at this time, the earliest first. For the next page, pass the last one as `after`. */
+  /**
+   * The actors that are due at this time, also for events in their inbox, the earliest first. For the next page, pass the
+   * last one as `after`.
+   */
   due(
     nowMs: number,
     limit: number,

@@ -16,6 +16,7 @@ interface Layer {
 export const interfaces: readonly string[] = [
   "src/ports/world.ts",
   "src/ports/store.ts",
+  "src/ports/coordination.ts",
 ];
 
 /**

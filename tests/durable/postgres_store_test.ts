@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import pg from "pg";
 import { PostgresStore } from "../../src/durable/store/postgres_store.ts";
+import { migrations } from "../../src/durable/store/postgres_schema.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { appendOf, testStore } from "./store_conformance.ts";
@@ -60,12 +61,10 @@ Deno.test({
     await using stack = new AsyncDisposableStack();
     const pool = new pg.Pool({ connectionString: await server.newSchema() });
     stack.defer(() => pool.end());
-    const before = stack.use(new PostgresStore(pool));
-    await before.open();
-    await before.append([appendOf("order/x", { status: "done" })]);
-    await pool.query(`ALTER TABLE durable_actor DROP finished;
-      CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
-      DELETE FROM durable_schema WHERE version > 1`);
+    await pool.query(`${migrations[0]}
+      CREATE TABLE durable_schema AS SELECT 1 AS version;
+      INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, state)
+        VALUES ('order/x', 1, 'done', 'paid', 'a', 1, 0, '{}')`);
 
     const after = stack.use(new PostgresStore(pool));
     await after.open();

@@ -14,6 +14,9 @@ import {
   type StoredActor,
   type StoreOptions,
 } from "../../ports/store.ts";
+import type { DuePage, FreeActor } from "../../ports/coordination.ts";
+import { commitOf, dueOf } from "./append_rows.ts";
+import { MemoryCoordination } from "./memory_coordination.ts";
 
 interface Row extends Listed {
   readonly state: string;
@@ -23,11 +26,12 @@ interface Row extends Listed {
 }
 
 /** A {@link DurableStore} that ends with the process. */
-export class MemoryStore implements DurableStore {
+export class MemoryStore extends MemoryCoordination implements DurableStore {
   readonly #rows = new Map<string, Row>();
   readonly #history: number;
 
   constructor({ history = historyDefault }: StoreOptions = {}) {
+    super();
     this.#history = history;
   }
 
@@ -39,7 +43,14 @@ export class MemoryStore implements DurableStore {
     const row = this.#rows.get(id);
     if (!row) return Promise.resolve(undefined);
     const { seq, state, dueAtMs, writer } = row;
-    return Promise.resolve({ seq, state, dueAtMs, writer });
+    const head = this.headOf(id);
+    return Promise.resolve({
+      seq,
+      state,
+      dueAtMs,
+      writer,
+      ...(head?.stamp ? { head } : {}),
+    });
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {
@@ -49,7 +60,7 @@ export class MemoryStore implements DurableStore {
   #append(append: Append): boolean {
     const { id, seq, state, status, value, writer, dueAtMs, steps } = append;
     const before = this.#rows.get(id);
-    if ((before?.seq ?? 0) !== seq) return false;
+    if (!this.commitAppend(append, commitOf(append))) return false;
     const history = before?.history ?? [];
     history.push(...steps);
     // Each removal copies the rest, so it removes many at once.
@@ -63,7 +74,7 @@ export class MemoryStore implements DurableStore {
       status,
       value,
       writer,
-      dueAtMs: dueAtMs === null ? null : Math.ceil(dueAtMs),
+      dueAtMs: dueOf(dueAtMs),
       changedAtMs: steps.at(-1)?.atMs ?? before?.changedAtMs ?? Date.now(),
       steps: (before?.steps ?? 0) + steps.length,
       history: status === "deleted" ? [] : history,
@@ -76,16 +87,29 @@ export class MemoryStore implements DurableStore {
     limit: number,
     after?: Pick<Due, "dueAtMs" | "id">,
   ): Promise<readonly Due[]> {
-    const due: Due[] = [];
-    for (const { id, dueAtMs, writer } of this.#rows.values()) {
+    const due = new Map<string, Due>();
+    for (const entry of [...this.inboxDue(), ...this.#rows.values()]) {
+      const { id, dueAtMs, writer } = entry;
       if (dueAtMs !== null && dueAtMs <= nowMs) {
-        due.push({ id, dueAtMs, writer });
+        due.set(id, { id, dueAtMs, writer });
       }
     }
-    due.sort(byTime);
-    return Promise.resolve(
-      due.filter((entry) => !after || byTime(entry, after) > 0).slice(0, limit),
-    );
+    return Promise.resolve(pageOf([...due.values()], limit, after));
+  }
+
+  findFree(
+    { types, untilMs, limit, after }: DuePage,
+  ): Promise<readonly FreeActor[]> {
+    const due: FreeActor[] = [];
+    for (const { id, dueAtMs } of this.#rows.values()) {
+      if (dueAtMs === null || dueAtMs > untilMs || this.headOf(id)?.holder) {
+        continue;
+      }
+      if (types.includes(id.slice(0, id.indexOf("/")))) {
+        due.push({ id, dueAtMs });
+      }
+    }
+    return Promise.resolve(pageOf(due, limit, after));
   }
 
   list(query: ListQuery): Promise<readonly Listed[]> {
@@ -144,6 +168,15 @@ export class MemoryStore implements DurableStore {
   [Symbol.asyncDispose](): Promise<void> {
     return Promise.resolve();
   }
+}
+
+function pageOf<Entry extends FreeActor>(
+  all: readonly Entry[],
+  limit: number,
+  after?: FreeActor,
+): readonly Entry[] {
+  return all.filter((entry) => !after || byTime(entry, after) > 0).sort(byTime)
+    .slice(0, limit);
 }
 
 function byTime(

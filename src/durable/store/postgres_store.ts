@@ -3,131 +3,74 @@
  *
  * @module
  */
-import { createPool, type PostgresPool } from "./postgres_pool.ts";
-import {
-  columnsOf,
-  type Query,
-  type Row,
-  SqlReads,
-  trimmedAtOnce,
-} from "./sql.ts";
+import type { Poll, Polled } from "../../ports/coordination.ts";
 import {
   type Append,
   type DurableStore,
   historyDefault,
   type StoreOptions,
 } from "../../ports/store.ts";
+import { DataRefused, rowOf } from "./append_rows.ts";
+import {
+  createPool,
+  type OwnPool,
+  type PostgresPool,
+} from "./postgres_pool.ts";
+import { migrateText, migrations } from "./postgres_schema.ts";
+import { type Query, type Row, trimmedAtOnce } from "./sql.ts";
+import {
+  type CoordinationDialect,
+  SqlCoordination,
+} from "./sql_coordination.ts";
 
-/** Each entry changes the schema from the version before. Never edit one that was released. */
-const migrations = [
-  // Every append updates a row: free space in its page keeps the new version there.
-  `CREATE TABLE durable_actor (
-    id text COLLATE "C" PRIMARY KEY,
-    type text COLLATE "C" NOT NULL GENERATED ALWAYS AS (split_part(id, '/', 1)) STORED,
-    seq bigint NOT NULL,
-    status text COLLATE "C" NOT NULL,
-    value text COLLATE "C" NOT NULL,
-    due bigint,
-    writer text NOT NULL,
-    changed bigint NOT NULL,
-    steps bigint NOT NULL,
-    state text NOT NULL) WITH (fillfactor = 70);
-  CREATE INDEX durable_actor_due ON durable_actor (due, id) WHERE due IS NOT NULL;
-  CREATE INDEX durable_actor_value ON durable_actor (type, status, value, id) WHERE status <> 'deleted';
-  CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
-  CREATE TABLE durable_history (
-    id text COLLATE "C", last bigint, steps text NOT NULL, PRIMARY KEY (id, last));`,
-  // An index on `changed` made every append update all indexes. `finished` stays the same while an actor is active.
-  `ALTER TABLE durable_actor ADD finished bigint GENERATED ALWAYS AS (CASE WHEN status = 'done' THEN changed END) STORED;
-  DROP INDEX durable_actor_done;
-  CREATE INDEX durable_actor_done ON durable_actor (type, finished) WHERE status = 'done';`,
-];
+const dialect: CoordinationDialect = {
+  finished: "finished",
+  among: "= ANY (ARRAY(SELECT json_array_elements_text(?)))",
+  pairs: "json_array_elements(?) AS given",
+  inboxes:
+    `SELECT recipient, number, body FROM json_array_elements_text(?) AS given, LATERAL (
+    SELECT * FROM durable_inbox WHERE recipient = given.value ORDER BY number LIMIT ?) AS first`,
+  forgetChanges:
+    "DELETE FROM durable_change WHERE at < now() - interval '1 minute'",
+};
 
-/** Changes the schema unless another node does it at the same time. Several statements in one query are one transaction. */
-const migrateText = `
-  SELECT pg_advisory_xact_lock(7665539001);
-  CREATE TABLE IF NOT EXISTS durable_schema (version int NOT NULL);
-  DO $migrate$ BEGIN ${
-  migrations.map((text, index) => `
-    IF (SELECT coalesce(max(version), 0) FROM durable_schema) = ${index} THEN
-      ${text}
-      INSERT INTO durable_schema VALUES (${index + 1});
-    END IF;`).join("")
-}
-  END $migrate$`;
-
-/**
- * Accepts the appends that know the latest one, and returns their ids.
- *
- * The upsert finds each row by the primary key. A join could scan the whole table, because PostgreSQL doesn't know how
- * many appends there are. All stores lock rows in the order of their ids, so they can't deadlock.
- */
-const appendText = `
-  WITH batch AS (
-    SELECT * FROM unnest($1::text[], $2::bigint[], $3::text[], $4::text[], $5::text[], $6::bigint[], $7::text[],
-      $8::bigint[], $9::bigint[], $10::text[]) AS batch (id, seq, state, status, value, due, writer, changed, count, steps)
-  ), accepted AS (
-    INSERT INTO durable_actor AS actor (id, seq, state, status, value, due, writer, changed, steps)
-      SELECT id, seq + 1, state, status, value, due, writer, coalesce(changed, $13), count FROM batch
-        WHERE seq = 0 OR (SELECT true FROM durable_actor known WHERE known.id = batch.id)
-        ORDER BY id COLLATE "C"
-      ON CONFLICT (id) DO UPDATE SET seq = excluded.seq, state = excluded.state, status = excluded.status,
-        value = excluded.value, due = excluded.due, writer = excluded.writer, steps = actor.steps + excluded.steps,
-        changed = CASE WHEN excluded.steps > 0 THEN excluded.changed ELSE actor.changed END
-      WHERE actor.seq = excluded.seq - 1
-      RETURNING id, steps
-  ), added AS (
-    INSERT INTO durable_history
-      SELECT id, accepted.steps, batch.steps FROM accepted JOIN batch USING (id) WHERE count > 0 AND $11 > 0
-  ), trimmed AS (
-    DELETE FROM durable_history WHERE ctid = ANY (ARRAY(
-      SELECT old.ctid FROM accepted JOIN batch USING (id), LATERAL (
-        SELECT ctid FROM durable_history WHERE id = accepted.id AND last <= accepted.steps - $11
-          AND accepted.steps % $12 < count OFFSET 0) old))
-  ), erased AS (
-    DELETE FROM durable_history WHERE id = ANY (ARRAY(
-      SELECT id FROM accepted JOIN batch USING (id) WHERE status = 'deleted'))
-  )
-  SELECT id FROM accepted`;
-
-/** The same for one actor that exists and isn't being deleted, in a much cheaper plan. It takes values instead of arrays. */
-const updateText = `
-  WITH accepted AS (
-    UPDATE durable_actor SET seq = seq + 1, state = $3, status = $4, value = $5, due = $6, writer = $7,
-        changed = coalesce($8, changed), steps = steps + $9
-      WHERE id = $1 AND seq = $2
-      RETURNING id, steps
-  ), added AS (
-    INSERT INTO durable_history SELECT id, steps, $10 FROM accepted WHERE $9 > 0 AND $11 > 0
-  ), trimmed AS (
-    DELETE FROM durable_history WHERE id = $1 AND last <= (SELECT steps - $11 FROM accepted WHERE steps % $12 < $9)
-  )
-  SELECT id FROM accepted`;
+/** Attempts of a statement that PostgreSQL rolls back in favour of another one. */
+const ATTEMPTS_MAX = 8;
 
 /** A {@link DurableStore} in PostgreSQL. */
-export class PostgresStore extends SqlReads implements DurableStore {
+export class PostgresStore extends SqlCoordination implements DurableStore {
   readonly #source: string | PostgresPool;
   readonly #history: number;
   #pool: PostgresPool | undefined;
-  #closePool: (() => Promise<void>) | undefined;
+  #leasePool: PostgresPool | undefined;
+  readonly #ownPools: OwnPool[] = [];
+  /** The quoted name of the schema that has the tables. */
+  #schema = "";
 
   /** Takes a pool, which stays open when the store closes, or a URL such as `postgres://user:password@host/database`. */
   constructor(
     source: string | PostgresPool,
     { history = historyDefault }: StoreOptions = {},
   ) {
-    super((query) => this.#run(query), "finished");
+    super(
+      (query) => this.#run(query),
+      dialect,
+      (query) => this.#run(query, this.#leasePool),
+    );
     this.#source = source;
-    this.#history = history;
+    this.#history = Math.min(Math.ceil(history), 2 ** 31 - 1);
   }
 
   async open(): Promise<void> {
-    if (typeof this.#source === "string") {
-      const pool = await createPool(this.#source);
-      this.#pool = pool;
-      this.#closePool = () => pool.end();
-    } else this.#pool = this.#source;
-    this.#pool.on("error", ignoreLostConnection);
+    const source = this.#source;
+    if (typeof source === "string") {
+      this.#ownPools.push(await createPool(source), await createPool(source));
+      [this.#pool, this.#leasePool] = this.#ownPools;
+      for (const pool of this.#ownPools) pool.on("error", ignoreLostConnection);
+    } else {
+      this.#pool = this.#leasePool = source;
+      source.on("error", ignoreLostConnection);
+    }
     try {
       await this.#migrate();
     } catch (error) {
@@ -137,7 +80,14 @@ export class PostgresStore extends SqlReads implements DurableStore {
   }
 
   async #migrate(): Promise<void> {
-    const version = await this.#version();
+    const [found] = await this.#query({
+      text: `SELECT quote_ident(current_schema()) AS current,
+        (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('durable_schema')) AS existing`,
+    });
+    this.#schema = String(found?.existing ?? found?.current ?? "''");
+    const text = "SELECT max(version) AS version FROM durable_schema";
+    const [row] = found?.existing ? await this.#run({ text, values: [] }) : [];
+    const version = Number(row?.version ?? 0);
     if (version > migrations.length) {
       throw new Error(
         `Cannot use PostgreSQL: a newer version of Rookery wrote the tables (schema ${version}, this version knows ${migrations.length})`,
@@ -145,86 +95,93 @@ export class PostgresStore extends SqlReads implements DurableStore {
     }
     // Without anything to do, the user needs no right to create tables.
     if (version < migrations.length) {
-      await this.#run({ text: migrateText, values: [] });
+      await this.#query({ text: migrateText(this.#schema) });
     }
   }
 
-  async #version(): Promise<number> {
-    const [table] = await this.#run({
-      text: "SELECT to_regclass('durable_schema') AS name",
-      values: [],
-    });
-    if (table?.name === null) return 0;
-    const [row] = await this.#run({
-      text: "SELECT max(version) AS version FROM durable_schema",
-      values: [],
-    });
-    return Number(row?.version ?? 0);
+  async append(batch: readonly Append[]): Promise<readonly boolean[]> {
+    // All stores lock rows in the same order, so their appends can't deadlock.
+    const rows = batch.map(rowOf).sort((a, b) => a.id < b.id ? -1 : 1);
+    const leases = rows.filter(({ claims }) => claims).map(({ lease }) =>
+      lease
+    );
+    const accepted = new Set(
+      await this.#call<string[]>("durable_append", [
+        JSON.stringify(rows),
+        [...new Set(leases)],
+        this.#history,
+        trimmedAtOnce(this.#history),
+      ]),
+    );
+    return batch.map(({ id }) => accepted.has(id));
   }
 
-  async append(batch: readonly Append[]): Promise<readonly boolean[]> {
-    const columns = columnsOf(batch);
-    const arrays = [
-      columns.id,
-      columns.seq,
-      columns.state,
-      columns.status,
-      columns.value,
-      columns.due,
-      columns.writer,
-      columns.changed,
-      columns.stepCount,
-      columns.steps,
-    ];
-    const history = [this.#history, trimmedAtOnce(this.#history)];
-    const isUpdate = batch.length === 1 && batch[0]!.seq > 0 &&
-      batch[0]!.status !== "deleted";
-    const accepted = await this.#query(
-      isUpdate
-        ? {
-          name: "durable_update",
-          text: updateText,
-          values: [...arrays.flat(), ...history],
-        }
-        : {
-          name: "durable_append",
-          text: appendText,
-          values: [...arrays, ...history, Date.now()],
-        },
-    );
-    const ids = new Set(accepted.map(({ id }) => id));
-    return batch.map(({ id }) => ids.has(id));
+  endLease(id: string, renewals?: number): Promise<boolean> {
+    return this.#call("durable_end_lease", [id, renewals ?? null]);
+  }
+
+  pollNews(query: Poll): Promise<Polled> {
+    const { lease, types, wallMs, after, limit, cursor, isWatching } = query;
+    return this.#call("durable_poll", [
+      lease,
+      types,
+      Math.floor(wallMs),
+      after,
+      limit,
+      cursor,
+      isWatching,
+    ]);
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    this.#pool?.removeListener("error", ignoreLostConnection);
-    this.#pool = undefined;
-    await this.#closePool?.();
-    this.#closePool = undefined;
+    // Our own pools keep their listener: their connections may fail while they close.
+    if (this.#pool === this.#source) {
+      this.#pool.removeListener("error", ignoreLostConnection);
+    }
+    this.#pool = this.#leasePool = undefined;
+    await Promise.all(this.#ownPools.splice(0).map((pool) => pool.end()));
   }
 
-  #run({ text, values }: Query): Promise<readonly Row[]> {
+  async #call<Result>(
+    procedure: string,
+    given: readonly unknown[],
+  ): Promise<Result> {
+    const values = [this.#schema, ...given];
+    const parameters = values.map((_, at) => `$${at + 1}`);
+    const text = `CALL ${this.#schema}.${procedure}(${parameters}, NULL)`;
+    const [row] = await this.#query({ text, values });
+    return JSON.parse(String(row?.result));
+  }
+
+  #run({ text, values }: Query, pool?: PostgresPool): Promise<readonly Row[]> {
     let number = 0;
     return this.#query({
-      text: text.replaceAll("?", () => `$${++number}`),
+      text: text.replace(
+        /\?|\bdurable_/g,
+        (found) => found === "?" ? `$${++number}` : `${this.#schema}.${found}`,
+      ),
       values: [...values],
-    });
+    }, pool);
   }
 
   async #query(
     query: Parameters<PostgresPool["query"]>[0],
+    pool: PostgresPool | undefined = this.#pool,
   ): Promise<readonly Row[]> {
-    if (!this.#pool) {
-      throw new Error("Cannot use PostgreSQL: the store is closed");
-    }
-    try {
-      return (await this.#pool.query(query)).rows;
-    } catch (error) {
-      // An error about several addresses has only a code.
-      const { message, code } = error as Error & { code?: string };
-      throw new Error(`Cannot use PostgreSQL: ${message || code}`, {
-        cause: error,
-      });
+    if (!pool) throw new Error("Cannot use PostgreSQL: the store is closed");
+    for (let attempt = 1;; attempt++) {
+      try {
+        return (await pool.query({ ...query })).rows;
+      } catch (error) {
+        // An error about several addresses has only a code.
+        const { message, code = "" } = error as Error & { code?: string };
+        if (/^40(001|P01)$/.test(code) && attempt < ATTEMPTS_MAX) continue;
+        // Invalid data, a constraint, a limit of size, or an exception of a trigger.
+        const Kind = /^(22|23|54|P0)...$/.test(code) ? DataRefused : Error;
+        throw new Kind(`Cannot use PostgreSQL: ${message || code}`, {
+          cause: error,
+        });
+      }
     }
   }
 }

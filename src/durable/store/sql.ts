@@ -1,13 +1,11 @@
 /**
- * What the SQLite and the PostgreSQL store share: the queries that only read, and the form of the rows. Parameters are
- * question marks.
+ * What the SQLite and the PostgreSQL store share: the queries that read actors. Parameters are question marks.
  *
  * Both order text by its bytes. The column `type` is the part of `id` before the slash.
  *
  * @module
  */
 import type {
-  Append,
   Due,
   DurableStore,
   Listed,
@@ -15,6 +13,8 @@ import type {
   StoredActor,
   StoredStatus,
 } from "../../ports/store.ts";
+import type { Head } from "../../ports/coordination.ts";
+import { groupReads } from "./grouped_reads.ts";
 
 /** A value that both databases take and return. */
 export type SqlValue = string | number | null;
@@ -30,32 +30,18 @@ export type Row = Readonly<Record<string, unknown>>;
 /** Runs a query. */
 export type Run = (query: Query) => Promise<readonly Row[]>;
 
-/** The columns of a batch: the smallest form to pass to a worker, and what PostgreSQL's `unnest` takes. */
-export type Columns = ReturnType<typeof columnsOf>;
-
-export function columnsOf(batch: readonly Append[]) {
-  return {
-    id: batch.map(({ id }) => id),
-    seq: batch.map(({ seq }) => seq),
-    state: batch.map(({ state }) => state),
-    status: batch.map(({ status }) => status),
-    value: batch.map(({ value }) => value),
-    // A fraction of a millisecond is rounded up, so that a timer isn't early.
-    due: batch.map(({ dueAtMs }) =>
-      dueAtMs === null ? null : Math.ceil(dueAtMs)
-    ),
-    writer: batch.map(({ writer }) => writer),
-    changed: batch.map(({ steps }) =>
-      steps.length > 0 ? Math.floor(steps.at(-1)!.atMs) : null
-    ),
-    stepCount: batch.map(({ steps }) => steps.length),
-    steps: batch.map(({ steps }) =>
-      JSON.stringify(
-        steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),
-      )
-    ),
-  };
+/** Where the SQL of the two databases differs. */
+export interface Dialect {
+  /** The indexed column that has the time at which a done actor last changed. */
+  readonly finished: string;
+  /** Follows a column that must equal one of the texts in a parameter, which is a JSON array. */
+  readonly among: string;
+  /** A table `given` of the pairs in a parameter, which is a JSON array. Its column is `value`. */
+  readonly pairs: string;
 }
+
+/** The column `due` of an actor that has a holder. Searches for due actors start above it, so they never read these rows. */
+export const HELD = -2;
 
 /** How many old steps a store removes at a time from a history of this length. */
 export function trimmedAtOnce(history: number): number {
@@ -74,19 +60,24 @@ export class SqlReads implements
   > {
   readonly #run: Run;
   readonly #finished: string;
+  readonly #load: (id: string) => Promise<Row | undefined>;
 
-  /** @param finished The indexed column that has the time at which a done actor last changed. */
-  constructor(run: Run, finished = "changed") {
+  constructor(run: Run, { finished, among }: Dialect) {
     this.#run = run;
     this.#finished = finished;
+    this.#load = groupReads(async (ids) => {
+      // All columns, because commands also read tables of an earlier schema.
+      const text = `SELECT * FROM durable_actor WHERE id ${among}`;
+      const rows = await run({ text, values: [JSON.stringify(ids)] });
+      const byId = new Map(rows.map((row) => [row.id, row]));
+      return ids.map((id) => byId.get(id));
+    });
   }
 
   async load(id: string): Promise<StoredActor | undefined> {
-    const [row] = await this.#run({
-      text: "SELECT seq, state, due, writer FROM durable_actor WHERE id = ?",
-      values: [id],
-    });
-    return row && storedOf(row);
+    const row = await this.#load(id);
+    if (!row) return undefined;
+    return row.stamp ? { ...storedOf(row), head: headOf(row) } : storedOf(row);
   }
 
   async done(
@@ -108,10 +99,25 @@ export class SqlReads implements
     limit: number,
     after: Pick<Due, "dueAtMs" | "id"> = { dueAtMs: -1, id: "" },
   ): Promise<readonly Due[]> {
+    const now = Math.floor(nowMs);
+    const page = [now, after.dueAtMs, after.id, limit];
     const rows = await this.#run({
-      text: `SELECT id, due, writer FROM durable_actor
-        WHERE due <= ? AND (due, id) > (?, ?) ORDER BY due, id LIMIT ?`,
-      values: [Math.floor(nowMs), after.dueAtMs, after.id, limit],
+      text: `SELECT * FROM (SELECT id, due, writer FROM durable_actor
+          WHERE due <= ? AND (due, id) > (?, ?) ORDER BY due, id LIMIT ?) AS free
+        UNION ALL SELECT * FROM (SELECT id, 0, writer FROM durable_actor
+          WHERE due = ${HELD} AND id > ? ORDER BY id LIMIT ?) AS held
+        UNION ALL SELECT * FROM (SELECT recipient, min(due), '' FROM durable_inbox
+          WHERE NOT EXISTS (SELECT 1 FROM durable_actor WHERE id = recipient AND due <= ?) AND due <= ?
+          GROUP BY recipient HAVING (min(due), recipient) > (?, ?) ORDER BY 2, 1 LIMIT ?) AS mail
+        ORDER BY due, id LIMIT ?`,
+      values: [
+        ...page,
+        after.dueAtMs < 0 ? "" : after.id,
+        after.dueAtMs > 0 ? 0 : limit,
+        now,
+        ...page,
+        limit,
+      ],
     });
     return rows.map((row) => ({
       id: String(row.id),
@@ -224,6 +230,15 @@ function endOf(prefix: string): string {
   return `${prefix}\u{10FFFF}`;
 }
 
+export function headOf(row: Row): Head {
+  return {
+    seq: Number(row.seq),
+    stamp: String(row.stamp ?? ""),
+    holder: row.holder as string | null,
+    isLost: Boolean(row.lost),
+  };
+}
+
 function storedOf(row: Row): StoredActor {
   return {
     seq: Number(row.seq),
@@ -246,5 +261,5 @@ function listedOf(row: Row): Listed {
 }
 
 function timeOf(due: unknown): number | null {
-  return due === null ? null : Number(due);
+  return due === null ? null : Math.max(0, Number(due));
 }

@@ -4,7 +4,10 @@
  * @module
  */
 import { Worker } from "node:worker_threads";
-import { columnsOf, SqlReads } from "./sql.ts";
+import type { Poll, Polled } from "../../ports/coordination.ts";
+import { rowOf } from "./append_rows.ts";
+import { SqlCoordination } from "./sql_coordination.ts";
+import { dialect } from "./sqlite_statements.ts";
 import type {
   SqliteCalls,
   SqliteRequest,
@@ -37,7 +40,7 @@ export interface SqliteStoreOptions extends StoreOptions {
  * The file must be on a local disk: SQLite's locks don't work on network file systems. Deno needs `--allow-read` and
  * `--allow-write`.
  */
-export class SqliteStore extends SqlReads implements DurableStore {
+export class SqliteStore extends SqlCoordination implements DurableStore {
   readonly #file: string;
   readonly #options: SqliteStoreOptions;
   readonly #inbox = new WorkerInbox<readonly SqliteRequest[]>();
@@ -49,7 +52,7 @@ export class SqliteStore extends SqlReads implements DurableStore {
   #closing: Promise<void> | undefined;
 
   constructor(file: string, options: SqliteStoreOptions = {}) {
-    super((query) => this.#call("query", query));
+    super((query) => this.#call("query", query), dialect);
     this.#file = file;
     this.#options = options;
   }
@@ -78,7 +81,15 @@ export class SqliteStore extends SqlReads implements DurableStore {
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {
-    return this.#call("append", columnsOf(batch));
+    return this.#call("append", batch.map(rowOf));
+  }
+
+  endLease(id: string, renewals?: number): Promise<boolean> {
+    return this.#call("endLease", id, renewals ?? null);
+  }
+
+  pollNews(query: Poll): Promise<Polled> {
+    return this.#call("poll", query);
   }
 
   /** Closes the file after the calls that already wait. */

@@ -5,19 +5,17 @@
  */
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { parentPort, workerData } from "node:worker_threads";
-import {
-  type Columns,
-  type Query,
-  type Row,
-  type SqlValue,
-  trimmedAtOnce,
-} from "./sql.ts";
+import type { Poll, Polled } from "../../ports/coordination.ts";
+import type { AppendRow } from "./append_rows.ts";
+import type { Query, Row, SqlValue } from "./sql.ts";
+import { migrations } from "./sqlite_schema.ts";
+import { appendAll, endLease, poll } from "./sqlite_statements.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
 
 /** What the store calls, by name. */
 export type SqliteCalls = Pick<
   SqliteDatabase,
-  "open" | "query" | "append" | "close"
+  "open" | "query" | "append" | "endLease" | "poll" | "close"
 >;
 
 export interface SqliteRequest {
@@ -29,27 +27,6 @@ export interface SqliteRequest {
 export type SqliteResponse =
   | { readonly result?: unknown }
   | { readonly error: { readonly name: string; readonly message: string } };
-
-/** Each entry changes the schema from the version before. Never edit one that was released. */
-const migrations = [
-  // The state is last, so that lists don't read it.
-  `CREATE TABLE durable_actor (
-    id TEXT PRIMARY KEY,
-    type TEXT NOT NULL AS (substr(id, 1, instr(id, '/') - 1)),
-    seq INTEGER NOT NULL,
-    status TEXT NOT NULL,
-    value TEXT NOT NULL,
-    due INTEGER,
-    writer TEXT NOT NULL,
-    changed INTEGER NOT NULL,
-    steps INTEGER NOT NULL,
-    state TEXT NOT NULL);
-  CREATE INDEX durable_actor_due ON durable_actor (due, id) WHERE due IS NOT NULL;
-  CREATE INDEX durable_actor_value ON durable_actor (type, status, value, id) WHERE status <> 'deleted';
-  CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
-  CREATE TABLE durable_history (
-    id TEXT, last INTEGER, steps TEXT NOT NULL, PRIMARY KEY (id, last)) WITHOUT ROWID;`,
-];
 
 /**
  * How long SQLite itself waits while another process writes, in ms. After that it would pause for up to 100 ms between two
@@ -101,84 +78,16 @@ class SqliteDatabase {
     return this.#run(text, ...values);
   }
 
-  append(batch: Columns): readonly boolean[] {
-    return this.#transaction(() =>
-      batch.id.map((id, index) => this.#append(id, batch, index))
-    );
+  append(rows: readonly AppendRow[]): readonly boolean[] {
+    return this.#transaction(() => appendAll(this.#run, rows, this.#history));
   }
 
-  /** Compares the numbers first, because `RETURNING` takes longer than another query. */
-  #append(id: string, batch: Columns, index: number): boolean {
-    const [known] = this.#run(
-      "SELECT rowid, seq, status, value, changed, steps FROM durable_actor WHERE id = ?",
-      id,
-    );
-    const seq = batch.seq[index]!;
-    if (seq !== (known?.seq ?? 0)) return false;
-
-    const status = batch.status[index]!;
-    const value = batch.value[index]!;
-    const stepCount = batch.stepCount[index]!;
-    const lastBefore = Number(known?.steps ?? 0);
-    const last = lastBefore + stepCount;
-    const others = [
-      seq + 1,
-      batch.state[index]!,
-      batch.due[index]!,
-      batch.writer[index]!,
-      batch.changed[index] ?? Number(known?.changed ?? Date.now()),
-      last,
-    ];
-    if (!known) {
-      this.#run(
-        `INSERT INTO durable_actor (seq, state, due, writer, changed, steps, status, value, id)
-          VALUES (?, ?, ?, ?, ?, ?, ?, ?, ?)`,
-        ...others,
-        status,
-        value,
-        id,
-      );
-    } else {
-      const update =
-        "UPDATE durable_actor SET seq = ?, state = ?, due = ?, writer = ?, changed = ?, steps = ?";
-      const row = Number(known.rowid);
-      // SQLite rewrites the index of each column that it sets, even to the same value.
-      if (known.status === status && known.value === value) {
-        this.#run(`${update} WHERE rowid = ?`, ...others, row);
-      } else {
-        this.#run(
-          `${update}, status = ?, value = ? WHERE rowid = ?`,
-          ...others,
-          status,
-          value,
-          row,
-        );
-      }
-    }
-    if (stepCount > 0 && this.#history > 0) {
-      this.#run(
-        "INSERT INTO durable_history VALUES (?, ?, ?)",
-        id,
-        last,
-        batch.steps[index]!,
-      );
-      this.#trim(id, lastBefore, last);
-    }
-    if (status === "deleted") {
-      this.#run("DELETE FROM durable_history WHERE id = ?", id);
-    }
-    return true;
+  endLease(id: string, renewals: number | null): boolean {
+    return this.#transaction(() => endLease(this.#run, id, renewals));
   }
 
-  /** Removes old steps, several at a time. */
-  #trim(id: string, lastBefore: number, last: number): void {
-    const atOnce = trimmedAtOnce(this.#history);
-    if (Math.floor(lastBefore / atOnce) === Math.floor(last / atOnce)) return;
-    this.#run(
-      "DELETE FROM durable_history WHERE id = ? AND last <= ?",
-      id,
-      last - this.#history,
-    );
+  poll(query: Poll): Polled {
+    return poll(this.#run, query);
   }
 
   close(): void {
@@ -186,12 +95,15 @@ class SqliteDatabase {
     this.#database = undefined;
   }
 
-  #run(text: string, ...values: readonly SqlValue[]): readonly Row[] {
+  readonly #run = (
+    text: string,
+    ...values: readonly SqlValue[]
+  ): readonly Row[] => {
     const statement = this.#statements.get(text) ??
       this.#database!.prepare(text);
     this.#statements.set(text, statement);
     return statement.all(...values);
-  }
+  };
 
   #transaction<T>(work: () => T): T {
     this.#run("BEGIN IMMEDIATE");

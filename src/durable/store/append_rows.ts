@@ -1,0 +1,69 @@
+/**
+ * Appends in the form in which stores write them.
+ *
+ * @module
+ */
+import type { Commit } from "../../ports/coordination.ts";
+import type { Append } from "../../ports/store.ts";
+
+/** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
+export class DataRefused extends Error {}
+
+/** An append as JSON for a database. */
+export interface AppendRow
+  extends
+    Partial<Commit>,
+    Pick<Append, "id" | "seq" | "status" | "value" | "writer"> {
+  /** Null if it stays as it is. */
+  readonly state: string | null;
+  readonly due: number | null;
+  readonly changed: number | null;
+  /** Number of steps. */
+  readonly count: number;
+  readonly steps: string;
+}
+
+export function rowOf(append: Append): AppendRow {
+  const { id, seq, state, status, value, writer, steps } = append;
+  const commit = commitOf(append);
+  return {
+    id,
+    seq,
+    state: commit?.keepsState ? null : state,
+    status,
+    value,
+    writer,
+    due: dueOf(append.dueAtMs),
+    changed: steps.length > 0 ? Math.floor(steps.at(-1)!.atMs) : null,
+    count: steps.length,
+    steps: JSON.stringify(
+      steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),
+    ),
+    ...commit,
+  };
+}
+
+/** A time that fits the column. A fraction of a millisecond is rounded up, so that a timer isn't early. */
+export function dueOf(dueAtMs: number | null): number | null {
+  if (dueAtMs === null) return null;
+  return Math.min(Math.max(0, Math.ceil(dueAtMs)), Number.MAX_SAFE_INTEGER);
+}
+
+/** The batches that nodes of this process are passing to `append`. */
+export const underWay: Set<readonly Append[]> = new Set();
+
+/**
+ * Returns the commit of an append, also if a subclass has copied only the other fields.
+ *
+ * @throws {TypeError} If it could be one of several.
+ */
+export function commitOf(append: Append): Commit | undefined {
+  if (append.commit) return append.commit;
+  const [original, other] = [...underWay].flat().filter((known) =>
+    known.id === append.id && known.seq === append.seq &&
+    known.writer === append.writer && known.status === append.status &&
+    known.dueAtMs === append.dueAtMs
+  );
+  if (!other) return original?.commit;
+  throw new TypeError(`Cannot store ${append.id}: pass on the field "commit"`);
+}

@@ -1,0 +1,54 @@
+/**
+ * The tables in SQLite. docs/internals/protocols.md describes them.
+ *
+ * @module
+ */
+
+/** Each entry changes the schema from the version before. Never edit one that was released. */
+export const migrations: readonly string[] = [
+  // The state is last, so that lists don't read it.
+  `CREATE TABLE durable_actor (
+    id TEXT PRIMARY KEY,
+    type TEXT NOT NULL AS (substr(id, 1, instr(id, '/') - 1)),
+    seq INTEGER NOT NULL,
+    status TEXT NOT NULL,
+    value TEXT NOT NULL,
+    due INTEGER,
+    writer TEXT NOT NULL,
+    changed INTEGER NOT NULL,
+    steps INTEGER NOT NULL,
+    state TEXT NOT NULL);
+  CREATE INDEX durable_actor_due ON durable_actor (due, id) WHERE due IS NOT NULL;
+  CREATE INDEX durable_actor_value ON durable_actor (type, status, value, id) WHERE status <> 'deleted';
+  CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
+  CREATE TABLE durable_history (
+    id TEXT, last INTEGER, steps TEXT NOT NULL, PRIMARY KEY (id, last)) WITHOUT ROWID;`,
+  // Running nodes of the first schema know no holders. The triggers refuse their appends, which don't set `checked`.
+  `ALTER TABLE durable_actor ADD holder TEXT;
+  ALTER TABLE durable_actor ADD lost INTEGER;
+  ALTER TABLE durable_actor ADD stamp TEXT;
+  ALTER TABLE durable_actor ADD checked INTEGER;
+  UPDATE durable_actor SET due = ${Number.MAX_SAFE_INTEGER} WHERE due > ${Number.MAX_SAFE_INTEGER};
+  UPDATE durable_actor SET due = 1 WHERE due < 0;
+  CREATE TABLE durable_lease (id TEXT PRIMARY KEY, renewals INTEGER NOT NULL, about TEXT NOT NULL) WITHOUT ROWID;
+  CREATE TABLE durable_inbox (
+    number INTEGER PRIMARY KEY,
+    recipient TEXT NOT NULL,
+    type TEXT NOT NULL AS (substr(recipient, 1, instr(recipient, '/') - 1)),
+    due INTEGER NOT NULL DEFAULT 0,
+    body TEXT NOT NULL);
+  CREATE INDEX durable_inbox_recipient ON durable_inbox (recipient, number);
+  CREATE INDEX durable_inbox_due ON durable_inbox (type, due, recipient);
+  CREATE TABLE durable_receipt (
+    id TEXT, key TEXT, n INTEGER NOT NULL, expires INTEGER, body TEXT, PRIMARY KEY (id, key));
+  CREATE INDEX durable_receipt_expires ON durable_receipt (expires) WHERE expires IS NOT NULL;
+  CREATE TABLE durable_relay (lease TEXT NOT NULL, body TEXT NOT NULL);
+  CREATE INDEX durable_relay_lease ON durable_relay (lease);
+  CREATE TABLE durable_change (number INTEGER PRIMARY KEY, at INTEGER NOT NULL, lease TEXT, ids TEXT NOT NULL);
+  ${
+    [["insert", "INSERT"], ["update", "UPDATE OF seq"]].map(([name, event]) =>
+      `CREATE TRIGGER durable_fence_${name} BEFORE ${event} ON durable_actor WHEN NEW.checked IS NOT NEW.seq
+      BEGIN SELECT RAISE(ABORT, 'a newer version of Rookery has migrated the tables'); END;`
+    ).join("\n")
+  }`,
+];
