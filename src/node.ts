@@ -9,7 +9,8 @@
  *     ├── actors          one_for_one, yours, which come and go at run time
  *     ├── topologies      one_for_one
  *     │   └── <topology>  rest_for_one: peers → socket → beacon
- *     └── http            REST and the inspector
+ *     ├── http            REST and the inspector
+ *     └── durable         one_for_one, with a store: store, lease, poller, scanner, cleaner
  *
  * @module
  */
@@ -37,8 +38,11 @@ import {
 } from "./topologies/tree.ts";
 import type { AnyActors } from "./api/actors.ts";
 import type { Node, NodeView, PeerView } from "./api/node.ts";
-import { ActorMethods } from "./durable/actor_methods.ts";
-import { NodeActors } from "./durable/node_actors.ts";
+import { NodeDurable } from "./durable/durable.ts";
+import type {
+  ClusterActors,
+  OwnActor,
+} from "./processes/typed/typed_actors.ts";
 import {
   type AnyRef,
   childOf,
@@ -107,6 +111,9 @@ export async function runNode(
     await node.overlays.addAll(settings.overlays ?? {}, {
       waits: resolved.wait_for_network,
     });
+    // A migration may take longer, and the store has time limits of its own.
+    world.clock.clearTimeout(deadline);
+    if (resolved.durable) await node.openStore();
     // The program may have aborted when it received the last event of the start.
     signal?.throwIfAborted();
     return node;
@@ -120,7 +127,7 @@ export async function runNode(
 }
 
 /** A running node with what is behind it. */
-export class RunningNode extends ActorMethods implements Node {
+export class RunningNode implements Node {
   readonly events: EventStream<NodeEvent>;
   readonly closed: Promise<void>;
   readonly overlays: RunningOverlays;
@@ -129,7 +136,9 @@ export class RunningNode extends ActorMethods implements Node {
   readonly startup: Startup;
   readonly #parts: NodeParts;
   readonly #http: NodeHttp;
-  readonly #processes: NodeProcesses<NodeActors>;
+  readonly #processes: NodeProcesses;
+  /** Set once the node knows its name, before anyone gets the node. */
+  #durable: NodeDurable | undefined;
   readonly #inspector: LazyInspector | undefined;
   readonly #tree: Tree;
   readonly #actorTree: ActorTree;
@@ -141,7 +150,6 @@ export class RunningNode extends ActorMethods implements Node {
     onEvent: (event: NodeEvent) => void,
     services: NodeServices,
   ) {
-    super();
     this.meter = new NodeMeter(given);
     const world = awake(this.meter.world);
     this.#parts = partsOf(settings, world);
@@ -175,13 +183,6 @@ export class RunningNode extends ActorMethods implements Node {
       connections,
       root: this.#tree.root,
       publish,
-      typed: (actors, dropped) =>
-        new NodeActors(actors, {
-          world,
-          settings: settings.durable,
-          dropped,
-          publish,
-        }),
       reported: (path, refusal) => this.startup.report(path, refusal),
       others: (access) =>
         this.#inspector ? [this.#inspector.child(access)] : [],
@@ -211,7 +212,7 @@ export class RunningNode extends ActorMethods implements Node {
         root: this.#tree.root,
         settings,
         crossings: (overlay) => this.overlays.crossings(overlay),
-        durable: () => this.#processes.typed.durable,
+        durable: () => this.#durable?.inspected,
         acceptsOf: (ref) => this.#processes.actors.access.acceptsOf(ref),
         flipDebug: (topology) => this.topologies.flipDebug(topology),
       })
@@ -255,7 +256,7 @@ export class RunningNode extends ActorMethods implements Node {
     this.closed.then(() => this.startup.fail(stopped), (error) => {
       this.events.end();
       this.startup.fail(error);
-      void this.#processes.typed?.close();
+      void this.#durable?.close(0);
     });
     lifecycle.subscribe((event, ref) => {
       for (const each of supervisionEvents(event)) this.#publish(each);
@@ -267,7 +268,12 @@ export class RunningNode extends ActorMethods implements Node {
     for (const spec of [{ id: "overlays", logic: overlays }, identity]) {
       root.send({ type: "child.start", spec });
     }
-    return this.startup.done.then(() => this.#processes.typed.open());
+    return this.startup.done;
+  }
+
+  /** Opens the store of durable actors, after `start`. */
+  openStore(): Promise<void> {
+    return this.#durable!.start();
   }
 
   peers(): readonly PeerView[] {
@@ -299,8 +305,49 @@ export class RunningNode extends ActorMethods implements Node {
     return this.#processes.actors;
   }
 
-  protected override get actors(): NodeActors {
-    return this.#processes.typed;
+  spawn(...given: Parameters<ClusterActors["spawn"]>): OwnActor {
+    return this.#processes.typed.spawn(...given);
+  }
+
+  actor(
+    target: Parameters<ClusterActors["actor"]>[0],
+    key?: string,
+  ): ReturnType<Node["actor"]> {
+    return key === undefined
+      ? this.#processes.typed.actor(target) as ReturnType<Node["actor"]>
+      : this.#durable!.actor(target, key);
+  }
+
+  host(...given: Parameters<NodeDurable["host"]>): void {
+    this.#durable!.host(...given);
+  }
+
+  group(name: string): ReturnType<Node["group"]> {
+    return this.#processes.typed.group(name);
+  }
+
+  pubsub(
+    ...given: Parameters<ClusterActors["pubsub"]>
+  ): ReturnType<ClusterActors["pubsub"]> {
+    return this.#processes.typed.pubsub(...given);
+  }
+
+  supervisor(
+    ...given: Parameters<ClusterActors["supervisor"]>
+  ): ReturnType<ClusterActors["supervisor"]> {
+    return this.#processes.typed.supervisor(...given);
+  }
+
+  functions(
+    ...given: Parameters<ClusterActors["functions"]>
+  ): ReturnType<ClusterActors["functions"]> {
+    return this.#processes.typed.functions(...given);
+  }
+
+  process(
+    ...given: Parameters<ClusterActors["process"]>
+  ): ReturnType<ClusterActors["process"]> {
+    return this.#processes.typed.process(...given);
   }
 
   async reconfigureHttp(settings?: HttpSettings): Promise<void> {
@@ -312,11 +359,10 @@ export class RunningNode extends ActorMethods implements Node {
   }
 
   async stop(): Promise<void> {
-    const drained = this.#processes.drain();
+    const { drain_ms } = this.#parts.settings;
+    const drained = this.#durable?.close(drain_ms, this.#processes.drain());
+    // With nothing to wait for, everything stops at once.
     if (drained) await drained;
-    // Without durable actors, everything stops at once.
-    const handedOver = this.#processes.typed?.close();
-    if (handedOver) await handedOver;
     this.overlays.leave();
     this.#tree.stop();
     this.overlays.end();
@@ -344,6 +390,14 @@ export class RunningNode extends ActorMethods implements Node {
       if (known === undefined || this.#name !== "") return;
       this.#name = known.node;
       this.#processes.start(known.node);
+      this.#durable = new NodeDurable({
+        ...this.#parts,
+        running: this.#processes.actors,
+        root: this.#tree.root,
+        dropped: this.#processes.dropped,
+        connect: (node) => this.#processes.connect(node),
+        publish: (notification) => this.#publish(notification),
+      });
       this.topologies.knownAs(known);
       this.#tree.root.send({ type: "child.start", spec: topologiesChild });
       this.#http.start();

@@ -29,21 +29,15 @@ export class Power {
 
   /** A store that answers only while the power is on. */
   store(store: DurableStore): DurableStore {
-    const whileOn = <Args extends unknown[], Answer>(
-      call: (...args: Args) => Promise<Answer>,
-    ) =>
-    (...args: Args): Promise<Answer> =>
-      this.#isOn ? call(...args) : new Promise(() => {});
-    return {
-      open: whileOn(() => store.open()),
-      load: whileOn((id) => store.load(id)),
-      append: whileOn((batch) => store.append(batch)),
-      due: whileOn((...query) => store.due(...query)),
-      list: whileOn((query) => store.list(query)),
-      counts: whileOn((type) => store.counts(type)),
-      history: whileOn((id, page) => store.history(id, page)),
-      done: whileOn((...query) => store.done(...query)),
-      [Symbol.asyncDispose]: () => Promise.resolve(),
-    };
+    return new Proxy(store, {
+      get: (_store, name: keyof DurableStore) => {
+        const member = store[name];
+        if (typeof member !== "function") return member;
+        return (...given: unknown[]): unknown =>
+          this.#isOn
+            ? Reflect.apply(member, store, given)
+            : new Promise(() => {});
+      },
+    });
   }
 }

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { StoreNotification } from "./durable_events.ts";
 import type { LifecycleEvent } from "../otp/mod.ts";
 import type { Endpoint } from "../ports/world.ts";
 import { reasonOf } from "../protocol/reason.ts";
@@ -25,6 +26,9 @@ export type NodeNotification =
     /** Names of the topologies. */
     readonly topologies: readonly string[];
   }
+  | StoreNotification
+  /** `stop()` waits up to `limitMs` for running work. The node isn't ready any more. */
+  | { readonly type: "node_draining"; readonly limitMs: number }
   /** The node has stopped. This is the last event. */
   | {
     readonly type: "node_stopped";

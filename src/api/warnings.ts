@@ -8,6 +8,7 @@ import { adviceFor, dropCauseOf, messageOf } from "../protocol/advice.ts";
 import { printable } from "../protocol/reason.ts";
 import type { NodeSettings } from "../protocol/settings/node.ts";
 import type { World } from "../ports/world.ts";
+import { lostLease } from "./durable_events.ts";
 import type { NodeEvent } from "./events.ts";
 
 /** Lines per minute. Other hosts can announce any number of nodes that don't exist. */
@@ -97,6 +98,14 @@ function stateOf(event: NodeEvent): State | undefined {
       return [`discovery in ${event.source}`, refusal(event)];
     case "nodes_discovered":
       return [`discovery in ${event.source}`, "works again", true];
+    case "store_failed":
+      return ["store", event.reason];
+    case "store_ready":
+      return ["store", "works again", true];
+    case "store_warning":
+      return ["durable actors", event.message];
+    case "lease_lost":
+      return ["lease", lostLease(event)];
     case "global_name_taken":
       return [`global name ${event.name}`, `${event.holder} has it`];
     case "connect_node_error":

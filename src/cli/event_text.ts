@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { lostLease } from "../api/durable_events.ts";
 import type { NodeEvent } from "../api/events.ts";
 import type { OverlayNotification } from "../api/overlay_events.ts";
 import { causeOf, dropCauseOf, messageOf } from "../protocol/advice.ts";
@@ -109,6 +110,20 @@ export function sentence(event: NodeEvent): string {
       return event.topologies.length === 0
         ? `${event.node} started`
         : `${event.node} started (${event.topologies.join(", ")})`;
+    case "store_opening":
+      return "opening the store";
+    case "store_ready":
+      return "the store works";
+    case "store_failed":
+      return `the store fails: ${event.reason}`;
+    case "store_warning":
+      return event.message;
+    case "lease_lost":
+      return lostLease(event);
+    case "lease_revoked":
+      return `revoked the lease of ${event.node}, so its work runs again`;
+    case "node_draining":
+      return `waiting up to ${event.limitMs} ms for running work`;
     case "node_stopped":
       return `${event.node} stopped`;
     case "topology_started":

@@ -29,3 +29,4 @@ export { PostgresStore } from "./store/postgres_store.ts";
 export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
 export type * from "../ports/store.ts";
 export type * from "../ports/coordination.ts";
+export type { StoreNotification } from "../api/durable_events.ts";

@@ -32,6 +32,12 @@ function update(event: NodeEvent, blockers: Set<string>): void {
   switch (event.type) {
     case "node_started":
       return void blockers.delete("node");
+    case "store_opening":
+    case "store_failed":
+      return void blockers.add("durable/store");
+    case "store_ready":
+      return void blockers.delete("durable/store");
+    case "node_draining":
     case "node_stopped":
       return void blockers.add("node");
     case "socket_bound":

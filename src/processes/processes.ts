@@ -30,24 +30,19 @@ import {
 import type { ProcessAccess } from "./access.ts";
 import type { ResolvedDistribution } from "../protocol/distribution/settings.ts";
 import { processesPath, RunningActors, unconnectedCreation } from "./actors.ts";
-import type { ClusterActors } from "./typed/typed_actors.ts";
+import { ClusterActors } from "./typed/typed_actors.ts";
 import { RunningDistribution } from "./cluster/distribution.ts";
 import { GlobalNames, globalNamesPort } from "./erlang/global_names.ts";
 import { drain } from "./drain.ts";
 import { Mesh } from "./cluster/mesh.ts";
 
-interface NodeProcessesParts<Typed> {
+interface NodeProcessesParts {
   readonly settings: Pick<ResolvedSettings, "distribution" | "drain_ms">;
   readonly world: World;
   readonly ambient: Ambient;
   /** Open connections of every protocol. */
   readonly connections: IncomingConnections;
   readonly root: AnyRef;
-  /** Creates the actors that other nodes call by name. `dropped` reports an event that got lost. */
-  readonly typed: (
-    actors: RunningActors,
-    dropped: MessagingHost["dropped"],
-  ) => Typed;
   /** Creates further actors that work with other nodes. */
   readonly others: (access: ProcessAccess) => readonly ChildSpec[];
   /** An actor of the distribution is ready, or the system refused it something. */
@@ -58,18 +53,20 @@ interface NodeProcessesParts<Typed> {
   readonly listenerFailed: (error: unknown) => void;
 }
 
-export class NodeProcesses<Typed extends ClusterActors> {
-  readonly #parts: NodeProcessesParts<Typed>;
+export class NodeProcesses {
+  readonly #parts: NodeProcessesParts;
   #distribution: RunningDistribution | undefined;
   /** Set by `start`, before anyone gets the node. */
   #actors!: RunningActors;
-  #typed!: Typed;
+  #typed!: ClusterActors;
+  /** Reports an event that got lost. */
+  dropped!: MessagingHost["dropped"];
   #drained: { readonly done: Promise<unknown> | undefined } | undefined;
   readonly #reports: Throttle;
   /** Dropped events for actors, by reason. */
   readonly #dropped = new Map<DropCode, number>();
 
-  constructor(parts: NodeProcessesParts<Typed>) {
+  constructor(parts: NodeProcessesParts) {
     this.#parts = parts;
     this.#reports = new Throttle(parts.world.clock);
   }
@@ -84,7 +81,7 @@ export class NodeProcesses<Typed extends ClusterActors> {
     return this.#actors;
   }
 
-  get typed(): Typed {
+  get typed(): ClusterActors {
     return this.#typed;
   }
 
@@ -121,7 +118,8 @@ export class NodeProcesses<Typed extends ClusterActors> {
       autoConnect: settings.distribution?.auto_connect,
       unreachable: () => parts?.store.dialing.failures() ?? [],
     });
-    this.#typed = this.#parts.typed(this.#actors, dropped);
+    this.#typed = new ClusterActors(this.#actors);
+    this.dropped = dropped;
     const { access } = this.#actors;
     const mesh = new Mesh({
       access,

@@ -67,7 +67,15 @@ export const layers: Readonly<Record<string, Layer>> = {
     packages: ["xstate"],
   },
   "durable": {
-    ours: ["processes", "api", "protocol", "wire"],
+    ours: [
+      "processes",
+      "actors",
+      "api",
+      "otp",
+      "protocol",
+      "wire",
+      "ports",
+    ],
     packages: ["xstate"],
   },
   // The generated bundles of the page.
@@ -98,7 +106,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "protocol",
       "wire",
     ],
-    packages: ["@valibot/to-json-schema", "xstate"],
+    packages: ["@valibot/to-json-schema"],
   },
   "http": {
     ours: [
@@ -208,6 +216,11 @@ export const exceptions: Readonly<
     ours: [],
     packages: ["node:process", "pg"],
     because: "it is the only file that uses the driver of PostgreSQL",
+  },
+  "src/durable/record/receipts.ts": {
+    ours: [],
+    packages: ["node:crypto"],
+    because: "a digest is a pure function of bytes",
   },
   "src/durable/store/sqlite_store.ts": {
     ours: [],

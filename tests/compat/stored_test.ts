@@ -39,8 +39,7 @@ for (const { name } of Deno.readDirSync(folder)) {
       await continueActors(t, name, `${temporary}/bank.db`);
     });
   } else if (name.endsWith(".pgdump")) {
-    // Known fault: f6ccb7d9 stored `senders` as an object, which is not read.
-    const ignore = needs("postgres") || name.startsWith("f6ccb7d9");
+    const ignore = needs("postgres");
     Deno.test(`the actors in ${name} continue`, { ignore }, async (t) => {
       await using server = await PostgresServer.start();
       const url = await server.newSchema();

@@ -52,11 +52,12 @@ Deno.test("a transaction has one append per actor, and large states have their o
   ]);
 });
 
-Deno.test("a failed transaction rejects its appends, and the next ones continue", async () => {
+Deno.test("an append that fails its transaction fails alone", async () => {
   const append = groupAppends(new Recorder(), limits);
   const first = [append(appendOf("order/a")), append(appendOf("order/bad"))];
   const error = { message: "disk full" };
-  await Promise.all(first.map((result) => assert.rejects(result, error)));
+  await assert.rejects(first[1]!, error);
+  assert.equal(await first[0], true);
   assert.equal(await append(appendOf("order/a")), true);
 });
 
@@ -64,7 +65,7 @@ Deno.test("text that a database can't store is refused before it fails a group",
   const store = new Recorder();
   const append = groupAppends(store, limits);
   for (const id of ["order/\0", "order/\ud800", "order"]) {
-    await assert.rejects(append(appendOf(id)), TypeError);
+    await assert.rejects(append(appendOf(id)), /Cannot store/);
   }
   assert.deepEqual(store.groups, []);
 });

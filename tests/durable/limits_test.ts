@@ -25,7 +25,7 @@ Deno.test("a reply that is too long to be stored is refused", async () => {
   assert.equal((await get(19_000) as string).length, 19_000);
 });
 
-Deno.test("an actor keeps the latest replies, up to 256 and a total length", async () => {
+Deno.test("an actor keeps its latest 256 replies, apart from its state", async () => {
   const world = new World();
   const machine = createMachine({
     id: "m",
@@ -50,12 +50,12 @@ Deno.test("an actor keeps the latest replies, up to 256 and a total length", asy
   for (let id = 1; id <= 300; id++) assert.equal(await get(id, 0), id);
   assert.equal(await get(300, 0), 300);
   assert.equal(await get(45, 0), 45);
-  assert.equal(await get(44, 0), 301);
+  assert.equal(await get(1, 0), 301);
 
   for (let id = 400; id < 420; id++) await get(id, 6_000);
   assert.equal(await get(419, 0), 321);
   const { state } = (await world.store.load("m/1"))!;
-  assert(state.length < 45_000, `the row has ${state.length} characters`);
+  assert(state.length < 1_000, `the row has ${state.length} characters`);
 });
 
 Deno.test("an actor can't send without end to actors that don't take it", async () => {

@@ -11,7 +11,14 @@ import { MemoryStore } from "../../src/durable/store/memory_store.ts";
 import type { Batch, Outcome } from "../../src/durable/record/message.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
-import { mortalClock, mortalStore, Ref, TestNode, type View } from "./world.ts";
+import {
+  intercepted,
+  mortalClock,
+  mortalStore,
+  Ref,
+  TestNode,
+  type View,
+} from "./world.ts";
 
 /** Breaks a safety rule in the store that a node sees, to check that the model notices. */
 export type Mutation = (store: MemoryStore) => DurableStore;
@@ -67,6 +74,7 @@ class Run {
   readonly #machine;
   /** Whether nothing fails any more. */
   #isCalm = false;
+  #started = 0;
 
   constructor(seed: number, mutation: Mutation) {
     this.#seed = seed;
@@ -85,16 +93,12 @@ class Run {
         if (this.#fails(0.04)) this.#delete(node);
         else this.#ask(node, `${this.#seed}.${++asked}`);
       }
-      if (step % 4 === 0) this.#scan();
       await this.#clock.advanceAsync(this.#below(600));
     }
     this.#isCalm = true;
     for (const { crash } of this.#nodes.values()) crash();
     for (const name of names) this.#start(name);
-    for (let round = 0; round < 30; round++) {
-      this.#scan();
-      await this.#clock.advanceAsync(2_000);
-    }
+    await this.#clock.advanceAsync(40_000);
     await this.#check();
     for (const { crash } of this.#nodes.values()) crash();
     return this.#wrong;
@@ -130,18 +134,13 @@ class Run {
     const found = this.#nodes.get(name);
     if (!found) return;
     this.#nodes.delete(name);
-    if (this.#fails(0.3)) void found.node.host.close();
-    else found.crash();
+    if (this.#fails(0.3)) {
+      void found.node.replica.drain().then(() => found.node.replica.close());
+    } else found.crash();
     this.#clock.setTimeout(() => {
       found.crash();
       if (!this.#nodes.has(name)) this.#start(name);
     }, 500 + this.#below(3_000));
-  }
-
-  #scan(): void {
-    for (const { node } of this.#nodes.values()) {
-      node.host.scan().catch(() => {});
-    }
   }
 
   #start(name: string): void {
@@ -151,11 +150,12 @@ class Run {
       clock: mortalClock(this.#clock, () => isUp),
       store: mortalStore(this.#flakyStore(), () => isUp),
       machines: [this.#machine],
-      nodes: () =>
-        this.#isCalm
-          ? [...this.#nodes.keys()]
-          : this.#views.get(name) ?? [name],
-      deliver: (to, batch) => this.#deliver(to, batch),
+      process: `${name}${++this.#started}`,
+      peers: () =>
+        (this.#isCalm ? names : this.#views.get(name) ?? []).flatMap((other) =>
+          this.#nodes.get(other)?.node ?? []
+        ),
+      deliver: (to, batch) => this.#deliver(to.name[0]!, batch),
     });
     this.#nodes.set(name, { node, crash: () => isUp = false });
   }
@@ -172,26 +172,20 @@ class Run {
 
   #flakyStore(): DurableStore {
     const store = this.#mutation(this.#store);
-    return Object.assign(Object.create(store) as DurableStore, {
-      load: async (id: string) => {
+    return intercepted(store, async (call, method, [batch]) => {
+      await this.#delay();
+      if (this.#fails(0.02)) throw new Error("Not stored");
+      const result = await call();
+      if (method === "append") {
+        this.#accepted.push(
+          ...(batch as Append[]).filter((_entry, at) =>
+            (result as boolean[])[at]
+          ),
+        );
         await this.#delay();
-        return await store.load(id);
-      },
-      due: async (beforeMs: number, limit: number) => {
-        await this.#delay();
-        return await store.due(beforeMs, limit);
-      },
-      append: async (batch: readonly Append[]) => {
-        await this.#delay();
-        if (this.#fails(0.02)) throw new Error("Not stored");
-        const accepted = await store.append(batch);
-        this.#accepted.push(...batch.filter((_entry, at) => accepted[at]));
-        await this.#delay();
-        if (this.#fails(0.02)) {
-          throw new Error("Stored, but the answer was lost");
-        }
-        return accepted;
-      },
+      }
+      if (this.#fails(0.02)) throw new Error("Stored, but the answer was lost");
+      return result;
     });
   }
 

@@ -6,7 +6,7 @@ import { type Mutation, violationsOf } from "./model.ts";
 
 scenario("durable actors lose nothing and do nothing twice", async (seed) => {
   assert.deepEqual(await violationsOf(seed), []);
-}, { count: 300 });
+}, { count: 300, known: [887417299] });
 
 /** Seeds within which the model must notice a broken rule. */
 const SEEDS_MAX = 200;
@@ -132,7 +132,7 @@ function changed(
 ): DurableStore {
   return new Proxy<DurableStore>(store, {
     get: (_store, key: keyof DurableStore) => {
-      const method = methods[key] ?? store[key];
+      const method = methods[key] ?? (store as DurableStore)[key];
       return typeof method === "function" ? method.bind(store) : method;
     },
   });

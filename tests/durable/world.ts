@@ -6,7 +6,12 @@
 import assert from "node:assert/strict";
 import type { AnyActorRef, AnyStateMachine } from "xstate";
 import type { HostedType } from "../../src/durable/machine/hosted_type.ts";
-import { DurableHost } from "../../src/durable/host/host.ts";
+import type { Links } from "../../src/durable/client/links.ts";
+import { Router } from "../../src/durable/client/router.ts";
+import { Replica } from "../../src/durable/replica.ts";
+import { durableChild } from "../../src/durable/tree.ts";
+import { startTree } from "../../src/otp/mod.ts";
+import type { DurableHost } from "../../src/durable/host/host.ts";
 import { MemoryStore } from "../../src/durable/store/memory_store.ts";
 import { versionOf } from "../../src/durable/machine/machine_version.ts";
 import { Mailer } from "../../src/durable/client/mail.ts";
@@ -14,10 +19,9 @@ import {
   type Batch,
   type Message,
   type Outcome,
-  partsOf,
   valueOf,
 } from "../../src/durable/record/message.ts";
-import type { Append, DurableStore } from "../../src/ports/store.ts";
+import type { DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
@@ -72,9 +76,14 @@ export interface NodeOptions {
   readonly clock: Clock;
   readonly machines: readonly AnyStateMachine[];
   readonly options?: TypeOptions;
-  /** Connected nodes that host the type of an actor, or this version of it. */
-  readonly nodes: (id: string, version?: string) => readonly string[];
-  readonly deliver: (node: string, batch: Batch) => Promise<readonly Outcome[]>;
+  /** Unique to this start of the node. */
+  readonly process: string;
+  /** The other nodes that it is connected to. */
+  readonly peers: () => readonly TestNode[];
+  readonly deliver: (
+    node: TestNode,
+    batch: Batch,
+  ) => Promise<readonly Outcome[]>;
   readonly report?: (text: string) => void;
 }
 
@@ -82,46 +91,68 @@ export interface NodeOptions {
 export class TestNode {
   readonly host: DurableHost;
   readonly mailer: Mailer;
-  /** Versions of the machines, by type. */
-  readonly versions = new Map<string, string>();
-  readonly #name: string;
+  readonly replica: Replica;
+  readonly name: string;
+  readonly process: string;
   #n = 0;
-  static #started = 0;
 
-  constructor(
-    { name, store, clock, machines, options, nodes, deliver, report }:
-      NodeOptions,
-  ) {
-    this.#name = `${name}:${++TestNode.#started}`;
-    const deliverTo = (node: string, batch: Batch) =>
-      node === name ? this.host.receive(batch) : deliver(node, batch);
-    this.mailer = new Mailer({
-      clock,
-      hostsOf: nodes,
-      deliver: deliverTo,
-    });
-    this.host = new DurableHost({
-      node: name,
-      random: new SeededRandom(this.#name),
-      clock,
+  constructor(given: NodeOptions) {
+    const { process, store, clock, machines, options, peers, deliver, report } =
+      given;
+    const node = this.name = `${given.name}@test`;
+    this.process = process;
+    const all = () => [...new Set([this, ...peers()])];
+    const hosting = (type: string, version?: string) =>
+      all().filter(({ host }) =>
+        host.types.has(type) &&
+        [undefined, host.types.get(type)!.version].includes(version)
+      );
+    const links: Links = {
+      node,
+      hostsOf: (type, version) =>
+        hosting(type, version).map(({ name }) => name),
+      takersOf: (type) =>
+        hosting(type).filter(({ host }) => host.isTaking).map(({ name }) =>
+          name
+        ),
+      offer: () => {},
+      nodeOf: (process) => all().find((peer) => peer.process === process)?.name,
+      hasEnded: () => Promise.resolve(false),
+      deliver: (to, batch) =>
+        deliver(all().find(({ name }) => name === to)!, batch),
+    };
+    const router = new Router(links, () => this.replica);
+    this.mailer = new Mailer(clock, router);
+    this.replica = new Replica({
+      process,
       store,
-      references,
-      stateBytesMax: 20_000,
-      hostsOf: nodes,
-      deliver: deliverTo,
-      durableIdOf: (target) =>
-        target instanceof Ref ? target.durableId : undefined,
-      post: (from, { to, n, event }, done) => {
-        const message = { n, event, isRequest: false };
-        this.mailer.send({ from, to, message, timeoutMs: Infinity, done });
+      leaseMs: 5_000,
+      links,
+      router,
+      mailer: this.mailer,
+      open: () => Promise.resolve(),
+      publish: () => {},
+      services: {
+        node,
+        clock,
+        random: new SeededRandom(process),
+        references,
+        stateBytesMax: 20_000,
+        durableIdOf: (target) =>
+          target instanceof Ref ? target.durableId : undefined,
+        refused: () => {},
+        report: (id, { type, error }) => report?.(`${type} ${id}: ${error}`),
       },
-      report: (id, { type, error }) => report?.(`${type} ${id}: ${error}`),
     });
+    this.host = this.replica.host;
     for (const machine of machines) {
-      const version = versionOf(machine);
-      this.versions.set(machine.id, version);
-      this.host.add(machine.id, { ...options, machine, version });
+      this.replica.add(machine.id, {
+        ...options,
+        machine,
+        version: versionOf(machine),
+      });
     }
+    startTree(durableChild(this.replica).logic, { clock });
   }
 
   /** Resolves to the reply or the snapshot after the event. */
@@ -158,7 +189,7 @@ export class TestNode {
         const { code } = outcome;
         reject(code === "error" ? error : new Error(`${code}: ${error}`));
       };
-      const from = this.#name;
+      const from = this.process;
       this.mailer.send({ from, to, message, timeoutMs: 15_000, done });
     });
   }
@@ -192,13 +223,25 @@ export function mortalStore(
       if (!isUp()) await never;
     }
   };
-  return Object.assign(Object.create(store) as DurableStore, {
-    load: (id: string) => call(() => store.load(id)),
-    append: (batch: readonly Append[]) => call(() => store.append(batch)),
-    due: (beforeMs: number, limit: number) =>
-      call(() => store.due(beforeMs, limit)),
-    done: (type: string, beforeMs: number, limit: number) =>
-      call(() => store.done(type, beforeMs, limit)),
+  return intercepted(store, call);
+}
+
+/** A store whose calls all pass through `around`. */
+export function intercepted(
+  store: DurableStore,
+  around: (
+    call: () => Promise<unknown>,
+    method: keyof DurableStore,
+    given: unknown[],
+  ) => Promise<unknown>,
+): DurableStore {
+  return new Proxy(store, {
+    get: (_store, name: keyof DurableStore) => {
+      const member = store[name];
+      if (typeof member !== "function") return member;
+      return (...given: unknown[]) =>
+        around(() => Reflect.apply(member, store, given), name, given);
+    },
   });
 }
 
@@ -221,12 +264,9 @@ export class World {
       ...(options && { options }),
       store: mortalStore(this.store, () => isUp),
       clock: mortalClock(this.clock, () => isUp),
-      nodes: (id, version) =>
-        [...this.#nodes].filter(([, { versions }]) => {
-          const hosted = versions.get(partsOf(id)[0]);
-          return hosted !== undefined && (version ?? hosted) === hosted;
-        }).map(([name]) => name),
-      deliver: (to, batch) => this.#nodes.get(to)!.host.receive(batch),
+      process: `${name}${this.#crashes.size}`,
+      peers: () => [...this.#nodes.values()],
+      deliver: (to, batch) => to.host.receive(batch),
       report: (text) => this.reports.push(text),
     });
     this.#nodes.set(name, node);
@@ -236,22 +276,18 @@ export class World {
 
   readonly #crashes = new Map<TestNode, () => void>();
 
-  /** Ends a node as `kill -9` does. */
+  /** Ends a node as `kill -9` does, but without the wait for its lease. */
   crash(node: TestNode): void {
     this.#crashes.get(node)!();
+    void this.store.endLease(node.replica.lease.id);
     for (const [name, other] of this.#nodes) {
       if (other === node) this.#nodes.delete(name);
+      else other.replica.linksChanged();
     }
   }
 
-  /** All nodes look for actors that are due, and time passes. */
-  async pass(ms: number): Promise<void> {
-    const endMs = this.clock.nowMs() + ms;
-    while (this.clock.nowMs() < endMs) {
-      for (const { host } of this.#nodes.values()) void host.scan();
-      const stepMs = Math.min(2_000, endMs - this.clock.nowMs());
-      await this.clock.advanceAsync(stepMs);
-    }
+  pass(ms: number): Promise<void> {
+    return this.clock.advanceAsync(ms);
   }
 
   settle<Value>(work: Promise<Value>): Promise<Value> {

@@ -93,7 +93,7 @@ async function runPlain(
   return expected;
 }
 
-const settings = { topologies: {}, warnings: false } as const;
+const settings = { topologies: {}, warnings: false, drain_ms: 0 } as const;
 
 export async function compareSpawned(
   plan: Plan,

@@ -88,6 +88,8 @@ function levelOf(event: NodeEvent): LogEntry["level"] {
       return expectedDrops.includes(event.reason) ? "debug" : "warning";
     case "actor_crashed":
     case "actor_suspended":
+    case "lease_lost":
+    case "store_failed":
     case "listener_failed":
     case "supervisor_gave_up":
       return "error";
@@ -107,6 +109,8 @@ function levelOf(event: NodeEvent): LogEntry["level"] {
     case "sender_limited":
     case "overlay_socket_refused":
     case "overlay_warning":
+    case "lease_revoked":
+    case "store_warning":
     case "peer_silent":
     case "socket_refused":
       return "warning";

@@ -24,6 +24,9 @@ import {
   type References,
 } from "../../wire/values/encode.ts";
 import type { Mailer, MailFailure } from "./mail.ts";
+import type { Router } from "./router.ts";
+import { REPEAT_MS_MAX } from "../record/receipts.ts";
+import { storeReason } from "../store/health.ts";
 import {
   type Message,
   type Outcome,
@@ -34,9 +37,18 @@ import {
 /** Default time limit, in ms. It covers the time in which a vanished node is noticed. */
 const ASK_MS = 10_000;
 
+/** How long another node keeps a request for the next snapshot, in ms. It grows while nothing changes. */
+const WATCH_MS = 20_000, WATCH_MS_MAX = 320_000;
+
+/** Time until a failed request for the next snapshot is made again, in ms. */
+const REWATCH_MS = 100;
+
 /** Shared by all durable handles of a node. */
 export interface DurableHandles {
   readonly mailer: Mailer;
+  readonly router: Router;
+  /** Why the store of this node fails, if it does. */
+  readonly storeError: () => unknown;
   readonly references: References;
   readonly nowMs: () => number;
   /** Unique to this run of the node. */
@@ -152,20 +164,31 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     return this.#valueOf(outcome);
   }
 
-  /** Resolves to the next snapshot; to undefined if there is none for a while. */
+  /** Resolves to the next snapshot; to undefined if it must be read. */
   async #after(
     seq: number,
     endMs: number,
     signal?: AbortSignal,
   ): Promise<Versioned | undefined> {
-    const timeoutMs = Math.min(ASK_MS, endMs - this.#handles.nowMs());
-    if (timeoutMs <= 0) return undefined;
-    const options = { timeoutMs, ...(signal && { signal }) };
-    const message = { n: this.#handles.next(), control: "watch", seq } as const;
-    const outcome = await new Promise<Outcome>((resolve, reject) =>
-      this.#request(message, "its snapshot", options, resolve, reject)
-    );
-    return outcome.type === "done" ? undefined : this.#valueOf(outcome);
+    const { router, mailer, nowMs } = this.#handles;
+    for (
+      let remoteMs = WATCH_MS;
+      nowMs() < endMs;
+      remoteMs = Math.min(remoteMs * 4, WATCH_MS_MAX)
+    ) {
+      signal?.throwIfAborted();
+      const watch = { seq, leftMs: endMs - nowMs(), remoteMs, signal };
+      // The read that follows finds another node, or fails with the reason.
+      const outcome = await router.watch(this.name, watch).catch(() =>
+        undefined
+      );
+      signal?.throwIfAborted();
+      if (outcome?.type === "snapshot") return this.#valueOf(outcome);
+      if (outcome?.type !== "done") {
+        await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
+      } else if (outcome.isUnchanged) continue;
+      break;
+    }
   }
 
   #valueOf(outcome: Outcome): Versioned {
@@ -209,16 +232,20 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     };
     signal?.addEventListener("abort", abort, { once: true });
     cancel = mailer.send({
-      // A reader that waits must not delay the sender's other messages.
-      from: "seq" in message ? `${sender}.${message.n}` : sender,
+      from: sender,
       to: this.name,
       message,
-      timeoutMs,
-      done: (outcome) => {
+      timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),
+      done: (outcome, cause) => {
         signal?.removeEventListener("abort", abort);
         try {
           if (typeof outcome === "string" || outcome.type === "failure") {
-            throw this.#errorOf(outcome, subject, timeoutMs);
+            throw this.#errorOf(
+              outcome,
+              subject,
+              timeoutMs,
+              cause ?? this.#handles.storeError(),
+            );
           }
           resolve(outcome);
         } catch (error) {
@@ -232,21 +259,30 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     outcome: MailFailure | Outcome & { readonly type: "failure" },
     subject: string,
     timeoutMs: number,
+    cause: unknown,
   ): Error {
     const { name, target: { type } } = this;
     const { unreachable } = this.#handles;
+    const why = cause === undefined
+      ? ""
+      : `. The store fails: ${storeReason(cause)}`;
+    const options = cause === undefined ? undefined : { cause };
     if (outcome === "timeout") {
       return new ActorError(
-        `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it`,
+        `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it${why}`,
         "timeout",
+        undefined,
+        options,
       );
     }
     if (outcome === "noproc") {
       return new ActorError(
         `No connected node hosts ${type} (waited ${timeoutMs} ms)${
           textOf(unreachable())
-        }`,
+        }${why}`,
         "noproc",
+        undefined,
+        options,
       );
     }
     const isFailure = typeof outcome === "object";

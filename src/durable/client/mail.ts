@@ -5,9 +5,9 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
-import type { Batch, Message, Outcome } from "../record/message.ts";
+import type { Message, Outcome } from "../record/message.ts";
 import { Pauses } from "./pauses.ts";
-import { ownerOf } from "./placement.ts";
+import { ATTEMPT_MS, type Router } from "./router.ts";
 
 /** Messages of one sender that wait for one actor. */
 const WAITING_MAX = 1_024;
@@ -16,13 +16,10 @@ const WAITING_MAX = 1_024;
 const BATCH_MAX = 256;
 
 /** Time between two attempts, in ms. It doubles each time, up to the maximum. */
-const RETRY_MS = 10, RETRY_MS_MAX = 1_000;
+const RETRY_MS = 10, RETRY_MS_MAX = 250, OUTBOX_MS_MAX = 1_000;
 
 /** Time between two searches for messages that have waited too long, in ms. A time limit is up to twice as much late. */
 const SWEEP_MS = 100;
-
-/** How long an attempt may take, in ms. */
-const ATTEMPT_MS = 5_000;
 
 /** Time until a message from an outbox is sent to a parked actor again, in ms. */
 const PARKED_MS = 30_000;
@@ -36,16 +33,8 @@ export interface Mail {
   readonly message: Message;
   /** How long to try, in ms; `Infinity` for messages from an outbox. */
   readonly timeoutMs: number;
-  /** Receives the outcome, once. */
-  readonly done: (outcome: Outcome | MailFailure) => void;
-}
-
-export interface MailHost {
-  readonly clock: Clock;
-  /** Connected nodes that host the type of an actor. */
-  hostsOf(id: string): readonly string[];
-  /** Rejects if the messages must be sent again. */
-  deliver(node: string, batch: Batch): Promise<readonly Outcome[]>;
+  /** Receives the outcome, once. `cause` is why the store failed in an earlier attempt. */
+  readonly done: (outcome: Outcome | MailFailure, cause?: unknown) => void;
 }
 
 interface Waiting {
@@ -53,6 +42,10 @@ interface Waiting {
   /** Set when its lane is next looked at, because reading the clock for each message takes time. */
   untilMs: number | undefined;
   isSettled: boolean;
+  /** Whether it may have reached the actor. */
+  wasSent: boolean;
+  cause?: unknown;
+  onSettled?: () => void;
 }
 
 /** Messages of one sender that wait for one actor. */
@@ -65,21 +58,51 @@ interface Lane {
 }
 
 export class Mailer {
-  readonly #host: MailHost;
+  readonly #clock: Clock;
+  readonly #router: Router;
   /** By sender and recipient. */
   readonly #lanes = new Map<string, Lane>();
   readonly #pauses: Pauses;
   #sweeping: unknown;
   #isClosed = false;
 
-  constructor(host: MailHost) {
-    this.#host = host;
-    this.#pauses = new Pauses(host.clock);
+  constructor(clock: Clock, router: Router) {
+    this.#clock = clock;
+    this.#router = router;
+    this.#pauses = new Pauses(clock);
+  }
+
+  get isIdle(): boolean {
+    return this.#lanes.size === 0;
+  }
+
+  /** Resolves after a pause between attempts, or earlier if there is a reason to try again. */
+  pause(ms: number): Promise<void> {
+    return this.#pauses.start(ms).over;
+  }
+
+  /** Resolves once the messages that callers have sent so far are answered, as far as something hosts their actors. */
+  async flush(): Promise<void> {
+    const open = [...this.#lanes.values()].flatMap(({ waiting }) => waiting)
+      .filter(({ isSettled, mail }) =>
+        !isSettled && mail.timeoutMs < Infinity &&
+        this.#router.entryOf(mail.to) !== undefined
+      );
+    await Promise.all(
+      open.map((waiting) =>
+        new Promise<void>((resolve) => waiting.onSettled = resolve)
+      ),
+    );
   }
 
   /** Sends a message. Returns a function that stops waiting for its outcome. */
   send(mail: Mail): () => void {
-    const waiting: Waiting = { mail, untilMs: undefined, isSettled: false };
+    const waiting: Waiting = {
+      mail,
+      untilMs: undefined,
+      isSettled: false,
+      wasSent: false,
+    };
     const cancel = () => this.#settle(waiting);
     const key = `${mail.from} ${mail.to}`;
     const lane = this.#lanes.get(key);
@@ -107,7 +130,7 @@ export class Mailer {
 
   close(): void {
     this.#isClosed = true;
-    this.#host.clock.clearTimeout(this.#sweeping);
+    this.#clock.clearTimeout(this.#sweeping);
     this.#pauses.close();
     for (const { waiting } of this.#lanes.values()) {
       for (const message of waiting) this.#settle(message, "closed");
@@ -117,18 +140,19 @@ export class Mailer {
   #settle(waiting: Waiting, outcome?: Outcome | MailFailure): void {
     if (waiting.isSettled) return;
     waiting.isSettled = true;
-    if (outcome !== undefined) waiting.mail.done(outcome);
+    if (outcome !== undefined) waiting.mail.done(outcome, waiting.cause);
+    waiting.onSettled?.();
   }
 
   #sweepLater(): void {
-    this.#sweeping ??= this.#host.clock.setTimeout(this.#sweep, SWEEP_MS);
+    this.#sweeping ??= this.#clock.setTimeout(this.#sweep, SWEEP_MS);
   }
 
   /** Ends attempts and messages that take too long. Goes on as long as there are any that can. */
   readonly #sweep = () => {
     this.#sweeping = undefined;
     if (this.#isClosed) return;
-    const nowMs = this.#host.clock.nowMs();
+    const nowMs = this.#clock.nowMs();
     let isNeeded = false;
     for (const lane of this.#lanes.values()) {
       this.#expire(lane, nowMs);
@@ -145,7 +169,8 @@ export class Mailer {
       const { timeoutMs, to } = waiting.mail;
       waiting.untilMs ??= nowMs + timeoutMs;
       if (waiting.untilMs > nowMs) continue;
-      const isHosted = this.#host.hostsOf(to).length > 0;
+      const isHosted = waiting.wasSent ||
+        this.#router.entryOf(to) !== undefined;
       this.#settle(waiting, isHosted ? "timeout" : "noproc");
     }
     lane.waiting = lane.waiting.filter(({ isSettled }) => !isSettled);
@@ -158,13 +183,16 @@ export class Mailer {
     let pauseMs = 0;
     while (!this.#isClosed) {
       if (pauseMs > 0) await this.#pauses.start(pauseMs).over;
-      const nowMs = this.#host.clock.nowMs();
+      const nowMs = this.#clock.nowMs();
       this.#expire(lane, nowMs);
       if (lane.waiting.length === 0) break;
       const batch = lane.waiting.slice(0, BATCH_MAX);
       const outcomes = await this.#attempt(lane, batch, nowMs + ATTEMPT_MS);
       if (!outcomes) {
-        pauseMs = Math.min(Math.max(RETRY_MS, pauseMs * 2), RETRY_MS_MAX);
+        pauseMs = Math.min(
+          Math.max(RETRY_MS, pauseMs * 2),
+          batch[0]!.mail.timeoutMs < Infinity ? RETRY_MS_MAX : OUTBOX_MS_MAX,
+        );
         continue;
       }
       pauseMs = 0;
@@ -187,15 +215,27 @@ export class Mailer {
     untilMs: number,
   ): Promise<readonly Outcome[] | undefined> {
     const { to, from } = batch[0]!.mail;
-    const node = ownerOf(to, this.#host.hostsOf(to));
+    const node = this.#router.entryOf(to);
     if (node === undefined) return undefined;
     const messages = batch.map(({ mail }) => mail.message);
+    const isRepeated = batch[0]!.wasSent;
+    for (const waiting of batch) waiting.wasSent = true;
     const outcomes = await new Promise<readonly Outcome[] | undefined>(
       (resolve) => {
         const giveUp = () => resolve(undefined);
         lane.attempt = { untilMs, giveUp };
         this.#sweepLater();
-        this.#host.deliver(node, { to, from, messages }).then(resolve, giveUp);
+        this.#router.deliver(node, {
+          to,
+          from,
+          messages,
+          ...(isRepeated && { isRepeated }),
+        }).then(resolve, ({ cause }: Error) => {
+          if (cause !== undefined) {
+            for (const waiting of lane.waiting) waiting.cause = cause;
+          }
+          giveUp();
+        });
       },
     );
     lane.attempt = undefined;

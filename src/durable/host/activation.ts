@@ -1,39 +1,102 @@
 /**
- * Runs one durable actor on this node: takes waiting messages as a batch, stores the new state, and only then performs
- * effects and answers.
+ * Runs one durable actor on this node: takes what waits as a batch, stores the new state, and only then performs effects and
+ * answers.
  *
- * Other nodes may run the same actor at the same time. The store accepts only one of them, and the others stop.
+ * Several nodes may run an actor without work at the same time: the store accepts one append for each state, and the others
+ * load the result. Work starts only after an append has made this process the holder, and nobody else can append then.
  *
  * @module
  */
+import type { Address } from "../client/links.ts";
 import type { Run } from "../machine/run.ts";
-import type { ActivationHost } from "./activation_host.ts";
-import { Inbox, type Item, OpenBatch } from "./inbox.ts";
-import { LoadedActor } from "./loaded_actor.ts";
 import { type Batch, type Outcome, TryAgain } from "../record/message.ts";
-import type { Append, StoredActor } from "../../ports/store.ts";
-import { Watchers } from "./watchers.ts";
+import { failure } from "../record/replies.ts";
+import { DataRefused } from "../store/append_rows.ts";
+import { type Committed, INBOX_PAGE } from "../store/store_access.ts";
+import type { ActivationHost, Problem } from "./activation_host.ts";
+import { ActorRow, type RowUser } from "./actor_row.ts";
+import { Claim } from "./claim.ts";
+import { LoadedActor } from "./loaded_actor.ts";
+import { Outbox } from "./outbox.ts";
+import {
+  consumedBy,
+  isAsked,
+  type Item,
+  letterOf,
+  OpenBatch,
+  Queue,
+  wantedBy,
+} from "./queue.ts";
 
-export class Activation {
+/** Lost races in a row after which messages go to the process that keeps winning. */
+const CONFLICTS_MAX = 2;
+
+/** Longest sleep, in ms. Timers of runtimes overflow after 24 days. */
+const SLEEP_MS_MAX = 24 * 3_600_000;
+
+/** Another process runs the actor. */
+export class Elsewhere extends TryAgain {
+  readonly address: Address;
+  readonly isHolder: boolean;
+
+  constructor(address: Address, isHolder: boolean) {
+    super("Another process runs the actor");
+    this.address = address;
+    this.isHolder = isHolder;
+  }
+}
+
+/** What to store, and what to report once that is done. */
+interface Step {
+  readonly next: Committed | undefined;
+  readonly problem?: Problem | undefined;
+}
+
+export class Activation implements RowUser {
   readonly #id: string;
   readonly #host: ActivationHost;
-  readonly #inbox = new Inbox();
+  readonly #queue = new Queue();
+  readonly #row: ActorRow;
+  readonly #claim: Claim;
+  readonly #outbox: Outbox;
   #actor!: LoadedActor;
-  #stored: StoredActor | undefined;
   #running = new Map<string, Run>();
-  readonly #watchers: Watchers;
-  /** Number of the last message from the outbox that was posted. */
-  #posted = 0;
-  readonly #loaded = Promise.withResolvers<void>();
-  #hasEnded = false;
-  /** Whether it has worked since the last `tidy`. */
-  #isInUse = true;
-  #wake = () => {};
+  /** The items of the current turn. */
+  #taken: readonly Item[] = [];
+  /** Whether its inbox in the store may have events. */
+  #hasMail = false;
+  /** Whether someone else may have written to it. */
+  #isDoubted = false;
+  /** Whether the state was read after everything that waits had arrived. */
+  #isFresh = false;
+  /** Whether the previous turn was for timers, so that the next one is for messages. */
+  #wasDue = false;
+  #conflicts = 0;
+  /** Why the next append parks it. */
+  #verdict: Error | undefined;
+  /** Calls of `tidy` until it leaves the memory. Only callers keep it there. */
+  #credit = 0;
+  #resting: { readonly untilMs: number; wake(): void } | undefined;
+  /** Resolves at the end of a turn. */
+  #turned: PromiseWithResolvers<void> | undefined;
+  #handedOver: PromiseWithResolvers<void> | undefined;
+  isAbandoned = false;
+  hasEnded = false;
 
   constructor(id: string, host: ActivationHost) {
     this.#id = id;
     this.#host = host;
-    this.#watchers = new Watchers(host.clock, () => this.nudge());
+    this.#row = new ActorRow(id, host, this);
+    this.#claim = new Claim(host);
+    this.#outbox = new Outbox(
+      id,
+      host,
+      (confirmed) => this.#add({ confirmed }),
+    );
+  }
+
+  get isHeld(): boolean {
+    return this.#claim.isHeld;
   }
 
   /**
@@ -42,243 +105,441 @@ export class Activation {
    * @throws {TryAgain} If they must be sent again.
    * @throws {Error} If the stored state can't be restored.
    */
-  receive(
-    { from, messages }: Pick<Batch, "from" | "messages">,
-  ): Promise<readonly Outcome[]> {
-    const batch = new OpenBatch({ from, messages });
-    messages.forEach((message, at) => {
-      if ("seq" in message) {
-        void this.#watch(message.seq)
-          .then((outcome) => batch.settle(at, outcome));
-      } else if (this.#inbox.isFull || this.#hasEnded) {
-        batch.fail(new TryAgain("Too many messages wait"));
-      } else this.#add({ message, batch, at, slot: undefined });
-    });
+  receive(given: Batch): Promise<readonly Outcome[]> {
+    if (this.#row.failure) return Promise.reject(this.#row.failure);
+    if (this.#queue.isFull) {
+      return Promise.reject(new TryAgain("Too many messages wait"));
+    }
+    const batch = new OpenBatch(given);
+    this.#credit = 2;
+    this.#isFresh = false;
+    // The process that passed it on can't take the events in the inbox either.
+    if (given.isFinal) this.#hasMail = true;
+    given.messages.forEach((message, at) =>
+      this.#add({ message, batch, at, slot: undefined })
+    );
     return batch.outcomes;
   }
 
-  /** Ends it if it has nothing to do. */
-  nudge(): void {
-    this.#wake();
+  /** Looks at the store: at the inbox, or else for a newer state. Resolves after the next turn. */
+  wake(hasMail: boolean): Promise<void> | undefined {
+    if (hasMail) this.#hasMail = true;
+    else this.#isDoubted = true;
+    this.#isFresh = false;
+    this.#resting?.wake();
+    return this.#row.failure
+      ? undefined
+      : (this.#turned ??= Promise.withResolvers()).promise;
   }
 
-  /** Ends it if it hasn't worked since the last call. */
+  /** Whether it continues by itself at this time. */
+  knowsOf(dueAtMs: number): boolean {
+    return !this.#resting || this.#resting.untilMs <= dueAtMs;
+  }
+
+  /** The stored snapshot, if that is at hand and newer. */
+  viewAfter(seq: number): Outcome | undefined {
+    return this.#resting && this.#row.seq > seq
+      ? this.#actor.view()
+      : undefined;
+  }
+
+  /** Ends it if nobody has called it for a while. */
   tidy(): void {
-    if (!this.#isInUse) this.nudge();
-    this.#isInUse = false;
+    if (--this.#credit <= 0 && !this.isHeld) this.#resting?.wake();
   }
 
-  /** Stops if its work is for a state that another process has replaced. */
-  check(): void {
-    if (!this.#actor?.isBusy) return;
-    const messages = [{ n: 0, control: "snapshot" }] as const;
-    this.receive({ from: "", messages }).catch(() => {});
+  /** Resolves once it holds nothing any more. The host must be draining. */
+  drain(): Promise<void> | undefined {
+    this.#resting?.wake();
+    return this.hasEnded
+      ? undefined
+      : (this.#handedOver ??= Promise.withResolvers()).promise;
+  }
+
+  /** Stops its work at once, and ends after the call of the store that is under way. */
+  abandon(): void {
+    this.isAbandoned = true;
+    this.#stopWork();
+    this.#resting?.wake();
+  }
+
+  stalled(error: TryAgain): void {
+    for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
+      if (isAsked(item)) item.batch.fail(error);
+    }
+    this.#endTurn();
   }
 
   /**
-   * Runs the actor until it has nothing to do, or another node does. Returns when it must continue by itself, by the wall
+   * Runs the actor until it has nothing to do, or another process does. Returns when it must continue by itself, by the wall
    * clock.
    *
-   * @throws {TryAgain} If another node has written to the actor, or the store failed.
+   * @throws {TryAgain} If another process runs the actor, or the store failed.
    * @throws {Error} If the stored state can't be restored.
    */
   async run(): Promise<number> {
-    let reason: unknown = new TryAgain("The actor is not in memory any more");
     try {
-      this.#stored = await again(this.#host.load(this.#id));
-      this.#restore();
-      this.#release();
-      this.#loaded.resolve();
-      do await this.#turn(); while (
-        !this.#host.isClosing && (this.#hasWork || await this.#rest())
-      );
-      return this.#actor.nextDueAtMs;
-    } catch (error) {
-      throw reason = error;
-    } finally {
-      this.#end(reason);
-    }
-  }
-
-  get #isDue(): boolean {
-    const { nextDueAtMs } = this.#actor;
-    return nextDueAtMs < Infinity &&
-      nextDueAtMs <= this.#host.clock.wallMs();
-  }
-
-  get #hasWork(): boolean {
-    return !this.#inbox.isEmpty || this.#isDue;
-  }
-
-  async #watch(seq: number): Promise<Outcome> {
-    await this.#loaded.promise;
-    if (this.#hasEnded) return { type: "done" };
-    const isNew = this.#stored !== undefined && this.#stored.seq > seq;
-    if (isNew && !this.#actor.isChanged) return this.#actor.view();
-    return await this.#watchers.wait();
-  }
-
-  #add(item: Item): void {
-    this.#inbox.add(item);
-    this.#wake();
-  }
-
-  /** Processes what is due, or else a batch of messages. */
-  async #turn(): Promise<void> {
-    const isDue = this.#isDue;
-    const items = isDue ? [] : this.#inbox.take();
-    try {
-      const step = this.#process(items, isDue);
-      if (!step) return this.#inbox.separate(items);
-      if (step.next) await this.#append(step.next);
-      else if (items.length > 0) await this.#checkSeq();
-      for (const item of items) {
-        if ("message" in item) item.batch.settle(item.at, item.slot!.outcome);
+      // The cause of the activation arrives first.
+      await Promise.resolve();
+      this.#isFresh = true;
+      await this.#row.load();
+      this.#adopt();
+      while (!this.isAbandoned) {
+        this.#leaveIfDrained();
+        if (this.#hasWork) await this.#turn();
+        else if (this.#isNeeded) await this.#rest();
+        else break;
       }
+      this.#end();
+      return this.#dueAtMs;
     } catch (error) {
-      for (const item of items) if ("message" in item) item.batch.fail(error);
+      try {
+        this.#stopWork();
+        if (this.isHeld && !(error instanceof TryAgain)) {
+          await this.#row.release();
+        }
+      } finally {
+        this.#end(error);
+      }
       throw error;
     }
   }
 
-  /** Returns what to store, or undefined if one of several items made the machine throw. */
+  get #dueAtMs(): number {
+    const isLeft = this.#host.phase !== "running" && !this.isHeld;
+    return isLeft
+      ? Infinity
+      : Math.min(this.#actor.nextDueAtMs, this.#claim.dueAtMs(this.#actor));
+  }
+
+  get #hasWork(): boolean {
+    return !this.#queue.isEmpty || this.#hasMail || this.#isDoubted ||
+      this.#actor.isChanged || this.#isPast(this.#dueAtMs);
+  }
+
+  get #isNeeded(): boolean {
+    return this.isHeld ||
+      this.#credit > 0 && this.#actor.exists && this.#host.phase === "running";
+  }
+
+  #isPast(atMs: number): boolean {
+    return atMs < Infinity && atMs <= this.#host.clock.wallMs();
+  }
+
+  #add(item: Item): void {
+    this.#queue.add(item);
+    this.#resting?.wake();
+  }
+
+  /** While the host drains, the actor is handed over as soon as its last promise has been stored. */
+  #leaveIfDrained(): void {
+    if (this.#host.phase === "running") return;
+    if (!this.isHeld) return this.#handedOver?.resolve();
+    if (this.#running.values().some(({ isPromise }) => isPromise)) return;
+    this.#stopWork();
+    this.#claim.isLeaving = true;
+  }
+
+  /** Continues from a state that was read from the store. */
+  #adopt(): void {
+    const { lease, access } = this.#host;
+    const { holder } = this.#row;
+    if (
+      this.isHeld && (holder !== this.#claim.lease || !access.isCoordinated)
+    ) this.#forgetWork();
+    this.#claim.set(
+      holder === lease && (access.isCoordinated || this.#host.mayClaim)
+        ? lease
+        : undefined,
+    );
+    if (holder !== undefined && holder !== lease) {
+      if (this.#isFresh && this.#queue.isReading) {
+        this.#restore();
+        for (const { batch, at } of this.#queue.remove(isAsked)) {
+          batch.settle(at, this.#actor.view());
+        }
+      }
+      throw new Elsewhere(holder, true);
+    }
+    // Another process may have taken them.
+    if (this.#queue.remove((item) => "letter" in item).length > 0) {
+      this.#hasMail = true;
+    }
+    this.#restore();
+    // Its inbox was postponed while it was parked.
+    if (this.#actor.books.failures?.count === 0) this.#hasMail = true;
+    this.#release();
+  }
+
+  /** Processes what is due, or else a batch of messages. */
+  async #turn(): Promise<void> {
+    if (this.#hasMail && !this.#queue.hasLetters) await this.#readInbox();
+    const isDue = this.#wasDue = this.#isPast(this.#actor.nextDueAtMs) &&
+      (!this.#wasDue || this.#queue.isEmpty);
+    const items = this.#taken = isDue ? [] : this.#queue.take();
+    const { books } = this.#actor;
+    const wanted = books.hasReceipts ? wantedBy(items) : [];
+    if (wanted.length > 0) await this.#row.receipts(books, wanted);
+    if (this.isAbandoned) return;
+    const isFresh = this.#isFresh && wanted.length === 0;
+    const isDoubted = !isFresh && (this.#isDoubted || items.length > 0);
+    this.#isDoubted = this.#isFresh = false;
+    const step = this.#process(items, isDue);
+    if (!step) this.#queue.separate(items);
+    else if (step.next) await this.#store(step.next, step.problem);
+    else if (!isDoubted || await this.#row.isCurrent()) this.#answer();
+    else {
+      await this.#row.load();
+      this.#startAgain();
+    }
+    this.#taken = [];
+    this.#endTurn();
+  }
+
+  async #readInbox(): Promise<void> {
+    this.#hasMail = false;
+    if (this.#actor.isParked) {
+      if (await this.#row.isCurrent()) await this.#row.postponeInbox();
+      else this.#hasMail = this.#isDoubted = true;
+      return;
+    }
+    const entries = await this.#row.inbox();
+    this.#hasMail ||= entries.length === INBOX_PAGE &&
+      this.#host.phase === "running";
+    for (const entry of entries) this.#queue.add(letterOf(entry));
+  }
+
+  /** Returns undefined if one of several items made the machine throw. */
   #process(
     items: readonly Item[],
     isDue: boolean,
-  ): { readonly next: Append | undefined } | undefined {
+  ): Step | undefined {
     try {
       if (isDue) this.#actor.continue();
       for (const item of items) this.#processItem(item);
-      return { next: this.#next() };
+      return { next: this.#next(items) };
     } catch (error) {
       this.#restore();
       if (items.length > 1) return undefined;
       const [item] = items;
       if (item && "message" in item) {
         item.slot = this.#actor.refuse(item.batch, item.message, error);
-        // Nobody can be refused a timer or the result of work.
-      } else this.#retryLater(item, error);
-      return { next: this.#next() };
+        return { next: this.#next(items) };
+      }
+      // Nobody can be refused a timer or the result of work.
+      const problem = this.#actor.failed(
+        error,
+        item && "input" in item ? item.input : undefined,
+      );
+      return { next: this.#next(items), problem };
     }
-  }
-
-  #retryLater(item: Item | undefined, error: unknown): void {
-    const input = item && "input" in item ? item.input : undefined;
-    const problem = this.#actor.failed(error, input);
-    if (problem) this.#host.report(this.#id, problem);
-  }
-
-  /** The new state, if it has changed. Throws if it can't be stored. */
-  #next(): Append | undefined {
-    return this.#actor.isChanged ? this.#actor.toAppend() : undefined;
   }
 
   #processItem(item: Item): void {
     if ("message" in item) {
+      const { isParked } = this.#actor;
       item.slot = this.#actor.receive(item.batch, item.message);
-    } else if ("input" in item) this.#actor.receiveInput(item.input);
-    else this.#actor.confirmed(item.confirmed);
+      if (isParked && !this.#actor.isParked) this.#hasMail = true;
+    } else if ("input" in item) {
+      this.#actor.receiveInput(item.input);
+      if (item.input.run?.isPromise && item.input.change) {
+        this.#claim.forgive(this.#actor);
+      }
+    } else this.#actor.confirmed(item.confirmed);
   }
 
-  async #append(next: Append): Promise<void> {
-    const isAccepted = await again(this.#host.append(next));
-    if (!isAccepted) throw new TryAgain("Another node has written to it");
-    const { seq, state, dueAtMs, writer } = next;
-    this.#stored = { seq: seq + 1, state, dueAtMs, writer };
+  /** The append for the changes so far. Throws if they can't be stored. */
+  #next(items: readonly Item[]): Committed | undefined {
+    const actor = this.#actor;
+    const consumed = consumedBy(items);
+    const claims = this.#claim.decide(actor);
+    if (!actor.isChanged && !consumed) return undefined;
+    const { append, messages } = actor.toAppend();
+    const { lease, stamp } = this.#host;
+    const keepsState = append.state === this.#row.stored?.state || undefined;
+    const commit = {
+      lease,
+      stamp: stamp(),
+      claims,
+      keepsState,
+      consumed,
+      ...messages,
+    };
+    const resumeAtMs = actor.books.recoveries?.resumeAtMs ?? 0;
+    const isDelayed = !claims && resumeAtMs > 0;
+    return {
+      ...append,
+      commit,
+      dueAtMs: isDelayed
+        ? Math.min(resumeAtMs, actor.nextDueAtMs)
+        : append.dueAtMs,
+    };
+  }
+
+  async #store(next: Committed, problem: Problem | undefined): Promise<void> {
+    const items = this.#taken;
+    const hasCaller = items.some(isAsked);
+    let isAccepted: boolean;
+    try {
+      isAccepted = await this.#row.append(next, hasCaller, hasCaller);
+    } catch (error) {
+      if (error instanceof DataRefused) return this.#refuse(error);
+      throw error;
+    }
+    if (!isAccepted) return this.#rejected(next);
+    const { report, sent, watchers } = this.#host;
+    this.#conflicts = 0;
+    if (next.commit.claims && this.#row.holder === undefined) this.abandon();
+    this.#claim.set(this.#row.holder);
     this.#actor.accepted();
-    if (next.status === "deleted") this.#startOver();
+    if (problem) report(this.#id, problem);
+    if (this.#verdict) {
+      report(this.#id, { type: "parked", error: this.#verdict });
+    }
+    this.#verdict = undefined;
+    if (next.status === "deleted") {
+      // The next event creates a new actor. Nothing of the deleted one may reach it.
+      this.#forgetWork();
+      this.#restore();
+    }
     this.#release();
-    if (this.#watchers.size > 0) {
-      this.#watchers.settle(() => this.#actor.view());
-    }
+    if (next.commit.sent) sent(next.commit.sent);
+    watchers.stored(this.#id, this.#row.seq, () => this.#actor.view());
+    this.#answer();
   }
 
-  /** Makes sure that a snapshot is the latest one. */
-  async #checkSeq(): Promise<void> {
-    const latest = await again(this.#host.load(this.#id));
-    if ((latest?.seq ?? 0) === (this.#stored?.seq ?? 0)) return;
-    throw new TryAgain("Another node has written to it");
-  }
-
-  /** Performs effects and delivers messages of the stored state. */
-  #release(): void {
-    const { report, post } = this.#host;
-    this.#actor.release((error) => {
-      report(this.#id, { type: "action", error });
-    });
-    for (const outgoing of this.#actor.outbox) {
-      const { n } = outgoing;
-      if (n <= this.#posted) continue;
-      this.#posted = n;
-      post(this.#id, outgoing, () => this.#add({ confirmed: n }));
-    }
-  }
-
-  /** After a deletion, the next event creates a new actor. Nothing of the deleted one may reach it. */
-  #startOver(): void {
-    this.#stopWork();
-    this.#running = new Map();
-    this.#inbox.dropInputs();
+  /** Finds the message whose effect the store doesn't take, and fails it alone. */
+  #refuse(error: DataRefused): void {
+    const [item, other] = this.#taken;
     this.#restore();
+    if (other || !item || !isAsked(item)) {
+      return this.#queue.separate(this.#taken);
+    }
+    item.batch.settle(item.at, failure("error", this.#host.references, error));
+  }
+
+  #rejected({ seq }: Committed): void {
+    const { stored, holder } = this.#row;
+    if (this.#row.seq === seq && holder === undefined) {
+      this.#host.doubtLease();
+      throw new TryAgain("The store has refused the claim");
+    }
+    // It may have been accepted and replaced since. Only messages are recognised if they are processed again.
+    if (holder !== this.#host.lease) {
+      this.#taken = this.#taken.filter((item) => "message" in item);
+    }
+    this.#startAgain();
+    if (++this.#conflicts < CONFLICTS_MAX || this.isHeld) return;
+    throw new Elsewhere(stored?.head.stamp.split(" ")[0] ?? "", false);
+  }
+
+  /** Processes the items of this turn again, after the state that someone else has written. */
+  #startAgain(): void {
+    this.#queue.putBack(this.#taken);
+    this.#taken = [];
+    void this.#host.watchers.check(this.#id);
+    this.#adopt();
+  }
+
+  #answer(): void {
+    for (const item of this.#taken) {
+      if (isAsked(item)) item.batch.settle(item.at, item.slot!.outcome);
+      else if (
+        "letter" in item && item.slot!.outcome.type === "failure" &&
+        consumedBy([item])
+      ) {
+        this.#host.refused(this.#id, item.letter.body, item.slot!.outcome);
+      }
+    }
+  }
+
+  /** Performs the effects of the stored state. Only its holder starts work and delivers its outbox. */
+  #release(): void {
+    const { report, phase } = this.#host;
+    const mayStart = this.isHeld && !this.isAbandoned && phase === "running";
+    this.#actor.release(
+      (error) => report(this.#id, { type: "action", error }),
+      mayStart,
+    );
+    if (mayStart) this.#outbox.post(this.#actor.outbox);
   }
 
   #stopWork(): void {
     for (const run of this.#running.values()) run.stop();
   }
 
+  /** Stops the work, and drops what it has sent or still sends. */
+  #forgetWork(): void {
+    this.#stopWork();
+    this.#running = new Map();
+    this.#queue.remove((item) => "input" in item);
+  }
+
   #restore(): void {
     const host = this.#host;
     const running = this.#running;
+    const { stored } = this.#row;
     this.#actor = new LoadedActor(this.#id, host.typeOf(this.#id), {
       node: host.node,
       random: host.random,
       references: host.references,
       stateBytesMax: host.stateBytesMax,
+      sharesStore: host.access.isCoordinated ? host.sharesStore : undefined,
       wallMs: () => host.clock.wallMs(),
-      durableIdOf: (target) => host.durableIdOf(target),
+      durableIdOf: host.durableIdOf,
       input: (input) => {
         if (running !== this.#running) return true;
-        if (!this.#hasEnded) this.#add({ input });
-        return !this.#hasEnded;
+        if (!this.hasEnded) this.#add({ input });
+        return !this.hasEnded;
       },
       running,
-    }, this.#stored);
-  }
-
-  /** Waits for something to do. Returns false if the actor can leave the memory. */
-  async #rest(): Promise<boolean> {
-    const { clock } = this.#host;
-    const { exists, isBusy, nextDueAtMs } = this.#actor;
-    const isNeeded = isBusy || this.#watchers.size > 0;
-    if (!exists && !isNeeded) return false;
-    this.#isInUse = true;
-    const woken = Promise.withResolvers<void>();
-    this.#wake = woken.resolve;
-    const timer = nextDueAtMs < Infinity
-      ? clock.setTimeout(woken.resolve, nextDueAtMs - clock.wallMs())
-      : undefined;
-    await woken.promise;
-    clock.clearTimeout(timer);
-    this.#wake = () => {};
-    // Its first event creates it, not the first reader.
-    if (!exists) this.#restore();
-    return this.#hasWork || isNeeded;
-  }
-
-  #end(reason: unknown): void {
-    this.#hasEnded = true;
-    this.#loaded.resolve();
-    this.#stopWork();
-    this.#watchers.settle(() => ({ type: "done" }));
-    for (const item of this.#inbox.clear()) {
-      if ("message" in item) item.batch.fail(reason);
+    }, stored);
+    this.#row.recall(this.#actor.books);
+    const isBlamed = stored?.head.isLost && this.#actor.isWorking;
+    this.#verdict = isBlamed ? this.#claim.blame(this.#actor) : undefined;
+    // The end of a lease makes all of its actors due, also those that have nothing left to do.
+    if (stored?.dueAtMs === 0 && !this.#actor.isBusy) {
+      this.#actor.isChanged = true;
     }
   }
-}
 
-/** Turns a failure of the store into a reason to try again: nobody knows whether it did its work. */
-function again<Value>(work: Promise<Value>): Promise<Value> {
-  return work.catch((cause) => {
-    throw new TryAgain("The store failed", { cause });
-  });
+  /** Waits for something to do. */
+  async #rest(): Promise<void> {
+    const { clock } = this.#host;
+    this.#endTurn();
+    const untilMs = this.#dueAtMs;
+    const { promise, resolve: wake } = Promise.withResolvers<void>();
+    this.#resting = { untilMs, wake };
+    const timer = untilMs < Infinity
+      ? clock.setTimeout(wake, Math.min(untilMs - clock.wallMs(), SLEEP_MS_MAX))
+      : undefined;
+    await promise;
+    clock.clearTimeout(timer);
+    this.#resting = undefined;
+    // Its first event creates it, not the first reader.
+    if (!this.#actor.exists) this.#restore();
+  }
+
+  #endTurn(): void {
+    this.#turned?.resolve();
+    this.#turned = undefined;
+  }
+
+  #end(error?: unknown): void {
+    this.hasEnded = true;
+    this.#stopWork();
+    this.#outbox.cancel();
+    this.#claim.set(undefined);
+    if (error !== undefined) void this.#host.watchers.check(this.#id);
+    for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
+      if (isAsked(item)) {
+        item.batch.fail(
+          error ??= new TryAgain("The actor is not in memory any more"),
+        );
+      }
+    }
+    this.#endTurn();
+    this.#handedOver?.resolve();
+  }
 }

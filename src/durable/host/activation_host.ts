@@ -3,36 +3,64 @@
  *
  * @module
  */
+import type { Letter } from "../../ports/coordination.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import type { References } from "../../wire/values/encode.ts";
-import type { Input } from "../machine/held_actor.ts";
+import type { Mailer, MailFailure } from "../client/mail.ts";
+import type { Pauses } from "../client/pauses.ts";
+import type { Watchers } from "../client/watchers.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
-import type { Outgoing } from "../record/record.ts";
-import type { Append, StoredActor } from "../../ports/store.ts";
-import type { Run } from "../machine/run.ts";
+import type { Input, Run } from "../machine/run.ts";
+import type { Outcome } from "../record/message.ts";
+import type { StoreAccess } from "../store/store_access.ts";
 
-/** What an activation needs from its node. */
-export interface ActivationHost {
+/** What a node does for its durable actors. */
+export interface NodeServices {
   readonly node: string;
   readonly random: Random;
   readonly clock: Clock;
   readonly references: References;
   readonly stateBytesMax: number;
-  readonly isClosing: boolean;
-  /** @throws {Error} If this node doesn't host the actor's type. */
-  typeOf(id: string): HostedType;
+  readonly access: StoreAccess;
+  readonly mailer: Mailer;
+  readonly watchers: Watchers;
   durableIdOf(target: object): string | undefined;
-  load(id: string): Promise<StoredActor | undefined>;
-  append(entry: Append): Promise<boolean>;
-  /** Delivers a message of the actor's outbox. Calls `onDone` once its recipient has processed it. */
-  post(from: string, outgoing: Outgoing, onDone: () => void): void;
+  /** The recipient has refused an event from another actor, given as its text. */
+  refused(to: string, event: string, outcome: Outcome | MailFailure): void;
   report(id: string, problem: Problem): void;
+}
+
+/** What an activation needs from its host. */
+export interface ActivationHost extends NodeServices {
+  readonly phase: "running" | "draining" | "closed";
+  readonly lease: string;
+  /** Whether the process has a lease, and isn't stopping. */
+  readonly mayClaim: boolean;
+  /** The places that work on trial takes. */
+  readonly trials: { places: number };
+  /** They end when the store works again. */
+  readonly pauses: Pauses;
+  /** Returns a new stamp for an append: the lease, a space and a number. */
+  stamp(): string;
+  /** The store has refused a claim, so the lease may have been revoked. */
+  doubtLease(): void;
+  typeOf(id: string): HostedType;
+  /** Whether the actors of a type are known to be in the same store. */
+  sharesStore(type: string): boolean;
+  /** These events are in their inboxes now. */
+  sent(letters: readonly Letter[]): void;
 }
 
 /** A failure that no caller learns of. */
 export interface Problem {
-  /** What failed. `retry`: a timer or invoked work, which runs again after `retryInMs`. */
-  readonly type: "retry" | "parked" | "action" | "store" | "unreadable";
+  /** What failed. `retry`: a timer or invoked work, which runs again after `retryInMs`. `store`: only for this actor. */
+  readonly type:
+    | "retry"
+    | "parked"
+    | "action"
+    | "store"
+    | "scan"
+    | "unreadable";
   readonly error: unknown;
   readonly retryInMs?: number;
 }
@@ -42,6 +70,8 @@ export interface LoadedActorHost {
   readonly random: Random;
   readonly references: References;
   readonly stateBytesMax: number;
+  /** Only if the store has inboxes and receipts: whether the actors of a type are in it too. */
+  readonly sharesStore?: ((type: string) => boolean) | undefined;
   wallMs(): number;
   /** Receives events that effects and actions send. Returns false if the actor has left the memory. */
   input(input: Input): boolean;

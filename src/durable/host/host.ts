@@ -1,88 +1,114 @@
 /**
- * Runs the durable actors that fall to this node.
+ * Runs durable actors on this node, and passes on the messages for those that run elsewhere.
  *
  * @module
  */
-import type { Clock } from "../../ports/world.ts";
-import type { References } from "../../wire/values/encode.ts";
-import { Activation } from "./activation.ts";
-import type { ActivationHost } from "./activation_host.ts";
+import type { Letter } from "../../ports/coordination.ts";
+import type { Lease } from "../client/lease.ts";
+import type { Address, Links } from "../client/links.ts";
+import { Pauses } from "../client/pauses.ts";
+import { ownerOf } from "../client/placement.ts";
+import type { Router } from "../client/router.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
+import { Misfit } from "../machine/stored_fit.ts";
 import { deleteDone } from "../record/deletion.ts";
-import { groupAppends } from "../store/grouped_appends.ts";
 import {
   type Batch,
+  isRead,
   type Outcome,
   partsOf,
   TryAgain,
 } from "../record/message.ts";
-import { ownerOf } from "../client/placement.ts";
 import { failure } from "../record/replies.ts";
-import type { Due, DurableStore, StoredActor } from "../../ports/store.ts";
-import { Misfit } from "../machine/stored_fit.ts";
-
-/** Time between two searches for actors that are due, in ms. */
-export const SCAN_MS = 2_000;
-
-/** Actors that one search wakes. The next one finds the others. */
-const WOKEN_MAX = 10_000;
-
-/** Actors read from the store at once. */
-const PAGE = 1_000;
-
-/** Time between two deletions of old actors, in ms. */
-const DELETION_MS = 60_000;
+import { Activation, Elsewhere } from "./activation.ts";
+import type { ActivationHost, NodeServices } from "./activation_host.ts";
+import { PAGE, Wakeups } from "./wakeups.ts";
 
 /** Time until the next attempt to load an actor that can't be restored, in ms. */
 const BROKEN_MS = 60_000;
 
+/** Time between two searches for idle actors, which leave the memory, in ms. */
+const TIDY_MS = 2_000;
+
+/** How often messages are passed on before their sender must try again. */
+const HOPS_MAX = 2;
+
+/** How long a request for the next snapshot waits if it doesn't say, in ms. */
+const WATCH_MS = 4_000;
+
 /** What the host needs from its node. */
-export interface DurableHostParts
-  extends Pick<ActivationHost, "durableIdOf" | "post" | "random" | "report"> {
-  readonly node: string;
-  readonly clock: Clock;
-  readonly store: DurableStore;
-  readonly references: References;
-  readonly stateBytesMax: number;
-  /** Connected nodes that host a type of actors, this one included. With `version`, only those with this one of its machine. */
-  hostsOf(id: string, version?: string): readonly string[];
-  /** Passes messages on to another node. */
-  deliver(node: string, batch: Batch): Promise<readonly Outcome[]>;
+export interface DurableHostParts {
+  readonly services: NodeServices;
+  readonly lease: Lease;
+  readonly links: Links;
+  readonly router: Router;
+  /** Asks for a renewal of the lease at once. */
+  renew(): void;
+  /** Asks for a search for due actors at once. */
+  rescan(): void;
+  /** The next polls will find something. */
+  expect(): void;
 }
 
 export class DurableHost {
   readonly #parts: DurableHostParts;
+  readonly #services: NodeServices;
   readonly #types = new Map<string, HostedType>();
   readonly #activations = new Map<string, Activation>();
   readonly #runs = new Set<Promise<void>>();
-  /** Timers of actors that are due before the next search. */
-  readonly #alarms = new Map<string, unknown>();
   /** Actors that can't be restored, with the time of the next attempt. */
   readonly #broken = new Map<string, number>();
+  /** Connected nodes that are being told to poll. */
+  readonly #hinted = new Set<string>();
   readonly #activationHost: ActivationHost;
-  #deletionAtMs = -Infinity;
-  #isClosing = false;
+  readonly #wakeups: Wakeups;
+  #tidying: unknown;
+  #phase: ActivationHost["phase"] = "running";
 
   constructor(parts: DurableHostParts) {
     this.#parts = parts;
-    const { store } = parts;
-    const isClosing = () => this.#isClosing;
+    const { services, lease } = parts;
+    const { clock, access } = this.#services = services;
+    const phase = (): ActivationHost["phase"] => this.#phase;
+    let stamps = 0;
     this.#activationHost = {
-      node: parts.node,
-      random: parts.random,
-      clock: parts.clock,
-      references: parts.references,
-      stateBytesMax: parts.stateBytesMax,
-      get isClosing() {
-        return isClosing();
+      ...services,
+      pauses: new Pauses(clock),
+      trials: { places: 0 },
+      get phase() {
+        return phase();
       },
-      typeOf: (id) => this.#typeOf(id),
-      load: (id) => store.load(id),
-      append: groupAppends(store),
-      durableIdOf: (target) => parts.durableIdOf(target),
-      post: (...given) => parts.post(...given),
-      report: (...given) => parts.report(...given),
+      get lease() {
+        return lease.id;
+      },
+      get mayClaim() {
+        return lease.isHeld && phase() === "running";
+      },
+      stamp: () => `${lease.id} ${++stamps}`,
+      doubtLease: parts.renew,
+      typeOf: (id) => this.#types.get(partsOf(id)[0])!,
+      sharesStore: (type) => this.#types.has(type) || lease.isShared(type),
+      sent: (letters) => this.#sent(letters),
     };
+    this.#wakeups = new Wakeups({
+      clock,
+      hurry: parts.rescan,
+      find: (untilMs, after) =>
+        access.coordination.findFree({
+          types: [...this.#types.keys()],
+          untilMs,
+          limit: PAGE,
+          after,
+        }),
+      isWanted: ({ id, isOwn, dueAtMs }) => {
+        if (this.#activations.get(id)?.knowsOf(dueAtMs) || this.#isBroken(id)) {
+          return false;
+        }
+        return isOwn || this.#isOwner(id);
+      },
+      wake: (id, hasMail) =>
+        access.health.isFailing ? undefined : this.#activate(id).wake(hasMail),
+    });
   }
 
   /** Ids of the actors in memory. */
@@ -90,161 +116,232 @@ export class DurableHost {
     return [...this.#activations.keys()];
   }
 
-  add(name: string, type: HostedType): void {
-    this.#types.set(name, type);
-  }
-
   get types(): ReadonlyMap<string, HostedType> {
     return this.#types;
   }
 
-  has(name: string): boolean {
-    return this.#types.has(name);
+  /** Whether it takes actors that it doesn't hold yet. */
+  get isTaking(): boolean {
+    return this.#phase === "running" && !this.#services.access.health.isFailing;
+  }
+
+  add(name: string, type: HostedType): void {
+    this.#types.set(name, type);
   }
 
   /**
-   * Processes messages, or passes them on to the node that runs the actor.
+   * Processes messages, or passes them on to the process that runs the actor.
    *
    * @throws {TryAgain} If the messages must be sent again.
    */
   async receive(batch: Batch): Promise<readonly Outcome[]> {
-    const { to, isFinal = false } = batch;
-    const { node, deliver, store } = this.#parts;
-    if (!isFinal && !this.#activations.has(to)) {
-      const holder = this.#workerOf(to, await store.load(to));
-      if (holder !== undefined && holder !== node) {
-        return await deliver(holder, batch);
-      }
+    const { to, messages: [first], isFinal, hops = 0 } = batch;
+    const { access: { health }, references } = this.#services;
+    if (!first) {
+      this.#parts.expect();
+      return [];
+    }
+    if ("seq" in first) {
+      return [await this.watch(to, first.seq, first.waitMs ?? WATCH_MS)];
+    }
+    if (this.#phase === "closed") throw new TryAgain("The node is stopping");
+    if (!this.#types.has(partsOf(to)[0])) {
+      throw new TryAgain("This node doesn't host the type");
+    }
+    if (
+      (health.fails("append") || health.fails("lease")) &&
+      !batch.messages.every(isRead)
+    ) {
+      throw new TryAgain("The store failed", { cause: health.error });
     }
     try {
       return await this.#activate(to).receive(batch);
     } catch (error) {
-      if (error instanceof TryAgain) throw error;
-      const other = isFinal ? undefined : this.#fittingNode(to, error);
-      if (other !== undefined) {
-        return await deliver(other, { ...batch, isFinal: true });
+      const { router } = this.#parts;
+      if (
+        error instanceof Elsewhere && hops < HOPS_MAX &&
+        this.#isReachable(error)
+      ) {
+        return await router.deliver(error.address, {
+          ...batch,
+          hops: hops + 1,
+        });
       }
-      const outcome = failure("error", this.#parts.references, error);
+      if (error instanceof TryAgain) throw error;
+      const other = isFinal ? undefined : this.#fitting(to, error);
+      if (other !== undefined) {
+        return await router.deliver(other, { ...batch, isFinal: true });
+      }
+      const outcome = failure("error", references, error);
       return batch.messages.map(() => outcome);
     }
   }
 
-  /** Finds actors that are due and fall to this node. Call it regularly, and when nodes join or leave. */
-  async scan(): Promise<void> {
-    this.#deleteDone();
-    const { clock, node, store } = this.#parts;
-    for (const [id, activation] of this.#activations) {
-      if (this.#ownerOf(id) === node) activation.tidy();
-      else activation.nudge();
+  /** Resolves to the snapshot after `seq`, or to `done`. */
+  watch(
+    id: string,
+    seq: number,
+    waitMs: number,
+    signal?: AbortSignal,
+  ): Promise<Outcome> {
+    if (this.#phase === "closed") {
+      return Promise.reject(new TryAgain("The node is stopping"));
     }
-    const unseen = new Map(this.#activations);
-    const untilMs = clock.wallMs() + SCAN_MS;
-    let woken = 0, last: Due | undefined;
-    do {
-      const page = await store.due(untilMs, PAGE, last);
-      for (const due of page) {
-        const { id, dueAtMs } = due;
-        if (due.writer === node) unseen.delete(id);
-        if (!this.has(partsOf(id)[0]) || this.#activations.has(id)) continue;
-        const holder = this.#workerOf(id, due) ?? this.#ownerOf(id);
-        if (holder !== node) continue;
-        this.#wakeAt(id, dueAtMs);
-        woken++;
-      }
-      last = page.length === PAGE ? page.at(-1) : undefined;
-    } while (last && woken < WOKEN_MAX && !this.#isClosing);
-    // Actors with work are due, unless another process has changed or deleted them.
-    if (!last) { for (const activation of unseen.values()) activation.check(); }
+    const { watchers } = this.#services;
+    const activation = this.#activations.get(id);
+    const newer = activation?.viewAfter(seq);
+    if (newer) return Promise.resolve(newer);
+    const outcome = watchers.wait(id, seq, waitMs, signal);
+    if (!activation?.isHeld) void watchers.check(id);
+    return outcome;
   }
 
-  /** Deletes old actors, if it is time to. Of the nodes that host a type, one does it. */
-  #deleteDone(): void {
-    const { clock, node, store } = this.#parts;
-    if (clock.nowMs() < this.#deletionAtMs) return;
-    this.#deletionAtMs = clock.nowMs() + DELETION_MS;
+  /** Wakes actors that are due. Returns the time until the next call, in ms. */
+  async scan(intervalMs: number): Promise<number> {
+    const isIdle = this.#types.size === 0 || this.#phase !== "running";
+    return isIdle ? intervalMs : await this.#wakeups.scan(intervalMs);
+  }
+
+  /** Other actors fall to this node than before, or the store works again. */
+  review(): void {
+    this.#wakeups.rewind();
+    if (!this.#services.access.health.isFailing) {
+      this.#activationHost.pauses.endAll();
+    }
+  }
+
+  /** The inbox of an actor has events. Returns whether this process takes care of them. */
+  hasMail(id: string): boolean {
+    const activation = this.#activations.get(id);
+    if (activation?.isHeld || activation && this.isTaking) {
+      void activation.wake(true);
+    } else if (!this.#isOwner(id)) return false;
+    else if (this.#isBroken(id)) {
+      const { access, report } = this.#services;
+      access.postpone(id).catch((error) =>
+        report(id, { type: "store", error })
+      );
+    } else if (!this.#wakeups.now(id, true)) this.#parts.expect();
+    return true;
+  }
+
+  /** Someone else may have changed an actor. */
+  check(id: string): void {
+    this.#broken.delete(id);
+    const activation = this.#activations.get(id);
+    if (activation?.isHeld) void activation.wake(false);
+  }
+
+  /** Deletes old actors. Of the nodes that host a type, one does it. */
+  async deleteDone(): Promise<void> {
+    const { clock, node, access } = this.#services;
     for (const [name, { deleteDoneAfterMs }] of this.#types) {
-      if (deleteDoneAfterMs === undefined) continue;
-      if (this.#ownerOf(`${name}/`) !== node) continue;
+      if (deleteDoneAfterMs === undefined || !this.#isOwner(`${name}/`)) {
+        continue;
+      }
       const beforeMs = clock.wallMs() - deleteDoneAfterMs;
-      // If the store fails, the search for due actors reports it.
-      const run = deleteDone(store, name, beforeMs, node, () => this.#isClosing)
-        .catch(() => {});
-      this.#runs.add(run);
-      void run.then(() => this.#runs.delete(run));
+      if (beforeMs < 0) continue;
+      await deleteDone(
+        access.store,
+        name,
+        beforeMs,
+        node,
+        () => this.#phase !== "running",
+      );
     }
   }
 
-  /** Lets all actors finish their current step, so that other nodes can continue them. */
+  /** Stops all work, since its lease was revoked. */
+  abandon(): void {
+    for (const activation of this.#activations.values()) activation.abandon();
+  }
+
+  /** Starts no more work. Resolves once running promises have finished, and their actors are handed over. */
+  async drain(): Promise<void> {
+    this.#enter("draining");
+    await Promise.all(
+      [...this.#activations.values()].map((activation) => activation.drain()),
+    );
+  }
+
+  /** Stops all work. Resolves once the appends that are under way have ended. */
   async close(): Promise<void> {
-    this.#isClosing = true;
-    for (const alarm of this.#alarms.values()) {
-      this.#parts.clock.clearTimeout(alarm);
-    }
-    this.#alarms.clear();
-    for (const activation of this.#activations.values()) activation.nudge();
+    this.#enter("closed");
+    this.#activationHost.pauses.close();
+    this.#services.clock.clearTimeout(this.#tidying);
+    this.#services.watchers.release();
+    this.abandon();
     await Promise.all(this.#runs);
   }
 
-  #typeOf(id: string): HostedType {
-    const [name] = partsOf(id);
-    const type = this.#types.get(name);
-    if (type) return type;
-    throw new TypeError(`This node doesn't host the type ${name}`);
+  #enter(phase: ActivationHost["phase"]): void {
+    if (this.#phase !== "closed") this.#phase = phase;
+    this.#wakeups.close();
   }
 
-  #ownerOf(id: string): string | undefined {
-    return ownerOf(id, this.#parts.hostsOf(id));
+  /** The process that should run an actor without a holder. */
+  #ownerOf(id: string, version?: string): Address | undefined {
+    const { lease, links } = this.#parts;
+    const [type] = partsOf(id);
+    if (this.#services.access.isCoordinated) {
+      return lease.ownerOf(id, type, version);
+    }
+    return ownerOf(id, links.hostsOf(type, version));
   }
 
-  /** The node on which work of the actor is running. The actor stays there, so that the work runs only once. */
-  #workerOf(
-    id: string,
-    stored: Pick<StoredActor | Due, "dueAtMs" | "writer"> | undefined,
-  ): string | undefined {
-    if (stored?.dueAtMs !== 0) return undefined;
-    const isConnected = this.#parts.hostsOf(id).includes(stored.writer);
-    return isConnected ? stored.writer : undefined;
+  #isOwner(id: string): boolean {
+    const owner = this.#ownerOf(id);
+    return owner === this.#parts.lease.id || owner === this.#services.node;
   }
 
-  /** Returns a node with the version of an actor that doesn't fit this node's machine. */
-  #fittingNode(id: string, error: unknown): string | undefined {
-    if (!(error instanceof Misfit)) return undefined;
-    const { node, hostsOf } = this.#parts;
-    const others = hostsOf(id, error.version).filter((name) => name !== node);
-    return this.#typeOf(id).version === error.version
-      ? undefined
-      : ownerOf(id, others);
+  /** A holder may be so new that this process doesn't know its lease yet. */
+  #isReachable({ address, isHolder }: Elsewhere): boolean {
+    return isHolder || this.#parts.lease.isFresh(address);
   }
 
-  #wakeAt(id: string, dueAtMs: number): void {
-    const { clock } = this.#parts;
-    const inMs = Math.max(dueAtMs, this.#broken.get(id) ?? 0) - clock.wallMs();
-    // Later ones are found by a later search.
-    if (this.#isClosing || inMs > SCAN_MS || this.#alarms.has(id)) return;
-    const wake = () => {
-      this.#alarms.delete(id);
-      this.#activate(id);
-    };
-    this.#alarms.set(id, clock.setTimeout(wake, Math.max(0, inMs)));
+  #isBroken(id: string): boolean {
+    const untilMs = this.#broken.get(id);
+    return untilMs !== undefined && untilMs > this.#services.clock.nowMs();
   }
 
-  /** Lets another node do what is due. If that fails, the next search finds the actor again. */
-  #wakeOn(node: string, id: string): void {
-    const messages = [{ n: 0, control: "snapshot" }] as const;
-    const batch = { to: id, from: this.#parts.node, messages, isFinal: true };
-    this.#parts.deliver(node, batch).catch(() => {});
+  /** Returns a process with the version of an actor that doesn't fit this node's machine. */
+  #fitting(id: string, error: unknown): Address | undefined {
+    const isOther = error instanceof Misfit &&
+      error.version !== this.#activationHost.typeOf(id).version;
+    return isOther ? this.#ownerOf(id, error.version) : undefined;
+  }
+
+  /** Lets the recipients of stored events know. That only saves time: polls find them too. */
+  #sent(letters: readonly Letter[]): void {
+    const { router } = this.#parts;
+    for (const { to } of letters) {
+      const owner = this.hasMail(to) ? undefined : this.#ownerOf(to);
+      const node = owner && router.connected(owner);
+      if (!node || this.#hinted.has(node)) continue;
+      this.#hinted.add(node);
+      const done = (): boolean => this.#hinted.delete(node);
+      router.deliver(node, { to, from: "", messages: [] }).then(done, done);
+    }
   }
 
   #activate(id: string): Activation {
-    if (this.#isClosing) throw new TryAgain("The node is stopping");
     const known = this.#activations.get(id);
-    if (known) return known;
+    if (known && !known.hasEnded) return known;
     const activation = new Activation(id, this.#activationHost);
     this.#activations.set(id, activation);
     const run = this.#run(id, activation);
     this.#runs.add(run);
     void run.then(() => this.#runs.delete(run));
+    this.#tidyLater();
     return activation;
+  }
+
+  #tidyLater(): void {
+    this.#tidying ??= this.#services.clock.setTimeout(() => {
+      this.#tidying = undefined;
+      for (const activation of this.#activations.values()) activation.tidy();
+      if (this.#activations.size > 0) this.#tidyLater();
+    }, TIDY_MS);
   }
 
   async #run(id: string, activation: Activation): Promise<void> {
@@ -253,15 +350,27 @@ export class DurableHost {
       dueAtMs = await activation.run();
       this.#broken.delete(id);
     } catch (error) {
-      const other = this.#fittingNode(id, error);
-      if (other !== undefined) this.#wakeOn(other, id);
-      else if (!(error instanceof TryAgain)) {
-        const { clock, report } = this.#parts;
-        this.#broken.set(id, clock.wallMs() + BROKEN_MS);
-        report(id, { type: "unreadable", error });
-      }
+      if (!(error instanceof TryAgain)) this.#failed(id, error);
     }
-    this.#activations.delete(id);
-    this.#wakeAt(id, dueAtMs);
+    if (this.#activations.get(id) === activation) this.#activations.delete(id);
+    this.#wakeups.at(id, dueAtMs);
+  }
+
+  /** Lets a process whose machine fits do what is due, or else reports the actor. */
+  #failed(id: string, error: unknown): void {
+    const { clock, report } = this.#services;
+    const other = this.#fitting(id, error);
+    if (other === undefined) {
+      this.#broken.set(id, clock.nowMs() + BROKEN_MS);
+      return report(id, { type: "unreadable", error });
+    }
+    const messages = [{ n: 0, control: "snapshot" }] as const;
+    // If it doesn't arrive, the next search or poll finds the actor again.
+    this.#parts.router.deliver(other, {
+      to: id,
+      from: "",
+      messages,
+      isFinal: true,
+    }).catch(() => {});
   }
 }

@@ -32,11 +32,12 @@ import {
   snapshotOutcome,
 } from "../record/replies.ts";
 import {
-  addOutgoing,
   type Bookkeeping,
   decodeRecord,
   encodeRecord,
+  fenced,
   historyText,
+  isActor,
   newBookkeeping,
   type Outgoing,
   remember,
@@ -44,8 +45,17 @@ import {
   repeated,
   type Sent,
 } from "../record/record.ts";
+import { Outgoings } from "../record/outgoing.ts";
+import { moveOut } from "../record/receipts.ts";
+import type { Commit } from "../../ports/coordination.ts";
 import type { Append, Step, StoredActor } from "../../ports/store.ts";
 import { changed, fitState } from "../machine/stored_fit.ts";
+
+/** A new state, and the rows that are written with it. */
+export interface Written {
+  readonly append: Append;
+  readonly messages?: Pick<Commit, "sent" | "receipts" | "receiptsKept">;
+}
 
 export class LoadedActor {
   readonly #id: string;
@@ -63,6 +73,7 @@ export class LoadedActor {
   readonly #books: Bookkeeping;
   /** What is stored instead as long as the actor doesn't exist: its first event creates it, and not a reader. */
   #former: Bookkeeping | undefined;
+  readonly #outgoings: Outgoings;
   readonly #steps: Step[] = [];
   /** Whether there is something to store. */
   isChanged = false;
@@ -83,6 +94,7 @@ export class LoadedActor {
     this.#host = host;
     this.#accepts = type.accepts;
     this.#seq = stored?.seq ?? 0;
+    this.#outgoings = new Outgoings(host.sharesStore);
     const { references } = host;
     const heldHost = {
       ...host,
@@ -94,7 +106,11 @@ export class LoadedActor {
       outgoing: (target: object, event: AnyEvent) => {
         const to = host.durableIdOf(target);
         if (to === undefined) return false;
-        addOutgoing(this.#books, to, encodeValue(event, { references }));
+        this.#outgoings.add(
+          this.#books,
+          to,
+          encodeValue(event, { references }),
+        );
         return true;
       },
     };
@@ -117,9 +133,6 @@ export class LoadedActor {
       );
       this.changes = changes;
       this.#isBehind = changes.additions.length > 0;
-      // It was parked while other work was running, and then lost its process.
-      this.isChanged = stored?.dueAtMs === 0 && this.#agenda.isParked &&
-        !this.isBusy;
       return;
     }
     const former = record?.bookkeeping ?? newBookkeeping(version);
@@ -138,14 +151,26 @@ export class LoadedActor {
     return this.#former === undefined;
   }
 
+  get books(): Bookkeeping {
+    return this.#books;
+  }
+
+  get isParked(): boolean {
+    return this.#books.failures?.retryAtMs === null;
+  }
+
+  /** Whether work runs or should run. */
+  get isWorking(): boolean {
+    return this.exists && this.#agenda.isBusy;
+  }
+
   get outbox(): readonly Outgoing[] {
     return (this.#former ?? this.#books).outbox;
   }
 
   /** Whether it needs a node even without messages. */
   get isBusy(): boolean {
-    if (this.outbox.length > 0) return true;
-    return this.exists && this.#agenda.isBusy;
+    return this.outbox.length > 0 || this.isWorking;
   }
 
   /** When it must continue by itself, by the wall clock; `Infinity` for never. */
@@ -254,13 +279,17 @@ export class LoadedActor {
     }
     const before = this.#held.snapshot as AnyMachineSnapshot;
     if (failures?.retryAtMs === null) {
-      return { outcome: failure("parked", references, failures.reason) };
+      return this.#turnDown(
+        batch,
+        n,
+        failure("parked", references, failures.reason),
+      );
     }
     if (before.status !== "active") {
       // A machine that finishes in its first step is created too.
       this.isChanged ||= !this.exists;
       this.#former = undefined;
-      return { outcome: failure("completed", references) };
+      return this.#turnDown(batch, n, failure("completed", references));
     }
     const request = isRequest ? new Request(event, this.#host) : undefined;
     this.#catchUp();
@@ -277,6 +306,22 @@ export class LoadedActor {
     return slot;
   }
 
+  /** Answers without a step. Another delivery may arrive when the actor could take the message, and must fare the same. */
+  #turnDown(batch: Sent, n: number, outcome: Outcome): Slot {
+    if (batch.isRepeated && !isActor(batch.from)) {
+      remember(this.#books, batch, { n }, outcome);
+      this.isChanged = true;
+    }
+    return { outcome };
+  }
+
+  /** Parks the actor instead of starting its work. */
+  park(error: unknown): void {
+    this.#agenda.park(error);
+    this.#books.failures = this.#agenda.summary!;
+    this.isChanged = true;
+  }
+
   /** Refuses a message with which the machine threw `error`. */
   refuse(batch: Sent, message: Message, error: unknown): Slot {
     const outcome = failure("error", this.#host.references, error);
@@ -291,7 +336,8 @@ export class LoadedActor {
   #delete(batch: Sent, n: number): Slot {
     const outcome: Outcome = { type: "done" };
     // Another delivery of the message must not delete the next actor.
-    if (this.exists && !repeated(this.#books, batch.from, n, undefined)) {
+    if (!repeated(this.#books, batch.from, n, undefined)) {
+      if (!this.exists) return this.#turnDown(batch, n, outcome);
       remember(this.#books, batch, { n }, outcome);
       this.#former = withoutAnswers(this.#books);
       this.isChanged = true;
@@ -320,24 +366,34 @@ export class LoadedActor {
    *
    * @throws {TypeError | RangeError} If it can't be stored.
    */
-  toAppend(): Append {
-    const { stateBytesMax, node } = this.#host;
+  toAppend(): Written {
+    const { stateBytesMax, node, sharesStore } = this.#host;
     const row = { id: this.#id, seq: this.#seq, writer: node };
     if (this.#former) {
-      return tombstoneOf(row, this.#former, this.#held.lastNumber);
+      return { append: tombstoneOf(row, this.#former, this.#held.lastNumber) };
     }
     const machine = this.#machineText();
     const { status, value } = this.#held.snapshot as AnyMachineSnapshot;
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
-    const isParked = this.#books.failures?.retryAtMs === null;
-    return {
+    const { isParked } = this;
+    const receipts = sharesStore &&
+      moveOut(this.#books, {
+        machineLength: machine.length,
+        seq: this.#seq,
+        wallMs: this.#host.wallMs(),
+      });
+    const text = sharesStore && this.#held.work.size > 0
+      ? fenced(machine)
+      : machine;
+    const append: Append = {
       ...row,
-      state: encodeRecord(machine, this.#books, stateBytesMax),
+      state: encodeRecord(text, this.#books, stateBytesMax),
       dueAtMs: dueAtMs < Infinity ? dueAtMs : null,
       status: isParked ? "parked" : status === "active" ? "active" : "done",
       value: stateText(value),
       steps: this.#steps.splice(0),
     };
+    return { append, messages: { sent: this.#outgoings.take(), ...receipts } };
   }
 
   /**

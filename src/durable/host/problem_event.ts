@@ -5,6 +5,7 @@
  */
 import type { NodeNotification } from "../../api/events.ts";
 import { reasonOf } from "../../protocol/reason.ts";
+import { storeReason } from "../store/health.ts";
 import type { Problem } from "./activation_host.ts";
 
 /** Returns the event that reports a problem of the actor `id`, such as `order/42`. */
@@ -27,6 +28,11 @@ export function eventOf(
     case "action":
       return crashed(`an action failed: ${reason}`);
     case "store":
+      return {
+        type: "store_warning",
+        message: `The store fails for ${id}: ${storeReason(error)}`,
+      };
+    case "scan":
       return crashed(`Cannot read the store: ${reason}`);
     case "unreadable":
       return crashed(reason);

@@ -177,6 +177,13 @@ export class Agenda {
     }
   }
 
+  /** Parks the actor because of the work that should run. */
+  park(error: unknown): void {
+    for (const [key, { name }] of this.#held.work) {
+      if (this.mayStart(key)) this.#count({ key, name }, error, true);
+    }
+  }
+
   /** Makes all that waits for another attempt due, and counts its attempts anew. */
   retry(): void {
     const nowMs = this.#host.wallMs();

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Bookkeeping } from "./record.ts";
+import { type Bookkeeping, withSenderList } from "./record.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 
 /** Actors that are deleted at once. */
@@ -43,7 +43,8 @@ export function tombstoneOf(
 
 /** Keeps of each message only that it was processed. */
 export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
-  const { senders, answers, failures: _, ...kept } = bookkeeping;
+  const { senders, answers, failures: _, recoveries: _recoveries, ...kept } =
+    withSenderList(bookkeeping);
   return {
     ...kept,
     senders: senders.map(({ from, n, first }) => ({
@@ -58,7 +59,7 @@ export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
 
 /** Deletes the actors of a type that were done before this time, until `isStopped` returns true. */
 export async function deleteDone(
-  store: Pick<DurableStore, "done" | "append">,
+  store: Pick<DurableStore, "done" | "load" | "append">,
   type: string,
   beforeMs: number,
   writer: string,
@@ -67,8 +68,12 @@ export async function deleteDone(
   let done;
   do {
     done = await store.done(type, beforeMs, PAGE);
-    await store.append(
-      done.map((actor) => deletionOf(actor.id, actor, writer)),
+    // Through `load`, which a subclass may have changed to decrypt the state.
+    const loaded = await Promise.all(done.map(({ id }) => store.load(id)));
+    const batch = done.flatMap(({ id, seq }, at) =>
+      loaded[at]?.seq === seq ? [deletionOf(id, loaded[at], writer)] : []
     );
+    if (batch.length === 0) return;
+    await store.append(batch);
   } while (done.length === PAGE && !isStopped());
 }

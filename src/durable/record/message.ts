@@ -26,11 +26,17 @@ export type Message =
   }
   /** Asks for the snapshot, lets a parked actor try again, or deletes the actor. */
   | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
-  /** Asks for the next snapshot after `seq`. */
-  | { readonly n: number; readonly control: "watch"; readonly seq: number };
+  /** Asks for the next snapshot after `seq`, for `waitMs` at most. It is alone in its batch. */
+  | {
+    readonly n: number;
+    readonly control: "watch";
+    readonly seq: number;
+    readonly waitMs?: number;
+  };
 
 /**
  * Messages of one sender to one actor. The sender repeats a batch until it is answered, and sends the next one only then.
+ * A batch without messages is a hint that inboxes have new events.
  */
 export interface Batch {
   /** The actor, such as `order/42`. */
@@ -39,6 +45,15 @@ export interface Batch {
   readonly messages: readonly Message[];
   /** Whether the receiving node must not pass them on, because only it has the actor's version. */
   readonly isFinal?: boolean;
+  /** How often they were passed on. */
+  readonly hops?: number;
+  /** Whether an earlier attempt may still arrive. */
+  readonly isRepeated?: boolean;
+}
+
+/** Whether a message only asks for the snapshot. */
+export function isRead(message: Message): boolean {
+  return "control" in message && message.control === "snapshot";
 }
 
 /** Why a durable actor did not do what a message asked for. */
@@ -68,8 +83,12 @@ export type Outcome =
     readonly code: FailureCode;
     readonly error: string;
   }
-  /** An event whose sender doesn't wait for an answer was processed, or there is no new snapshot. */
-  | { readonly type: "done" };
+  /** An event whose sender doesn't wait for an answer was processed, or a wait for the next snapshot has ended. */
+  | {
+    readonly type: "done";
+    /** Whether the reader can wait again without reading the snapshot. */
+    readonly isUnchanged?: boolean;
+  };
 
 /** The message was not processed, or nobody knows: send it again. */
 export class TryAgain extends Error {

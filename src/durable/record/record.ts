@@ -6,6 +6,7 @@
 import { hasMarks, restore } from "../../wire/values/decode.ts";
 import {
   encodeValue,
+  MARK,
   type References,
   TooLongError,
 } from "../../wire/values/encode.ts";
@@ -15,11 +16,11 @@ import type { Outcome, SentEvent } from "./message.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
 
 /** The answers that are kept for requests with an id. */
-const ANSWERS_MAX = 256;
+export const ANSWERS_MAX = 256;
 
 /**
- * Senders whose last message number is kept. Beyond it, the one that wrote least recently is forgotten, and its repeated
- * messages would be processed twice.
+ * Senders in the state, for a store without receipts. Beyond it, the one that wrote least recently is forgotten, and its
+ * repeated messages would be processed twice.
  */
 const SENDERS_MAX = 1_000;
 
@@ -61,6 +62,36 @@ export interface Bookkeeping {
   outbox: readonly Outgoing[];
   lastSent: number;
   failures?: Failures;
+  /** Whether further senders and answers are in rows of their own. */
+  hasReceipts?: true;
+  /** Types to whose inboxes it has sent. It goes on doing that, so that its events keep their order. */
+  inboxTypes?: readonly string[];
+  recoveries?: Recoveries;
+}
+
+/** How often work has lost its process lately. */
+export interface Recoveries {
+  readonly count: number;
+  /** Like `count`, but work that had run for a while counts less. */
+  readonly blame: number;
+  /** The work doesn't start before this time. */
+  readonly resumeAtMs: number;
+  /** Whether the work has run for a while since. */
+  readonly hasPassed?: true;
+}
+
+/** Whether a sender is an actor, and not a process. */
+export function isActor(from: string): boolean {
+  return from.includes("/");
+}
+
+/**
+ * Makes the text of a machine unreadable for nodes that know no holders. They would start its work whenever they load it.
+ */
+export function fenced(machine: string): string {
+  return `{"fence":{"${MARK}":"that a newer version of Rookery writes"},${
+    machine.slice(1)
+  }`;
 }
 
 export function newBookkeeping(version: string): Bookkeeping {
@@ -101,6 +132,8 @@ export function encodeRecord(
   bookkeeping: Bookkeeping,
   answersMax: number,
 ): string {
+  bookkeeping.senders.splice(0, bookkeeping.senders.length - SENDERS_MAX);
+  bookkeeping.answers.splice(0, bookkeeping.answers.length - ANSWERS_MAX);
   let text = JSON.stringify(bookkeeping);
   if (text.length > answersMax) {
     forgetAnswers(bookkeeping, answersMax);
@@ -139,8 +172,29 @@ export function decodeRecord(
   references: References,
 ): StoredRecord {
   const record = JSON.parse(text);
+  record.bookkeeping = withSenderList(record.bookkeeping);
+  if (record.machine?.fence) delete record.machine.fence;
   if (hasMarks(text)) record.machine = restore(record.machine, references);
   return record;
+}
+
+/** The first format has senders by their names, and their answers by number. */
+export function withSenderList(bookkeeping: Bookkeeping): Bookkeeping {
+  if (Array.isArray(bookkeeping.senders)) return bookkeeping;
+  const byName: Record<
+    string,
+    Omit<Sender, "answers"> & { answers?: Record<string, Answer> }
+  > = bookkeeping.senders;
+  const senders = Object.entries(byName).map((
+    [from, { answers = {}, ...rest }],
+  ) => ({
+    ...rest,
+    from,
+    answers: Object.entries(answers).map(([n, answer]) =>
+      [Number(n), answer] as const
+    ),
+  }));
+  return { ...bookkeeping, senders };
 }
 
 const deletedAnswer: Answer = {
@@ -170,6 +224,9 @@ export function repeated(
 
 /** A batch of messages. */
 export interface Sent {
+  /** Whether another delivery may still arrive. */
+  readonly isRepeated?: boolean;
+  /** Empty for events from the inbox, which never arrive twice. */
   readonly from: string;
   /** Number of its first message. */
   readonly first: number;
@@ -185,14 +242,11 @@ export function remember(
   const answer = outcome.type === "reply" || outcome.type === "failure"
     ? outcome
     : undefined;
+  if (from === "") return;
   const sender = senderOf(bookkeeping, from, first);
   sender.n = n;
   if (answer) (sender.answers ??= []).push([n, answer]);
-  if (id === undefined) return;
-  bookkeeping.answers = [
-    ...bookkeeping.answers.slice(1 - ANSWERS_MAX),
-    [id, answer ?? null],
-  ];
+  if (id !== undefined) bookkeeping.answers.push([id, answer ?? null]);
 }
 
 /** @throws {RangeError} If too many messages wait. */
@@ -228,7 +282,6 @@ function senderOf({ senders }: Bookkeeping, from: string, first: number) {
   if (known?.first === first) return known;
   // Moves it to the end.
   if (known) senders.splice(at, 1);
-  else if (senders.length === SENDERS_MAX) senders.shift();
   const sender: Sender = { from, n: known?.n ?? 0, first };
   const answers = known?.answers?.filter(([n]) => n >= first) ?? [];
   if (answers.length > 0) sender.answers = answers;

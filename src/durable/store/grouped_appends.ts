@@ -4,6 +4,7 @@
  * @module
  */
 import type { Append, DurableStore } from "../../ports/store.ts";
+import { DataRefused } from "./append_rows.ts";
 
 /** Limits of one transaction, which keep its duration and the size of its message small. */
 export interface GroupLimits {
@@ -34,24 +35,43 @@ export function groupAppends(
     while (waiting.length > 0) {
       const [group, later] = split(waiting, limits);
       waiting = later;
-      try {
-        const accepted = await store.append(group.map(({ append }) => append));
-        group.forEach(({ done }, index) => done.resolve(accepted[index]!));
-      } catch (error) {
-        for (const { done } of group) done.reject(error);
-      }
+      await writeGroup(store, group);
     }
     isWriting = false;
   };
 
   return (append) => {
     const problem = problemOf(append);
-    if (problem !== undefined) return Promise.reject(new TypeError(problem));
+    if (problem !== undefined) return Promise.reject(new DataRefused(problem));
     const done = Promise.withResolvers<boolean>();
     waiting.push({ append, done });
     if (!isWriting) void write();
     return done.promise;
   };
+}
+
+/** If the store works and the group fails, writes its halves apart, so that a bad row fails alone. */
+async function writeGroup(
+  store: Pick<DurableStore, "append">,
+  group: readonly Waiting[],
+): Promise<void> {
+  try {
+    const accepted = await store.append(group.map(({ append }) => append));
+    group.forEach(({ done }, index) => done.resolve(accepted[index]!));
+  } catch (error) {
+    const works = await store.append([]).then(() => true, () => false);
+    if (works && group.length > 1) {
+      const half = group.length >> 1;
+      await writeGroup(store, group.slice(0, half));
+      await writeGroup(store, group.slice(half));
+    } else {
+      const isMisleading = !works && error instanceof DataRefused;
+      const reason = isMisleading
+        ? new Error(error.message, { cause: error.cause })
+        : error;
+      for (const { done } of group) done.reject(reason);
+    }
+  }
 }
 
 /** Takes a group from the front. Each actor is in it at most once. */

@@ -5,53 +5,47 @@
  */
 import type { DurableStore } from "../../ports/store.ts";
 
-/** Stores of the program that are open. Several nodes of a process may share one. */
+/** Stores that are open or opening. Several nodes of a process may share one. */
 const opened = new WeakMap<DurableStore, Promise<void>>();
 
 export class NodeStore {
-  readonly #source: string | DurableStore | undefined;
-  #store: DurableStore | undefined;
+  readonly store: DurableStore;
+  /** Whether the node must close it. */
+  readonly #isOwn: boolean;
+  #closed: Promise<void> | undefined;
 
-  /** `source` is a path, a URL, or a store that the program closes itself. */
-  constructor(source: string | DurableStore | undefined) {
-    this.#source = source;
+  private constructor(store: DurableStore, isOwn: boolean) {
+    this.store = store;
+    this.#isOwn = isOwn;
   }
 
-  /** @throws {Error} If the store can't be opened. */
+  /** `source` is a path, a URL, or a store that the program closes itself. */
+  static async of(source: string | DurableStore): Promise<NodeStore> {
+    if (typeof source !== "string") return new NodeStore(source, false);
+    // Most nodes need neither SQLite nor PostgreSQL.
+    const { storeOf } = await import("./open_store.ts");
+    return new NodeStore(storeOf(source), true);
+  }
+
+  /** @throws {Error} If the store can't be opened. It may be called again then. */
   async open(): Promise<void> {
-    const source = this.#source;
-    if (source === undefined) return;
-    if (typeof source === "string") {
-      // Most nodes need neither SQLite nor PostgreSQL.
-      const { openStore } = await import("./open_store.ts");
-      this.#store = await openStore(source);
-      return;
-    }
-    const opening = opened.get(source) ?? source.open();
-    opened.set(source, opening);
+    const opening = opened.get(this.store) ?? this.store.open();
+    opened.set(this.store, opening);
     try {
       await opening;
     } catch (error) {
-      opened.delete(source);
+      opened.delete(this.store);
       throw error;
     }
-    this.#store = source;
   }
 
-  /** @throws {TypeError} If the node has none. */
-  get store(): DurableStore {
-    if (this.#store) return this.#store;
-    throw new TypeError(
-      "Cannot host durable actors without a store. Pass one to startNode: { durable: { store } }",
-    );
+  close(): Promise<void> {
+    return this.#closed ??= this.#close();
   }
 
-  /** Whether the node must close it. */
-  get isOwn(): boolean {
-    return this.#store !== undefined && typeof this.#source === "string";
-  }
-
-  async close(): Promise<void> {
-    if (this.isOwn) await this.#store![Symbol.asyncDispose]();
+  async #close(): Promise<void> {
+    if (!this.#isOwn) return;
+    await Promise.allSettled([opened.get(this.store)]);
+    await this.store[Symbol.asyncDispose]();
   }
 }

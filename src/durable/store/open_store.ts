@@ -23,7 +23,11 @@ export async function openStore(
   return store;
 }
 
-function storeOf(source: StoreSource, options?: StoreOptions): DurableStore {
+/** Returns a store that is not open yet. */
+export function storeOf(
+  source: StoreSource,
+  options?: StoreOptions,
+): DurableStore {
   if (typeof source === "string") {
     return /^postgres(ql)?:\/\//.test(source)
       ? new PostgresStore(source, options)

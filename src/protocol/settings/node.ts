@@ -79,6 +79,11 @@ export interface DurableSettings {
   readonly store: string | DurableStore;
   /** Largest state of an actor, in bytes. Default: 262144. */
   readonly state_bytes_max?: number;
+  /**
+   * How long this process may be blocked or without its store until others run its work again, in ms. It is also the time
+   * for which that work waits if the process vanishes. Default: 5000.
+   */
+  readonly lease_ms?: number;
 }
 
 /** Settings of a topology whose nodes announce themselves to a multicast group. */
@@ -220,6 +225,7 @@ const durableSchema = v.strictObject({
     "allowed: a path, a URL such as postgres://localhost/orders, or a store",
   ),
   state_bytes_max: v.optional(whole(1_024, 67_108_864), 262_144),
+  lease_ms: v.optional(whole(1_000, 3_600_000), 5_000),
 });
 
 const nodeSchema = v.pipe(

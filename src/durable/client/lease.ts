@@ -1,0 +1,242 @@
+/**
+ * The lease of this process, and what it knows of the others on the same store.
+ *
+ * No clocks are compared. A lease is revoked once this process has watched it stay the same for as long as it lasts, and only
+ * time in which its own renewals succeeded promptly counts. So after a start, a stall or an outage of the store, every
+ * other process gets a whole lease to return.
+ *
+ * @module
+ */
+import type { StoredLease } from "../../ports/coordination.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { StoreAccess } from "../store/store_access.ts";
+import { type Links, processOf } from "./links.ts";
+import { ownerOf } from "./placement.ts";
+
+/** Time between two renewals, in ms. */
+export const RENEW_MS = 500;
+
+/** Silence after which a process is revoked if its host says that it has ended, in ms. */
+const SUSPECT_MS = 1_000;
+
+/** Silence after which a process gets no new actors, in ms. */
+const STALE_MS = 1_500;
+
+/** Longest time between the starts and ends of two renewals that count as prompt, in ms. */
+const PROMPT_MS = 2_000;
+
+/** What a process says about itself. */
+export interface About {
+  readonly node: string;
+  readonly leaseMs: number;
+  /** The types that it hosts, with their versions. */
+  readonly types: readonly (readonly [type: string, version: string])[];
+  /** Whether it takes new actors. */
+  readonly isTaking: boolean;
+}
+
+interface Peer extends About {
+  readonly stored: StoredLease;
+  /** Since when it is known to be silent. */
+  sinceMs: number;
+  isStale: boolean;
+  wasConnected: boolean;
+  isProbed: boolean;
+  hasEnded: boolean;
+}
+
+export interface LeaseParts {
+  readonly process: string;
+  readonly clock: Clock;
+  readonly access: StoreAccess;
+  readonly links: Links;
+  about(): About;
+  /** Another process has revoked this one's lease, and may run its work. */
+  lost(): void;
+  /** This process has revoked the lease of another one. */
+  revoked(node: string): void;
+  /** Leases have come or gone, or take other actors. */
+  changed(): void;
+  /** Asks for the next renewal at once. */
+  hurry(): void;
+}
+
+export class Lease {
+  readonly #parts: LeaseParts;
+  /** Counts the time in which the program is paused, too. */
+  readonly #clock: Clock;
+  #number = 1;
+  #isHeld = false;
+  #isEnded = false;
+  #peers = new Map<string, Peer>();
+  readonly #sharedTypes = new Set<string>();
+  #summary = "";
+  #round = 0;
+  /** The start of the previous renewal, if that succeeded. */
+  #renewedAtMs = -Infinity;
+
+  constructor(parts: LeaseParts) {
+    this.#parts = parts;
+    this.#clock = parts.clock.plain ?? parts.clock;
+  }
+
+  get id(): string {
+    return `${this.#parts.process}.${this.#number}`;
+  }
+
+  /** Whether the store had it at the latest renewal. */
+  get isHeld(): boolean {
+    return this.#isHeld;
+  }
+
+  get isAlone(): boolean {
+    return this.#peers.size === 0;
+  }
+
+  /** The name of the node with this lease; undefined if there is none. */
+  nodeOf(lease: string): string | undefined {
+    return lease === this.id
+      ? this.#parts.links.node
+      : this.#peers.get(lease)?.node;
+  }
+
+  /** Whether another process has this lease, and has renewed it lately. */
+  isFresh(lease: string): boolean {
+    return this.#peers.get(lease)?.isStale === false;
+  }
+
+  /** Whether another process on this store has hosted the type. */
+  isShared(type: string): boolean {
+    return this.#sharedTypes.has(type);
+  }
+
+  /** The lease that should run an actor without a holder. Goes by names first, as nodes without the store do. */
+  ownerOf(id: string, type: string, version?: string): string | undefined {
+    const takes = ({ isTaking, types }: About): boolean =>
+      isTaking &&
+      types.some(([name, has]) => name === type && has === (version ?? has));
+    const leases = [...this.#peers.values()].filter((peer) =>
+      !peer.isStale && takes(peer)
+    ).map(({ stored }) => stored.id);
+    if (takes(this.#parts.about())) leases.push(this.id);
+    if (leases.length < 2) return leases[0];
+    const node = ownerOf(id, leases.map((lease) => this.nodeOf(lease)!));
+    return ownerOf(id, leases.filter((lease) => this.nodeOf(lease) === node));
+  }
+
+  /** Takes or renews the lease, and revokes those that have run out. */
+  async renew(): Promise<void> {
+    const { access } = this.#parts;
+    const round = ++this.#round;
+    const isOver = (): boolean => this.#isEnded || round !== this.#round;
+    const startMs = this.#clock.nowMs(), beforeMs = this.#renewedAtMs;
+    this.#renewedAtMs = -Infinity;
+    // A process that can't append neither keeps its own work nor takes that of others.
+    const isJudging = this.#peers.values().some(({ isStale }) => isStale);
+    if (isJudging || access.health.fails("append")) await access.probe();
+    if (isOver()) return;
+    const { id } = this;
+    const about = JSON.stringify(this.#parts.about());
+    if (!this.#isHeld) await access.coordination.takeLease(id, about);
+    const all = await access.coordination.renewLease(id, about);
+    if (isOver()) return;
+    if (!all.some((lease) => lease.id === id)) return this.#lose();
+    this.#isHeld = true;
+    this.#renewedAtMs = startMs;
+    const isPrompt = this.#clock.nowMs() - beforeMs <= PROMPT_MS;
+    this.#see(all.filter((lease) => lease.id !== id), isPrompt);
+    for (const peer of this.#peers.values()) {
+      this.#judge(peer, startMs - peer.sinceMs);
+    }
+    this.#announce();
+  }
+
+  /** Gives up the lease, so that other processes continue its actors at once. */
+  async end(): Promise<void> {
+    this.#isEnded = true;
+    this.#isHeld = false;
+    if (this.#round > 0) {
+      await this.#parts.access.coordination.endLease(this.id);
+    }
+  }
+
+  #lose(): void {
+    const wasHeld = this.#isHeld;
+    this.#isHeld = false;
+    this.#number++;
+    if (!wasHeld) {
+      throw new Error(
+        "The store doesn't show the lease that it has just accepted",
+      );
+    }
+    this.#parts.lost();
+    this.#parts.hurry();
+  }
+
+  #see(others: readonly StoredLease[], isPrompt: boolean): void {
+    const nowMs = this.#clock.nowMs();
+    this.#peers = new Map(others.map((stored) => {
+      const known = this.#peers.get(stored.id);
+      if (known?.stored.renewals === stored.renewals) {
+        if (!isPrompt) known.sinceMs = nowMs;
+        return [stored.id, known];
+      }
+      const about: About = JSON.parse(stored.about);
+      for (const [type] of about.types) this.#sharedTypes.add(type);
+      return [stored.id, {
+        ...about,
+        stored,
+        sinceMs: nowMs,
+        isStale: false,
+        // Its last renewal may be seen after its connection has closed.
+        wasConnected: known?.wasConnected ?? false,
+        isProbed: false,
+        hasEnded: false,
+      }];
+    }));
+  }
+
+  #judge(peer: Peer, silentMs: number): void {
+    const { links, hurry } = this.#parts;
+    const process = processOf(peer.stored.id);
+    const isConnected = links.nodeOf(process) !== undefined;
+    peer.wasConnected ||= isConnected;
+    peer.isStale ||= silentMs >= STALE_MS;
+    // A stall may begin just before a renewal is due.
+    const limitMs = peer.hasEnded ? SUSPECT_MS : peer.leaseMs + RENEW_MS;
+    if (silentMs >= limitMs) return void this.#revoke(peer);
+    if (
+      silentMs < SUSPECT_MS || isConnected || !peer.wasConnected ||
+      peer.isProbed
+    ) return;
+    peer.isProbed = true;
+    void links.hasEnded(peer.node, process).then((hasEnded) => {
+      peer.hasEnded = peer.isProbed = hasEnded;
+      if (hasEnded) hurry();
+    });
+  }
+
+  /** Releasing many actors takes time, so renewals don't wait for it. */
+  async #revoke(peer: Peer): Promise<void> {
+    const { access, revoked } = this.#parts;
+    const { id, renewals } = peer.stored;
+    peer.sinceMs = this.#clock.nowMs();
+    try {
+      if (!await access.coordination.endLease(id, renewals)) return;
+      this.#peers.delete(id);
+      revoked(peer.node);
+      this.#announce();
+    } catch (error) {
+      access.health.failed("lease", error);
+    }
+  }
+
+  #announce(): void {
+    const summary = [...this.#peers.values()]
+      .map(({ stored, isStale }) => `${stored.id} ${isStale} ${stored.about}`)
+      .sort().join() + this.id;
+    if (summary === this.#summary) return;
+    this.#summary = summary;
+    this.#parts.changed();
+  }
+}

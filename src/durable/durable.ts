@@ -1,0 +1,250 @@
+/**
+ * The durable actors of a node: handles for calling them and, if the node has a store, the replica that runs them.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { HostOptions } from "../api/durable.ts";
+import type { NodeNotification } from "../api/events.ts";
+import type { AnyRef } from "../otp/mod.ts";
+import type { DurableStore } from "../ports/store.ts";
+import { waitUpTo } from "../ports/wait_up_to.ts";
+import type { World } from "../ports/world.ts";
+import type { RunningActors } from "../processes/actors.ts";
+import { ActorReference } from "../processes/typed/actor_reference.ts";
+import type { ResolvedSettings } from "../protocol/settings/node.ts";
+import { uuidOf } from "../protocol/uuid.ts";
+import type { References } from "../wire/values/encode.ts";
+import {
+  DurableHandle,
+  type DurableHandles,
+  reportDrop,
+} from "./client/handle.ts";
+import { Mailer } from "./client/mail.ts";
+import { Router } from "./client/router.ts";
+import { DirectoryLinks } from "./directory_links.ts";
+import { eventOf } from "./host/problem_event.ts";
+import { type HostedType, hostedType } from "./machine/hosted_type.ts";
+import { Replica } from "./replica.ts";
+import { NodeStore } from "./store/node_store.ts";
+import { durableChild } from "./tree.ts";
+
+/** Longest id, which databases can index. */
+const ID_CHARS_MAX = 512;
+
+/** How long the store gets after the drain, to end the lease and to close, in ms. */
+const CLOSE_MS = 1_000;
+
+export interface DurableParts {
+  readonly running: RunningActors;
+  readonly root: AnyRef;
+  readonly world: Pick<World, "clock" | "random">;
+  readonly settings: Pick<
+    ResolvedSettings,
+    "durable" | "drain_ms" | "wait_for_network"
+  >;
+  readonly dropped: DurableHandles["dropped"];
+  connect(node: string): Promise<void>;
+  publish(notification: NodeNotification): void;
+}
+
+/** What the inspector shows of durable actors. */
+export interface Inspected {
+  readonly store: DurableStore;
+  readonly types: ReadonlyMap<string, HostedType>;
+  readonly references: References;
+  actor(type: string, key: string): DurableHandle;
+}
+
+export class NodeDurable {
+  readonly #parts: DurableParts;
+  readonly #process: string;
+  readonly #links: DirectoryLinks;
+  readonly #handles: DurableHandles;
+  #store: NodeStore | undefined;
+  #replica: Replica | undefined;
+  readonly #stopping = Promise.withResolvers<void>();
+  #closed: { readonly done: Promise<void> | undefined } | undefined;
+
+  constructor(parts: DurableParts) {
+    this.#parts = parts;
+    const { running, world: { clock, random }, dropped, connect } = parts;
+    const process = this.#process = uuidOf(random.bytes(16)).replaceAll("-", "")
+      .slice(-16);
+    const links = this.#links = new DirectoryLinks({
+      running,
+      process,
+      connect,
+      receive: (batch) => this.#replica!.receive(batch),
+      changed: () => this.#replica!.linksChanged(),
+    });
+    const router = new Router(links, () => this.#replica);
+    const { handles } = running.access;
+    let last = 0;
+    this.#handles = {
+      router,
+      mailer: new Mailer(clock, router),
+      references: handles.references,
+      nowMs: () => clock.nowMs(),
+      // A restarted node numbers its messages from the start.
+      sender: process,
+      next: () => ++last,
+      dropped,
+      listenerFailed: handles.listenerFailed,
+      unreachable: handles.unreachable,
+      storeError: () => this.#replica?.access.health.error,
+    };
+    if (parts.settings.durable) parts.publish({ type: "store_opening" });
+    handles.durable = (type, key) =>
+      new DurableHandle(type, key, this.#handles).ref;
+  }
+
+  /**
+   * Opens the store, and takes a lease.
+   *
+   * @throws {Error} If the store can't be opened, unless the node waits for it.
+   */
+  async start(): Promise<void> {
+    const { root, settings: { durable, wait_for_network } } = this.#parts;
+    if (!durable) return;
+    const store = this.#store = await NodeStore.of(durable.store);
+    if (this.#closed) return;
+    const replica = this.#replica = this.#newReplica(store, durable);
+    const { health } = replica.access;
+    const known = new Promise<void>((resolve) => health.listen(resolve));
+    if (!wait_for_network) {
+      await Promise.race([store.open(), this.#stopping.promise]);
+    }
+    if (this.#closed) return;
+    root.send({ type: "child.start", spec: durableChild(replica) });
+    await Promise.race([known, this.#stopping.promise]);
+  }
+
+  /** Undefined if the node hosts nothing. */
+  get inspected(): Inspected | undefined {
+    if (!this.#replica?.host.types.size) return undefined;
+    return {
+      store: this.#replica.access.store,
+      types: this.#replica.host.types,
+      references: this.#handles.references,
+      actor: (type, key) => this.actor(type, key),
+    };
+  }
+
+  actor(type: unknown, key: unknown): DurableHandle {
+    if (typeof type !== "string") throw new TypeError("A process has no key");
+    if (typeof key !== "string") {
+      const given = key === null ? "null" : `of the type ${typeof key}`;
+      throw new TypeError(
+        `Invalid key for ${type}: it must be a string, but is ${given}. Convert it with String(key)`,
+      );
+    }
+    const isValid = key !== "" && key.isWellFormed() && !key.includes("\0") &&
+      type.length + key.length < ID_CHARS_MAX;
+    if (isValid) return new DurableHandle(type, key, this.#handles);
+    throw new TypeError(
+      `Invalid key ${JSON.stringify(key)}: use 1 to ${
+        ID_CHARS_MAX - type.length - 1
+      } characters`,
+    );
+  }
+
+  host(
+    name: string,
+    machine: AnyStateMachine,
+    options: HostOptions & Pick<HostedType, "input"> = {},
+  ): void {
+    const type = hostedType(name, machine, options);
+    if (!this.#replica) {
+      throw new TypeError(
+        "Cannot host durable actors without a store. Pass one to startNode: { durable: { store } }",
+      );
+    }
+    this.#links.host(name, type.version);
+    this.#replica.add(name, type);
+  }
+
+  /**
+   * Lets running work and requests finish, and hands the actors over. Returns undefined if there is nothing to wait for.
+   *
+   * @param others The drain of spawned actors, which may still call durable ones.
+   */
+  close(limitMs: number, others?: Promise<unknown>): Promise<void> | undefined {
+    if (this.#closed) return this.#closed.done;
+    this.#stopping.resolve();
+    const { mailer } = this.#handles;
+    const isIdle = !this.#replica && !others && mailer.isIdle;
+    if (isIdle) mailer.close();
+    this.#closed = {
+      done: isIdle ? undefined : this.#handOver(limitMs, others),
+    };
+    if (!isIdle) this.#parts.publish({ type: "node_draining", limitMs });
+    return this.#closed.done;
+  }
+
+  async #handOver(
+    limitMs: number,
+    others: Promise<unknown> | undefined,
+  ): Promise<void> {
+    const { world: { clock }, publish } = this.#parts;
+    const { mailer } = this.#handles;
+    const drained = Promise.all([this.#replica?.drain(), others]).then(() =>
+      mailer.flush()
+    );
+    if (limitMs > 0) await waitUpTo(drained, limitMs, clock);
+    mailer.close();
+    const closed = this.#replica?.close().then(() => this.#store!.close());
+    const isClosed = !closed ||
+      await waitUpTo(closed, CLOSE_MS, clock, CLOSE_MS);
+    if (isClosed) return;
+    publish({
+      type: "store_warning",
+      message:
+        "The store did not answer in time. Other nodes continue the work once the lease has run out",
+    });
+    // Nothing is left that could report or mend a failure of this.
+    this.#store!.close().catch(() => {});
+  }
+
+  #newReplica(
+    store: NodeStore,
+    settings: NonNullable<ResolvedSettings["durable"]>,
+  ): Replica {
+    const { world: { clock, random }, publish } = this.#parts;
+    const { router, mailer, references } = this.#handles;
+    return new Replica({
+      process: this.#process,
+      store: store.store,
+      open: () => store.open(),
+      leaseMs: settings.lease_ms,
+      links: this.#links,
+      router,
+      mailer,
+      publish,
+      services: {
+        node: this.#links.node,
+        clock,
+        random,
+        references,
+        stateBytesMax: settings.state_bytes_max,
+        durableIdOf: (target) => {
+          if (!(target instanceof ActorReference)) return undefined;
+          const { name, target: address } = target.handle;
+          return "key" in address ? name : undefined;
+        },
+        refused: (to, event, outcome) =>
+          reportDrop(to, typeIn(event), outcome, this.#handles),
+        report: (...given) => publish(eventOf(...given)),
+      },
+    });
+  }
+}
+
+/** The type of an event, from its text. */
+function typeIn(event: string): string {
+  try {
+    return String(JSON.parse(event).type);
+  } catch {
+    return "an unreadable event";
+  }
+}

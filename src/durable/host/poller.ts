@@ -1,0 +1,110 @@
+/**
+ * Asks the store what is new for this process: messages from other processes, events in inboxes, and changed actors. It is one
+ * query, whatever the number of actors and subscribers, and more frequent while there is traffic.
+ *
+ * @module
+ */
+import type { Clock } from "../../ports/world.ts";
+import type { Lease } from "../client/lease.ts";
+import type { Relay } from "../client/relay.ts";
+import type { Watchers } from "../client/watchers.ts";
+import type { StoreAccess } from "../store/store_access.ts";
+import type { DurableHost } from "./host.ts";
+import { PAGE } from "./wakeups.ts";
+
+/** Shortest time between two polls, in ms. It grows to a 20th of the time since the latest traffic. */
+const BUSY_MS = 15;
+
+/** Time without a poll after which the store may have forgotten changes, in ms. */
+const GAP_MS = 45_000;
+
+/** Time without traffic after which the node is idle, in ms. */
+const IDLE_AFTER_MS = 6_000;
+
+export interface PollerParts {
+  readonly clock: Clock;
+  readonly access: StoreAccess;
+  readonly lease: Lease;
+  readonly relay: Relay;
+  readonly watchers: Watchers;
+  readonly host: DurableHost;
+  /** Asks for the next poll at once. */
+  hurry(): void;
+  /** A message from another process could not be read or answered. */
+  failed(error: unknown): void;
+}
+
+export class Poller {
+  readonly #parts: PollerParts;
+  /** Where the previous poll ended, if it succeeded. */
+  #last: {
+    readonly cursor: string | null;
+    readonly lease: string;
+    readonly wallMs: number;
+  } | undefined;
+  #after = "";
+  #trafficAtMs = -Infinity;
+  #nextAtMs = 0;
+
+  constructor(parts: PollerParts) {
+    this.#parts = parts;
+  }
+
+  /** Something will soon be new. */
+  expect(): void {
+    this.#trafficAtMs = this.#parts.clock.nowMs();
+    if (this.#nextAtMs > this.#trafficAtMs + 2 * BUSY_MS) this.#parts.hurry();
+  }
+
+  /** Returns the time until the next poll, which is `idleMs` without traffic. */
+  async poll(idleMs: number): Promise<number> {
+    const {
+      clock,
+      access,
+      lease: { id: lease },
+      relay,
+      watchers,
+      host,
+      failed,
+    } = this.#parts;
+    const startMs = clock.nowMs(), wallMs = clock.wallMs();
+    const last = this.#last;
+    const cursor = last?.lease === lease ? last.cursor : null;
+    const isWatching = !watchers.isEmpty;
+    this.#last = undefined;
+    this.#nextAtMs = 0;
+    const news = await access.coordination.pollNews({
+      lease,
+      types: [...host.types.keys()],
+      wallMs,
+      after: this.#after,
+      limit: PAGE,
+      cursor,
+      isWatching,
+    });
+    this.#last = { cursor: news.cursor, lease, wallMs };
+    for (const text of news.relayed) relay.handle(text).catch(failed);
+    for (const id of news.inboxes) host.hasMail(id);
+    this.#after = news.inboxes.length < PAGE ? "" : news.inboxes.at(-1)!;
+
+    const isComplete = cursor !== null &&
+      clock.wallMs() - last!.wallMs < GAP_MS;
+    const watched = news.changed.filter((id) => watchers.has(id));
+    for (const id of isComplete && isWatching ? watched : watchers.ids) {
+      void watchers.check(id);
+    }
+    for (const id of isComplete ? news.changed : host.loaded) host.check(id);
+
+    const nowMs = clock.nowMs();
+    if (news.relayed.length + news.inboxes.length + watched.length > 0) {
+      this.#trafficAtMs = nowMs;
+    }
+    const calmMs = nowMs - this.#trafficAtMs;
+    // A slow poll must leave the store time for other things.
+    const pauseMs = calmMs > IDLE_AFTER_MS
+      ? idleMs
+      : Math.min(Math.max(BUSY_MS, calmMs / 20, nowMs - startMs), idleMs);
+    this.#nextAtMs = nowMs + pauseMs;
+    return pauseMs;
+  }
+}

@@ -1,0 +1,105 @@
+/**
+ * Moves the records of processed messages between an actor's state and rows of their own.
+ *
+ * The few latest senders of a small actor stay in its state, where they cost no query. Everything else is in rows, so that
+ * there can be any number, and so that an event doesn't write them all again.
+ *
+ * @module
+ */
+import { createHash } from "node:crypto";
+import type { Commit, Receipt } from "../../ports/coordination.ts";
+import { ANSWERS_MAX, type Bookkeeping, isActor } from "./record.ts";
+
+const DAY_MS = 24 * 3_600_000;
+
+/** Longest time for which a process repeats a message, in ms. */
+export const REPEAT_MS_MAX = DAY_MS;
+
+/** Days for which the receipt of a process is kept. An actor may repeat a message at any time, so its receipt stays. */
+const KEPT_DAYS = 7;
+
+/** Characters of the senders that stay in a state. */
+const INLINE_MAX = 768;
+
+/** Characters from which on a state keeps no senders, so that it isn't written unless it has changed. */
+const LARGE = 4_096;
+
+/** A sender, or the id of a request. */
+export type Wanted = { readonly from: string } | { readonly id: string };
+
+export function keyOf(wanted: Wanted): string {
+  if ("from" in wanted) return `from ${digest(wanted.from)}`;
+  return `id ${digest(wanted.id)}`;
+}
+
+/** Whether only the store can tell what was processed. */
+export function isOutside(books: Bookkeeping, wanted: Wanted): boolean {
+  if (!books.hasReceipts) return false;
+  return "from" in wanted
+    ? !books.senders.some(({ from }) => from === wanted.from)
+    : !books.answers.some(([id]) => id === wanted.id);
+}
+
+/** Puts a row back into the bookkeeping. */
+export function takeIn(
+  books: Bookkeeping,
+  wanted: Wanted,
+  { n, body }: Receipt,
+): void {
+  if ("id" in wanted) {
+    books.answers.push([
+      wanted.id,
+      body === null ? "deleted" : JSON.parse(body),
+    ]);
+  } else {
+    const rest = body === null ? { first: n, deleted: n } : JSON.parse(body);
+    books.senders.push({ from: wanted.from, n, ...rest });
+  }
+}
+
+/** Removes what doesn't stay in the state, and returns its rows. */
+export function moveOut(
+  books: Bookkeeping,
+  { machineLength, seq, wallMs }: {
+    readonly machineLength: number;
+    readonly seq: number;
+    readonly wallMs: number;
+  },
+): Pick<Commit, "receipts" | "receiptsKept"> | undefined {
+  let left = machineLength < LARGE ? INLINE_MAX : 0;
+  const last = books.senders.findLastIndex((sender) =>
+    (left -= JSON.stringify(sender).length) < 0
+  );
+  if (last < 0 && books.answers.length === 0) return undefined;
+  books.hasReceipts = true;
+  // In whole days, so that most updates leave the index alone.
+  const expiresAtMs = (Math.ceil(wallMs / DAY_MS) + KEPT_DAYS) * DAY_MS;
+  const senders = books.senders.splice(0, last + 1).map((
+    { from, n, ...rest },
+  ) => ({
+    key: keyOf({ from }),
+    n,
+    expiresAtMs: isActor(from) ? Number.MAX_SAFE_INTEGER : expiresAtMs,
+    body: JSON.stringify(rest),
+  }));
+  const answers = [...new Map(books.answers.splice(0))].map(([id, answer]) => ({
+    key: keyOf({ id }),
+    n: seq,
+    expiresAtMs: null,
+    body: answer === "deleted" ? null : JSON.stringify(answer),
+  }));
+  // Removing old ones reads them all, so one request in 16 does it.
+  const isTrimming = answers.some(({ key }) => key.endsWith("0"));
+  return {
+    receipts: [...senders, ...answers],
+    receiptsKept: isTrimming ? ANSWERS_MAX : undefined,
+  };
+}
+
+/** Ids may be longer than an index allows, and contain what a database refuses. */
+function digest(text: string): string {
+  return createHash("sha256").update(JSON.stringify(text)).digest("hex").slice(
+    0,
+    32,
+  );
+}

@@ -1,0 +1,298 @@
+/**
+ * One of the processes that share a store: puts its lease, its host and its duties together.
+ *
+ * @module
+ */
+import type { StoreNotification } from "../api/durable_events.ts";
+import type { DurableStore } from "../ports/store.ts";
+import { Lease, RENEW_MS } from "./client/lease.ts";
+import type { Links } from "./client/links.ts";
+import type { Mailer } from "./client/mail.ts";
+import { Relay } from "./client/relay.ts";
+import type { Local, Router } from "./client/router.ts";
+import { Watchers } from "./client/watchers.ts";
+import { Duty } from "./duty.ts";
+import type { NodeServices } from "./host/activation_host.ts";
+import { DurableHost } from "./host/host.ts";
+import { Poller } from "./host/poller.ts";
+import type { HostedType } from "./machine/hosted_type.ts";
+import type { Batch, Outcome } from "./record/message.ts";
+import { storeReason, type Use } from "./store/health.ts";
+import { StoreAccess } from "./store/store_access.ts";
+
+/** Times between two rounds of an idle node, in ms. */
+const POLL_MS = 300, SCAN_MS = 1_000, CLEAN_MS = 60_000;
+
+/** The same for a store without coordination, where a poll reads the states of all watched and working actors. */
+const RELOAD_MS = 4_000;
+
+/** The same for a node that has the store to itself, and learns when that ends. Simulated days pass faster then. */
+const ALONE_MS = 30_000;
+
+/** Time after which a poll or a search counts as failed, in ms, and the same for cleaning. */
+const READ_MS_MAX = 15_000, CLEAN_MS_MAX = 3_600_000;
+
+export interface ReplicaParts {
+  /** Unique to this run of the node. */
+  readonly process: string;
+  readonly store: DurableStore;
+  readonly leaseMs: number;
+  readonly links: Links;
+  readonly router: Router;
+  readonly mailer: Mailer;
+  readonly services: Omit<NodeServices, "access" | "watchers" | "mailer">;
+  /** Opens the store, unless it is open. */
+  open(): Promise<void>;
+  publish(notification: StoreNotification): void;
+}
+
+export class Replica implements Local {
+  readonly access: StoreAccess;
+  readonly lease: Lease;
+  readonly relay: Relay;
+  readonly host: DurableHost;
+  readonly duties: Readonly<
+    Record<"lease" | "poller" | "scanner" | "cleaner", Duty>
+  >;
+  readonly #parts: ReplicaParts;
+  readonly #watchers: Watchers;
+  readonly #closed = new AbortController();
+  #isOpen = false;
+
+  constructor(parts: ReplicaParts) {
+    this.#parts = parts;
+    const {
+      process,
+      store,
+      leaseMs,
+      links,
+      router,
+      mailer,
+      services,
+      publish,
+    } = parts;
+    const { clock, node } = services;
+    const access = this.access = new StoreAccess(
+      store,
+      links,
+      () => clock.wallMs(),
+    );
+    const watchers = this.#watchers = new Watchers(
+      clock,
+      async (id) => (await access.head(id))?.seq ?? 0,
+    );
+    const renew = (): void => this.duties.lease.wake();
+    const expect = (): void => poller.expect();
+    const lease = this.lease = new Lease({
+      process,
+      clock,
+      access,
+      links,
+      about: () => ({
+        node,
+        leaseMs,
+        types: [...this.host.types].map((
+          [name, { version }],
+        ) => [name, version]),
+        isTaking: this.host.isTaking,
+      }),
+      lost: () => {
+        this.host.abandon();
+        publish({ type: "lease_lost", leaseMs });
+      },
+      revoked: (node) => publish({ type: "lease_revoked", node }),
+      changed: () => this.#review(),
+      hurry: renew,
+    });
+    const relay = this.relay = new Relay({
+      clock,
+      access,
+      lease,
+      expect,
+      receive: (batch) => this.receive(batch),
+    });
+    const host = this.host = new DurableHost({
+      services: { ...services, access, watchers, mailer },
+      lease,
+      links,
+      router,
+      renew,
+      rescan: () => this.duties.scanner.wake(),
+      expect,
+    });
+    const poller: Poller = new Poller({
+      clock,
+      access,
+      lease,
+      relay,
+      watchers,
+      host,
+      hurry: () => this.duties.poller.wake(),
+      failed: (error) => this.#warn("Cannot answer another process", error),
+    });
+    const pollMs = access.isCoordinated ? POLL_MS : RELOAD_MS;
+    this.duties = {
+      // A renewal that hangs must be given up before the other processes end their wait after an outage.
+      lease: this.#duty(
+        "lease",
+        Math.min(leaseMs * 0.8, READ_MS_MAX),
+        () => this.#renew(),
+      ),
+      poller: this.#duty(
+        "poller",
+        READ_MS_MAX,
+        () => poller.poll(this.#pace(pollMs)),
+      ),
+      scanner: this.#duty(
+        "scanner",
+        READ_MS_MAX,
+        () => host.scan(this.#pace(SCAN_MS)),
+      ),
+      cleaner: new Duty({
+        clock,
+        retryMs: CLEAN_MS,
+        limitMs: CLEAN_MS_MAX,
+        work: () => this.#clean(),
+        succeeded: () => {},
+        failed: (error) => this.#warn("Cannot delete old data", error),
+      }),
+    };
+    access.health.listen(() => this.#healthChanged());
+  }
+
+  add(name: string, type: HostedType): void {
+    this.host.add(name, type);
+    this.#offer();
+    this.duties.cleaner.wake();
+  }
+
+  receive(batch: Batch): Promise<readonly Outcome[]> {
+    return this.host.receive(batch);
+  }
+
+  watch(
+    id: string,
+    seq: number,
+    waitMs: number,
+    signal?: AbortSignal,
+  ): Promise<Outcome> {
+    return this.host.watch(id, seq, waitMs, signal);
+  }
+
+  /** Connected nodes host other types than before. */
+  linksChanged(): void {
+    this.#watchers.release();
+    this.duties.lease.wake();
+    this.#review();
+  }
+
+  /** Takes no new actors. Resolves once the promises that run have finished, and their actors are handed over. */
+  drain(): Promise<void> {
+    const drained = this.host.drain();
+    this.#offer();
+    return drained;
+  }
+
+  /** Stops all work, and gives up the lease. If that fails, the lease runs out. */
+  async close(): Promise<void> {
+    this.#closed.abort();
+    this.relay.close();
+    await this.host.close();
+    await this.lease.end().catch((error) =>
+      this.#parts.publish({
+        type: "store_warning",
+        message: `Cannot give up the lease: ${storeReason(error)}`,
+      })
+    );
+  }
+
+  get #isActive(): boolean {
+    return this.#isOpen && !this.#closed.signal.aborted;
+  }
+
+  #duty(use: Use, limitMs: number, work: () => Promise<number>): Duty {
+    const { health } = this.access;
+    const isLease = use === "lease";
+    return new Duty({
+      clock: this.#parts.services.clock,
+      retryMs: RENEW_MS,
+      limitMs,
+      work: () =>
+        isLease || this.#isActive ? work() : Promise.resolve(ALONE_MS),
+      succeeded: () => {
+        if (isLease || health.fails(use)) health.succeeded(use);
+      },
+      failed: (error) => {
+        if (use === "scanner" && !health.fails(use)) {
+          for (const type of this.host.types.keys()) {
+            this.#parts.services.report(type, { type: "scan", error });
+          }
+        }
+        health.failed(use, error);
+      },
+    });
+  }
+
+  async #renew(): Promise<number> {
+    const { open, store, publish } = this.#parts;
+    if (this.#closed.signal.aborted) return ALONE_MS;
+    if (!this.#isOpen) await open();
+    if (!this.#isOpen) {
+      await store.watchWriters?.(() => this.#offer(), this.#closed.signal);
+      this.#isOpen = true;
+      for (const message of store.openWarnings ?? []) {
+        publish({ type: "store_warning", message });
+      }
+    }
+    await this.lease.renew();
+    return this.access.isCoordinated ? this.#pace(RENEW_MS) : ALONE_MS;
+  }
+
+  async #clean(): Promise<number> {
+    if (this.#isActive && this.host.isTaking) {
+      await this.access.coordination.removeExpired(
+        this.#parts.services.clock.wallMs(),
+      );
+      await this.host.deleteDone();
+    }
+    return CLEAN_MS;
+  }
+
+  #pace(intervalMs: number): number {
+    return this.#parts.store.watchWriters && this.lease.isAlone
+      ? ALONE_MS
+      : intervalMs;
+  }
+
+  #healthChanged(): void {
+    if (this.#closed.signal.aborted) return;
+    const { isFailing, reason } = this.access.health;
+    this.#parts.publish(
+      isFailing ? { type: "store_failed", reason } : { type: "store_ready" },
+    );
+    this.#offer();
+  }
+
+  /** Lets the other processes know what this one takes. */
+  #offer(): void {
+    this.#parts.links.offer(this.host.isTaking);
+    this.duties.lease.wake();
+    this.#review();
+  }
+
+  #review(): void {
+    this.host.review();
+    this.relay.review();
+    this.#parts.mailer.retryNow();
+    this.duties.scanner.wake();
+    this.duties.poller.wake();
+  }
+
+  #warn(what: string, error: unknown): void {
+    if (!this.#isActive || this.access.health.isFailing) return;
+    this.#parts.publish({
+      type: "store_warning",
+      message: `${what}: ${storeReason(error)}`,
+    });
+  }
+}

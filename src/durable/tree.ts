@@ -1,0 +1,58 @@
+/**
+ * Builds the subtree of a node with a store.
+ *
+ *     durable      one_for_one
+ *     ├── store    whether the store works
+ *     ├── lease    renews this process's lease, and revokes those that have run out
+ *     ├── poller   fetches messages and changes
+ *     ├── scanner  wakes actors that are due
+ *     └── cleaner  deletes old actors and receipts
+ *
+ * @module
+ */
+import { fromCallback, fromPromise } from "xstate";
+import { dutyMachine, type Round } from "../../actors/durable/duty.ts";
+import { storeMachine } from "../../actors/durable/store.ts";
+import { type ChildSpec, supervisor } from "../otp/mod.ts";
+import type { Duty } from "./duty.ts";
+import type { Replica } from "./replica.ts";
+import type { StoreHealth } from "./store/health.ts";
+
+export function durableChild({ access, duties }: Replica): ChildSpec {
+  const children = [
+    storeChild(access.health),
+    ...Object.entries(duties).map(([id, duty]) => dutyChild(id, duty)),
+  ];
+  return {
+    id: "durable",
+    logic: supervisor({ id: "durable", strategy: "one_for_one", children }),
+  };
+}
+
+function storeChild(known: StoreHealth): ChildSpec {
+  const health = fromCallback(({ sendBack }) => {
+    const report = (): void =>
+      sendBack(
+        known.isFailing
+          ? { type: "store.failed", reason: known.reason }
+          : { type: "store.ready" },
+      );
+    if (known.isKnown) report();
+    return known.listen(report);
+  });
+  return { id: "store", logic: storeMachine.provide({ actors: { health } }) };
+}
+
+function dutyChild(id: string, duty: Duty): ChildSpec {
+  const round = fromPromise<Round>(({ signal }) => duty.run(signal));
+  const wakes = fromCallback(({ sendBack }) => {
+    const wake = duty.wake = (): void => sendBack({ type: "duty.wake" });
+    return () => {
+      if (duty.wake === wake) duty.wake = () => {};
+    };
+  });
+  return {
+    id,
+    logic: dutyMachine.provide({ actors: { round, wakes } }),
+  };
+}
