@@ -81,6 +81,8 @@ export interface MemberView {
   readonly port: number;
   /** When it was last heard from, in ms since the Unix epoch. */
   readonly lastSeenAtMs: number;
+  /** @deprecated Use `lastSeenAtMs`. */
+  readonly heardAtMs: number;
   /** Whether it is a client on this host. */
   readonly local: boolean;
 }

@@ -7,11 +7,11 @@ import { type AnyRef, pathOf, rootOf } from "../otp/mod.ts";
 import { realClock } from "../ports/clock.ts";
 import { nodeListener } from "../ports/http/node_listener.ts";
 import { realRandom } from "../ports/random.ts";
-import type { Clock } from "../ports/world.ts";
 import { Hub } from "./watch/hub.ts";
 import { InspectorRoutes } from "./server/routes.ts";
 import { refusalOf } from "./server/same_origin.ts";
 import { TokenLogin } from "./server/token_login.ts";
+import { type Clock, completeClock } from "../compat/world.ts";
 
 /** Options for {@linkcode inspectSystem}. */
 export interface InspectOptions {
@@ -84,7 +84,8 @@ export function inspectSystem(
   actor: AnyRef,
   options: InspectOptions = {},
 ): InspectorHandler {
-  const { hosts = [], allow = {}, clock = realClock, token } = options;
+  const { hosts = [], allow = {}, token } = options;
+  const clock = completeClock(options.clock ?? realClock);
   const login = token === undefined
     ? undefined
     : new TokenLogin(token, realRandom);

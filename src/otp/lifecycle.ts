@@ -85,7 +85,7 @@ export class Lifecycle {
   listenerFailed: (error: unknown) => void = () => {};
 
   /** `wallMs` provides the time of events. */
-  constructor(nowMs: () => number, wallMs: () => number) {
+  constructor(nowMs: () => number, wallMs: () => number = nowMs) {
     this.nowMs = nowMs;
     this.#wallMs = wallMs;
   }

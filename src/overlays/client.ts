@@ -40,6 +40,7 @@ import {
 import { refusalText } from "../protocol/advice.ts";
 import { uuidOf } from "../protocol/uuid.ts";
 import { ReplayGuard, type ThriftField } from "../wire/gossiperl/mod.ts";
+import { completeWorld, type PartialWorld } from "../compat/world.ts";
 
 /** The id of the client's actor, to which its socket sends datagrams. */
 const clientId = "client";
@@ -69,9 +70,12 @@ const clientId = "client";
  */
 export async function connectOverlay(
   settings: OverlayClientSettings,
-  world: World = realWorld(),
+  world: World | PartialWorld = realWorld(),
 ): Promise<OverlayClient> {
-  const client = new RunningClient(resolveClientSettings(settings), world);
+  const client = new RunningClient(
+    resolveClientSettings(settings),
+    completeWorld(world),
+  );
   try {
     await client.start();
     return client;

@@ -130,6 +130,7 @@ export class RunningOverlays implements Overlays {
       ip: member.endpoint.address,
       port: member.endpoint.port,
       lastSeenAtMs: this.#host.ambient.wallMs(member.lastSeenAtMs),
+      heardAtMs: this.#host.ambient.wallMs(member.lastSeenAtMs),
       local: member.kind === "local",
     }));
   }

@@ -208,5 +208,12 @@ function viewOf(
   const { node, address } = state.context;
   const lastSeenAtMs = wallMs(state.context.lastSeenAtMs);
   const value = state.value === "alive" ? "alive" : "silent";
-  return { topology, node, address, state: value, lastSeenAtMs };
+  return {
+    topology,
+    node,
+    address,
+    state: value,
+    lastSeenAtMs,
+    heardAtMs: lastSeenAtMs,
+  };
 }

@@ -12,7 +12,7 @@ const mistakes: Readonly<Record<string, string>> = {
   'jobs.send({ type: "square", n: 1 });':
     "Type '\"square\"' is not assignable to type '\"every event of this actor has a `reply`: use `ask`\"'.",
   'node.actor("countr");':
-    `Argument of type '"countr"' is not assignable to parameter of type 'Pid | "counter" | "jobs" | "pinger"'.`,
+    `Argument of type '"countr"' is not assignable to parameter of type 'Pid | NamedProcess | "counter" | "jobs" | "pinger"'.`,
   'node.spawn("countr", logic.counter);':
     `Argument of type '"countr"' is not assignable to parameter of type '"counter" | "jobs" | "pinger"'.`,
   'node.spawn("counter", logic.worker);':

@@ -5,11 +5,10 @@ import { root } from "./source.ts";
 const all = documents();
 
 Deno.test("docs/reference/api.md lists what rookery exports", async () => {
-  const { nodes } = JSON.parse((await deno("doc", "--json", "mod.ts")).stdout);
-  const [{ symbols }] = Object.values(nodes) as [
-    { readonly symbols: readonly { readonly name: string }[] },
-  ];
-  const names = symbols.map(({ name }) => name).sort();
+  const deprecated = await exportsOf("src/compat/exports.ts");
+  const names = (await exportsOf("mod.ts")).filter((name) =>
+    !deprecated.includes(name)
+  );
 
   const { text } = all.find(({ path }) => path === "docs/reference/api.md")!;
   const [, table = ""] = /^## What `rookery` exports\n([^]*?)\n\n[^|\n]/m
@@ -38,6 +37,14 @@ Deno.test("the package has fast types, and every file that its README links to",
   );
   assert.deepEqual(missing, []);
 });
+
+async function exportsOf(path: string): Promise<string[]> {
+  const { nodes } = JSON.parse((await deno("doc", "--json", path)).stdout);
+  const [{ symbols }] = Object.values(nodes) as [
+    { readonly symbols: readonly { readonly name: string }[] },
+  ];
+  return symbols.map(({ name }) => name).sort();
+}
 
 /** Runs a command of Deno that must succeed. */
 async function deno(...args: string[]) {

@@ -13,7 +13,7 @@ interface ChartOptions extends ClientOptions {
   readonly format?: string;
 }
 
-const formats: readonly string[] = ["mermaid", "json"];
+const formats: readonly string[] = ["mermaid", "json", "scxml"];
 
 export function addChart(setting: ClientSetting): void {
   addClientCommand<ChartOptions>(setting, {

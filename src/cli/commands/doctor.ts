@@ -9,7 +9,6 @@ import { networkInterfaces } from "node:os";
 import { examine, type ExamineOptions } from "../../doctor/examine.ts";
 import { isPermitted } from "../../ports/permissions.ts";
 import { realWorld } from "../../ports/real_world.ts";
-import type { Finding } from "../../protocol/doctor/finding.ts";
 import {
   findingsOf,
   permissionMissing,
@@ -20,6 +19,7 @@ import { resolveSettings } from "../../protocol/settings/node.ts";
 import { Secret } from "../../wire/secret.ts";
 import { overlaysOf } from "../options/overlay.ts";
 import { readSecret } from "../options/secret.ts";
+import { type PrintedFinding, printedFinding } from "../../compat/findings.ts";
 
 export interface DoctorOptions {
   readonly multicastAddr?: readonly string[];
@@ -34,6 +34,7 @@ export interface DoctorOptions {
   readonly connect?: readonly string[];
   readonly seconds?: number;
   readonly json?: boolean;
+  readonly compat?: boolean;
 }
 
 /** libcluster nodes announce themselves at least every 5 s. */
@@ -49,12 +50,16 @@ export async function doctor(options: DoctorOptions): Promise<number> {
     ? [permissionMissing(denied)]
     : findingsOf(await examine(realWorld(), examined));
   const line = options.json ? JSON.stringify : lineOf;
-  for (const finding of findings) console.log(printable(line(finding)));
+  for (const finding of findings) {
+    console.log(
+      printable(line(printedFinding(finding, options.compat ?? false))),
+    );
+  }
   return findings.some(({ level }) => level === "error") ? 1 : 0;
 }
 
 /** `error  no_route: Cannot send multicast … . Name a network interface …` */
-function lineOf({ level, code, message, advice }: Finding): string {
+function lineOf({ level, code, message, advice }: PrintedFinding): string {
   const action = advice === undefined ? "" : `. ${advice}`;
   return `${level.padEnd(5)}  ${code}: ${message}${action}`;
 }

@@ -28,6 +28,7 @@ import {
   settingsOf,
   type UpOptions,
 } from "../options/up.ts";
+import { earlierLine } from "../../compat/events.ts";
 
 export type { UpOptions };
 
@@ -36,7 +37,7 @@ const listeningOnly =
 
 /** Runs a node until a signal stops it or it fails; returns the exit code. */
 export async function up(options: UpOptions): Promise<number> {
-  const { json = false, quiet = false } = options;
+  const { json = false, quiet = false, compat = false } = options;
   const file = await fileOf(options);
   const configured = file ? file.start() : await settingsOf(options);
   let option = await httpOf(options, {
@@ -58,8 +59,10 @@ export async function up(options: UpOptions): Promise<number> {
     err.line,
   );
   const print = (event: NodeEvent) => {
-    if (!quiet) out.line(line(event));
-    log.logEvent(event);
+    if (!quiet) {
+      out.line(json && compat ? earlierLine(line(event)) : line(event));
+    }
+    log.logEvent(event, compat);
     if (event.type !== "http_listening" || quiet) return;
     // Not with the events, which programs may store: the token has all permissions.
     if (settings.inspector === false) return;
@@ -92,6 +95,7 @@ export async function up(options: UpOptions): Promise<number> {
       world: realWorld(),
       onEvent: print,
       signal: ending.signal,
+      compat,
       log,
       ...(file && { rereadSettings: () => file.reread() }),
     });

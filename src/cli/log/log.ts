@@ -26,6 +26,8 @@ import {
 } from "./entry.ts";
 import { Folding, type FoldingClock } from "./folding.ts";
 import { jsonLogLine, textLogLine } from "./line.ts";
+import { earlierPath } from "../../compat/paths.ts";
+import { earlierFields } from "../../compat/events.ts";
 
 const category = "rookery";
 
@@ -88,8 +90,11 @@ export class CommandLog implements LogControl, Disposable {
     this.#settings = { ...this.#settings, ...levels };
   }
 
-  logEvent(event: NodeEvent): void {
-    this.#log(entryOf(event));
+  logEvent(event: NodeEvent, compat = false): void {
+    const entry = entryOf(event);
+    this.#log(
+      compat ? { ...entry, fields: earlierFields(entry.fields) } : entry,
+    );
   }
 
   /** Also logs when the node's actors start and stop. */
@@ -121,7 +126,7 @@ export class CommandLog implements LogControl, Disposable {
 /** The level of the actor at `path`: its own, or that of its nearest ancestor with one, or the general level. */
 export function levelOf(path: string, { level, levels }: LogLevels): LogLevel {
   for (let above = path; above !== "";) {
-    const own = levels[above];
+    const own = levels[above] ?? levels[earlierPath(above)];
     if (own) return own;
     above = above.slice(0, Math.max(0, above.lastIndexOf("/")));
   }

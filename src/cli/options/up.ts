@@ -42,16 +42,17 @@ export interface UpOptions extends HttpOptions {
   readonly log?: readonly string[];
   readonly logJson?: boolean;
   readonly quiet?: boolean;
+  readonly compat?: boolean;
 }
 
 /** Settings from options that can be combined with a settings file. */
 export function flagsOf(
-  { inspector, allowChaos, waitForNetwork }: UpOptions,
+  { inspector, allowChaos, waitForNetwork, compat }: UpOptions,
 ): Pick<NodeSettings, "inspector" | "allow_chaos" | "wait_for_network"> {
   return {
     ...(inspector === false && { inspector }),
     ...(allowChaos && { allow_chaos: true }),
-    ...(waitForNetwork && { wait_for_network: true }),
+    ...((waitForNetwork || compat) && { wait_for_network: true }),
   };
 }
 
@@ -164,6 +165,7 @@ async function distributionOf(
   return {
     cookie: await readSecret(cookie),
     hidden: options.hidden,
+    ...(options.compat && { connect_all: false }),
     port: options.distPort,
     epmd_port: options.epmdPort,
     net_ticktime: options.netTicktime,

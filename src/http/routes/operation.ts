@@ -8,6 +8,7 @@ import { expositionType } from "../../metrics/exposition.ts";
 import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
+import { currentPath } from "../../compat/paths.ts";
 
 const tag = "operation";
 
@@ -127,7 +128,8 @@ export const operationRoutes: readonly Route[] = [
 ];
 
 function listActors({ host, query }: Call) {
-  const under = query.get("under");
+  const given = query.get("under");
+  const under = given && currentPath(given);
   const limit = limitOf(query.get("limit"));
   const actors: object[] = [];
   for (const actor of host.tree()) {

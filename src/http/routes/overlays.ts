@@ -9,6 +9,7 @@ import { digestBody, publish } from "../bodies/digest.ts";
 import type { EventFilter } from "../streams/events.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
+import { earlierType } from "../../compat/events.ts";
 
 const tag = "v1";
 
@@ -207,6 +208,6 @@ function lastIdOf({ headers }: Request, query: URLSearchParams): string | null {
 }
 
 function filterOf(query: URLSearchParams): EventFilter {
-  const types = query.get("types")?.split(",");
-  return types ? ({ type }) => types.includes(type) : () => true;
+  const types = query.get("types")?.split(",").map(earlierType);
+  return types ? ({ type }) => types.includes(earlierType(type)) : () => true;
 }

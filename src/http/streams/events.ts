@@ -8,23 +8,27 @@ import { History, type Readers } from "./history.ts";
 import type { RestParts } from "../host.ts";
 import type { Principal } from "../access/credentials.ts";
 import { historyMax } from "./recent_events.ts";
+import { type EarlierEvent, earlierEvent } from "../../compat/events.ts";
 
-export type EventFilter = (event: NodeEvent) => boolean;
+export type EventFilter = (event: NodeEvent | EarlierEvent) => boolean;
 
 export class EventHistory {
-  readonly #history: History<NodeEvent>;
+  readonly #history: History<NodeEvent | EarlierEvent>;
   readonly #unsubscribe: () => void;
 
-  constructor({ clock, random, host, earlier }: RestParts, readers: Readers) {
+  constructor(
+    { clock, random, host, earlier, services }: RestParts,
+    readers: Readers,
+  ) {
     this.#history = new History({ clock, random, readers }, {
       weightMax: historyMax,
       weigh: () => 1,
       toJson: (event) => event,
     });
-    for (const event of earlier()) this.#history.keep(event);
-    this.#unsubscribe = host.events.listen((event) =>
-      this.#history.keep(event)
-    );
+    const keep = (event: NodeEvent): void =>
+      this.#history.keep(services.compat ? earlierEvent(event) : event);
+    for (const event of earlier()) keep(event);
+    this.#unsubscribe = host.events.listen(keep);
   }
 
   /** Ends all streams. Readers may reconnect. */

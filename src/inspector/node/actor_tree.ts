@@ -19,6 +19,7 @@ import {
 import { stateText, type StateValue } from "../watch/frame.ts";
 import type { ActorView } from "../../api/node.ts";
 import { reasonOf } from "../../protocol/reason.ts";
+import { currentPath } from "../../compat/paths.ts";
 
 export class ActorTree {
   readonly #tree: Tree;
@@ -74,7 +75,7 @@ function stateOf(value: StateValue | undefined): string {
 export function actorAt(root: AnyRef, path: string): AnyRef | undefined {
   if (path === pathOf(root)) return root;
   let ref: AnyRef | undefined = root;
-  for (const id of path.split("/")) {
+  for (const id of currentPath(path).split("/")) {
     ref = ref && familyOf(ref).find((child) => child.id === id);
   }
   return ref;

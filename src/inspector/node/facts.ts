@@ -98,8 +98,10 @@ function topologyFacts(
   const listed = peers.slice(0, listedMax);
   return {
     name,
-    peers: listed.map(({ topology: _, lastSeenAtMs, ...peer }) => ({
-      ...peer,
+    peers: listed.map(({ node, address, state, lastSeenAtMs }) => ({
+      node,
+      address,
+      state,
       lastSeenAtMs: Math.round(lastSeenAtMs),
     })),
     peerCount: peers.length,

@@ -109,7 +109,7 @@ class RemoteViewing implements Viewing {
 
   configure(chosen: ViewerOptions): void {
     this.#chosen = { ...this.#chosen, ...chosen };
-    this.#notify("configure", { chosen });
+    this.#sendOptions();
   }
 
   async next(): Promise<string | undefined> {
@@ -154,13 +154,25 @@ class RemoteViewing implements Viewing {
   async #reopen(): Promise<void> {
     this.#viewer = await opened(this.#ask);
     if (this.#isClosed) return this.#notify("close", {});
-    this.#notify("configure", { chosen: this.#chosen });
+    this.#sendOptions();
+  }
+
+  #sendOptions(): void {
+    this.#notify("configure", { chosen: this.#chosen }, () =>
+      // Nodes of the first release know it by another name.
+      this.#notify("wish", { wish: { log: false, ...this.#chosen } }));
   }
 
   /** Ignores errors: if the node is unreachable, next() fails too. */
-  #notify(what: "configure" | "close", args: object): void {
+  #notify(
+    what: "configure" | "wish" | "close",
+    args: object,
+    unknown?: () => void,
+  ): void {
     const viewer = this.#viewer;
-    this.#ask({ what, args: { viewer, ...args } }).catch(() => {});
+    this.#ask({ what, args: { viewer, ...args } }).then((reply) => {
+      if (reply.type === "error" && reply.code === "malformed") unknown?.();
+    }, () => {});
   }
 }
 

@@ -37,6 +37,8 @@ export const replyBytesMax = 33_554_432;
 const operations = [
   ...["open", "next", "configure", "chart", "act", "preview"] as const,
   ...["durable", "overview", "close"] as const,
+  // The first release's name for `configure`.
+  "wish" as const,
 ];
 
 /** `gone`: the viewer doesn't exist any more; `busy`: there are too many viewers. */

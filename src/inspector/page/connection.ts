@@ -24,6 +24,7 @@ import { scheduleUpdate } from "./pacing.ts";
 import { addressOf, askAbout, refusalOf, sendOptions } from "./requests.ts";
 import { server, type ServerStream } from "./server.ts";
 import { record, recordAfresh } from "./timeline/playhead.ts";
+import { upgradeFacts } from "../../compat/frames.ts";
 
 /** Pauses between attempts to reconnect, in ms. A node restarts in about a second. */
 const pausesMs = [500, 1_000, 2_000, 5_000];
@@ -133,6 +134,7 @@ function showWaiting(): void {
   const texts = waiting.splice(0);
   if (texts.length === 0) return;
   const frames = texts.map((text) => JSON.parse(text) as Frame);
+frames.forEach(upgradeFacts);
   batch(() => {
     receive(frames);
     frames.forEach((frame, at) => record(frame, texts[at]!.length));

@@ -38,6 +38,7 @@ import type {
 } from "./source.ts";
 import { Watch } from "./watch.ts";
 import { WatchedActor } from "./watched_actor.ts";
+import { EventLog } from "../../compat/event_log.ts";
 
 /** Interval between frames, in ms. People perceive it as immediate. */
 export const flushMs = 100;
@@ -113,6 +114,11 @@ export class Hub implements InspectorSource {
       lifecycleCount: () => this.#lifecycle.count,
       crashesSince: (sequence) => this.#crashesSince(sequence),
       facts: () => this.#factsText(),
+      openLog: () =>
+        new EventLog(this.#root, (id) => {
+          const actor = this.#watch?.actors.get(id);
+          return actor !== undefined && actor.path !== this.#options.ownPath;
+        }, () => clock.wallMs()),
       changed: (viewing) => this.#optionsChanged(viewing),
     });
     this.#viewings.add(viewing);

@@ -9,12 +9,16 @@ import type { Viewing } from "./source.ts";
 import type { ActorChanges, ActorTable } from "./actors.ts";
 import type { Selection } from "./selection.ts";
 import type { StepRecorder } from "./steps.ts";
+import type { EventLog } from "../../compat/event_log.ts";
+import { earlierFacts } from "../../compat/frames.ts";
 
 /** Most changed rows remembered for a viewer. When exceeded, its next frame contains all rows. */
 export const missedRowsMax = 20_000;
 
 /** Most transitions remembered for the selected actor, more than a readable chart has. */
 const firedMax = 500;
+
+type Chosen = ViewerOptions & Required<Omit<ViewerOptions, "log">>;
 
 /** The actors that a viewing shows. */
 export interface ViewedActors {
@@ -39,6 +43,7 @@ export interface Viewed {
   readonly crashesSince: (sequence: number) => string;
   /** Facts as JSON; empty if there are none. */
   readonly facts: () => string;
+  readonly openLog?: () => EventLog;
   /** Called when the options changed or the viewing was closed. */
   readonly changed: (viewing: HubViewing) => void;
 }
@@ -54,8 +59,9 @@ export class HubViewing implements Viewing {
   /** How many steps of the selected actor were sent. They are counted by its path, which a restart doesn't change. */
   #sentSteps = { path: "", count: 0 };
   #sentFacts = "";
-  #chosen: Required<ViewerOptions> = { selected: null, facts: true };
+  #chosen: Chosen = { selected: null, facts: true };
   #waiting: ((frame: string | undefined) => void) | undefined;
+  #log: EventLog | undefined;
   #isFresh = true;
   #isClosed = false;
 
@@ -63,7 +69,7 @@ export class HubViewing implements Viewing {
     this.#viewed = viewed;
   }
 
-  get chosen(): Required<ViewerOptions> {
+  get chosen(): Chosen {
     return this.#chosen;
   }
 
@@ -83,7 +89,9 @@ export class HubViewing implements Viewing {
       this.#fired.clear();
       this.#sentDetail = "";
     }
+    if ("log" in chosen) this.#sentFacts = "";
     this.#chosen = { ...this.#chosen, ...chosen };
+    this.#switchLog();
     this.#viewed.changed(this);
   }
 
@@ -101,6 +109,7 @@ export class HubViewing implements Viewing {
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;
+    this.#switchLog();
     this.#waiting?.(undefined);
     this.#waiting = undefined;
     this.#viewed.changed(this);
@@ -132,6 +141,15 @@ export class HubViewing implements Viewing {
     this.#gone.clear();
   }
 
+  #switchLog(): void {
+    if (this.#chosen.log && !this.#isClosed) {
+      this.#log ??= this.#viewed.openLog?.();
+    } else {
+      this.#log?.close();
+      this.#log = undefined;
+    }
+  }
+
   #selected() {
     const { selected } = this.#chosen;
     return selected === null
@@ -144,6 +162,7 @@ export class HubViewing implements Viewing {
     this.#isFresh = false;
     const parts = [
       ...this.#rowParts(),
+      ...this.#log?.take() ?? [],
       ...this.#lifecycleParts(),
       ...this.#selectionParts(),
       ...this.#stepParts(),
@@ -206,7 +225,7 @@ export class HubViewing implements Viewing {
   *#factParts(): Generator<string, void, void> {
     const text = this.#chosen.facts ? this.#viewed.facts() : "";
     if (text === "" || text === this.#sentFacts) return;
-    yield `"facts":${text}`;
+    yield `"facts":${"log" in this.#chosen ? earlierFacts(text) : text}`;
     this.#sentFacts = text;
   }
 }

@@ -147,7 +147,7 @@ export function epmdServerPort(
           if (!client) return;
           client.socket.write(encodeEpmdAnswer(answer));
           const isKept = answer.type === "alive" && answer.result === 0;
-          if (isKept) client.socket.prove();
+          if (isKept) client.socket.prove?.();
           else leave(client);
         },
         [Symbol.dispose]() {

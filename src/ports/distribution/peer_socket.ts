@@ -253,7 +253,7 @@ export class PeerSocket implements Disposable {
   #establish(peer: string, flags: bigint): void {
     const form = formOf(flags);
     this.#established = { peer, form };
-    this.#socket?.prove();
+    this.#socket?.prove?.();
     const bytesMax = this.#spec.frameBytesMax;
     this.#reader.switchTo({ prefixBytes: 4, bytesMax, inPieces: isForPieces });
     for (const message of this.#early.splice(0)) this.#send(message);

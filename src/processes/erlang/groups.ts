@@ -14,6 +14,7 @@ import type { GroupChange } from "../../protocol/distribution/effects.ts";
 import type { Groups } from "../../protocol/distribution/groups.ts";
 import { sendable } from "../../protocol/distribution/sendable.ts";
 import type { Encodable, Pid, Term } from "../../wire/etf/mod.ts";
+import { SpawnedHandle } from "../../compat/handles.ts";
 
 type Actors = LocalActor | readonly LocalActor[];
 
@@ -92,5 +93,5 @@ function pidsOf(actors: readonly SpawnedActor[]): readonly Pid[] {
 }
 
 function listOf(actors: Actors): readonly LocalActor[] {
-  return "pid" in actors ? [actors] : actors;
+  return ("pid" in actors ? [actors] : actors).map(SpawnedHandle.processOf);
 }

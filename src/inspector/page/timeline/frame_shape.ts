@@ -131,6 +131,7 @@ export const frameShape: Check = fields({ atMs: time }, {
   lifecycle: listOf(lifecycleEntry),
   detail,
   steps: listOf(step),
+  log: listOf(step),
   missed: number,
   crashes: listOf(crashReport),
   fired: texts,

@@ -18,6 +18,7 @@ import {
   time,
   wrongText,
 } from "./shape.ts";
+import { logAsSteps, objectsAt, upgradeFacts } from "../../../compat/frames.ts";
 
 /** Longest file in characters. */
 export const fileCharsMax: number = 2 * recordingBytesMax;
@@ -88,6 +89,7 @@ export function readRecording(given: string): ReadRecording | RefusedRecording {
   } catch {
     return refuse("it is not JSON, or was cut off");
   }
+  objectsAt(value, "frames").forEach(upgradeFacts);
   const wrong = fileShape(value);
   if (wrong) return refuse(wrongText(wrong));
   const { frames, ...about } = value as RecordingFile;
@@ -98,7 +100,7 @@ export function readRecording(given: string): ReadRecording | RefusedRecording {
   }
   // The limits were applied when it was recorded.
   const recording = new Recording(fileCharsMax, Infinity);
-  for (const frame of frames) recording.push(frame);
+  for (const frame of frames.flatMap(logAsSteps)) recording.push(frame);
   return { ok: true, recording, about };
 }
 

@@ -1,0 +1,56 @@
+/**
+ * Methods of the first release that nodes and handles still have. `handles.ts` implements those of handles.
+ *
+ * @module
+ */
+import type { Actors, LocalActor, RemoteActor } from "../api/erlang.ts";
+
+/** The deprecated methods of a node. */
+export interface DeprecatedNode {
+  /** @deprecated Use `node.erlang.groups`. */
+  groups: Actors["groups"];
+  /** @deprecated Use `node.erlang.rpc`. */
+  rpc: Actors["rpc"];
+}
+
+/** The deprecated members of the handle that `node.spawn` returns. */
+export interface DeprecatedSpawned {
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly pid: LocalActor["pid"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly call: LocalActor["call"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly link: LocalActor["link"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly unlink: LocalActor["unlink"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly monitor: LocalActor["monitor"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly demonitor: LocalActor["demonitor"];
+  /** @deprecated Use `node.erlang.spawn`. */
+  readonly exit: LocalActor["exit"];
+}
+
+/** The deprecated members of the handle that `node.actor` returns for a pid or a name with a node. */
+export type DeprecatedRemote<Name> = unknown extends Name ? unknown
+  : string extends Name ? DeprecatedProcess
+  : Name extends `${string}@${string}` ? DeprecatedProcess
+  : unknown;
+
+/** The members of {@linkcode DeprecatedRemote}. */
+export interface DeprecatedProcess {
+  /** @deprecated Use `node.erlang.actor`. */
+  readonly address: RemoteActor["address"];
+  /** @deprecated Use `node.erlang.actor`. */
+  readonly call: RemoteActor["call"];
+  /** @deprecated Use `node.erlang.actor`. */
+  readonly cast: RemoteActor["cast"];
+  /** @deprecated Use `node.erlang.actor`. */
+  readonly monitor: RemoteActor["monitor"];
+  /** @deprecated To send a term, use `node.erlang.actor`. */
+  send(message: Parameters<RemoteActor["send"]>[0]): boolean;
+}
+
+/** Always `true`. Programs use the result of `node.connect` both as `boolean` and as `void`, and only this type is both. */
+// deno-lint-ignore no-explicit-any
+export type Connected = any;

@@ -1,0 +1,17 @@
+/**
+ * Names that `rookery/otp` exported in the first release.
+ *
+ * @module
+ */
+import type { LifecycleNotification } from "../otp/lifecycle.ts";
+import type { PoolNotification } from "../otp/pool.ts";
+
+/** @deprecated Use `LifecycleNotification`. */
+export type LifecycleNews = LifecycleNotification;
+/** @deprecated Use `PoolNotification`. */
+export type PoolNews = PoolNotification;
+/** @deprecated Use the type of `enqueue` in XState's `enqueueActions`. */
+export interface Enqueuer {
+  sendTo(target: unknown, event: unknown): void;
+  emit(event: unknown): void;
+}
