@@ -34,6 +34,7 @@ import { startNode as startNodeIn } from "./src/node.ts";
 import { realWorld } from "./src/ports/real_world.ts";
 import type { World } from "./src/ports/world.ts";
 import type { NodeSettings } from "./src/protocol/settings/node.ts";
+import { completeWorld, type PartialWorld } from "./src/compat/world.ts";
 
 export type { ActorView, Node, NodeView, PeerView } from "./src/api/node.ts";
 export type {
@@ -97,6 +98,7 @@ export type { ScalarName, ScalarValue } from "./src/wire/thrift/scalars.ts";
 export type { Endpoint, World } from "./src/ports/world.ts";
 export { type ClassCodec, registerClass } from "./src/wire/values/classes.ts";
 export { Secret } from "./src/wire/secret.ts";
+export * from "./src/compat/exports.ts";
 
 /**
  * Starts a node.
@@ -114,9 +116,9 @@ export { Secret } from "./src/wire/secret.ts";
  */
 export function startNode<Actors extends object = AnyActors>(
   settings: NodeSettings = {},
-  world: World = realWorld(),
+  world: World | PartialWorld = realWorld(),
   onEvent?: (event: NodeEvent) => void,
   signal?: AbortSignal,
 ): Promise<Node<Actors>> {
-  return startNodeIn(settings, world, onEvent, signal);
+  return startNodeIn(settings, completeWorld(world), onEvent, signal);
 }

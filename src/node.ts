@@ -109,7 +109,7 @@ export async function runNode(
   try {
     await node.start();
     await node.overlays.addAll(settings.overlays ?? {}, {
-      waits: resolved.wait_for_network,
+      waits: resolved.wait_for_network && !services.compat,
     });
     // A migration may take longer, and the store has time limits of its own.
     world.clock.clearTimeout(deadline);
@@ -150,7 +150,7 @@ export class RunningNode implements Node {
     onEvent: (event: NodeEvent) => void,
     services: NodeServices,
   ) {
-    this.meter = new NodeMeter(given);
+    this.meter = new NodeMeter(given, services.compat);
     const world = awake(this.meter.world);
     this.#parts = partsOf(settings, world);
     const connections = new ConnectionBudget(settings.connections_max);
@@ -292,9 +292,13 @@ export class RunningNode implements Node {
     return this.#actorTree.restart(path);
   }
 
-  connect(node: string): Promise<void> {
-    return this.#processes.connect(node);
+  async connect(node: string): Promise<true> {
+    await this.#processes.connect(node);
+    return true;
   }
+
+  readonly groups: Node["groups"] = (scope) => this.erlang.groups(scope);
+  readonly rpc: Node["rpc"] = (...given) => this.erlang.rpc(...given);
 
   async disconnect(node: string): Promise<boolean> {
     return await this.#processes.distribution?.disconnect(node) ?? false;

@@ -37,10 +37,16 @@ import type {
 import type { Events, NodeEvent } from "./events.ts";
 import type { Overlays } from "./overlays.ts";
 import type { Topologies } from "./topologies.ts";
+import type {
+  Connected,
+  DeprecatedNode,
+  DeprecatedRemote,
+  DeprecatedSpawned,
+} from "../compat/methods.ts";
 
 /** A running node. `Actors` lists the actors of its cluster: their names, and the types of their logic or events. */
 export interface Node<Actors extends object = AnyActors>
-  extends AsyncDisposable {
+  extends AsyncDisposable, DeprecatedNode {
   /**
    * Starts an actor that the whole cluster reaches by this name. After a crash it restarts with the same name and groups.
    *
@@ -51,11 +57,11 @@ export interface Node<Actors extends object = AnyActors>
     name: N & (N extends unknown ? Fits<Logic, Actors[N]> : never),
     logic: Logic,
     ...options: SpawnArguments<Actors, Logic>
-  ): SpawnedActor<EventOf<Logic>, StateOf<Logic>>;
+  ): SpawnedActor<EventOf<Logic>, StateOf<Logic>> & DeprecatedSpawned;
   /** The actor with that name, wherever it runs, or the process with that pid. It need not exist yet. */
   actor<N extends keyof PlainEntries<Actors> & string>(
-    name: N | Pid,
-  ): Actor<EventOf<Actors[N]>, StateOf<Actors[N]>>;
+    name: N | Pid | NamedProcess,
+  ): Actor<EventOf<Actors[N]>, StateOf<Actors[N]>> & DeprecatedRemote<N>;
   /** The durable actor with that key, on whichever node it runs. */
   actor<N extends keyof DurableEntries<Actors> & string>(
     name: N,
@@ -130,13 +136,13 @@ export interface Node<Actors extends object = AnyActors>
   /**
    * Connects to the node `name@host` at once, even if an attempt failed recently.
    *
-   * @returns Resolves once the node is connected.
+   * @returns Resolves to `true` once the node is connected.
    * @throws {TypeError} If the name is invalid.
    * @throws {DistributionError} If the connection fails. The message says why and how to fix it. `reason` is one word,
    * such as `epmd_not_found` (unknown host), `epmd_refused` (no EPMD there), `not_registered`, `wrong_cookie`,
    * `refused`, `timed_out`, or `missing` if this node has no distribution.
    */
-  connect(node: string): Promise<void>;
+  connect(node: string): Promise<Connected>;
   /**
    * Disconnects a node. This node connects again within seconds if the other one announces itself, or if further nodes
    * are connected to it and `connect_all` is not false. Resolves to whether it was connected.
@@ -195,6 +201,8 @@ export interface PeerView {
   readonly state: "alive" | "silent";
   /** When the latest heartbeat arrived, in ms since the Unix epoch. */
   readonly lastSeenAtMs: number;
+  /** @deprecated Use `lastSeenAtMs`. */
+  readonly heardAtMs: number;
 }
 
 /** A connected node. */

@@ -20,6 +20,7 @@ import {
   type Statistics,
   statisticsWindows,
 } from "./statistics.ts";
+import { withEarlierMetrics } from "../compat/metrics.ts";
 
 /** A completed HTTP request. */
 interface AnsweredRequest {
@@ -41,6 +42,7 @@ export class NodeMeter {
   readonly world: World;
   readonly counters: NodeCounters = new NodeCounters();
   readonly #clock: Clock;
+  readonly #compat: boolean;
   readonly #overlays = new Map<string, OverlayStatistics>();
   #sampled: () => readonly Family[] = () => [];
   #stopExport = () => {};
@@ -49,7 +51,8 @@ export class NodeMeter {
   /** Undefined if OpenTelemetry was off when the node started. */
   #telemetry: typeof import("./open_telemetry.ts") | undefined;
 
-  constructor(world: World) {
+  constructor(world: World, compat = false) {
+    this.#compat = compat;
     this.#clock = world.clock;
     const clock = measuredClock(world.clock, this.counters);
     this.world = { ...world, clock, tally: this.#tally() };
@@ -88,7 +91,8 @@ export class NodeMeter {
 
   /** The current value of every metric. */
   families(): readonly Family[] {
-    return [...this.counters.families(), ...this.#sampled()];
+    const families = [...this.counters.families(), ...this.#sampled()];
+    return withEarlierMetrics(families, this.#compat);
   }
 
   /** The response to gossiperl's `GET /statistics/:overlay/:window`; undefined if the window is unknown. */

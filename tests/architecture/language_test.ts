@@ -27,8 +27,9 @@ const invented = new RegExp(
   "i",
 );
 
-/** This list, and compressed files. */
-const skipped = /^src\/inspector\/bundles\/|language_test\.ts$/;
+/** This list, compressed files, and the names of the first release. */
+const skipped =
+  /^src\/inspector\/bundles\/|^(src|tests)\/compat\/|^docs\/upgrading|language_test\.ts$/;
 
 Deno.test("texts use the words of the field", () => {
   const sources = filesUnder([

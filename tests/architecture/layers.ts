@@ -206,6 +206,22 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
     packages: [],
   },
+  // Deprecated names and formats of all layers, kept together. Every folder may import them.
+  "compat": {
+    ours: [
+      "mod.ts",
+      "node.ts",
+      "inspector",
+      "processes",
+      "metrics",
+      "api",
+      "ports",
+      "otp",
+      "protocol",
+      "wire",
+    ],
+    packages: ["xstate"],
+  },
 };
 
 /** Files that may import more than their folder, with the reason. */

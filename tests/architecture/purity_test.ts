@@ -49,6 +49,7 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/api/actors.ts": "actors without a declared type accept any event",
   "src/api/actor_types.ts": "as src/api/actors.ts",
   "src/api/erlang_events.ts": "functions have parameters of any type",
+  "src/compat/methods.ts": "one result has had two types",
   "src/api/durable.ts": "another version of a machine wrote a stored context",
   "src/durable/client/handle.ts": "src/api/durable.ts has the types",
   "src/processes/typed/actor_handle.ts": "src/api/actors.ts has the types",

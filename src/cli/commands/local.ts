@@ -138,6 +138,7 @@ export function addDoctor(
     )
     .option("--connect <name@host>", "check this node; repeatable", collectList)
     .option("--seconds <seconds>", "how long to listen (default: 6)", seconds)
+    .option("--compat", "print the levels and codes of the first release")
     .option("--json", "print one JSON object per line")
     .addHelpText(
       "after",
@@ -145,7 +146,7 @@ export function addDoctor(
     )
     .action(async (options: DoctorOptions) => {
       const { doctor } = await import("./doctor.ts");
-      setExitCode(await doctor(options));
+      setExitCode(await doctor({ compat: program.opts().compat, ...options }));
     });
 }
 

@@ -48,7 +48,8 @@ export function watchAccepting(
   const wait = () => {
     timer = clock.setTimeout(() => probe(1), acceptingMs);
   };
-  probe(1);
+  // The listener of a custom world may have no probe.
+  if ("probe" in listener) probe(1);
   return {
     [Symbol.dispose]() {
       isOver = true;

@@ -12,7 +12,7 @@ import type {
   SpawnOptions,
   SupervisorOptions,
 } from "../../api/actors.ts";
-import { Atom, format, Pid } from "../../wire/etf/mod.ts";
+import { Atom, type Pid } from "../../wire/etf/mod.ts";
 import {
   DIRECTORY_SCOPE,
   directoryTerm,
@@ -38,6 +38,7 @@ import { processLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
+import { AddressedHandle, SpawnedHandle } from "../../compat/handles.ts";
 
 type Options = SpawnOptions<any, AnyActorLogic> & { readonly input?: unknown };
 
@@ -100,10 +101,10 @@ export class ClusterActors implements
     return new OwnActorHandle(actor, this.#running.access);
   }
 
-  actor(target: string | Pid): Actor<any, any> {
+  actor(target: string | NamedProcess | Pid): Actor<any, any> {
     const { handles } = this.#running.access;
-    return target instanceof Pid
-      ? new ActorHandle(format(target), target, handles)
+    return typeof target !== "string" || target.includes("@")
+      ? new AddressedHandle(target, this.#running, handles)
       : new ActorHandle(target, { anywhere: target }, handles);
   }
 
@@ -136,14 +137,14 @@ export class ClusterActors implements
   }
 }
 
-export type OwnActor = SpawnedActor<any, any>;
+export type OwnActor = SpawnedActor<any, any> & SpawnedHandle;
 
 /** A handle for an actor of this node, returned by `spawn`. */
-class OwnActorHandle extends ActorHandle implements SpawnedActor<any, any> {
+class OwnActorHandle extends SpawnedHandle implements SpawnedActor<any, any> {
   readonly #actor: LocalActor;
 
   constructor(actor: LocalActor, { registry, handles }: ProcessAccess) {
-    super(actor.name, { name: actor.name, node: registry.node }, handles);
+    super(actor, registry.node, handles);
     this.#actor = actor;
   }
 
