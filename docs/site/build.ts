@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { build } from "vitepress";
 import { modulePage, modules } from "./api.ts";
 import { pageList } from "./page_list.ts";
@@ -31,14 +32,14 @@ await write(
   "public/icon.svg",
   await Deno.readFile(new URL("../src/inspector/page/icon.svg", docs)),
 );
-await build(new URL(".", import.meta.url).pathname);
+await build(fileURLToPath(new URL(".", import.meta.url)));
 await buildTour();
 
 /** Builds the tour, and adds the list of pages below it. */
 async function buildTour(): Promise<void> {
   const site = new URL("dist/www/", import.meta.url);
   const { success } = await new Deno.Command(Deno.execPath(), {
-    args: ["task", "--quiet", "build", site.pathname],
+    args: ["task", "--quiet", "build", fileURLToPath(site)],
     cwd: new URL("tour/page/", docs),
   }).spawn().status;
   if (!success) throw new Error("The tour could not be built");

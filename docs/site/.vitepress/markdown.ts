@@ -59,18 +59,19 @@ export function renderAsInRepository(markdown: MarkdownRenderer): void {
  */
 function pageOf(link: string, from: string): string | undefined {
   if (/^([a-z]+:|#|\/)/.test(link)) return link;
-  const { href, pathname } = new URL(
+  const file = new URL(
     link.replace("README.md", "index.md"),
     new URL(from, pages),
   );
+  const { href } = file;
   if (!href.startsWith(pages.href)) {
     const module = modules.find(({ source }) => href.endsWith(`/${source}`));
     return module && `/${module.page}`;
   }
-  if (!existsSync(pathname)) return undefined;
+  if (!existsSync(file)) return undefined;
   const path = href.slice(pages.href.length);
   if (!path.endsWith("/")) return `/${path}`;
-  const first = readdirSync(pathname).sort()
+  const first = readdirSync(file).sort()
     .find((name) => name.endsWith(".md"));
   return first && `/${path}${first}`;
 }

@@ -1,12 +1,13 @@
 /**
  * Builds the tour as static files:
  *
- *     deno task tour FOLDER     from the root: writes index.html, icon.svg and the folder tour
+ *     deno task build FOLDER    in this folder: writes index.html, icon.svg and the folder tour
  *
  * @module
  */
 import ElkConstructor from "elkjs/lib/elk.bundled.js";
 import * as esbuild from "esbuild";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { renderToString } from "preact-render-to-string";
 import type { AnyStateMachine } from "xstate";
 import { chartOf } from "../../../src/inspector/chart/chart.ts";
@@ -24,7 +25,7 @@ import { textWidth } from "./text_widths.ts";
 import { Tour } from "./tour.tsx";
 
 const here = new URL("./", import.meta.url);
-const target = new URL(`${Deno.args[0]}/`, `file://${Deno.cwd()}/`);
+const target = pathToFileURL(`${Deno.args[0]}/`);
 
 // Its types are those of CommonJS, by which the class would be one level deeper.
 const Class = ElkConstructor as unknown as new () => { readonly layout: Elk };
@@ -41,8 +42,8 @@ const firstView: FirstView = {
 };
 
 const common = {
-  absWorkingDir: here.pathname,
-  outdir: new URL("tour", target).pathname,
+  absWorkingDir: fileURLToPath(here),
+  outdir: fileURLToPath(new URL("tour", target)),
   bundle: true,
   minify: true,
   platform: "browser",
@@ -50,7 +51,7 @@ const common = {
   // LICENSES.md has the licences.
   legalComments: "none",
   logLevel: "warning",
-  plugins: [forBrowsers(here)],
+  plugins: [forBrowsers(fileURLToPath(here))],
 } satisfies esbuild.BuildOptions;
 
 await esbuild.build({
@@ -84,7 +85,7 @@ const fonts: esbuild.Plugin = {
       const file = `${name}/files/${name}-latin-wght-normal.woff2`;
       return build.resolve(`@fontsource-variable/${file}`, {
         kind,
-        resolveDir: here.pathname,
+        resolveDir: fileURLToPath(here),
       });
     });
   },

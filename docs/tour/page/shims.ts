@@ -19,8 +19,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
-export function forBrowsers(here: URL): Plugin {
-  const resolveDir = here.pathname;
+export function forBrowsers(resolveDir: string): Plugin {
   return {
     name: "for-browsers",
     setup(build) {
