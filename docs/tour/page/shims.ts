@@ -16,6 +16,10 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/durable\/store\/open_store\.ts$/,
     `export function openStore() { throw new Error("Browsers have no such store"); }`,
   ],
+  [
+    /\/src\/overlays\/overlay\.ts$/,
+    `export class RunningOverlay { constructor() { throw new Error("The tour has no overlays"); } }`,
+  ],
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
