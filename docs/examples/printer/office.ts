@@ -1,6 +1,6 @@
 import { startNode } from "rookery";
 
-await using node = await startNode({ topologies: {} });
+const node = await startNode({ topologies: {} });
 await node.overlays.add("office", {
   port: 6666,
   symmetric_key: "32 random characters, not a word",

@@ -1,6 +1,6 @@
 import { connectOverlay } from "rookery";
 
-await using client = await connectOverlay({
+const client = await connectOverlay({
   port: 6667, // the overlay's local_port; its port if it is unicast
   member_name: "printer",
   symmetric_key: "32 random characters, not a word",
