@@ -19,6 +19,7 @@ await Deno.remove(new URL("dist", import.meta.url), { recursive: true })
 for (
   const path of [
     "start.md",
+    "upgrading.md",
     "guides",
     "reference",
     "internals",
