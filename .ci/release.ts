@@ -9,30 +9,11 @@ import config from "../deno.json" with { type: "json" };
 const { version } = config;
 const root = new URL("../", import.meta.url);
 
-/** Replaces the commands for a clone, which people need until the package is on npm. */
+/** Replaces the installation from git, which people need until the package is on npm. */
 export function publishedReadme(readme: string): string {
-  if (readme.includes("npx rookery demo")) return readme;
-  const swaps: readonly (readonly [RegExp, string])[] = [
-    [
-      /^You need a clone[^]*?^```sh\n.* main\.ts demo\n```$/m,
-      "You need Node 22 or later, nothing else:\n\n```sh\nnpx rookery demo\n```",
-    ],
-    [
-      /^These are the files of[^]*?\bprints 10\.$/m,
-      `This command writes these files and a test to a new folder, and prints how to
-run them:
-
-\`\`\`sh
-npx rookery new my-cluster
-\`\`\``,
-    ],
-  ];
-  return swaps.reduce((text, [before, after]) => {
-    if (!before.test(text)) {
-      throw new Error(`README.md has no text like ${before}`);
-    }
-    return text.replace(before, after);
-  }, readme);
+  return readme
+    .replace(", with the address of this repository as `URL`", "")
+    .replace("npm install git+URL", "npm install rookery");
 }
 
 if (import.meta.main) {

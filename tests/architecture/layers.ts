@@ -282,6 +282,7 @@ export const exceptions: Readonly<
     packages: [
       "elkjs/lib/elk.bundled.js",
       "esbuild",
+      "node:url",
       "preact-render-to-string",
     ],
     because: "it builds the tour and isn't part of it",
