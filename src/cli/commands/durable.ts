@@ -31,6 +31,7 @@ export function addDurable(
         "--store <store>",
         "SQLite file, or URL of PostgreSQL; @FILE or -",
       )
+      .option("--schema <name>", "schema of the tables in PostgreSQL")
       .option("--json", "print JSON");
 
   add("list", "List actors", "list order --store orders.db")
@@ -87,6 +88,11 @@ export function addDurable(
     .action(async (file: string, options: StoreOptions) => {
       const { check } = await import("../durable/check.ts");
       setExitCode(await check(file, options));
+    });
+  add("migrate", "Create or migrate the tables", "migrate --store @owner.txt")
+    .action(async (options: StoreOptions) => {
+      const { migrate } = await import("../durable/store.ts");
+      setExitCode(await migrate(options));
     });
 }
 

@@ -25,7 +25,7 @@ export async function retry(
   if ((all === undefined) === (ids.length === 0)) {
     throw new UsageError("Name the actors to retry, or pass --all <type>");
   }
-  return await useStore(options.store, async (store) => {
+  return await useStore(options, async (store) => {
     const parked = all === undefined ? ids : await parkedOf(store, all);
     const change: Change = (id, stored) => retryOf(id, stored, Date.now());
     return await changeAll(store, parked, change, "is not parked", json);
@@ -34,12 +34,12 @@ export async function retry(
 
 export async function deleteActors(
   ids: readonly string[],
-  { store, json = false }: StoreOptions,
+  { json = false, ...source }: StoreOptions,
 ): Promise<number> {
   const change: Change = (id, stored) =>
     isDeleted(stored) ? undefined : deletionOf(id, stored, stored.writer);
   return await useStore(
-    store,
+    source,
     (store) => changeAll(store, ids, change, "doesn't exist", json),
   );
 }

@@ -15,7 +15,7 @@ const limitDefault = 20;
 
 export async function history(
   id: string,
-  { store: source, before, limit = limitDefault, json }: HistoryOptions,
+  { before, limit = limitDefault, json, ...source }: HistoryOptions,
 ): Promise<number> {
   return await useStore(source, async (store) => {
     const stored = await store.load(id);

@@ -28,7 +28,7 @@ export async function list(
       `Unknown status ${JSON.stringify(status)}. Use active, done or parked`,
     );
   }
-  return await useStore(options.store, async (store) => {
+  return await useStore(options, async (store) => {
     const listed = await store.list({
       ...(type !== undefined && { type }),
       ...(state !== undefined && { value: state }),
@@ -89,7 +89,7 @@ export async function counts(
   type: string | undefined,
   options: StoreOptions,
 ): Promise<number> {
-  return await useStore(options.store, async (store) => {
+  return await useStore(options, async (store) => {
     const types = type === undefined ? await storedTypes(store) : [type];
     const rows = [];
     for (const type of types) {

@@ -1,26 +1,67 @@
 /**
- * Opens the store that `--store` names.
+ * Opens the store that `--store` names. Only `rookery durable migrate` creates or migrates tables.
  *
  * @module
  */
 import { existsSync } from "node:fs";
-import { openStore } from "../../durable/store/open_store.ts";
+import { MemoryStore } from "../../durable/store/memory_store.ts";
+import {
+  type Place,
+  placeOf,
+  storeAt,
+} from "../../durable/store/open_store.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { isPermitted } from "../../ports/permissions.ts";
+import { withoutPassword } from "../../protocol/password.ts";
 import { printable } from "../../protocol/reason.ts";
+import type { StoreOptions } from "../options/durable.ts";
+import { printJson } from "../options/json.ts";
 import { readText, UsageError } from "../options/secret.ts";
 
 export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 
-/** Runs a command on the store, and returns its exit code. */
-export async function useStore(
-  argument: string,
+type Store = ReturnType<typeof storeAt>;
+
+/** Runs a command on the tables as they are, which may be those of an earlier release. Returns its exit code. */
+export function useStore(
+  options: StoreOptions,
   run: (store: DurableStore) => Promise<number>,
 ): Promise<number> {
-  const source = sourceIn(await readText(argument, "the secret"));
-  refuseMissing(source);
+  return withStore(options, async (store) => {
+    const hasTables = await store.openExisting();
+    store.openWarnings.forEach(printWarning);
+    if (hasTables) return await run(store);
+    // A check before the first deployment must pass.
+    printWarning("This store has no tables of durable actors yet");
+    return await run(new MemoryStore());
+  });
+}
+
+/** `rookery durable migrate`. */
+export function migrate(options: StoreOptions): Promise<number> {
+  return withStore(options, async (store) => {
+    await store.open();
+    store.openWarnings.forEach(printWarning);
+    if (options.json) printJson({ ok: true });
+    else console.log("The tables are up to date");
+    return storeCodes.ok;
+  });
+}
+
+export function printError(text: string): void {
+  console.error(`error: ${printable(text)}`);
+}
+
+function printWarning(text: string): void {
+  console.error(`warning: ${printable(text)}`);
+}
+
+async function withStore(
+  options: StoreOptions,
+  run: (store: Store) => Promise<number>,
+): Promise<number> {
   try {
-    await using store = await openStore(source);
+    await using store = await storeIn(options);
     return await run(store);
   } catch (error) {
     if (error instanceof UsageError) throw error;
@@ -29,33 +70,34 @@ export async function useStore(
   }
 }
 
-/** Removes white space around a URL or a path, unless it is part of a file's name. */
-function sourceIn(text: string): string {
-  const path = text.replace(/\r?\n$/, "");
-  if (path === "") throw new UsageError("--store is empty");
-  return isPermitted({ name: "read" }) && existsSync(path) ? path : text.trim();
-}
-
-export function printError(text: string): void {
-  console.error(`error: ${printable(text)}`);
+async function storeIn({ store, schema }: StoreOptions): Promise<Store> {
+  const text = (await readText(store, "the secret")).replace(/\r?\n$/, "");
+  if (text === "") throw new UsageError("--store is empty");
+  try {
+    const place = placeOf(text);
+    refuseMissing(place);
+    return storeAt(place, { schema });
+  } catch (error) {
+    throw error instanceof TypeError ? new UsageError(error.message) : error;
+  }
 }
 
 /** @throws {UsageError} If a permission or the file is missing. */
-function refuseMissing(source: string): void {
-  if (/^postgres(ql)?:\/\//.test(source)) {
-    const { hostname, port } = new URL(source);
-    const host = `${hostname}:${port || 5432}`;
-    if (isPermitted({ name: "net", host })) return;
+function refuseMissing(place: Place): void {
+  if ("url" in place) {
+    const { address: host, isAmbiguous } = place.url;
+    if (host === undefined || isPermitted({ name: "net", host })) return;
+    const shown = isAmbiguous ? "HOST:PORT" : host;
     throw new UsageError(
-      `Cannot connect to ${host}: run with --allow-net=${host}`,
+      `Cannot connect to ${shown}: run with --allow-net=${shown}`,
     );
   }
-  const path = source;
+  const path = place.file, shown = withoutPassword(path);
   if (!isPermitted({ name: "read" }) || !isPermitted({ name: "write", path })) {
     throw new UsageError(
-      `Cannot open ${path}: run with --allow-read --allow-write=${path}`,
+      `Cannot open ${shown}: run with --allow-read --allow-write=${shown}`,
     );
   }
   // Otherwise, a mistyped name would create an empty file.
-  if (!existsSync(path)) throw new UsageError(`There is no file ${path}`);
+  if (!existsSync(path)) throw new UsageError(`There is no file ${shown}`);
 }

@@ -6,6 +6,7 @@
 
 export interface StoreOptions {
   readonly store: string;
+  readonly schema?: string;
   readonly json?: boolean;
 }
 

@@ -11,12 +11,18 @@ import {
   type StoreOptions,
 } from "../../ports/store.ts";
 import { DataRefused, rowOf } from "./append_rows.ts";
+import { appendToEarlier } from "./earlier_schema.ts";
 import {
-  createPool,
-  type OwnPool,
+  ignoreLostConnection,
+  OwnPool,
   type PostgresPool,
+  type Statement,
 } from "./postgres_pool.ts";
-import { migrateText, migrations } from "./postgres_schema.ts";
+import { StatementQueue } from "./postgres_queue.ts";
+import { migrations } from "./postgres_schema.ts";
+import { findTables, migrate, type Tables } from "./postgres_tables.ts";
+import { parseUrl, type PostgresUrl, urlAdvice } from "./postgres_url.ts";
+import { sealWarnings } from "./seal_warning.ts";
 import { type Query, type Row, trimmedAtOnce } from "./sql.ts";
 import {
   type CoordinationDialect,
@@ -37,69 +43,141 @@ const dialect: CoordinationDialect = {
 /** Attempts of a statement that PostgreSQL rolls back in favour of another one. */
 const ATTEMPTS_MAX = 8;
 
+/** Statements that run at once. Those for the lease have a queue of their own, so that they wait behind no others. */
+const WIDTH = 8, LEASE_WIDTH = 3;
+
+/** Longest statement, in ms, unless the URL or the pool has a `query_timeout`. */
+const QUERY_MS = 10_000;
+
+/** Settings of a {@link PostgresStore}. */
+export interface PostgresStoreOptions extends StoreOptions {
+  /**
+   * The schema of the tables, which is created if it is missing. Default: the one in the search path that has them, or else
+   * the first one.
+   */
+  readonly schema?: string | undefined;
+}
+
+/** What a pool of `pg` shows of its settings. */
+interface PoolSettings {
+  readonly options?: { readonly max?: number; readonly query_timeout?: number };
+}
+
+/** What an open store has. */
+interface Connection {
+  readonly main: StatementQueue;
+  readonly lease: StatementQueue;
+  readonly queryMs: number;
+  release(): unknown;
+}
+
 /** A {@link DurableStore} in PostgreSQL. */
 export class PostgresStore extends SqlCoordination implements DurableStore {
   readonly #source: string | PostgresPool;
   readonly #history: number;
-  #pool: PostgresPool | undefined;
-  #leasePool: PostgresPool | undefined;
-  readonly #ownPools: OwnPool[] = [];
+  readonly #namedSchema: string | undefined;
+  #url: PostgresUrl | undefined;
+  #connection: Connection | undefined;
+  /** How often it was disposed of. */
+  #closings = 0;
   /** The quoted name of the schema that has the tables. */
   #schema = "";
+  #lastCharacter: string | undefined;
+  /** The version of the tables, if they were left as an earlier release has them. */
+  #earlier: number | undefined;
+  /** Risky settings that `open` found. */
+  openWarnings: readonly string[] = [];
 
   /** Takes a pool, which stays open when the store closes, or a URL such as `postgres://user:password@host/database`. */
   constructor(
     source: string | PostgresPool,
-    { history = historyDefault }: StoreOptions = {},
+    { history = historyDefault, schema }: PostgresStoreOptions = {},
   ) {
     super(
       (query) => this.#run(query),
       dialect,
-      (query) => this.#run(query, this.#leasePool),
+      (query) => this.#run(query, "lease"),
     );
+    if (schema !== undefined && !isSchemaName(schema)) {
+      throw new TypeError("Invalid schema: use a name of 1 to 63 bytes");
+    }
     this.#source = source;
-    this.#history = Math.min(Math.ceil(history), 2 ** 31 - 1);
+    this.#namedSchema = schema;
+    this.#history = history > 0 ? Math.min(Math.ceil(history), 2 ** 31 - 1) : 0;
   }
 
   async open(): Promise<void> {
-    const source = this.#source;
-    if (typeof source === "string") {
-      this.#ownPools.push(await createPool(source), await createPool(source));
-      [this.#pool, this.#leasePool] = this.#ownPools;
-      for (const pool of this.#ownPools) pool.on("error", ignoreLostConnection);
-    } else {
-      this.#pool = this.#leasePool = source;
-      source.on("error", ignoreLostConnection);
-    }
+    await this.#open(migrate);
+  }
+
+  /**
+   * Opens it for a command, and neither creates nor migrates tables. Returns whether there are any.
+   *
+   * @internal
+   */
+  async openExisting(): Promise<boolean> {
+    const { version } = await this.#open();
+    if (version < migrations.length) this.#earlier = version;
+    return version > 0;
+  }
+
+  async #open(prepare?: typeof migrate): Promise<Tables> {
+    const execute = this.#query.bind(this);
+    if (!this.#connection) await this.#connect();
     try {
-      await this.#migrate();
+      const tables = await findTables(execute, this.#namedSchema);
+      await prepare?.(execute, tables);
+      this.#schema = tables.schema;
+      this.#lastCharacter = tables.lastCharacter;
+      this.openWarnings = [
+        ...tables.warnings,
+        ...schemaWarnings(this.#url?.ignoredSchema, tables.schema),
+        ...sealWarnings(this, PostgresStore.prototype),
+      ];
+      return tables;
     } catch (error) {
-      await this[Symbol.asyncDispose]();
+      await this.#close();
       throw error;
     }
   }
 
-  async #migrate(): Promise<void> {
-    const [found] = await this.#query({
-      text: `SELECT quote_ident(current_schema()) AS current,
-        (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('durable_schema')) AS existing`,
-    });
-    this.#schema = String(found?.existing ?? found?.current ?? "''");
-    const text = "SELECT max(version) AS version FROM durable_schema";
-    const [row] = found?.existing ? await this.#run({ text, values: [] }) : [];
-    const version = Number(row?.version ?? 0);
-    if (version > migrations.length) {
-      throw new Error(
-        `Cannot use PostgreSQL: a newer version of Rookery wrote the tables (schema ${version}, this version knows ${migrations.length})`,
+  async #connect(): Promise<void> {
+    const source = this.#source, closings = this.#closings;
+    if (typeof source === "string") {
+      const { text, queryMs = QUERY_MS } = this.#url = parseUrl(source);
+      const pool = await OwnPool.create(text);
+      if (closings !== this.#closings) return;
+      this.#connection ??= {
+        main: new StatementQueue(pool, WIDTH),
+        lease: new StatementQueue(pool, LEASE_WIDTH),
+        queryMs,
+        release: () => pool.end(),
+      };
+    } else if (typeof source?.query === "function") {
+      const { max = WIDTH, query_timeout } = (source as PoolSettings).options ??
+        {};
+      source.on("error", ignoreLostConnection);
+      this.#connection = {
+        main: new StatementQueue(source, Math.min(max - 1, WIDTH) || 1),
+        lease: new StatementQueue(source, LEASE_WIDTH),
+        queryMs: Number(query_timeout) || QUERY_MS,
+        release: () => source.removeListener("error", ignoreLostConnection),
+      };
+    } else {
+      throw new TypeError(
+        "Cannot use PostgreSQL: pass a URL as a string, or a pool of the npm package pg",
       );
-    }
-    // Without anything to do, the user needs no right to create tables.
-    if (version < migrations.length) {
-      await this.#query({ text: migrateText(this.#schema) });
     }
   }
 
   async append(batch: readonly Append[]): Promise<readonly boolean[]> {
+    if (this.#earlier !== undefined) {
+      return await appendToEarlier(
+        (query) => this.#run(query),
+        this.#earlier,
+        batch,
+      );
+    }
     // All stores lock rows in the same order, so their appends can't deadlock.
     const rows = batch.map(rowOf).sort((a, b) => a.id < b.id ? -1 : 1);
     const leases = rows.filter(({ claims }) => claims).map(({ lease }) =>
@@ -133,13 +211,17 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
     ]);
   }
 
+  /** Returns within a second, even if the server doesn't answer. */
   async [Symbol.asyncDispose](): Promise<void> {
-    // Our own pools keep their listener: their connections may fail while they close.
-    if (this.#pool === this.#source) {
-      this.#pool.removeListener("error", ignoreLostConnection);
-    }
-    this.#pool = this.#leasePool = undefined;
-    await Promise.all(this.#ownPools.splice(0).map((pool) => pool.end()));
+    await this.#close();
+  }
+
+  async #close(): Promise<void> {
+    const connection = this.#connection;
+    this.#connection = undefined;
+    this.#closings++;
+    await Promise.all([connection?.main.close(), connection?.lease.close()]);
+    await connection?.release();
   }
 
   async #call<Result>(
@@ -153,32 +235,53 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
     return JSON.parse(String(row?.result));
   }
 
-  #run({ text, values }: Query, pool?: PostgresPool): Promise<readonly Row[]> {
+  #run({ text, values }: Query, queue?: "lease"): Promise<readonly Row[]> {
+    const last = this.#lastCharacter;
     let number = 0;
-    return this.#query({
-      text: text.replace(
-        /\?|\bdurable_/g,
-        (found) => found === "?" ? `$${++number}` : `${this.#schema}.${found}`,
-      ),
-      values: [...values],
-    }, pool);
+    return this.#query(
+      {
+        text: text.replace(
+          /\?|\bdurable_/g,
+          (found) =>
+            found === "?" ? `$${++number}` : `${this.#schema}.${found}`,
+        ),
+        // Ranges of ids end with the last character of Unicode, which other encodings lack.
+        values: values.map((value) =>
+          last && typeof value === "string"
+            ? value.replace(/\u{10FFFF}$/u, last.repeat(4))
+            : value
+        ),
+      },
+      undefined,
+      queue,
+    );
   }
 
   async #query(
-    query: Parameters<PostgresPool["query"]>[0],
-    pool: PostgresPool | undefined = this.#pool,
+    statement: Statement,
+    limitMs?: number,
+    queue: "main" | "lease" = "main",
   ): Promise<readonly Row[]> {
-    if (!pool) throw new Error("Cannot use PostgreSQL: the store is closed");
     for (let attempt = 1;; attempt++) {
+      const open = this.#connection;
+      if (!open) throw new Error("Cannot use PostgreSQL: the store is closed");
       try {
-        return (await pool.query({ ...query })).rows;
+        return await open[queue].run(statement, limitMs ?? open.queryMs);
       } catch (error) {
         // An error about several addresses has only a code.
         const { message, code = "" } = error as Error & { code?: string };
         if (/^40(001|P01)$/.test(code) && attempt < ATTEMPTS_MAX) continue;
+        if (this.#url?.isAmbiguous && this.#schema === "") {
+          throw new Error(
+            `Cannot use PostgreSQL (${
+              code || "no connection"
+            }): the URL seems to be mistyped. ${urlAdvice}`,
+          );
+        }
         // Invalid data, a constraint, a limit of size, or an exception of a trigger.
         const Kind = /^(22|23|54|P0)...$/.test(code) ? DataRefused : Error;
-        throw new Kind(`Cannot use PostgreSQL: ${message || code}`, {
+        const reason = message || code;
+        throw new Kind(`Cannot use PostgreSQL: ${reason}${adviceFor(reason)}`, {
           cause: error,
         });
       }
@@ -186,5 +289,43 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   }
 }
 
-/** The next query opens another connection. Without a listener, the process would end. */
-function ignoreLostConnection(): void {}
+/** PostgreSQL would cut a longer name. */
+function isSchemaName(name: unknown): boolean {
+  return typeof name === "string" && /^[^\0]+$/.test(name) &&
+    new TextEncoder().encode(name).length < 64;
+}
+
+function schemaWarnings(
+  ignored: string | undefined,
+  used: string,
+): readonly string[] {
+  if (ignored === undefined || [ignored, `"${ignored}"`].includes(used)) {
+    return [];
+  }
+  return [
+    `?schema= in the URL is ignored: the tables are in the schema ${used}. The setting "schema" chooses another one, but moves no actors`,
+  ];
+}
+
+function adviceFor(reason: string): string {
+  if (
+    /self.signed|unable to (verify|get local issuer)|UnknownIssuer/i.test(
+      reason,
+    )
+  ) {
+    return ". Add sslrootcert=FILE to the URL, with the certificate of the server's authority, or use sslmode=no-verify to encrypt without checking the server";
+  }
+  if (/no encryption|SSL (off|required)/.test(reason)) {
+    return ". If the server requires TLS, add sslmode=verify-full to the URL";
+  }
+  if (reason.includes("does not support SSL")) {
+    return ". To connect without TLS, use sslmode=disable in the URL";
+  }
+  if (reason.includes("password must be a string")) {
+    return ". The server asks for a password, but the URL has none";
+  }
+  if (reason.includes("unsupported startup parameter")) {
+    return '. Poolers refuse settings in the URL: use ALTER ROLE, or the setting "schema"';
+  }
+  return "";
+}

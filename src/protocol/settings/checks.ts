@@ -6,6 +6,7 @@
  */
 import * as v from "valibot";
 import { Secret } from "../../wire/secret.ts";
+import { withoutPassword } from "../password.ts";
 import { printable } from "../reason.ts";
 
 /** Settings whose values never appear in messages. */
@@ -175,7 +176,8 @@ function listed(given: readonly unknown[]): string {
 }
 
 function quoted(text: string): string {
-  return printable(JSON.stringify(text.slice(0, 80)));
+  const hidden = withoutPassword(text.slice(0, 4_096));
+  return printable(JSON.stringify(hidden.slice(0, 80)));
 }
 
 /** Invalid settings. */

@@ -17,6 +17,7 @@ import {
   notAList,
   problemsOf,
   SettingsError,
+  text,
   whole,
 } from "./checks.ts";
 import {
@@ -77,6 +78,8 @@ export interface DurableSettings {
    * after the node has stopped. All nodes that host the same actors need the same store.
    */
   readonly store: string | DurableStore;
+  /** The schema of the tables, if `store` is a URL of PostgreSQL. Default: by the search path. */
+  readonly schema?: string;
   /** Largest state of an actor, in bytes. Default: 262144. */
   readonly state_bytes_max?: number;
   /**
@@ -224,6 +227,7 @@ const durableSchema = v.strictObject({
         : typeof (given as DurableStore | null)?.append === "function",
     "allowed: a path, a URL such as postgres://localhost/orders, or a store",
   ),
+  schema: v.optional(text(63)),
   state_bytes_max: v.optional(whole(1_024, 67_108_864), 262_144),
   lease_ms: v.optional(whole(1_000, 3_600_000), 5_000),
 });
@@ -235,6 +239,14 @@ const nodeSchema = v.pipe(
   v.forward(v.check((settings) => isNamedForSources(settings), nameMissing), [
     "name",
   ]),
+  v.forward(
+    v.check(
+      ({ durable }) =>
+        durable?.schema === undefined || typeof durable.store === "string",
+      "allowed: a schema only with a URL. Pass it to the store instead: new PostgresStore(pool, { schema })",
+    ),
+    ["durable"],
+  ),
   v.transform(withAnnouncing),
 );
 

@@ -1,0 +1,59 @@
+/**
+ * URLs of PostgreSQL as people type them. No error quotes one, since it has a password.
+ *
+ * @module
+ */
+
+export interface PostgresUrl {
+  /** For the driver. */
+  readonly text: string;
+  /** `host:port`; undefined for a Unix socket, or if the URL names no host. */
+  readonly address: string | undefined;
+  /** The parameter `schema`, which Prisma knows and PostgreSQL doesn't. */
+  readonly ignoredSchema: string | undefined;
+  /** The parameter `query_timeout`. */
+  readonly queryMs: number | undefined;
+  /** Whether a part of the password may be taken for the host or the database, which errors name. */
+  readonly isAmbiguous: boolean;
+}
+
+export const urlAdvice =
+  "Write it as postgres://user:password@host:5432/database, and pass the password through encodeURIComponent";
+
+/** Removes the white space and the quotes that files of variables leave around a value. */
+export function unquoted(text: string): string {
+  return text.trim().replace(/^(["'`]+|[“‘])(.*?)(?:\1|[”’])$/s, "$2").trim();
+}
+
+/** @throws {TypeError} If it is no URL. */
+export function parseUrl(given: string): PostgresUrl {
+  const text = unquoted(given)
+    // The driver verifies the server in these modes too, but warns that its next version won't.
+    .replace(
+      /([?&]sslmode=)(?:prefer|require|verify-ca)\b/,
+      given.includes("uselibpqcompat=true") ? "$&" : "$1verify-full",
+    )
+    // For libpq, this is no file, but the default of the driver.
+    .replace(
+      /([?&])sslrootcert=system(?=&|$)/,
+      "$1sslmode=verify-full",
+    );
+  // The driver also takes the path of a socket, and a user without a host.
+  const url = URL.parse(text.startsWith("/") ? "socket:/" : text) ??
+    URL.parse(text.replace("@/", "@%2F/"));
+  if (!url || !/^(\w+:)?\//.test(text) || url.hash.includes("@")) {
+    throw new TypeError(`The URL of PostgreSQL is invalid. ${urlAdvice}`);
+  }
+  const { searchParams: parameters, hostname, pathname } = url;
+  const host = parameters.get("host") || hostname;
+  const port = parameters.get("port") || url.port || 5432;
+  return {
+    text,
+    address: /^($|\/|%2f)/i.test(host) ? undefined : `${host}:${port}`,
+    ignoredSchema: parameters.get("schema") ?? undefined,
+    queryMs: Number(parameters.get("query_timeout")) || undefined,
+    isAmbiguous: /@|password=/i.test(
+      [hostname, pathname, ...parameters.keys()].join(),
+    ),
+  };
+}
