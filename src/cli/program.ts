@@ -15,6 +15,7 @@ import type { FindNodes } from "./client/options.ts";
 import { invocation } from "./invocation.ts";
 import { withHttpOptions } from "./options/http.ts";
 import { collect, collectList, number } from "./options/values.ts";
+import { withoutPassword } from "../protocol/password.ts";
 import { UsageError } from "./options/secret.ts";
 import type { UpOptions } from "./options/up.ts";
 
@@ -235,6 +236,7 @@ function commandLine(
       getErrHelpWidth: () => helpColumns,
       writeOut: (text) => console.log(text.trimEnd()),
       writeErr: (text) => console.error(text.trimEnd()),
+      outputError: (text, write) => write(withoutPassword(text)),
     })
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .action(action);

@@ -107,7 +107,10 @@ export class NodeDurable {
   async start(): Promise<void> {
     const { root, settings: { durable, wait_for_network } } = this.#parts;
     if (!durable) return;
-    const store = this.#store = await NodeStore.of(durable.store);
+    const store = this.#store = await NodeStore.of(
+      durable.store,
+      durable.schema,
+    );
     if (this.#closed) return;
     const replica = this.#replica = this.#newReplica(store, durable);
     const { health } = replica.access;

@@ -25,7 +25,10 @@ export type { HostOptions, StoredState } from "../api/durable.ts";
 export { effectId } from "./machine/effect_id.ts";
 export { MemoryStore } from "./store/memory_store.ts";
 export { type PostgresPool } from "./store/postgres_pool.ts";
-export { PostgresStore } from "./store/postgres_store.ts";
+export {
+  PostgresStore,
+  type PostgresStoreOptions,
+} from "./store/postgres_store.ts";
 export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
 export type * from "../ports/store.ts";
 export type * from "../ports/coordination.ts";

@@ -228,8 +228,13 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const exceptions: Readonly<
   Record<string, Layer & { readonly because: string }>
 > = {
+  "src/durable/store/open_store.ts": {
+    ours: ["src/ports/permissions.ts"],
+    packages: ["node:fs"],
+    because: "a file that exists opens, whatever its name is",
+  },
   "src/durable/store/postgres_pool.ts": {
-    ours: [],
+    ours: ["src/ports/permissions.ts"],
     packages: ["node:process", "pg"],
     because: "it is the only file that uses the driver of PostgreSQL",
   },

@@ -19,10 +19,10 @@ import { storeCodes, useStore } from "./store.ts";
 
 export async function check(
   file: string,
-  { store, json = false }: StoreOptions,
+  { json = false, ...source }: StoreOptions,
 ): Promise<number> {
   const types = await typesOf(file);
-  return await useStore(store, async (store) => {
+  return await useStore(source, async (store) => {
     let isFitting = true;
     const stored = await storedTypes(store);
     const reports: TypeReport[] = [];

@@ -20,11 +20,14 @@ export class NodeStore {
   }
 
   /** `source` is a path, a URL, or a store that the program closes itself. */
-  static async of(source: string | DurableStore): Promise<NodeStore> {
+  static async of(
+    source: string | DurableStore,
+    schema?: string,
+  ): Promise<NodeStore> {
     if (typeof source !== "string") return new NodeStore(source, false);
     // Most nodes need neither SQLite nor PostgreSQL.
     const { storeOf } = await import("./open_store.ts");
-    return new NodeStore(storeOf(source), true);
+    return new NodeStore(storeOf(source, { schema }), true);
   }
 
   /** @throws {Error} If the store can't be opened. It may be called again then. */
@@ -45,7 +48,13 @@ export class NodeStore {
 
   async #close(): Promise<void> {
     if (!this.#isOwn) return;
-    await Promise.allSettled([opened.get(this.store)]);
-    await this.store[Symbol.asyncDispose]();
+    // Closing ends an opening that waits for the database.
+    const [opening, closing] = await Promise.allSettled([
+      opened.get(this.store),
+      this.store[Symbol.asyncDispose](),
+    ]);
+    if (opening.status === "fulfilled" && closing.status === "rejected") {
+      throw closing.reason;
+    }
   }
 }

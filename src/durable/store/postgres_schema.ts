@@ -56,21 +56,3 @@ export const migrations: readonly string[] = [
     WHEN (current_setting('rookery.schema', true) IS DISTINCT FROM '3') EXECUTE FUNCTION durable_fence();
   ${procedures}`,
 ];
-
-/**
- * Changes the tables in `schema`, a quoted name, unless another node does it at the same time. Several statements in one
- * query are one transaction.
- */
-export function migrateText(schema: string): string {
-  const steps = migrations.map((text, index) => `
-    IF (SELECT coalesce(max(version), 0) FROM durable_schema) = ${index} THEN
-      ${text}
-      INSERT INTO durable_schema VALUES (${index + 1});
-    END IF;`);
-  return `
-    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
-    SELECT pg_advisory_xact_lock(7665539001);
-    SET LOCAL search_path = ${schema};
-    CREATE TABLE IF NOT EXISTS durable_schema (version int NOT NULL);
-    DO $migrate$ BEGIN ${steps.join("")} END $migrate$`;
-}

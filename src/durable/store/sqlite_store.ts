@@ -6,6 +6,9 @@
 import { Worker } from "node:worker_threads";
 import type { Poll, Polled } from "../../ports/coordination.ts";
 import { rowOf } from "./append_rows.ts";
+import { appendToEarlier } from "./earlier_schema.ts";
+import { sealWarnings } from "./seal_warning.ts";
+import { migrations } from "./sqlite_schema.ts";
 import { SqlCoordination } from "./sql_coordination.ts";
 import { dialect } from "./sqlite_statements.ts";
 import type {
@@ -19,6 +22,7 @@ import {
   historyDefault,
   type StoreOptions,
 } from "../../ports/store.ts";
+import { withoutPassword } from "../../protocol/password.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
 
 interface Call extends PromiseWithResolvers<unknown> {
@@ -50,6 +54,10 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
   #waiting: Call[] = [];
   #worker: Worker | undefined;
   #closing: Promise<void> | undefined;
+  /** The version of the tables, if they were left as an earlier release has them. */
+  #earlier: number | undefined;
+  /** Risks that `open` found. */
+  openWarnings: readonly string[] = [];
 
   constructor(file: string, options: SqliteStoreOptions = {}) {
     super((query) => this.#call("query", query), dialect);
@@ -58,6 +66,22 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
   }
 
   async open(): Promise<void> {
+    await this.#open(true);
+    this.openWarnings = sealWarnings(this, SqliteStore.prototype);
+  }
+
+  /**
+   * Opens it for a command, and neither creates nor migrates tables. Returns whether there are any.
+   *
+   * @internal
+   */
+  async openExisting(): Promise<boolean> {
+    const version = await this.#open(false);
+    if (version < migrations.length) this.#earlier = version;
+    return version > 0;
+  }
+
+  async #open(migrates: boolean): Promise<number> {
     const { history = historyDefault, lockTimeoutMs = 5000 } = this.#options;
     try {
       const worker = this.#worker = startWorker(this.#inbox.memory);
@@ -68,11 +92,12 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
       throw this.#explain(error as Error);
     }
     try {
-      await this.#call(
+      return await this.#call(
         "open",
         this.#file,
         finite(history),
         finite(lockTimeoutMs),
+        migrates,
       );
     } catch (error) {
       await this.#stop();
@@ -81,6 +106,13 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {
+    if (this.#earlier !== undefined) {
+      return appendToEarlier(
+        (query) => this.#call("query", query),
+        this.#earlier,
+        batch,
+      );
+    }
     return this.#call("append", batch.map(rowOf));
   }
 
@@ -144,12 +176,12 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
   }
 
   #explain(error: Pick<Error, "name" | "message">): Error {
-    const advice = adviceFor(error);
+    const advice = adviceFor(error), message = withoutPassword(error.message);
     return new Error(
-      `Cannot use the SQLite file ${this.#file}: ${error.message}${
-        advice === undefined ? "" : `. ${advice}`
-      }`,
-      { cause: error },
+      `Cannot use the SQLite file ${
+        withoutPassword(String(this.#file))
+      }: ${message}${advice === undefined ? "" : `. ${advice}`}`,
+      message === error.message ? { cause: error } : {},
     );
   }
 }

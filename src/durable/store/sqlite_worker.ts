@@ -43,20 +43,30 @@ class SqliteDatabase {
   #history = 0;
   readonly #statements = new Map<string, StatementSync>();
 
-  open(file: string, history: number, lockTimeoutMs: number): void {
+  /** Returns the version of the tables; 0 if there are none. */
+  open(
+    file: string,
+    history: number,
+    lockTimeoutMs: number,
+    migrates: boolean,
+  ): number {
     const database = this.#database = new DatabaseSync(file);
     this.#history = history;
     this.lockTimeoutMs = lockTimeoutMs;
     database.exec(`PRAGMA busy_timeout = ${Math.floor(lockTimeoutMs)}`);
-    database.exec("PRAGMA journal_mode = WAL; PRAGMA synchronous = FULL");
-    this.#transaction(() => this.#migrate(database));
+    database.exec("PRAGMA synchronous = FULL");
+    if (migrates) {
+      database.exec("PRAGMA journal_mode = WAL");
+      this.#transaction(() => this.#migrate(database));
+    }
+    const version = this.#version();
     database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    return version;
   }
 
-  #migrate(database: DatabaseSync): void {
-    database.exec(
-      "CREATE TABLE IF NOT EXISTS durable_schema (version INTEGER NOT NULL)",
-    );
+  #version(): number {
+    const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_schema'";
+    if (this.#run(tables).length === 0) return 0;
     const [row] = this.query({
       text: "SELECT max(version) AS version FROM durable_schema",
       values: [],
@@ -67,6 +77,14 @@ class SqliteDatabase {
         `a newer version of Rookery wrote it (schema ${version}, this version knows ${migrations.length})`,
       );
     }
+    return version;
+  }
+
+  #migrate(database: DatabaseSync): void {
+    const version = this.#version();
+    database.exec(
+      "CREATE TABLE IF NOT EXISTS durable_schema (version INTEGER NOT NULL)",
+    );
     for (const [index, text] of migrations.entries()) {
       if (index < version) continue;
       database.exec(text);
