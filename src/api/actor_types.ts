@@ -7,6 +7,7 @@ import type {
   AnyActorLogic,
   EventFromLogic,
   EventObject,
+  InputFrom,
   SnapshotFrom,
 } from "xstate";
 
@@ -50,6 +51,17 @@ export type StateOf<Entry> = IsAny<Entry> extends true ? any
   : Entry extends ByKey<infer Logic> ? StateOf<Logic>
   : Entry extends AnyActorLogic ? View<Entry>
   : unknown;
+
+/** The input of an actor. */
+export type InputOf<Entry> = IsAny<Entry> extends true ? unknown
+  : Entry extends ByKey<infer Logic> ? InputOf<Logic>
+  : Entry extends AnyActorLogic ? InputFrom<Entry>
+  : unknown;
+
+/** The output in the last snapshot of an actor. */
+export type OutputIn<State> = unknown extends State ? State
+  : State extends { status: "done"; output: infer Output } ? Output
+  : never;
 
 /** Whether logic fits a name; if not, the compiler's error names what is missing. */
 export type Fits<Logic extends AnyActorLogic, Entry> = [EventOf<Entry>] extends

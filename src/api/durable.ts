@@ -11,7 +11,7 @@ import type {
   InputFrom,
   StateValue,
 } from "xstate";
-import type { Answer, WithoutReply, Written } from "./actor_types.ts";
+import type { Answer, OutputIn, WithoutReply, Written } from "./actor_types.ts";
 import type { Actor, AskOptions, StandardSchema } from "./actors.ts";
 
 /** How to ask a durable actor. The default of `timeoutMs` is 10,000. */
@@ -23,9 +23,31 @@ export interface DurableAskOptions extends AskOptions {
   readonly id?: string;
 }
 
-/** A durable actor, on whichever node it runs. Its first event creates it. */
-export interface DurableActor<Event extends EventObject, State = unknown>
-  extends Actor<Event, State> {
+/** What `create` resolves to. */
+export interface Creation<State> {
+  /** Whether the actor was there before the call. The input was ignored then. */
+  readonly existed: boolean;
+  readonly snapshot: State;
+}
+
+/** A durable actor, on whichever node it runs. `create` or its first event creates it. */
+export interface DurableActor<
+  Event extends EventObject,
+  State = unknown,
+  Input = unknown,
+> extends Actor<Event, State> {
+  /**
+   * Starts the actor with this input, unless it exists. Resolves once it is stored.
+   *
+   * @throws The error that the machine threw. Nothing was created then.
+   */
+  create(input: Input, options?: AskOptions): Promise<Creation<State>>;
+  /** Starts an actor that needs no input. */
+  create(
+    ...input: undefined extends Input ? [] : [input: Input]
+  ): Promise<Creation<State>>;
+  /** Resolves to the machine's output once it has reached its final state. Has no time limit by default. */
+  result(options?: AskOptions): Promise<OutputIn<State>>;
   /**
    * Sends an event, and waits until its effect is stored. Resolves to the reply, or to the snapshot after an event without
    * `reply`.
@@ -83,9 +105,11 @@ export interface HostOptions<
   readonly migrate?: (stored: StoredState, version: string) => StoredState;
   /** Deletes actors that reached their final state so long ago. Without it, they stay. */
   readonly deleteDoneAfterMs?: number;
+  /** Only `create` creates actors. Other calls for a key without an actor fail with the code `noproc`. */
+  readonly requireCreate?: boolean;
 }
 
-/** Options for `host`; `input` is required if the machine's input is. */
+/** Options for `host`; `input` or `requireCreate` is required if the machine's input is. */
 export type HostArguments<Machine extends AnyStateMachine> = undefined extends
   InputFrom<Machine> ? [
     options?: HostOptions<Machine> & {
@@ -93,7 +117,9 @@ export type HostArguments<Machine extends AnyStateMachine> = undefined extends
     },
   ]
   : [
-    options: HostOptions<Machine> & {
-      readonly input: (key: string) => InputFrom<Machine>;
-    },
+    options:
+      & HostOptions<Machine>
+      & ({ readonly input: (key: string) => InputFrom<Machine> } | {
+        readonly requireCreate: true;
+      }),
   ];

@@ -21,7 +21,7 @@
  *
  * @module
  */
-export type { HostOptions, StoredState } from "../api/durable.ts";
+export type { Creation, HostOptions, StoredState } from "../api/durable.ts";
 export { effectId } from "./machine/effect_id.ts";
 export { MemoryStore } from "./store/memory_store.ts";
 export { type PostgresPool } from "./store/postgres_pool.ts";

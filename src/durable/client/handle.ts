@@ -7,7 +7,11 @@
 import type { EventObject } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type { AskOptions } from "../../api/actors.ts";
-import type { DurableActor, DurableAskOptions } from "../../api/durable.ts";
+import type {
+  Creation,
+  DurableActor,
+  DurableAskOptions,
+} from "../../api/durable.ts";
 import {
   checkType,
   type Handles,
@@ -116,6 +120,28 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     });
   }
 
+  async create(given?: unknown, options?: AskOptions): Promise<Creation<any>> {
+    const { references, next } = this.#handles;
+    const input = encodeValue(given, { references });
+    const outcome = await this.#call(
+      { n: next(), control: "create", input },
+      "create",
+      options,
+    );
+    const { existed, view } = this.#replyOf(outcome, "create");
+    return { existed, snapshot: snapshotOf(view) };
+  }
+
+  async result(
+    { timeoutMs = Infinity, ...options }: AskOptions = {},
+  ): Promise<any> {
+    const last = await this.waitFor(({ status }) => status === "done", {
+      ...options,
+      timeoutMs,
+    });
+    return last.output;
+  }
+
   async snapshot(options?: AskOptions): Promise<any> {
     return (await this.#latest(options)).snapshot;
   }
@@ -206,7 +232,24 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     subject: string,
     options?: AskOptions,
   ): Promise<Outcome> {
-    const message = { n: this.#handles.next(), control };
+    return this.#call({ n: this.#handles.next(), control }, subject, options);
+  }
+
+  /** A node that doesn't know a control message answers with the snapshot. */
+  #replyOf(outcome: Outcome, method: string): any {
+    if (outcome.type === "reply") {
+      return valueOf(outcome, this.#handles.references);
+    }
+    throw new TypeError(
+      `Cannot call ${method} on ${this.name}: its node runs an older version of Rookery`,
+    );
+  }
+
+  #call(
+    message: Message,
+    subject: string,
+    options?: AskOptions,
+  ): Promise<Outcome> {
     return new Promise((resolve, reject) =>
       this.#request(message, subject, options, resolve, reject)
     );
@@ -296,6 +339,12 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         "parked",
       );
     }
+    if (code === "noproc") {
+      return new ActorError(
+        `${name} doesn't exist. Check the key, or call create() first`,
+        "noproc",
+      );
+    }
     if (code === "deleted") {
       return new ActorError(
         `${name} was deleted after it had processed "${subject}"`,
@@ -332,5 +381,10 @@ export function reportDrop(
   const { code } = outcome;
   const error = decodeValue(outcome.error, references);
   const details = error instanceof Error ? error.message : code;
-  dropped(to, event, code === "completed" ? code : "error", details);
+  dropped(
+    to,
+    event,
+    code === "completed" || code === "noproc" ? code : "error",
+    details,
+  );
 }

@@ -4,6 +4,8 @@
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
+import { viewOf } from "../../protocol/messaging/incoming_request.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
 import type { HostedType } from "../machine/hosted_type.ts";
 import type { Input } from "../machine/held_actor.ts";
@@ -15,11 +17,12 @@ import { Agenda, type Setback } from "../machine/agenda.ts";
 import type { Changes } from "../machine/machine_changes.ts";
 import { machineText } from "../machine/machine_text.ts";
 import { tombstoneOf, withoutAnswers } from "../record/deletion.ts";
-import { HeldActor } from "../machine/held_actor.ts";
+import { HeldActor, type HeldActorHost } from "../machine/held_actor.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
 import { stateText } from "../machine/machine_nodes.ts";
 import {
   decodeEvent,
+  isRead,
   type Message,
   type Outcome,
   partsOf,
@@ -57,20 +60,31 @@ export interface Written {
   readonly messages?: Pick<Commit, "sent" | "receipts" | "receiptsKept">;
 }
 
+interface Started {
+  readonly held: HeldActor;
+  readonly agenda: Agenda;
+}
+
+/** Kept as the answer to the message that has created the actor. */
+const created: Outcome = { type: "reply", value: "true" };
+
 export class LoadedActor {
   readonly #id: string;
   readonly #host: LoadedActorHost;
   #seq: number;
-  readonly #accepts: HostedType["accepts"];
-  readonly #held: HeldActor;
-  readonly #agenda: Agenda;
+  readonly #type: HostedType;
+  readonly #heldHost: HeldActorHost;
+  /** That of an actor that doesn't exist starts when it is needed, since `create` may bring its input. */
+  #machine: Started | undefined;
+  /** The last number that a deleted actor with this id has used. */
+  readonly #formerNumber: number = 0;
   /** How its machine differs from the one that stored it. */
   readonly changes: Changes | undefined;
   /** Whether it has yet to start what was added to its machine. */
   #isBehind = false;
   /** From the latest `release`. Nothing can fail before the first one. */
   #onError!: (error: unknown) => void;
-  readonly #books: Bookkeeping;
+  #books: Bookkeeping;
   /** What is stored instead as long as the actor doesn't exist: its first event creates it, and not a reader. */
   #former: Bookkeeping | undefined;
   readonly #outgoings: Outgoings;
@@ -79,7 +93,7 @@ export class LoadedActor {
   isChanged = false;
 
   /**
-   * Restores an actor, or creates it.
+   * Restores an actor, or stands for one that doesn't exist.
    *
    * @throws If the machine throws, or no longer fits the stored state.
    */
@@ -89,14 +103,14 @@ export class LoadedActor {
     host: LoadedActorHost,
     stored: StoredActor | undefined,
   ) {
-    const { machine, version, input } = type;
+    const { machine, version } = type;
     this.#id = id;
     this.#host = host;
-    this.#accepts = type.accepts;
+    this.#type = type;
     this.#seq = stored?.seq ?? 0;
     this.#outgoings = new Outgoings(host.sharesStore);
     const { references } = host;
-    const heldHost = {
+    const heldHost = this.#heldHost = {
       ...host,
       newEffectId: () => uuidOf(host.random.bytes(16)),
       created: (self: object) =>
@@ -124,27 +138,59 @@ export class LoadedActor {
         this.#books.version,
       );
       this.#books.version = version;
-      this.#held = new HeldActor(id, machine, heldHost, state);
-      this.#agenda = new Agenda(
-        this.#held,
+      const held = new HeldActor(id, machine, heldHost, state);
+      const agenda = new Agenda(
+        held,
         host,
         state.failures,
         this.#books.failures,
       );
+      this.#machine = { held, agenda };
       this.changes = changes;
       this.#isBehind = changes.additions.length > 0;
       return;
     }
     const former = record?.bookkeeping ?? newBookkeeping(version);
     this.#books = { ...former, version };
-    this.#held = new HeldActor(id, machine, heldHost, {
-      input: input?.(partsOf(id)[1]),
-      lastNumber: record?.lastNumber ?? 0,
+    this.#former = former;
+    this.#formerNumber = record?.lastNumber ?? 0;
+  }
+
+  /** Takes the first step of an actor that doesn't exist, in place of one that was taken for a reader. */
+  #start(input: unknown): Started {
+    const former = this.#former!, { isChanged } = this;
+    const { machine, version } = this.#type;
+    this.#books = { ...former, version };
+    this.#outgoings.take();
+    this.#steps.length = 0;
+    const held = new HeldActor(this.#id, machine, this.#heldHost, {
+      input,
+      lastNumber: this.#formerNumber,
     });
-    this.#agenda = new Agenda(this.#held, host, undefined, undefined);
+    const agenda = new Agenda(held, this.#host, undefined, undefined);
+    this.#machine = { held, agenda };
     this.#record({ type: "xstate.init" });
     this.#former = former;
-    this.isChanged = false;
+    this.isChanged = isChanged;
+    return this.#machine;
+  }
+
+  #started(): Started {
+    return this.#machine ??
+      this.#start(this.#type.input?.(partsOf(this.#id)[1]));
+  }
+
+  get #held(): HeldActor {
+    return this.#started().held;
+  }
+
+  get #agenda(): Agenda {
+    return this.#started().agenda;
+  }
+
+  /** Whether only `create` can start it. */
+  get #isMissing(): boolean {
+    return !this.exists && this.#type.requireCreate === true;
   }
 
   get exists(): boolean {
@@ -215,6 +261,7 @@ export class LoadedActor {
    * @throws What the machine throws.
    */
   receiveInput(input: Input): void {
+    if (!this.#machine) return;
     this.isChanged = true;
     if (!this.#held.deliver(input)) return;
     this.#record(input.event);
@@ -256,6 +303,7 @@ export class LoadedActor {
     const { references } = this.#host;
     const { failures } = this.#books;
     if ("control" in message) {
+      if (message.control === "create") return this.#create(batch, message);
       if (message.control === "delete") return this.#delete(batch, message.n);
       if (message.control === "retry" && failures) {
         const retryAtMs = this.#host.wallMs();
@@ -267,7 +315,7 @@ export class LoadedActor {
     const { n, event: sent, isRequest, id } = message;
     let event: AnyEvent;
     try {
-      event = decodeEvent(sent, references, this.#accepts);
+      event = decodeEvent(sent, references, this.#type.accepts);
     } catch (error) {
       // It is refused again if it is repeated, so there is nothing to store.
       return { outcome: failure("error", references, error) };
@@ -277,6 +325,7 @@ export class LoadedActor {
       const answer = known === "processed" ? this.view() : known;
       return { outcome: isRequest ? answer : { type: "done" } };
     }
+    if (this.#isMissing) return this.#turnDown(batch, n, this.view());
     const before = this.#held.snapshot as AnyMachineSnapshot;
     if (failures?.retryAtMs === null) {
       return this.#turnDown(
@@ -326,11 +375,46 @@ export class LoadedActor {
   refuse(batch: Sent, message: Message, error: unknown): Slot {
     const outcome = failure("error", this.#host.references, error);
     if ("event" in message) {
+      if (!this.#isMissing) this.#started();
       remember(this.#books, batch, message, outcome);
-      this.#former = undefined;
+      if (!this.#isMissing) this.#former = undefined;
       this.isChanged = true;
+    } else if (!isRead(message)) {
+      return this.#turnDown(batch, message.n, outcome);
     }
     return { outcome };
+  }
+
+  #create(
+    batch: Sent,
+    { n, input }: Extract<Message, { control: "create" }>,
+  ): Slot {
+    const { references } = this.#host;
+    const known = repeated(this.#books, batch.from, n, undefined);
+    if (typeof known === "object" && known.type === "failure") {
+      return { outcome: known };
+    }
+    if (known && !this.exists) {
+      return { outcome: failure("deleted", references) };
+    }
+    const existed = known ? known === "processed" : this.exists;
+    if (!this.exists) {
+      this.#start(decodeValue(input, references));
+      remember(this.#books, batch, { n }, created);
+      this.#former = undefined;
+      this.isChanged = true;
+    } else if (!known) this.#turnDown(batch, n, { type: "done" });
+    return {
+      outcome: this.#reply({ existed, view: viewOf(this.#held.snapshot) }),
+    };
+  }
+
+  #reply(answer: unknown): Outcome {
+    const { references } = this.#host;
+    return {
+      type: "reply",
+      value: encodeValue(answer, { references, lenient: true }),
+    };
   }
 
   #delete(batch: Sent, n: number): Slot {
@@ -370,7 +454,8 @@ export class LoadedActor {
     const { stateBytesMax, node, sharesStore } = this.#host;
     const row = { id: this.#id, seq: this.#seq, writer: node };
     if (this.#former) {
-      return { append: tombstoneOf(row, this.#former, this.#held.lastNumber) };
+      const lastNumber = this.#machine?.held.lastNumber ?? this.#formerNumber;
+      return { append: tombstoneOf(row, this.#former, lastNumber) };
     }
     const machine = this.#machineText();
     const { status, value } = this.#held.snapshot as AnyMachineSnapshot;
@@ -419,6 +504,7 @@ export class LoadedActor {
   /** The snapshot as other actors see it. */
   view(): Outcome {
     const { references } = this.#host;
+    if (this.#isMissing) return failure("noproc", references);
     return snapshotOutcome(this.#held.snapshot, this.#seq, references);
   }
 

@@ -26,6 +26,8 @@ export type Message =
   }
   /** Asks for the snapshot, lets a parked actor try again, or deletes the actor. */
   | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
+  /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
+  | { readonly n: number; readonly control: "create"; readonly input: string }
   /** Asks for the next snapshot after `seq`, for `waitMs` at most. It is alone in its batch. */
   | {
     readonly n: number;
@@ -66,6 +68,8 @@ export type FailureCode =
   | "completed"
   /** It failed too often and waits for an operator. */
   | "parked"
+  /** It doesn't exist, and its type requires `create`. */
+  | "noproc"
   /** It processed the message, and was deleted since. */
   | "deleted";
 
