@@ -17,6 +17,7 @@ import type {
   DurableEntries,
   EventOf,
   Fits,
+  InputOf,
   PlainEntries,
   StateOf,
 } from "./actor_types.ts";
@@ -66,7 +67,7 @@ export interface Node<Actors extends object = AnyActors>
   actor<N extends keyof DurableEntries<Actors> & string>(
     name: N,
     key: string,
-  ): DurableActor<EventOf<Actors[N]>, StateOf<Actors[N]>>;
+  ): DurableActor<EventOf<Actors[N]>, StateOf<Actors[N]>, InputOf<Actors[N]>>;
   /**
    * Lets this node run durable actors of a type. Call it on several nodes with the same store: if one of them fails, the
    * others continue its actors.
