@@ -13,8 +13,12 @@ import { simulation } from "rookery/sim";
 import { createActor, createMachine, fromTransition } from "xstate";
 import { levelOf } from "../../src/cli/log/log.ts";
 import { currentPath } from "../../src/compat/paths.ts";
+import { scxmlOf } from "../../src/compat/scxml.ts";
+import { chartOf } from "../../src/inspector/chart/chart.ts";
 import { replyOf, requestTerm } from "../../src/inspector/node/request.ts";
+import { everythingMachine } from "../inspector/chart/everything.ts";
 import { freePort } from "../support/free_port.ts";
+import { fileOf, firstRelease } from "./releases.ts";
 
 const superuser = { username: "root", password: "a long password" };
 
@@ -376,4 +380,28 @@ Deno.test("the inspector of an earlier node gets log, dropped and heardAtMs", as
   assert.partialDeepStrictEqual(log, [{ type: "tick" }]);
   assert(Number(dropped) >= 1_800);
   assert.match(JSON.stringify(facts), /"state":"heard".*"heardAtMs":\d/);
+});
+
+Deno.test("a chart's SCXML is what the first release wrote", async () => {
+  await using nodes = await pair();
+  const { now } = nodes;
+  assert.equal(
+    scxmlOf(chartOf(everythingMachine)!),
+    fileOf(firstRelease, "everything.scxml"),
+  );
+  const lamp = createMachine({ id: "lamp" });
+  now.spawn("lamp", lamp);
+  const stream = await request(now, "/inspector/stream");
+  const key = await first(stream, /"name":"lamp"[^}]*"chart":"([^"]+)"/);
+  for (
+    const path of [
+      "/v1/chart?path=actors/lamp&",
+      `/inspector/charts/${encodeURIComponent(key)}?`,
+    ]
+  ) {
+    assert.equal(
+      await get(now, `${path}format=scxml`),
+      scxmlOf(chartOf(lamp)!),
+    );
+  }
 });

@@ -24,10 +24,6 @@ const children = [
   "spawned without id",
 ];
 
-/** Known fault: this child loses its timers and effect ids when it is restored. */
-const isIntact = (text: string): boolean =>
-  !text.endsWith("spawned without id");
-
 for (const { name } of Deno.readDirSync(folder)) {
   const file = new URL(name, folder);
   if (name.endsWith(".sqlite")) {
@@ -137,7 +133,7 @@ async function checkWork(
   );
 
   await t.step("work keeps its effect id, and its result arrives", async () => {
-    for (const label of interrupted.filter(isIntact)) {
+    for (const label of interrupted) {
       assert.deepEqual(ran[label], [before[label]]);
     }
     for (const key of ["running", "failing", "overdue"]) {
@@ -287,9 +283,9 @@ function expectNotes(
   return eventually(async () => {
     const { context } = await node.actor("shipment", "1").snapshot();
     assert.deepEqual(
-      context.notes.filter((note) => note.startsWith(verb)).filter(isIntact)
+      context.notes.filter((note) => note.startsWith(verb))
         .sort(),
-      labels.filter(isIntact).map((label) => `${verb} ${label}`).sort(),
+      labels.map((label) => `${verb} ${label}`).sort(),
     );
   });
 }

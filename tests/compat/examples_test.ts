@@ -1,0 +1,241 @@
+/**
+ * The examples and commands of each release, on today's code.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import config from "../../deno.json" with { type: "json" };
+import { needs } from "../support/needs.ts";
+import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
+import {
+  type Example,
+  examplesOf,
+  firstRelease,
+  releases,
+} from "./releases.ts";
+// Fetches their packages: where the programs run, there is no network.
+import "../../src/cli/program.ts";
+import "rookery/compat";
+
+const root = new URL("../../", import.meta.url);
+const ignore = needs("ip");
+
+/** These examples of the first release need `rookery/compat`. The others must also work without it. */
+const conflicting = [
+  "README_61.ts",
+  "docs/actors_8.ts",
+  "docs/beam_68.ts",
+  "mod_6.ts",
+];
+
+const programs: readonly Example[] = [
+  ...releases.flatMap((release) =>
+    examplesOf(release).map((one) => ({
+      ...one,
+      path: `${release}/${one.path}`,
+    }))
+  ),
+  ...examplesOf(firstRelease)
+    .filter(({ path, code }) =>
+      code.includes('"@rookery/rookery"') && !conflicting.includes(path)
+    )
+    .map((one) => ({
+      ...one,
+      path: `default/${one.path}`,
+      code: one.code.replace('"@rookery/rookery"', '"rookery"'),
+    })),
+].filter(({ language }) => language !== "jsonc");
+
+let cwd: string;
+
+Deno.test.beforeAll(async () => {
+  cwd = await Deno.makeTempDir();
+  const imports: Record<string, string> = { ...config.imports };
+  for (const [name, path] of Object.entries(config.exports)) {
+    const module = name.replace(".", "rookery");
+    imports[module] = imports[`@rookery/${module}`] = new URL(path, root).href;
+  }
+  imports["@rookery/rookery"] = imports["rookery/compat"]!;
+  await write("deno.json", JSON.stringify({ imports }));
+  await write("deno.lock", await Deno.readTextFile(new URL("deno.lock", root)));
+  for (const { path, code } of programs) await write(path, code);
+});
+Deno.test.afterAll(() => Deno.remove(cwd, { recursive: true }));
+
+async function write(path: string, text: string): Promise<void> {
+  await Deno.mkdir(dirname(`${cwd}/${path}`), { recursive: true });
+  await Deno.writeTextFile(`${cwd}/${path}`, text);
+}
+
+function run(host: Host, ...args: string[]): RunningProcess {
+  const env = { CLUSTER_SECRET: "secret", CLUSTER_COOKIE: "biscuit" };
+  return host.spawn([Deno.execPath(), "run", "-A", ...args], {
+    cwd,
+    env,
+    input: true,
+  });
+}
+
+function rookery(host: Host, ...args: string[]): RunningProcess {
+  return run(host, fileURLToPath(new URL("main.ts", root)), ...args);
+}
+
+/** Runs programs in one process, which is much cheaper than one for each. They start at once, in this order. */
+async function runTogether(
+  host: Host,
+  ...paths: string[]
+): Promise<RunningProcess> {
+  const main = `${crypto.randomUUID()}.ts`;
+  await write(main, paths.map((path) => `import "./${path}";`).join("\n"));
+  return run(host, main);
+}
+
+Deno.test("released examples pass the type check", async () => {
+  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["check", "--quiet", ...programs.map(({ path }) => path)],
+    cwd,
+  }).output();
+  assert(success, new TextDecoder().decode(stderr));
+});
+
+Deno.test(
+  "released examples that end by themselves succeed",
+  { ignore },
+  async () => {
+    const lines = programs.filter(({ language }) => language === "ts")
+      .map(({ path }) => `await import("./${path}");`);
+    assert(lines.length > 80);
+    await write("all.ts", `${lines.join("\n")}\nconsole.log("All ended");`);
+    await using host = await loneHost();
+    await run(host, "all.ts").waitFor(/^All ended$/, 180_000);
+  },
+);
+
+Deno.test(
+  "the first release's examples, and its command with --compat, print a peer",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    const examples = await runTogether(
+      host,
+      "3f5eb5b1/README_61.ts",
+      "3f5eb5b1/mod_6.ts",
+    );
+    const common = ["--announce", "--json", "--no-http", "--name"];
+    const old = rookery(
+      host,
+      ...common,
+      "old@127.0.0.1",
+      "--compat",
+      "--secret",
+      "between us",
+    );
+    rookery(host, ...common, "open@127.0.0.1");
+    await old.waitFor(/"event":"peer_heard".*"node":"desk@/);
+    const peers = [await examples.waitFor(/@/), await examples.waitFor(/@/)];
+    assert.deepEqual(peers.map((line) => line.split("@")[0]).sort(), [
+      "old",
+      "open",
+    ]);
+  },
+);
+
+Deno.test(
+  "the doctor prints what, and with --compat its earlier levels and codes",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    const doctor = ["doctor", "--json", "--seconds", "1"];
+    for (
+      const [args, level, code] of [
+        [doctor, "error", "loopback_only"],
+        [[...doctor, "--compat"], "fault", "only_loopback"],
+        [["--compat", ...doctor], "fault", "only_loopback"],
+      ] as const
+    ) {
+      const process = rookery(host, ...args);
+      assert.equal((await process.status).code, 1);
+      const findings = process.lines.map((line) => JSON.parse(line));
+      assert.partialDeepStrictEqual(findings, [{ level, code }]);
+      for (const { what, message } of findings) assert.equal(what, message);
+    }
+  },
+);
+
+/** Plays the Elixir side of the examples: has the stock, and prints the price of tea. */
+const shop = `
+  import { startNode } from "rookery";
+  import { atom, format, tuple } from "rookery/etf";
+  import { fromTransition } from "xstate";
+  const node = await startNode({ name: "shop@127.0.0.1", topologies: {}, distribution: { cookie: "biscuit" } });
+  node.erlang.spawn("Elixir.Shop.Stock", fromTransition((_, { reply }) => reply(3), 0));
+  setInterval(() => {
+    for (const name of Deno.args) {
+      node.erlang.actor("prices@" + name).call(tuple(atom("quote"), "tea"))
+        .then(format, String).then((answer) => console.log(name, answer));
+    }
+  }, 500);`;
+
+Deno.test("the released price services answer", { ignore }, async () => {
+  await using host = await loneHost();
+  await write("shop.ts", shop);
+  run(host, "3f5eb5b1/docs/beam_68.ts", "first@127.0.0.1");
+  run(host, "64a7c458/examples/elixir/prices.ts");
+  const caller = run(host, "shop.ts", "first@127.0.0.1", "prices@127.0.0.1");
+  await caller.waitFor(/^first@127.0.0.1 \{ok, ?250\}$/);
+  await caller.waitFor(/^prices@127.0.0.1 250$/);
+});
+
+/** Sends jobs into an overlay. Its arguments are the key, and the port for clients. */
+const office = `
+  import { startNode } from "rookery";
+  const [symmetric_key, port] = Deno.args;
+  const multicast = { ip: "239.255.1.1", local_port: Number(port) };
+  const node = await startNode({ topologies: {}, overlays: { office: { port: 6666, symmetric_key, multicast } } });
+  setInterval(() => node.overlays.publish("office", "job", [{ id: 1, type: "string", value: "invoice.pdf" }]), 500);
+  console.log("The overlay runs");`;
+
+const longKey = "32 random characters, not a word";
+
+for (
+  const [member, ...sender] of [
+    ["3f5eb5b1/docs/overlays_97.ts", "office.ts", longKey, "6668"],
+    ["3f5eb5b1/docs/overlays_132.ts", "office.ts", longKey, "6667"],
+    ["3f5eb5b1/src/overlay_client_45.ts", "office.ts", "between us", "6667"],
+    [
+      "64a7c458/examples/printer/printer.ts",
+      "64a7c458/examples/printer/office.ts",
+    ],
+  ] as const
+) {
+  Deno.test(`${member} gets a job`, { ignore }, async () => {
+    await using host = await loneHost();
+    await write("office.ts", office);
+    await run(host, ...sender).waitFor(/The overlay runs/);
+    await run(host, member).waitFor(/invoice.pdf/);
+  });
+}
+
+Deno.test(
+  "the second release's counter, jobs, chat and shop work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    const at = "64a7c458/examples";
+    const servers = await runTogether(
+      host,
+      `${at}/counter/host.ts`,
+      `${at}/jobs/worker.ts`,
+    );
+    await servers.waitFor(/The counter runs/);
+    await run(host, `${at}/counter/caller.ts`).waitFor(/^5$/);
+    await run(host, `${at}/jobs/giver.ts`).waitFor(/^2 × 2 = 4$/);
+    const chat = run(host, `${at}/chat/chat.ts`, "ada");
+    await chat.waitFor(/^Online: ada@/);
+    await chat.writeLine("hi");
+    await chat.waitFor(/^ada: hi$/);
+    await run(host, `${at}/order/shop.ts`, "42").waitFor(/^Order 42 is paid/);
+  },
+);

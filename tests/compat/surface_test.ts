@@ -1,0 +1,30 @@
+import assert from "node:assert/strict";
+import { fileOf, firstRelease, releases } from "./releases.ts";
+import { entriesIn, type Entry, surfaceOf, textOf } from "./surface.ts";
+
+Deno.test("exports, members, events, settings, flags, routes and metrics only grow", async (t) => {
+  const surface = await surfaceOf(new URL("../../", import.meta.url));
+  const present = new Set(surface.map(String));
+  function assertPresent(entries: readonly Entry[]): void {
+    assert(entries.length > 1_000);
+    const gone = textOf(entries.filter((entry) => !present.has(String(entry))));
+    assert(gone === "", `Keep these, as deprecated if need be:\n${gone}`);
+  }
+
+  for (const release of releases) {
+    await t.step(release, () => {
+      const entries = entriesIn(fileOf(release, "surface.txt"));
+      if (release !== firstRelease) return assertPresent(entries);
+      assertPresent(
+        entries.map((
+          [subject, name],
+        ) => [subject.replace(/^rookery /, "rookery/compat "), name]),
+      );
+      assertPresent(entries.filter((entry) => !conflicts.test(String(entry))));
+    });
+  }
+});
+
+/** What the second release gave another meaning. */
+const conflicts =
+  /^rookery .*(peer_heard|neighbour_storms|'heard'|SpawnOptions,)/;
