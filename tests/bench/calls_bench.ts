@@ -9,6 +9,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { Beam } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
@@ -21,8 +22,9 @@ const rounds = 9;
 const warmUpRounds = 4;
 const forMs = 600;
 
-const beamProgram =
-  new URL("../support/beam/bench.exs", import.meta.url).pathname;
+const beamProgram = fileURLToPath(
+  new URL("../support/beam/bench.exs", import.meta.url),
+);
 
 type Load = readonly [callers: number, forMs: number, isSingly: boolean];
 
@@ -220,7 +222,7 @@ async function moleculer(
     stdout: "null",
   }).output();
   if (!success) return [];
-  const program = new URL("moleculer_node.mjs", import.meta.url).pathname;
+  const program = fileURLToPath(new URL("moleculer_node.mjs", import.meta.url));
   const start = (...names: readonly string[]) =>
     stack.use(
       host.spawn(["node", program, folder, ...names], { input: true }),

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { Beam } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
@@ -21,7 +22,9 @@ const largeCount = 1_000;
 const connectsEach = 9;
 const patienceMs = 120_000;
 
-const program = new URL("../support/beam/bench.exs", import.meta.url).pathname;
+const program = fileURLToPath(
+  new URL("../support/beam/bench.exs", import.meta.url),
+);
 
 interface Measure {
   readonly name: string;

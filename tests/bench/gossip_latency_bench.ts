@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { LibclusterPeer } from "../interop/libcluster_peer.ts";
 import { needs } from "../support/needs.ts";
 import { segment, type SegmentHost } from "../support/netns.ts";
@@ -12,7 +13,7 @@ import type { Row } from "./table.ts";
 
 const rounds = 9;
 const group = "233.252.1.32";
-const driver = new URL("latency_node.ts", import.meta.url).pathname;
+const driver = fileURLToPath(new URL("latency_node.ts", import.meta.url));
 
 /** Returns no rows without `ip`. */
 export async function run(): Promise<readonly Row[]> {

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost } from "../support/netns.ts";
 import { median, type Row } from "./table.ts";
@@ -57,7 +58,7 @@ async function lossAt(host: Host, kind: string, rate: number): Promise<number> {
 }
 
 async function startUp(host: Host): Promise<readonly Row[]> {
-  const main = new URL("../../main.ts", import.meta.url).pathname;
+  const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
   const startsMs: number[] = [];
   const emptyMs: number[] = [];
   let rssMb = 0;
@@ -89,7 +90,7 @@ async function startUp(host: Host): Promise<readonly Row[]> {
 }
 
 function deno(script: string, ...args: readonly unknown[]): readonly string[] {
-  const path = new URL(script, import.meta.url).pathname;
+  const path = fileURLToPath(new URL(script, import.meta.url));
   return [Deno.execPath(), "run", "--allow-net", path, ...args.map(String)];
 }
 

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 export interface Row {
   readonly name: string;
@@ -30,6 +31,6 @@ export function median(values: readonly number[]): number {
 
 /** The command that runs a script in this folder. Takes options for Deno, and then the script's name. */
 export function deno(...args: readonly string[]): readonly string[] {
-  const script = new URL(args.at(-1)!, import.meta.url).pathname;
+  const script = fileURLToPath(new URL(args.at(-1)!, import.meta.url));
   return [Deno.execPath(), "run", "--allow-net", ...args.slice(0, -1), script];
 }

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { receiveReports } from "../../src/inspector/reported/receiver.ts";
 import { realClock } from "../../src/ports/clock.ts";
 import {
@@ -8,9 +9,9 @@ import {
 
 const browser = openBrowser();
 
-const entryPoint =
-  new URL("../support/browser/reporting_page.ts", import.meta.url)
-    .pathname;
+const entryPoint = fileURLToPath(
+  new URL("../support/browser/reporting_page.ts", import.meta.url),
+);
 
 /** Bundles the program of the web page. */
 async function bundled(): Promise<string> {

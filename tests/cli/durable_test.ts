@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
 import { SqliteStore } from "rookery/durable";
 import type { Append } from "../../src/ports/store.ts";
@@ -136,8 +137,8 @@ Deno.test("durable check finds the actors that a new version can't continue", as
   await using store = await storeFile();
   const check = async (module: string) => {
     const url = new URL(module, import.meta.url);
-    const { code, out } = await store.run("check", url.pathname);
-    return { code, text: out.join("\n").replace(url.pathname, module) };
+    const { code, out } = await store.run("check", fileURLToPath(url));
+    return { code, text: out.join("\n").replace(fileURLToPath(url), module) };
   };
   assert.deepEqual(await check("durable_machines.ts"), {
     code: 1,

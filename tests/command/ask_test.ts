@@ -5,10 +5,11 @@
  */
 import assert from "node:assert/strict";
 import { lchownSync } from "node:fs";
+import { fileURLToPath } from "node:url";
 import { textLines } from "../cli/text_lines.ts";
 import { freePort } from "../support/free_port.ts";
 
-const program = (path: string) => new URL(path, import.meta.url).pathname;
+const program = (path: string) => fileURLToPath(new URL(path, import.meta.url));
 const main = program("../../main.ts");
 
 Deno.test("a command asks an actor of a node on this host without credentials", async () => {

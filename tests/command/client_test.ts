@@ -4,13 +4,14 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { type Node, startNode } from "../../mod.ts";
 import type { HttpListening } from "../../src/api/http.ts";
 import { textLines } from "../cli/text_lines.ts";
 import { users } from "../http/rest_world.ts";
 import { freePort } from "../support/free_port.ts";
 
-const main = new URL("../../main.ts", import.meta.url).pathname;
+const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 const root = ["--user", "root:root-password"];
 

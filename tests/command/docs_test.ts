@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { documents, examplesOf, programs } from "../architecture/documents.ts";
 import { root } from "../architecture/source.ts";
 
@@ -27,5 +28,5 @@ Deno.test("the examples in the docs pass the type check", async () => {
 });
 
 function configPath(): string {
-  return new URL("deno.json", root).pathname;
+  return fileURLToPath(new URL("deno.json", root));
 }

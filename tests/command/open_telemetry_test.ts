@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 
 /** Time until the second export, with a reserve for busy machines. */
 const patienceMs = 30_000;
 
-const program = new URL("open_telemetry_node.ts", import.meta.url).pathname;
+const program = fileURLToPath(
+  new URL("open_telemetry_node.ts", import.meta.url),
+);
 
 Deno.test("with OTEL_DENO, metrics and spans are exported without further permissions", async () => {
   const wanted = new Set([

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 // Loads and checks the dependencies of the program that the test runs.
 import type {} from "./measure.ts";
 
@@ -17,7 +18,7 @@ Deno.test("for 4 times as much work, no block of code runs more than 8 times as 
       // V8 doesn't count optimised and cached code.
       "--v8-flags=--no-opt,--no-maglev",
       "--no-code-cache",
-      new URL("measure.ts", import.meta.url).pathname,
+      fileURLToPath(new URL("measure.ts", import.meta.url)),
     ],
   }).output();
   const text = new TextDecoder();

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 // Fetches what the examples import along with what the tests import: where they run there is no network.
 import "../../mod.ts";
 import { needs } from "../support/needs.ts";
@@ -15,7 +16,9 @@ import {
 } from "../support/netns.ts";
 import { killShop } from "./order.ts";
 
-const examples = new URL("../../docs/examples/", import.meta.url).pathname;
+const examples = fileURLToPath(
+  new URL("../../docs/examples/", import.meta.url),
+);
 
 function run(
   host: Host,

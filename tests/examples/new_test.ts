@@ -4,10 +4,11 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 
-const main = new URL("../../main.ts", import.meta.url).pathname;
+const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 Deno.test({
   name: "deno: a new project runs as its instructions say",

@@ -4,11 +4,12 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 
-const program = new URL("./clocks_node.ts", import.meta.url).pathname;
+const program = fileURLToPath(new URL("./clocks_node.ts", import.meta.url));
 
 /** Path in Debian. The dynamic linker replaces `$LIB`. */
 const libfaketime = "/usr/$LIB/faketime/libfaketime.so.1";

@@ -1,3 +1,4 @@
+import { fileURLToPath } from "node:url";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
@@ -9,7 +10,9 @@ Deno.test({
   await using lan = await segment(3);
   const options = { topologies: { gossip: { announce: true } } };
   await using first = await RookeryNode.start(lan.host(0), options);
-  const script = new URL("made_up_names_sender.ts", import.meta.url).pathname;
+  const script = fileURLToPath(
+    new URL("made_up_names_sender.ts", import.meta.url),
+  );
   await using _ = lan.host(2).spawn(
     [Deno.execPath(), "run", "--allow-net", script],
   );

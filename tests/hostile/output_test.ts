@@ -4,12 +4,13 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { eventually } from "../support/eventually.ts";
 import { patienceMs } from "../support/node_process.ts";
 
-const main = new URL("../../main.ts", import.meta.url).pathname;
+const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 /** Capacity of a pipe on Linux. */
 const pipeBytes = 65_536;
@@ -108,7 +109,7 @@ Deno.test("a program that uses the library continues while its standard error is
     await node.stop();
     Deno.exit(7);`;
   await Deno.writeTextFile(`${folder.path}/program.ts`, program);
-  const config = new URL("../../deno.json", import.meta.url).pathname;
+  const config = fileURLToPath(new URL("../../deno.json", import.meta.url));
   const { code } = await new Deno.Command("sh", {
     args: [
       ...["-c", `exec "$@" 2>${pipe.path}`, "sh", Deno.execPath(), "run"],

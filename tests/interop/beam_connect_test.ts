@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Beam, cookie } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
@@ -13,8 +14,9 @@ import { LibclusterPeer } from "./libcluster_peer.ts";
 
 const ignore = needs("ip", "erl", "elixir", "epmd");
 
-const libcluster =
-  new URL("../support/beam/libcluster.exs", import.meta.url).pathname;
+const libcluster = fileURLToPath(
+  new URL("../support/beam/libcluster.exs", import.meta.url),
+);
 
 Deno.test({
   name:

@@ -1,8 +1,11 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { assertNoCrash, connectedPair } from "./beam_pair.ts";
 
-const script = new URL("../support/beam/pubsub.exs", import.meta.url).pathname;
+const script = fileURLToPath(
+  new URL("../support/beam/pubsub.exs", import.meta.url),
+);
 
 for (const poolSize of [1, 3]) {
   Deno.test({

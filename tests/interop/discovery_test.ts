@@ -5,14 +5,16 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Beam } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
 
-const libcluster =
-  new URL("../support/beam/libcluster.exs", import.meta.url).pathname;
+const libcluster = fileURLToPath(
+  new URL("../support/beam/libcluster.exs", import.meta.url),
+);
 const kubernetes = new URL("../support/kubernetes_api.ts", import.meta.url);
 
 Deno.test({
@@ -33,7 +35,7 @@ Deno.test({
   await using inPod = started[2];
   await using custom = started[3];
   await using server = api!.spawn([
-    ...[Deno.execPath(), "run", "--allow-net", kubernetes.pathname],
+    ...[Deno.execPath(), "run", "--allow-net", fileURLToPath(kubernetes)],
     ...["8001", pod!.address],
   ]);
   await server.waitFor(/^ready/);

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { Beam, cookie } from "../support/beam/beam.ts";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
@@ -12,8 +13,9 @@ import { NodeProcess } from "../support/node_process.ts";
 
 const service = "web.default.svc";
 
-const libcluster =
-  new URL("../support/beam/libcluster.exs", import.meta.url).pathname;
+const libcluster = fileURLToPath(
+  new URL("../support/beam/libcluster.exs", import.meta.url),
+);
 
 /** Starts `web@<address>`, which neither sends nor receives multicast. */
 function startNode(host: Host, args: readonly string[] = []): NodeProcess {

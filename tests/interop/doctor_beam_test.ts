@@ -4,13 +4,14 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import type { Finding } from "../../src/protocol/doctor/finding.ts";
 import { Beam, cookie } from "../support/beam/beam.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 
 const ignore = needs("ip", "erl", "elixir");
-const script = new URL("skewed_doctor.ts", import.meta.url).pathname;
+const script = fileURLToPath(new URL("skewed_doctor.ts", import.meta.url));
 
 Deno.test({
   name:

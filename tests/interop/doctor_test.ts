@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import type { Finding } from "../../src/protocol/doctor/finding.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
@@ -253,7 +254,7 @@ Deno.test({
   ignore,
 }, async () => {
   await using lan = await segment(2);
-  const sender = new URL("skewed_digest.ts", import.meta.url).pathname;
+  const sender = fileURLToPath(new URL("skewed_digest.ts", import.meta.url));
   const overlay = (symmetric_key: string, secret?: string) =>
     `office=${
       JSON.stringify({

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 // Loads the service's dependencies with the test's, because the host has no network access.
 import "../../mod.ts";
 import { Beam } from "../support/beam/beam.ts";
@@ -12,7 +13,7 @@ import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
 
 const root = new URL("../../", import.meta.url);
 const examples = new URL("docs/examples/elixir/", root);
-const config = new URL("deno.json", root).pathname;
+const config = fileURLToPath(new URL("deno.json", root));
 
 Deno.test({
   name:
@@ -25,7 +26,7 @@ Deno.test({
   assert.ok(guide.includes(`\n${shop}\`\`\``), "the guide shows shop.exs");
   await using host = await loneHost();
   await using beam = await Beam.start(host, { name: "shop" });
-  await beam.eval(`Code.require_file("${examples.pathname}shop.exs")`);
+  await beam.eval(`Code.require_file("${fileURLToPath(examples)}shop.exs")`);
   const folder = await Deno.makeTempDir();
   try {
     const service = `${folder}/prices.ts`;

@@ -6,6 +6,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
 import {
@@ -423,7 +424,7 @@ async function sendHostilePackets(
   host: Host,
   nodeAndSecret: readonly string[],
 ): Promise<void> {
-  const script = new URL("hostile_sender.ts", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("hostile_sender.ts", import.meta.url));
   const command = [Deno.execPath(), "run", "--allow-net", script];
   await host.run([
     ...command,

@@ -5,6 +5,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
@@ -80,7 +81,7 @@ function startPod(
   assert.equal(program, "deno");
   // Logs go to standard error, and the test waits for standard output.
   const merged = ["sh", "-c", 'exec "$@" 2>&1', "sh", Deno.execPath()];
-  return pod.spawn([...merged, ...args], { cwd: root.pathname });
+  return pod.spawn([...merged, ...args], { cwd: fileURLToPath(root) });
 }
 
 /** Waits for a line of the log with these fields. */

@@ -3,11 +3,13 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import type { Host, RunningProcess } from "../support/netns.ts";
 import { Transcript } from "../support/node_process.ts";
 
-const script =
-  new URL("../support/beam/gossip_peer.exs", import.meta.url).pathname;
+const script = fileURLToPath(
+  new URL("../support/beam/gossip_peer.exs", import.meta.url),
+);
 
 /** The time at the end of each line. */
 const atMsPattern = / (\d+)$/;

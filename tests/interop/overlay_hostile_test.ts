@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import type { NodeProcess } from "../support/node_process.ts";
@@ -23,7 +24,9 @@ const ignore = needs("ip");
 
 const group = "239.255.77.6";
 
-const sender = new URL("overlay_hostile_sender.ts", import.meta.url).pathname;
+const sender = fileURLToPath(
+  new URL("overlay_hostile_sender.ts", import.meta.url),
+);
 
 /** Name of the receiver in the vectors. */
 const member_name = "node-1";

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 // Loads the programs' dependencies with the test's, because the hosts have no network access.
 import "../support/overlay_peer.ts";
 import { addressHex, type CapturedDatagram } from "../support/capture.ts";
@@ -40,7 +41,7 @@ export interface DecodedDatagram extends CapturedDatagram {
   readonly opened: Opened;
 }
 
-const folder = new URL("../support/", import.meta.url).pathname;
+const folder = fileURLToPath(new URL("../support/", import.meta.url));
 const deno = [Deno.execPath(), "run"];
 
 /** Settings of a node's overlays, by name. */

@@ -4,8 +4,9 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 
-const root = new URL("../../", import.meta.url).pathname;
+const root = fileURLToPath(new URL("../../", import.meta.url));
 
 /** A temporary folder with a `.js` file for each `.ts` file, in the same subfolders. */
 export interface Bundles extends AsyncDisposable {

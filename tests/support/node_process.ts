@@ -12,6 +12,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 // Loads the program's dependencies with the test's, because the host has no network access.
 import "../../src/cli/program.ts";
@@ -30,7 +31,7 @@ export interface LoggedEvent {
   readonly [field: string]: unknown;
 }
 
-const main = new URL("../../main.ts", import.meta.url).pathname;
+const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
 /** The command that runs Rookery with only network access. */
 export const program: readonly string[] = [

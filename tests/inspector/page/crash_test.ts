@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { chartOf } from "../../../src/inspector/chart/chart.ts";
 import { crashTestText } from "../../../src/inspector/page/actor/crash_test_text.ts";
 import {
@@ -32,7 +33,7 @@ Deno.test("a crash can be copied as a test, which type-checks and fails with the
   try {
     const file = `${folder}/crash_test.ts`;
     await Deno.writeTextFile(file, test);
-    const config = new URL("deno.json", root).pathname;
+    const config = fileURLToPath(new URL("deno.json", root));
     const { success, stdout, stderr } = await new Deno.Command(
       Deno.execPath(),
       {

@@ -4,6 +4,7 @@
  */
 
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { udpNetwork } from "../../../src/ports/udp/network.ts";
 import { simulation } from "../../../src/sim/mod.ts";
 import { needs } from "../../support/needs.ts";
@@ -17,7 +18,7 @@ import {
 import { Bench } from "./recording.ts";
 import { type ConformanceCase, type SuiteName, SUITES } from "./conformance.ts";
 
-const MAIN = new URL("conformance_main.ts", import.meta.url).pathname;
+const MAIN = fileURLToPath(new URL("conformance_main.ts", import.meta.url));
 
 for (const { name, run } of [...SUITES.unicast, ...SUITES.multicast]) {
   Deno.test(`simulated: ${name}`, () => runSimulated(run, "10.77.0.1"));

@@ -12,6 +12,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 import type { Host, RunningProcess } from "../netns.ts";
 import { patienceMs, Transcript } from "../node_process.ts";
 
@@ -30,7 +31,7 @@ export interface BeamOptions {
   readonly script?: readonly string[];
 }
 
-const script = new URL("peer.exs", import.meta.url).pathname;
+const script = fileURLToPath(new URL("peer.exs", import.meta.url));
 
 export class Beam implements AsyncDisposable {
   /** The VM's process. */

@@ -11,6 +11,7 @@
  *
  * @module
  */
+import { fileURLToPath } from "node:url";
 
 // Loads the program's dependencies with the test's, because the host has no network access.
 import type { Scope } from "./driver.ts";
@@ -40,7 +41,7 @@ export interface RookeryNodeOptions {
   readonly command?: readonly string[];
 }
 
-const driver = new URL("driver.ts", import.meta.url).pathname;
+const driver = fileURLToPath(new URL("driver.ts", import.meta.url));
 const denoCommand = [Deno.execPath(), "run", "--allow-net", driver];
 
 export class RookeryNode implements AsyncDisposable {

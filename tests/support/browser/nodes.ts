@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import {
   type Node,
   type NodeEvent,
@@ -104,7 +105,7 @@ export function clusterSettings(): Pick<NodeSettings, "distribution"> {
 export async function startNodeProcess(
   settings: NodeSettings,
 ): Promise<RunningProcess> {
-  const script = new URL("./node_program.ts", import.meta.url).pathname;
+  const script = fileURLToPath(new URL("./node_program.ts", import.meta.url));
   const command = [Deno.execPath(), "run", "--allow-net", script];
   const given = JSON.stringify({ topologies: {}, ...settings });
   const process = new RunningProcess([...command, given]);

@@ -8,6 +8,7 @@
  */
 import { createConnection, createServer, type Socket } from "node:net";
 import { once } from "node:events";
+import { fileURLToPath } from "node:url";
 import { Flag, flagsOf } from "../../../src/wire/distribution/flags.ts";
 import { FrameReader } from "../../../src/wire/distribution/frames.ts";
 import { loneHost } from "../../support/netns.ts";
@@ -254,7 +255,7 @@ if (Deno.args[0] === "inside") {
   console.log(JSON.stringify(recorded, undefined, 1));
 } else if (import.meta.main) {
   await using host = await loneHost();
-  const me = new URL(import.meta.url).pathname;
+  const me = fileURLToPath(new URL(import.meta.url));
   const json = await host.run([Deno.execPath(), "run", "-A", me, "inside"]);
   const path = new URL("../../vectors/distribution.json", import.meta.url);
   await Deno.writeTextFile(path, json);
