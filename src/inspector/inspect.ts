@@ -41,7 +41,8 @@ const tokenBytes = 16;
  *   states: { off: { on: { press: "on" } }, on: { on: { press: "off" } } },
  * })).start();
  *
- * await using _inspector = await inspect(lamp);
+ * const inspector = await inspect(lamp);
+ * await inspector.close();
  * lamp.stop();
  * ```
  *

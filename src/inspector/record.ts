@@ -44,9 +44,10 @@ const partCharsMax = 16_000_000;
  * import { record } from "rookery/inspector";
  *
  * const lamp = createActor(createMachine({ on: { press: {} } })).start();
- * using recorder = record(lamp);
+ * const recorder = record(lamp);
  * lamp.send({ type: "press" });
  * const _file = recorder.text();
+ * recorder[Symbol.dispose]();
  * ```
  */
 export function record(
