@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { DatabaseSync } from "node:sqlite";
 import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
 import { needs } from "../support/needs.ts";
@@ -23,7 +24,7 @@ testStore("SQLite", async (options) => {
 
 /** The command that runs `sqlite_writer.ts` on a file, with the permissions that users give. */
 function writerOf(file: string): string[] {
-  const program = new URL("sqlite_writer.ts", import.meta.url).pathname;
+  const program = fileURLToPath(new URL("sqlite_writer.ts", import.meta.url));
   const options = [
     "--no-check",
     "--allow-net",
