@@ -52,7 +52,7 @@ const clientId = "client";
  * ```ts ignore
  * import { connectOverlay } from "rookery";
  *
- * await using client = await connectOverlay({
+ * const client = await connectOverlay({
  *   port: 6667,
  *   member_name: "printer",
  *   symmetric_key: "between us",

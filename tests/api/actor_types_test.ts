@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { root } from "../architecture/source.ts";
 
 /** Mistakes, and the first line of what the compiler says. */
@@ -47,8 +48,8 @@ Deno.test("the compiler refuses wrong uses of actors, in words that people under
     const file = `${folder}/mistakes.ts`;
     const code = Object.keys(mistakes).join("\n");
     await Deno.writeTextFile(file, `${program}\n${code}\n`);
-    const cases = new URL("actor_types.ts", import.meta.url).pathname;
-    const config = new URL("deno.json", root).pathname;
+    const cases = fileURLToPath(new URL("actor_types.ts", import.meta.url));
+    const config = fileURLToPath(new URL("deno.json", root));
     const { stderr } = await new Deno.Command(Deno.execPath(), {
       args: ["check", "--quiet", "--config", config, file, cases],
       env: { NO_COLOR: "1" },

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import pg from "pg";
 import { PostgresStore } from "../../src/durable/store/postgres_store.ts";
 import { migrations } from "../../src/durable/store/postgres_schema.ts";
@@ -94,7 +95,9 @@ Deno.test({
         "--no-check",
         "--no-prompt",
         "--allow-net",
-        `--config=${new URL("../../deno.json", import.meta.url).pathname}`,
+        `--config=${
+          fileURLToPath(new URL("../../deno.json", import.meta.url))
+        }`,
         `data:text/javascript,${encodeURIComponent(program)}`,
         url,
       ],

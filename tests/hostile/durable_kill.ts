@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 // Downloads what the programs import: where they run there is no network.
 import type { Result } from "./durable_kill_caller.ts";
 import "./durable_kill_node.ts";
@@ -105,6 +106,6 @@ function command(
   permissions: readonly string[],
   ...args: readonly string[]
 ): readonly string[] {
-  const file = new URL(program, import.meta.url).pathname;
+  const file = fileURLToPath(new URL(program, import.meta.url));
   return [Deno.execPath(), "run", "--no-check", ...permissions, file, ...args];
 }
