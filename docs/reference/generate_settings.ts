@@ -10,6 +10,7 @@ import {
   configurationEntries,
   restNames,
 } from "../../src/protocol/settings/configuration.ts";
+import { durableSchema } from "../../src/protocol/settings/node.ts";
 import { httpSchema } from "../../src/protocol/settings/http.ts";
 import {
   multicastSchema,
@@ -164,6 +165,17 @@ function page(schema: JsonSchema): string {
     JsonSchema,
   ][];
   const tables = parts.map(([name, part]) => section(name, part));
+  const durable = described(
+    converted(durableSchema as unknown as Schema),
+    "DurableSettings",
+    [],
+  );
+  Object.assign(durable.properties!.store!, {
+    anyOf: [{ type: "string" }, { type: "object" }],
+  });
+  const description =
+    "[Durable actors](../guides/durable.md). Only for `startNode`: a settings file can't have it, since only a program can host machines.";
+  tables.push(section("durable", { ...durable, description }));
   return `<!-- Made by \`deno task settings\`. Change the schemas, not this page. -->
 
 # Settings

@@ -1,27 +1,18 @@
 /**
- * Three nodes that crash, stall, lose messages and disagree about who is connected, on a store that loses answers. They
- * run the production code below `startNode`; a seed reproduces every run.
+ * Sends random events to the nodes of `model_cluster.ts`, and checks what the guide promises.
  *
  * @module
  */
 import { assign, fromPromise, sendTo, setup } from "xstate";
 import { reply } from "rookery";
 import { effectId } from "rookery/durable";
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
-import type { Batch, Outcome } from "../../src/durable/record/message.ts";
-import type { Append, DurableStore } from "../../src/ports/store.ts";
-import { VirtualClock } from "../../src/sim/mod.ts";
 import {
-  intercepted,
-  mortalClock,
-  mortalStore,
-  Ref,
-  TestNode,
-  type View,
-} from "./world.ts";
-
-/** Breaks a safety rule in the store that a node sees, to check that the model notices. */
-export type Mutation = (store: MemoryStore) => DurableStore;
+  ModelCluster,
+  type Mutation,
+  type Process,
+  type Weather,
+} from "./model_cluster.ts";
+import { Ref, type TestNode, type View } from "./world.ts";
 
 interface Context {
   readonly log: readonly string[];
@@ -33,168 +24,102 @@ interface Context {
   readonly charged: number;
 }
 
-const names = ["a", "b", "c"], keys = 3, steps = 60;
-const types = ["ADD", "ADD", "ADD", "GET", "ARM", "PAY", "FORWARD", "BAD"];
+const keys = 3, steps = 60;
+const types = [
+  "ADD",
+  "ADD",
+  "ADD",
+  "GET",
+  "ARM",
+  "PAY",
+  "PAY",
+  "FORWARD",
+  "BAD",
+];
 
-/** A random number generator from a seed (mulberry32). */
-function randomFrom(seed: number): () => number {
-  let state = seed;
-  return () => {
-    state = (state + 0x6d2b79f5) | 0;
-    let mixed = Math.imul(state ^ (state >>> 15), 1 | state);
-    mixed = (mixed + Math.imul(mixed ^ (mixed >>> 7), 61 | mixed)) ^ mixed;
-    return ((mixed ^ (mixed >>> 14)) >>> 0) / 2 ** 32;
-  };
-}
+const weathers = ["rough", "mild", "rough", "plain"] as const;
 
 /** Returns what went wrong in the run of a seed. */
 export async function violationsOf(
   seed: number,
   mutation: Mutation = (store) => store,
+  weather: Weather = weathers[seed % weathers.length]!,
 ): Promise<readonly string[]> {
-  return await new Run(seed, mutation).violations();
+  return await new Run(seed, mutation, weather).violations();
 }
 
 class Run {
   readonly #seed: number;
-  readonly #mutation: Mutation;
-  readonly #random: () => number;
-  readonly #clock = new VirtualClock();
-  readonly #store = new MemoryStore();
-  readonly #accepted: Append[] = [];
-  readonly #nodes = new Map<string, { node: TestNode; crash: () => void }>();
-  /** The nodes that each node believes to be connected. */
-  readonly #views = new Map<string, readonly string[]>();
+  readonly #cluster: ModelCluster;
+  /** The lease under which each piece of work last started, by its id. */
+  readonly #starts = new Map<string, string>();
   /** The payment for which each piece of work was started, by its id. */
   readonly #work = new Map<string, string>();
   /** Events that custom actions have seen. */
   readonly #seen: string[] = [];
   readonly #acknowledged: { id: string; key: string; type: string }[] = [];
-  readonly #wrong: string[] = [];
-  readonly #machine;
-  /** Whether nothing fails any more. */
-  #isCalm = false;
-  #started = 0;
+  readonly #wrong: string[];
 
-  constructor(seed: number, mutation: Mutation) {
+  constructor(seed: number, mutation: Mutation, weather: Weather) {
     this.#seed = seed;
-    this.#mutation = mutation;
-    this.#random = randomFrom(seed);
-    this.#machine = this.#newMachine();
+    this.#cluster = new ModelCluster(
+      seed,
+      weather,
+      mutation,
+      (process) => this.#newMachine(process),
+    );
+    this.#wrong = this.#cluster.wrong;
   }
 
   async violations(): Promise<readonly string[]> {
-    for (const name of names) this.#start(name);
+    const cluster = this.#cluster;
     for (let step = 0, asked = 0; step < steps; step++) {
-      this.#disturb();
-      const up = [...this.#nodes.values()];
-      for (let left = this.#below(3); left > 0 && up.length > 0; left--) {
-        const { node } = up[this.#below(up.length)]!;
-        if (this.#fails(0.04)) this.#delete(node);
+      cluster.disturb();
+      for (let left = cluster.below(3); left > 0; left--) {
+        const node = cluster.anyNode();
+        if (!node) break;
+        if (cluster.happens(0.04)) this.#delete(node);
         else this.#ask(node, `${this.#seed}.${++asked}`);
       }
-      await this.#clock.advanceAsync(this.#below(600));
+      if (cluster.happens(0.01)) this.#fanIn(step);
+      await cluster.clock.advanceAsync(cluster.below(600));
     }
-    this.#isCalm = true;
-    for (const { crash } of this.#nodes.values()) crash();
-    for (const name of names) this.#start(name);
-    await this.#clock.advanceAsync(40_000);
+    if (!await cluster.calmDown()) this.#wrong.push("the nodes are never idle");
+    cluster.crashAll();
     await this.#check();
-    for (const { crash } of this.#nodes.values()) crash();
     return this.#wrong;
   }
 
-  #below(limit: number): number {
-    return Math.floor(this.#random() * limit);
-  }
-
-  #fails(probability: number): boolean {
-    return !this.#isCalm && this.#random() < probability;
-  }
-
-  #wait(ms: number): Promise<void> {
-    return new Promise((resolve) => {
-      this.#clock.setTimeout(resolve, ms);
-    });
-  }
-
-  #delay(): Promise<void> {
-    if (this.#isCalm) return this.#wait(1);
-    return this.#wait(this.#fails(0.03) ? this.#below(8_000) : this.#below(20));
-  }
-
-  #disturb(): void {
-    for (const name of names) {
-      if (!this.#fails(0.1)) continue;
-      const view = names.filter((other) => other === name || !this.#fails(0.3));
-      this.#views.set(name, view);
+  /** Many actors send to one at the same time. */
+  #fanIn(step: number): void {
+    for (let voter = 0; voter < 20; voter++) {
+      const event = { type: "FORWARD", id: `${step}v${voter}` },
+        key = `m/v${voter}`;
+      this.#cluster.anyNode()?.ask(key, event).then(
+        () => this.#acknowledged.push({ ...event, key }),
+        () => {},
+      );
     }
-    if (!this.#fails(0.08)) return;
-    const name = names[this.#below(names.length)]!;
-    const found = this.#nodes.get(name);
-    if (!found) return;
-    this.#nodes.delete(name);
-    if (this.#fails(0.3)) {
-      void found.node.replica.drain().then(() => found.node.replica.close());
-    } else found.crash();
-    this.#clock.setTimeout(() => {
-      found.crash();
-      if (!this.#nodes.has(name)) this.#start(name);
-    }, 500 + this.#below(3_000));
   }
 
-  #start(name: string): void {
-    let isUp = true;
-    const node = new TestNode({
-      name,
-      clock: mortalClock(this.#clock, () => isUp),
-      store: mortalStore(this.#flakyStore(), () => isUp),
-      machines: [this.#machine],
-      process: `${name}${++this.#started}`,
-      peers: () =>
-        (this.#isCalm ? names : this.#views.get(name) ?? []).flatMap((other) =>
-          this.#nodes.get(other)?.node ?? []
-        ),
-      deliver: (to, batch) => this.#deliver(to.name[0]!, batch),
-    });
-    this.#nodes.set(name, { node, crash: () => isUp = false });
-  }
-
-  async #deliver(to: string, batch: Batch): Promise<readonly Outcome[]> {
-    await this.#delay();
-    if (this.#fails(0.05)) throw new Error("The request was lost");
-    const found = this.#nodes.get(to);
-    if (!found) throw new Error("The node is down");
-    const outcomes = await found.node.host.receive(batch);
-    if (this.#fails(0.05)) throw new Error("The answer was lost");
-    return outcomes;
-  }
-
-  #flakyStore(): DurableStore {
-    const store = this.#mutation(this.#store);
-    return intercepted(store, async (call, method, [batch]) => {
-      await this.#delay();
-      if (this.#fails(0.02)) throw new Error("Not stored");
-      const result = await call();
-      if (method === "append") {
-        this.#accepted.push(
-          ...(batch as Append[]).filter((_entry, at) =>
-            (result as boolean[])[at]
-          ),
-        );
-        await this.#delay();
-      }
-      if (this.#fails(0.02)) throw new Error("Stored, but the answer was lost");
-      return result;
-    });
+  /** The work never fails, so it may start again only once the lease of its last run has ended. */
+  #started(id: string, { node }: Process): void {
+    const { weather, endedLeases } = this.#cluster;
+    const before = this.#starts.get(id), lease = node.replica.lease.id;
+    // The answer to a claim may arrive after its lease has been revoked.
+    if (weather === "plain" || endedLeases.has(lease)) return;
+    this.#starts.set(id, lease);
+    if (before !== undefined && !endedLeases.has(before)) {
+      this.#wrong.push(`${id} started again without a cause`);
+    }
   }
 
   /** Sends a random event, and remembers it once it is acknowledged. */
   #ask(node: TestNode, id: string): void {
-    const type = types[this.#below(types.length)]!;
-    const key = `m/${this.#below(keys)}`;
+    const type = types[this.#cluster.below(types.length)]!;
+    const key = `m/${this.#cluster.below(keys)}`;
     // Some callers repeat their request, perhaps through another node.
-    const isRepeated = this.#fails(0.2);
+    const isRepeated = this.#cluster.happens(0.2);
     const request = () =>
       node.ask(key, { type, id }, isRepeated ? id : undefined);
     const asked = request();
@@ -210,7 +135,7 @@ class Run {
 
   /** Repeats a request with its id. The model's final check finds a second effect. */
   #repeat(key: string, type: string, id: string): void {
-    const node = this.#anyNode();
+    const node = this.#cluster.anyNode();
     node?.ask(key, { type, id }, id).then((answer) => {
       if (type !== "GET" || answer === `reply to ${id}`) return;
       this.#wrong.push(`${id}: another reply to the repeated request`);
@@ -219,9 +144,9 @@ class Run {
 
   /** After a deletion, nothing may be left of what was acknowledged before. */
   #delete(node: TestNode): void {
-    const key = `m/${this.#below(keys)}`;
+    const key = `m/${this.#cluster.below(keys)}`;
     const before = this.#acknowledged.filter((event) => event.key === key);
-    node.delete(key).then(() => this.#anyNode()?.snapshot(key))
+    node.delete(key).then(() => this.#cluster.anyNode()?.snapshot(key))
       .then((view) => {
         const left = before.filter(({ id }) => view?.context.log.includes(id));
         if (left.length > 0) this.#wrong.push(`${key} survived its deletion`);
@@ -230,7 +155,7 @@ class Run {
 
   /** Reads must show what was acknowledged before. */
   #read(key: string, id: string): void {
-    this.#anyNode()?.snapshot(key).then(({ context }: View) => {
+    this.#cluster.anyNode()?.snapshot(key).then(({ context }: View) => {
       if (context.log.includes(id) || this.#wasDeleted(key, id)) return;
       this.#wrong.push(`${id}: a later read didn't show it`);
     }, () => {});
@@ -238,22 +163,18 @@ class Run {
 
   /** Whether an actor was deleted after it had processed an event. */
   #wasDeleted(key: string, event: string): boolean {
-    const states = this.#accepted.filter(({ id }) => id === key);
+    const states = this.#cluster.accepted.filter(({ id }) => id === key);
     const at = states.findIndex(({ state }) =>
       contextOf(state)?.log.includes(event)
     );
     return states.slice(at).some(({ status }) => status === "deleted");
   }
 
-  #anyNode(): TestNode | undefined {
-    return [...this.#nodes.values()][this.#below(this.#nodes.size)]?.node;
-  }
-
   async #check(): Promise<void> {
     /** What each key has processed, by deleted actors too. */
     const logs = new Map<string, readonly string[]>();
     const last = new Map<string, { seq: number; log: readonly string[] }>();
-    for (const { id, seq, state, status } of this.#accepted) {
+    for (const { id, seq, state, status } of this.#cluster.accepted) {
       const before = last.get(id) ?? { seq: 0, log: [] };
       const log = contextOf(state)?.log ?? [];
       const follows = seq === before.seq && (status === "deleted" ||
@@ -267,7 +188,7 @@ class Run {
     }
     const all = new Set([...logs.values()].flat());
     for (const [id, log] of logs) {
-      const { state } = (await this.#store.load(id))!;
+      const { state } = (await this.#cluster.store.load(id))!;
       if (new Set(log).size !== log.length) {
         this.#wrong.push(`${id}: processed an event twice`);
       }
@@ -296,22 +217,28 @@ class Run {
         this.#wrong.push(`an action ran for ${id}, which isn't stored`);
       }
     }
-    for (const [name, { node }] of this.#nodes) {
-      if (node.host.loaded.length > 0) {
-        this.#wrong.push(`${name} is never idle`);
+    const arrived =
+      logs.get("m/0")?.filter((id) => id.endsWith("f")).map((id) =>
+        id.slice(0, -1)
+      ) ?? [];
+    for (const [key, log] of logs) {
+      const sent = log.filter((id) => arrived.includes(id));
+      if (String(sent) !== String(arrived.filter((id) => sent.includes(id)))) {
+        this.#wrong.push(`the messages from ${key} changed their order`);
       }
     }
   }
 
-  #newMachine() {
+  #newMachine(process: Process) {
     const charge = fromPromise<void, string>(async ({ self, input }) => {
       const id = effectId(self);
       const known = this.#work.get(id) ?? input;
       if (known !== input) this.#wrong.push(`${id}: two payments had this id`);
       this.#work.set(id, input);
-      await this.#wait(1 + this.#below(1_500));
+      this.#started(id, process);
+      await this.#cluster.wait(1 + this.#cluster.below(3_000));
     });
-    const nowMs = () => this.#clock.nowMs();
+    const nowMs = () => this.#cluster.clock.nowMs();
     return setup({
       types: {
         context: {} as Context,

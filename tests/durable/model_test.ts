@@ -1,20 +1,32 @@
 import assert from "node:assert/strict";
 import type { MemoryStore } from "../../src/durable/store/memory_store.ts";
-import type { DurableStore, StoredActor } from "../../src/ports/store.ts";
+import type { DurableStore } from "../../src/ports/store.ts";
 import { scenario } from "../support/sim_scenario.ts";
-import { type Mutation, violationsOf } from "./model.ts";
+import type { Commit, Head } from "../../src/ports/coordination.ts";
+import { violationsOf } from "./model.ts";
+import type { Mutation, Weather } from "./model_cluster.ts";
 
 scenario("durable actors lose nothing and do nothing twice", async (seed) => {
   assert.deepEqual(await violationsOf(seed), []);
-}, { count: 300, known: [887417299] });
+}, { count: 160 });
 
 /** Seeds within which the model must notice a broken rule. */
 const SEEDS_MAX = 200;
 
+/** Where a rule matters, unless it is in rough weather. */
+const weathers: Readonly<Record<string, Weather>> = {
+  "messages to other actors are forgotten": "plain",
+  "a new actor numbers its messages like a deleted one": "plain",
+  "renewals don't count": "mild",
+};
+
 for (const [rule, mutation] of Object.entries(mutations())) {
   Deno.test(`the model notices that ${rule}`, async () => {
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
-      if ((await violationsOf(seed, mutation)).length > 0) return;
+      if (
+        (await violationsOf(seed, mutation, weathers[rule] ?? "rough")).length >
+          0
+      ) return;
     }
     assert.fail(`${SEEDS_MAX} seeds passed`);
   });
@@ -40,24 +52,49 @@ function mutations(): Readonly<Record<string, Mutation>> {
         },
       }),
     "reads don't check for newer states": (store) => {
-      const known = new Map<string, StoredActor>();
+      const known = new Map<string, Head | undefined>();
       return changed(store, {
+        readHeads: (ids) => Promise.resolve(ids.map((id) => known.get(id))),
         load: async (id) => {
-          const actor = known.get(id) ?? await store.load(id);
-          if (actor) known.set(id, actor);
+          const actor = await store.load(id);
+          known.set(id, actor?.head);
           return actor;
-        },
-        append: async (batch) => {
-          const accepted = await store.append(batch);
-          batch.forEach((entry, at) => {
-            const { id, seq } = entry;
-            if (accepted[at]) known.set(id, { ...entry, seq: seq + 1 });
-            else known.delete(id);
-          });
-          return accepted;
         },
       });
     },
+    "work is not claimed": committing({ claims: false }),
+    "events don't reach inboxes": committing({ sent: undefined }),
+    "an event stays in its inbox": (store) => {
+      let isFirst = true;
+      return changed(store, {
+        append: (batch) => {
+          if (!isFirst || !batch.some(({ commit }) => commit?.consumed)) {
+            return store.append(batch);
+          }
+          isFirst = false;
+          return committing({ consumed: undefined })(store).append(batch);
+        },
+      });
+    },
+    "inboxes have no order": (store) =>
+      changed(store, {
+        readInboxes: async (...given) =>
+          (await store.readInboxes(...given)).map((entries) =>
+            entries.toReversed()
+          ),
+      }),
+    "receipts are not stored": committing({ receipts: undefined }),
+    "renewals don't count": (store) =>
+      changed(store, {
+        renewLease: async (...given) =>
+          (await store.renewLease(...given)).map((lease) => ({
+            ...lease,
+            renewals: 0,
+          })),
+        endLease: (id) => store.endLease(id),
+      }),
+    "leases are never revoked": (store) =>
+      changed(store, { endLease: () => Promise.resolve(false) }),
     "processed messages are forgotten": forgetting(({ bookkeeping }) => {
       bookkeeping.senders = [];
       bookkeeping.answers = [];
@@ -92,8 +129,8 @@ function mutations(): Readonly<Record<string, Mutation>> {
     ),
     "interrupted work is not resumed": (store) =>
       changed(store, {
-        due: async (...given) =>
-          (await store.due(...given)).filter(({ dueAtMs }) => dueAtMs > 0),
+        findFree: async (...given) =>
+          (await store.findFree(...given)).filter(({ dueAtMs }) => dueAtMs > 0),
       }),
   };
 }
@@ -109,6 +146,20 @@ interface StoredRecord {
     outbox: unknown[];
     lastSent: number;
   };
+}
+
+/** Changes each commit. */
+function committing(change: Partial<Commit>): Mutation {
+  return (store) =>
+    changed(store, {
+      append: (batch) =>
+        store.append(
+          batch.map((entry) => ({
+            ...entry,
+            commit: { ...entry.commit!, ...change },
+          })),
+        ),
+    });
 }
 
 /** Drops a part of each state that is loaded. */

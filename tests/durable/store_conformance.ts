@@ -11,6 +11,7 @@ import type {
   ListQuery,
   StoreOptions,
 } from "../../src/ports/store.ts";
+import { coordinationTests } from "./coordination_conformance.ts";
 
 /** Two stores on one database, as two nodes have them; both are open. */
 export interface StorePair extends AsyncDisposable {
@@ -38,6 +39,14 @@ export function testStore(
       },
     });
   };
+
+  for (const [behaviour, check] of Object.entries(coordinationTests)) {
+    test(behaviour, async ({ one, other }) => {
+      await one.takeLease!("a", "{}");
+      await other.takeLease!("b", "{}");
+      await check(one as never, other as never);
+    });
+  }
 
   test("an append is accepted only if it knows the latest one", async ({ one, other }) => {
     assert.equal(await one.load("order/x"), undefined);

@@ -245,6 +245,21 @@ export function intercepted(
   });
 }
 
+/** A store with only the required methods. */
+export function withoutCoordination(store: DurableStore): DurableStore {
+  return {
+    open: () => store.open(),
+    load: (id) => store.load(id),
+    append: (batch) => store.append(batch),
+    due: (...given) => store.due(...given),
+    list: (query) => store.list(query),
+    counts: (type) => store.counts(type),
+    history: (...given) => store.history(...given),
+    done: (...given) => store.done(...given),
+    [Symbol.asyncDispose]: () => Promise.resolve(),
+  };
+}
+
 /** Nodes that see each other at once, share a store, and never lose a message. */
 export class World {
   readonly clock = new VirtualClock();

@@ -72,6 +72,7 @@ export class Lease {
   readonly #sharedTypes = new Set<string>();
   #summary = "";
   #round = 0;
+  #renewal: Promise<void> | undefined;
   /** The start of the previous renewal, if that succeeded. */
   #renewedAtMs = -Infinity;
 
@@ -125,7 +126,11 @@ export class Lease {
   }
 
   /** Takes or renews the lease, and revokes those that have run out. */
-  async renew(): Promise<void> {
+  renew(): Promise<void> {
+    return this.#renewal = this.#renew();
+  }
+
+  async #renew(): Promise<void> {
     const { access } = this.#parts;
     const round = ++this.#round;
     const isOver = (): boolean => this.#isEnded || round !== this.#round;
@@ -155,9 +160,10 @@ export class Lease {
   async end(): Promise<void> {
     this.#isEnded = true;
     this.#isHeld = false;
-    if (this.#round > 0) {
-      await this.#parts.access.coordination.endLease(this.id);
-    }
+    if (!this.#renewal) return;
+    // It may be about to take the lease.
+    await Promise.allSettled([this.#renewal]);
+    await this.#parts.access.coordination.endLease(this.id);
   }
 
   #lose(): void {

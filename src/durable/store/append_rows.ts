@@ -23,9 +23,12 @@ export interface AppendRow
   readonly steps: string;
 }
 
-export function rowOf(append: Append): AppendRow {
+/** The leases that were taken through one store. */
+type Leases = ReadonlySet<string>;
+
+export function rowOf(append: Append, leases: Leases): AppendRow {
   const { id, seq, state, status, value, writer, steps } = append;
-  const commit = commitOf(append);
+  const commit = commitOf(append, leases);
   return {
     id,
     seq,
@@ -57,10 +60,11 @@ export const underWay: Set<readonly Append[]> = new Set();
  *
  * @throws {TypeError} If it could be one of several.
  */
-export function commitOf(append: Append): Commit | undefined {
+export function commitOf(append: Append, leases: Leases): Commit | undefined {
   if (append.commit) return append.commit;
   const [original, other] = [...underWay].flat().filter((known) =>
-    known.id === append.id && known.seq === append.seq &&
+    known.commit && leases.has(known.commit.lease) && known.id === append.id &&
+    known.seq === append.seq &&
     known.writer === append.writer && known.status === append.status &&
     known.dueAtMs === append.dueAtMs
   );

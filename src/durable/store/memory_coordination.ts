@@ -35,6 +35,7 @@ interface Inbox {
  * @internal
  */
 export class MemoryCoordination implements Omit<Coordination, "findFree"> {
+  protected readonly takenLeases: Set<string> = new Set();
   readonly #processes = new Map<string, Process>();
   readonly #heads = new Map<string, Head>();
   readonly #inboxes = new Map<string, Inbox>();
@@ -43,6 +44,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
   #lastNumber = 0;
 
   takeLease(id: string, about: string): Promise<void> {
+    this.takenLeases.add(id);
     if (!this.#processes.has(id)) {
       const lease = { id, about, renewals: 0 };
       this.#processes.set(id, { lease, relayed: [], changed: new Map() });

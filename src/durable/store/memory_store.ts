@@ -60,7 +60,9 @@ export class MemoryStore extends MemoryCoordination implements DurableStore {
   #append(append: Append): boolean {
     const { id, seq, state, status, value, writer, dueAtMs, steps } = append;
     const before = this.#rows.get(id);
-    if (!this.commitAppend(append, commitOf(append))) return false;
+    if (!this.commitAppend(append, commitOf(append, this.takenLeases))) {
+      return false;
+    }
     const history = before?.history ?? [];
     history.push(...steps);
     // Each removal copies the rest, so it removes many at once.

@@ -179,7 +179,10 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
       );
     }
     // All stores lock rows in the same order, so their appends can't deadlock.
-    const rows = batch.map(rowOf).sort((a, b) => a.id < b.id ? -1 : 1);
+    const rows = batch.map((each) => rowOf(each, this.takenLeases)).sort((
+      a,
+      b,
+    ) => a.id < b.id ? -1 : 1);
     const leases = rows.filter(({ claims }) => claims).map(({ lease }) =>
       lease
     );

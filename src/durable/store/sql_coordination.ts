@@ -43,6 +43,7 @@ type Statement = (
  * @internal
  */
 export class SqlCoordination extends SqlReads {
+  protected readonly takenLeases: Set<string> = new Set();
   readonly #run: Statement;
   readonly #runFirst: Statement;
   readonly #dialect: CoordinationDialect;
@@ -56,6 +57,7 @@ export class SqlCoordination extends SqlReads {
   }
 
   async takeLease(id: string, about: string): Promise<void> {
+    this.takenLeases.add(id);
     await this.#runFirst(
       "INSERT INTO durable_lease VALUES (?, 0, ?) ON CONFLICT DO NOTHING",
       id,

@@ -113,7 +113,10 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
         batch,
       );
     }
-    return this.#call("append", batch.map(rowOf));
+    return this.#call(
+      "append",
+      batch.map((each) => rowOf(each, this.takenLeases)),
+    );
   }
 
   endLease(id: string, renewals?: number): Promise<boolean> {

@@ -219,7 +219,7 @@ export const nodeEntries = {
   drain_ms: v.optional(whole(0, 86_400_000), 5_000),
 };
 
-const durableSchema = v.strictObject({
+export const durableSchema = v.strictObject({
   store: v.custom<string | DurableStore>(
     (given) =>
       typeof given === "string"

@@ -1,0 +1,236 @@
+/**
+ * What every store with `Coordination` must do.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import type {
+  Commit,
+  Coordination,
+  Poll,
+} from "../../src/ports/coordination.ts";
+import type { Append, DurableStore } from "../../src/ports/store.ts";
+
+type Store = DurableStore & Coordination;
+
+function write(
+  id: string,
+  seq: number,
+  commit?: Partial<Commit>,
+  rest: Partial<Append> = {},
+): Append {
+  const row = {
+    id,
+    seq,
+    state: `{"seq":${seq}}`,
+    status: "active",
+    value: "open",
+    writer: "a@host",
+    steps: [],
+  } as const;
+  return {
+    ...row,
+    dueAtMs: commit?.claims ? 0 : null,
+    ...(commit &&
+      {
+        commit: { lease: "a", stamp: `stamp ${seq}`, claims: false, ...commit },
+      }),
+    ...rest,
+  };
+}
+
+async function accepts(store: Store, append: Append): Promise<boolean> {
+  return (await store.append([append]))[0]!;
+}
+
+function poll(store: Store, query: Partial<Poll> = {}) {
+  return store.pollNews({
+    lease: "b",
+    types: ["job"],
+    wallMs: 100,
+    after: "",
+    limit: 9,
+    cursor: null,
+    isWatching: false,
+    ...query,
+  });
+}
+
+async function free(store: Store, types = ["job"]) {
+  return (await store.findFree({ types, untilMs: 100, limit: 9 })).map((
+    { id },
+  ) => id);
+}
+
+const odd = `Zoë 🐦 '"\\ ? $1 durable_actor`;
+
+/** The tests by name. The leases `a` and `b` exist. */
+export const coordinationTests: Record<
+  string,
+  (one: Store, other: Store) => Promise<void>
+> = {
+  async "a lease is revoked only if it wasn't renewed, and a renewal doesn't bring it back"(
+    one,
+    other,
+  ) {
+    await one.renewLease("a", odd);
+    assert.equal(await other.endLease("a", 0), false);
+    const seen = await other.renewLease("b", "{}");
+    assert.deepEqual(seen.find(({ id }) => id === "a"), {
+      id: "a",
+      renewals: 1,
+      about: odd,
+    });
+    assert.equal(await other.endLease("a", 1), true);
+    assert.deepEqual((await one.renewLease("a", "{}")).map(({ id }) => id), [
+      "b",
+    ]);
+    assert.equal(
+      await accepts(one, write("job/1", 0, { claims: true })),
+      false,
+    );
+  },
+
+  async "only the holder and commands write to a claimed actor"(one, other) {
+    assert.ok(await accepts(one, write("job/1", 0, { claims: true })));
+    assert.equal(
+      await accepts(other, write("job/1", 1, { lease: "b" })),
+      false,
+    );
+    assert.ok(
+      await accepts(other, write("job/1", 1, undefined, { dueAtMs: 5 })),
+    );
+    assert.deepEqual(await free(other), []);
+    assert.deepEqual((await other.due(100, 9)).map(({ id }) => id), ["job/1"]);
+    assert.deepEqual(await other.readHeads(["job/0", "job/1"]), [undefined, {
+      seq: 2,
+      stamp: "stamp 0",
+      holder: "a",
+      isLost: false,
+    }]);
+    assert.ok(await accepts(one, write("job/1", 2, {})));
+    assert.ok(
+      await accepts(other, write("job/1", 3, { lease: "b", claims: true })),
+    );
+    assert.ok(
+      await accepts(one, write("job/1", 4, undefined, { status: "deleted" })),
+    );
+    assert.equal((await one.load("job/1"))?.head?.holder, null);
+  },
+
+  async "the end of a lease frees its actors, and only a revocation marks them as lost"(
+    one,
+    other,
+  ) {
+    await one.append([
+      write("job/1", 0, { claims: true }),
+      write("job/2", 0, { lease: "b", claims: true }),
+    ]);
+    await other.endLease("a", 0);
+    assert.deepEqual(await free(other), ["job/1"]);
+    assert.deepEqual(await free(other, ["order"]), []);
+    await other.endLease("b");
+    const lost = async () =>
+      (await one.readHeads(["job/1", "job/2"])).map((head) => head?.isLost);
+    assert.deepEqual(await lost(), [true, false]);
+    await one.append([write("job/1", 1, {})]);
+    assert.deepEqual(await lost(), [false, false]);
+  },
+
+  async "a claim that races with the revocation of its lease leaves no holder"(
+    one,
+    other,
+  ) {
+    for (let round = 0; round < 20; round++) {
+      const lease = `c${round}`;
+      const ids = Array.from({ length: 20 }, (_, at) => `job/${round}.${at}`);
+      await one.takeLease(lease, "{}");
+      await Promise.all([
+        one.append(ids.map((id) => write(id, 0, { lease, claims: true }))),
+        other.endLease(lease, 0),
+      ]);
+      assert.deepEqual(
+        (await one.readHeads(ids)).filter((head) => head?.holder),
+        [],
+      );
+    }
+  },
+
+  async "events enter and leave an inbox with an accepted append, in order"(
+    one,
+    other,
+  ) {
+    const sent = [odd, "2", "3"].map((body) => ({ to: "job/2", body }));
+    const bodies = async () =>
+      (await other.readInboxes(["job/2"], 9))[0]!.map(({ body }) => body);
+    await one.append([
+      write("job/1", 0, { sent }),
+      write("job/3", 7, { sent }),
+    ]);
+    const [first, none] = await other.readInboxes(["job/2", "job/1"], 2);
+    assert.deepEqual(none, []);
+    const consumed = first!.map(({ number }) => number);
+    await other.append([write("job/2", 7, { consumed })]);
+    assert.deepEqual(await bodies(), [odd, "2", "3"]);
+    await other.append([write("job/2", 0, { consumed })]);
+    assert.deepEqual(await bodies(), ["3"]);
+  },
+
+  async "a poll leaves out inboxes that are held elsewhere, postponed or of other types"(
+    one,
+    other,
+  ) {
+    const sent = ["job/1", "job/2", "job/3", "job/3", "order/1"].map((to) => ({
+      to,
+      body: "{}",
+    }));
+    await one.append([write("job/1", 0, { claims: true, sent })]);
+    await one.postponeInboxes(["job/2"], 200);
+    assert.deepEqual((await poll(other)).inboxes, ["job/3"]);
+    assert.deepEqual(
+      (await poll(one, { lease: "a", wallMs: 200, limit: 2 })).inboxes,
+      ["job/1", "job/2"],
+    );
+    assert.deepEqual(
+      (await poll(one, { lease: "a", wallMs: 200, after: "job/2" })).inboxes,
+      ["job/3"],
+    );
+  },
+
+  async "a poll returns messages and changes once"(one, other) {
+    const { cursor } = await poll(other);
+    await one.relayLetters([{ to: "b", body: odd }, {
+      to: "a",
+      body: "other",
+    }]);
+    await one.append([write("job/1", 0, {})]);
+    await other.append([write("job/2", 0, { lease: "b" })]);
+    const first = await poll(other, { cursor, isWatching: true });
+    assert.deepEqual([first.relayed, first.changed], [[odd], ["job/1"]]);
+    await one.append([write("job/3", 0, {})]);
+    await one.append([write("job/4", 0)]);
+    const second = await poll(other, { cursor: first.cursor });
+    assert.deepEqual([second.relayed, second.changed], [[], ["job/4"]]);
+  },
+
+  async "receipts are trimmed, expire, and lose their answers with the actor"(
+    one,
+    other,
+  ) {
+    const receipts = [null, null, null, 50, 150].map((expiresAtMs, n) => ({
+      key: `${n}`,
+      n,
+      expiresAtMs,
+      body: odd,
+    }));
+    const bodies = async () =>
+      (await other.readReceipts(receipts.map(({ key }) => ["job/1", key]))).map(
+        (found) => found?.body,
+      );
+    await one.append([write("job/1", 0, { receipts, receiptsKept: 2 })]);
+    await one.removeExpired(100);
+    assert.deepEqual(await bodies(), [undefined, odd, odd, undefined, odd]);
+    await one.append([write("job/1", 1, undefined, { status: "deleted" })]);
+    assert.deepEqual(await bodies(), [undefined, null, null, undefined, null]);
+  },
+};

@@ -1,0 +1,90 @@
+import assert from "node:assert/strict";
+import type { Append } from "rookery/durable";
+import { Fleet, keysUpTo } from "./fleet.ts";
+
+Deno.test("one step sends to 10,000 actors, and each of them answers once", async () => {
+  const fleet = new Fleet();
+  const [{ node }] = await fleet.several(2);
+  const total = node.actor("counter", "total");
+  const to = keysUpTo(10_000).map((key) => node.actor("counter", key).ref);
+  await fleet.sim.settle(
+    total.ask({
+      type: "tell",
+      to,
+      event: { type: "tell", to: [total.ref], event: { type: "add" } },
+    }),
+  );
+  await fleet.pass(10_000);
+  assert.equal((await fleet.sim.settle(total.snapshot())).context.n, 10_000);
+  assert.ok(fleet.calls.load! < 12_000, `${fleet.calls.load} loads`);
+});
+
+for (const isConnected of [true, false]) {
+  Deno.test(`subscribers and long work read no states at rest (${isConnected ? "" : "un"}connected)`, async () => {
+    const fleet = new Fleet(isConnected);
+    const [a, b] = await fleet.several(3);
+    await a.jobs(300, 3_600_000);
+    let seen = 0;
+    for (const key of keysUpTo(600)) {
+      b.node.actor("job", key).subscribe(() => seen++);
+    }
+    await fleet.pass(30_000);
+    fleet.calls = {};
+    await fleet.pass(60_000);
+    assert.deepEqual(Object.keys(fleet.calls).sort(), [
+      "findFree",
+      "pollNews",
+      "removeExpired",
+      "renewLease",
+    ]);
+    assert.deepEqual(
+      await fleet.store.findFree!({
+        types: ["job"],
+        untilMs: Infinity,
+        limit: 1,
+      }),
+      [],
+    );
+    await a.jobs(600, 0, "note");
+    await fleet.pass(1_000);
+    assert.equal(seen, 1_200);
+  });
+}
+
+Deno.test("a burst of timers wakes few actors at a time, and long work takes no place", async () => {
+  const fleet = new Fleet();
+  const a = await fleet.start();
+  await a.jobs(2_000, 24 * 3_600_000, "later");
+  await fleet.pass(59_000);
+  fleet.calls = {};
+  let waking = 0;
+  fleet.onStart = () =>
+    waking = Math.max(waking, fleet.calls.load! - fleet.runs.length);
+  await fleet.pass(1_100);
+  assert.deepEqual([fleet.runs.length, fleet.calls.load], [2_000, 2_000]);
+  assert.ok(waking <= 128, `${waking} at once`);
+});
+
+Deno.test("kept replies and an unchanged large state are not written again", async () => {
+  const fleet = new Fleet();
+  const a = await fleet.start();
+  let last!: Append;
+  a.link.fails = (method, [batch]) => {
+    if (method === "append") last = (batch as Append[])[0]!;
+    return false;
+  };
+  const actor = a.node.actor("counter", "1");
+  const echo = { type: "echo", text: "x".repeat(1_000) };
+  await actor.ask(echo);
+  const before = JSON.stringify(last).length;
+  for (const id of keysUpTo(256)) await actor.ask(echo, { id });
+  await actor.ask(echo);
+  assert.ok(JSON.stringify(last).length < 1.1 * before);
+
+  await actor.ask({ type: "keep", text: "x".repeat(200_000) });
+  assert.ok(!last.commit!.keepsState);
+  for (const options of [{}, { id: "new" }]) {
+    await actor.ask({ type: "echo", text: "" }, options);
+    assert.ok(last.commit!.keepsState);
+  }
+});
