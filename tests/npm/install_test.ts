@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath, pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import config from "../../deno.json" with { type: "json" };
+import { documents, examplesOf } from "../architecture/documents.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { killShop } from "../examples/order.ts";
 import { loneHost } from "../support/netns.ts";
@@ -186,6 +187,29 @@ for (const [format, file] of [["esm", "app.mjs"], ["cjs", "app.cjs"]]) {
     );
   });
 }
+
+Deno.test({
+  name: "the programs in the documents run on Node 22",
+  ignore: needs("ip", "git", "npm", "node22"),
+}, async (test) => {
+  const cwd = await installed();
+  const programs = documents().flatMap(examplesOf).filter(({ language }) =>
+    /^ts\b/.test(language)
+  );
+  assert(programs.length > 0);
+  await using host = await loneHost();
+  for (const { language, code, place } of programs) {
+    await test.step(place, async () => {
+      assert.doesNotMatch(code, /^\s*(await )?using \w+ =/m);
+      // The others wait for a second program.
+      if (language !== "ts") return;
+      await Deno.writeTextFile(`${cwd}/program.mts`, code);
+      await host.run(["timeout", "120", whereIs("node22")!, "program.mts"], {
+        cwd,
+      });
+    });
+  }
+});
 
 const testRunners = {
   vitest: ["../node_modules/.bin/vitest", "run", "--globals"],
@@ -398,7 +422,7 @@ async function install(): Promise<string> {
       "typescript",
       "@types/node",
     ],
-    ...["express", "@types/express", "esbuild", "vitest", "jest"],
+    ...["express", "@types/express", "esbuild", "vitest", "jest", "valibot"],
   ], folder);
   await Deno.mkdir(`${folder}/tools`);
   for (const [name, text] of Object.entries(toolFiles)) {
