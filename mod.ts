@@ -19,10 +19,11 @@
  * type Add = { type: "add"; n: number };
  * const counter = fromTransition((count: number, { n }: Add) => count + n, 0);
  *
- * await using node = await startNode({ topologies: {} });
+ * const node = await startNode({ topologies: {} });
  * node.spawn("counter", counter);
  * const { context } = await node.actor("counter").ask({ type: "add", n: 5 });
  * console.log(context); // 5
+ * await node.stop();
  * ```
  *
  * @module

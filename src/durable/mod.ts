@@ -12,11 +12,12 @@
  *   states: { closed: { on: { open: "open" } }, open: {} },
  * });
  *
- * await using store = new MemoryStore();
- * await using node = await startNode({ topologies: {}, durable: { store } });
+ * const store = new MemoryStore();
+ * const node = await startNode({ topologies: {}, durable: { store } });
  * node.host("door", door);
  * const { value } = await node.actor("door", "front").ask({ type: "open" });
  * console.log(value); // open
+ * await node.stop();
  * ```
  *
  * @module
