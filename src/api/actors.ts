@@ -16,6 +16,7 @@ import type {
 import type { Intensity, Restart, Strategy } from "../otp/mod.ts";
 import type {
   Answer,
+  Received,
   StatementType,
   WithoutReply,
   Written,
@@ -46,8 +47,35 @@ export interface AskOptions {
   readonly signal?: AbortSignal;
 }
 
+/** The emitted events of an actor whose type doesn't name them. */
+// deno-lint-ignore no-explicit-any
+export type AnyEmitted = any;
+
+/** What the snapshots of subscribers have in addition. */
+export interface Possibilities<Type extends string = string> {
+  /**
+   * False if the machine ignores every event of this type in this state. The payload isn't looked at: once a guard reads
+   * more of the event than its type, the answer is true.
+   */
+  can<Event extends { readonly type: Type }>(event: Event): boolean;
+  /** The types for which `can` is true, wildcards as the machine writes them. */
+  readonly possibleEvents: readonly string[];
+}
+
+/** What a listener learns besides events. */
+export interface ListenOptions {
+  /** Events may be missing: the listener was too far behind, or a spawned actor has restarted. Later ones still arrive. */
+  readonly onMissed?: () => void;
+  /** No events arrive because of this error. */
+  readonly onError?: (error: unknown) => void;
+}
+
 /** An actor, wherever it runs. */
-export interface Actor<Event extends EventObject, State = unknown> {
+export interface Actor<
+  Event extends EventObject,
+  State = unknown,
+  Emitted extends EventObject = AnyEmitted,
+> {
   /** The name of the actor, or its pid as text. */
   readonly name: string;
   /**
@@ -74,11 +102,24 @@ export interface Actor<Event extends EventObject, State = unknown> {
   snapshot(options?: AskOptions): Promise<State>;
   /** Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. */
   subscribe(
-    observer: ((snapshot: State) => void) | Partial<Observer<State>>,
+    observer:
+      | ((snapshot: State & Possibilities<Event["type"]>) => void)
+      | Partial<Observer<State & Possibilities<Event["type"]>>>,
+  ): Subscription;
+  /** The latest snapshot that a subscriber of this handle has received; undefined before the first. For `useSelector`. */
+  getSnapshot(): (State & Possibilities<Event["type"]>) | undefined;
+  /**
+   * Calls the listener with the events of a type, or `*`, that the actor emits from now on: in order, each at most once, and
+   * for a durable actor only once the step is stored. Without `options`, `listener_failed` reports gaps and errors.
+   */
+  on<Type extends Emitted["type"] | "*">(
+    type: Type,
+    listener: (event: Received<Emitted, Type>) => void,
+    options?: ListenOptions,
   ): Subscription;
   /** Resolves to the first snapshot, from now on, for which `predicate` returns true. */
   waitFor(
-    predicate: (snapshot: State) => boolean,
+    predicate: (snapshot: State & Possibilities<Event["type"]>) => boolean,
     options?: AskOptions,
   ): Promise<State>;
   /** This actor as an XState reference: for `sendTo`, in a context and in events. */
@@ -86,8 +127,11 @@ export interface Actor<Event extends EventObject, State = unknown> {
 }
 
 /** An actor that this node started. */
-export interface SpawnedActor<Event extends EventObject, State = unknown>
-  extends Actor<Event, State> {
+export interface SpawnedActor<
+  Event extends EventObject,
+  State = unknown,
+  Emitted extends EventObject = AnyEmitted,
+> extends Actor<Event, State, Emitted> {
   /** Stops it for good; returns whether it was running. Its name is free then. */
   stop(): boolean;
 }

@@ -20,8 +20,9 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../protocol/messaging/directory.ts";
-import { format, type Pid } from "../wire/etf/mod.ts";
+import { Atom, format, type Pid } from "../wire/etf/mod.ts";
 import type { Links } from "./client/links.ts";
+import type { ErlangCalls, KeyedEvent } from "./erlang_calls.ts";
 import {
   type Batch,
   type Outcome,
@@ -32,7 +33,7 @@ import {
 /** The event with which nodes pass messages on to each other. */
 interface Delivery {
   readonly batch: Batch;
-  readonly reply: (outcomes: Promise<readonly Outcome[]>) => void;
+  readonly reply: (answer: Promise<unknown>) => void;
 }
 
 /** Why a connection fails if the host is there and the node isn't. */
@@ -64,12 +65,16 @@ export class DirectoryLinks implements Links {
   }
 
   /** Starts the actor that receives messages for a type. */
-  host(type: string, version: string): void {
+  host(type: string, version: string, erlang?: ErlangCalls): void {
     const { running, process, receive: handle, changed } = this.#parts;
     const logic = fromCallback(({ receive }) => {
       receive((event) => {
         const { batch, reply } = event as unknown as Delivery;
-        reply(handle(batch));
+        reply(
+          erlang && event.type === "erlang"
+            ? erlang.answer(event as KeyedEvent)
+            : handle(batch),
+        );
       });
     });
     const names = [
@@ -80,12 +85,13 @@ export class DirectoryLinks implements Links {
     ];
     const receiver = running.start(type, processLogic(logic), {
       restart: "permanent",
-      typed: {},
+      typed: { erlang },
       memberships: names.map((name) => ({
         scope: DIRECTORY_SCOPE,
         group: directoryTerm("hosts", name),
       })),
     });
+    if (erlang) running.groups().join(new Atom(type), receiver);
     this.#receivers.set(type, receiver);
     for (const name of [type, `/taking/${type}`]) {
       running.access.directory.watch("hosts", name, changed);

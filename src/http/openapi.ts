@@ -39,7 +39,7 @@ export interface Operation {
 
 interface Parameter {
   readonly name: string;
-  readonly in: "path" | "query";
+  readonly in: "path" | "query" | "header";
   readonly required: boolean;
   readonly description?: string;
   readonly schema: object;
@@ -129,14 +129,18 @@ function operationOf(route: Route): Operation {
     required: true,
     schema: { type: "string" },
   }));
-  const inQuery = query.map(({ name, description }): Parameter => ({
-    name,
-    in: "query",
-    required: false,
-    description,
-    schema: { type: "string" },
-  }));
-  const parameters = [...inPath, ...inQuery];
+  const optional = (place: Parameter["in"], all: typeof query): Parameter[] =>
+    all.map((one) => ({
+      ...one,
+      in: place,
+      required: false,
+      schema: { type: "string" },
+    }));
+  const parameters = [
+    ...inPath,
+    ...optional("query", query),
+    ...optional("header", route.headers ?? []),
+  ];
   return {
     operationId: operation,
     summary: `${summary} Allowed for ${scopes[scope]}`,

@@ -84,6 +84,8 @@ export interface Route<Body extends Schema = Schema> {
   /** Describes the body in the OpenAPI document if `body` checks only a part of it. */
   readonly document?: Schema;
   readonly query?: readonly QueryParameter[];
+  /** Optional headers of the request. */
+  readonly headers?: readonly QueryParameter[];
   /** Successful responses by status. */
   readonly answers: Readonly<Record<number, Answer>>;
   /** Errors of this route by status; those that follow from its scope, path and body are added. */

@@ -15,7 +15,7 @@ import { Messaging } from "../protocol/messaging/messaging.ts";
 import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import type { RecipientEnd } from "../protocol/messaging/recipient.ts";
 import type { LocalProcess } from "../protocol/distribution/process_table.ts";
-import type { EventTerms } from "../protocol/erlang/event_terms.ts";
+import type { EventReader } from "../protocol/erlang/event_terms.ts";
 import {
   deliverErlang,
   type ErlangMessage,
@@ -153,7 +153,7 @@ export class ProcessAccess {
   receivedTerm(
     process: LocalProcess,
     message: ErlangMessage,
-    events: EventTerms | undefined,
+    events: EventReader | undefined,
   ): void {
     const recipient = this.#recipients.get(process);
     if (!recipient) {

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { MemoryStore } from "rookery/durable";
+import { account } from "../support/account.ts";
 import { counter } from "../processes/typed/actors.ts";
 import { RestWorld } from "../http/rest_world.ts";
 import { asked, root } from "./client_world.ts";
@@ -58,4 +60,47 @@ Deno.test("a missing actor ends the command with 1, invalid JSON with 2", async 
   const wrong = await asked(world, "ask", "nobody", "{type: get}", ...root);
   assert.equal(wrong.code, 2);
   assert.match(wrong.err, /^error: Cannot parse the event: invalid JSON/);
+});
+
+Deno.test("with --key and --id, a durable actor gets the event once", async () => {
+  const world = await RestWorld.start(undefined, undefined, undefined, {}, {
+    durable: { store: new MemoryStore() },
+  });
+  world.node.host("account", account);
+  const key = ["--key", "a&b=+ é"];
+  const send = [
+    "send",
+    "account",
+    '{"type": "deposit", "cents": 5}',
+    "--id",
+    "once",
+    ...root,
+  ];
+  assert.deepEqual(await asked(world, ...send, ...key), {
+    code: 0,
+    out: [],
+    err: "",
+  });
+  assert.deepEqual((await asked(world, ...send, ...key, "--json")).out, [
+    '{"stored":true}',
+  ]);
+  assert.equal(
+    await world.done(
+      world.node.actor("account", key[1]).ask({ type: "balance" }),
+    ),
+    5,
+  );
+  assert.match((await asked(world, ...send)).err, /--id needs --key/);
+  const late = await asked(
+    world,
+    "ask",
+    "nobody",
+    "get",
+    "--timeout-ms",
+    "70",
+    ...key,
+    ...root,
+  );
+  assert.match(late.err, /waited 70 ms/);
+  await world.done(world.node.stop());
 });

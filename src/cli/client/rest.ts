@@ -42,6 +42,12 @@ export interface RestOptions {
   readonly insecure: boolean;
 }
 
+interface PostOptions {
+  readonly headers?: Readonly<Record<string, string>>;
+  /** How long the node was asked to wait, in ms. */
+  readonly waitMs?: number | undefined;
+}
+
 export class RestClient {
   readonly #place: RestOptions;
   readonly #send: HttpClient;
@@ -79,8 +85,14 @@ export class RestClient {
    *
    * @throws {ClientError} If the node refuses the request or is unreachable.
    */
-  async post(path: string, value: unknown): Promise<unknown> {
-    return await this.#value(await this.open("POST", path, { value }));
+  async post(
+    path: string,
+    value: unknown,
+    options?: PostOptions,
+  ): Promise<unknown> {
+    return await this.#value(
+      await this.open("POST", path, { value, ...options }),
+    );
   }
 
   /**
@@ -91,7 +103,7 @@ export class RestClient {
   async open(
     method: string,
     path: string,
-    { value, signal }: {
+    { value, signal, headers, waitMs }: PostOptions & {
       readonly value?: unknown;
       readonly signal?: AbortSignal;
     } = {},
@@ -101,6 +113,7 @@ export class RestClient {
     const request = new Request(`${url.href.replace(/\/$/, "")}${path}`, {
       method,
       headers: {
+        ...headers,
         ...(authorization !== undefined && { authorization }),
         ...(value !== undefined && { "content-type": "application/json" }),
       },
@@ -109,7 +122,10 @@ export class RestClient {
     });
     let response: Response;
     try {
-      response = await this.#send(request, { insecure });
+      response = await this.#send(request, {
+        insecure,
+        ...(waitMs && { waitMs }),
+      });
     } catch (cause) {
       throw this.#unreachable(cause);
     }

@@ -12,18 +12,32 @@ import {
   type ClientSetting,
 } from "../client/command.ts";
 import type { ClientOptions } from "../client/options.ts";
+import type { RestClient } from "../client/rest.ts";
+import { UsageError } from "../options/secret.ts";
+import { number } from "../options/values.ts";
 import { jsonArgument, printJson } from "../options/json.ts";
 
 const sent = v.object({ ready: v.boolean() });
+const stored = v.object({ stored: v.literal(true) });
 
 const shape = (command: Command) =>
   command
-    .argument("<actor>", "name of the actor")
+    .argument("<actor>", "name of the actor, or type of a durable one")
     .argument("<event>", "event as JSON, or only its type; @FILE or -")
-    .option("--group", "<actor> is a group; one of its members gets the event");
+    .option("--group", "<actor> is a group; one of its members gets the event")
+    .option("--key <key>", "key of a durable actor; success means stored")
+    .option("--id <id>", "with --key: requests with the same id count once")
+    .option(
+      "--timeout-ms <ms>",
+      "how long to wait (default: 5000, with --key 10000)",
+      number,
+    );
 
 interface AskOptions extends ClientOptions {
   readonly group?: boolean;
+  readonly key?: string;
+  readonly id?: string;
+  readonly timeoutMs?: number;
 }
 
 export function addAsk(setting: ClientSetting): void {
@@ -34,12 +48,9 @@ export function addAsk(setting: ClientSetting): void {
       "Send an event to an actor and print the reply as JSON, or the actor's new snapshot if the event has no reply.",
     example: `ask counter '{"type": "get"}'`,
     shape,
-    async action(client, [actor, event], { json, group }) {
-      const reply = await client.post(
-        pathOf(actor, "ask", group),
-        await eventOf(event),
-      );
-      if (json) return printJson(reply);
+    async action(client, [actor, event], options) {
+      const reply = await post(client, "ask", actor, event, options);
+      if (options.json) return printJson(reply);
       const lines = JSON.stringify(reply, null, 2).split("\n");
       console.log(lines.map(printable).join("\n"));
     },
@@ -49,12 +60,18 @@ export function addAsk(setting: ClientSetting): void {
 export function addSend(setting: ClientSetting): void {
   addClientCommand<AskOptions>(setting, {
     name: "send",
-    description: "Send an event to an actor without waiting for it",
+    summary: "Send an event to an actor without waiting for it",
+    description:
+      "Send an event to an actor without waiting for it. With --key, wait until its effect is stored.",
     example: `send counter '{"type": "add", "n": 5}'`,
     shape,
-    async action(client, [actor, event], { json, group }) {
-      const path = pathOf(actor, "send", group);
-      const answer = await client.post(path, await eventOf(event));
+    async action(client, [actor, event], options) {
+      const { json, key } = options;
+      const answer = await post(client, "send", actor, event, options);
+      if (key !== undefined) {
+        const checked = answerOf(stored, answer);
+        return json ? printJson(checked) : undefined;
+      }
       const { ready } = answerOf(sent, answer);
       if (json) printJson({ ready });
       else if (!ready) {
@@ -70,13 +87,37 @@ export function addSend(setting: ClientSetting): void {
 
 type Argument = string | readonly string[] | undefined;
 
-function pathOf(
-  actor: Argument,
+async function post(
+  client: RestClient,
   action: "ask" | "send",
-  isGroup = false,
-): string {
-  const kind = isGroup ? "groups" : "actors";
-  return `/v1/${kind}/${encodeURIComponent(String(actor))}/${action}`;
+  actor: Argument,
+  event: Argument,
+  { group, key, id, timeoutMs }: AskOptions,
+): Promise<unknown> {
+  if (id !== undefined && key === undefined) {
+    throw new UsageError(
+      "--id needs --key: only durable actors recognise a repeated request",
+    );
+  }
+  if (id !== undefined && !/^[\x21-\x7e]+$/.test(id)) {
+    throw new UsageError(
+      "--id must consist of ASCII letters, digits and punctuation",
+    );
+  }
+  const query = new URLSearchParams({
+    ...(key !== undefined && { key }),
+    ...(timeoutMs !== undefined && { timeout_ms: String(timeoutMs) }),
+  });
+  const name = encodeURIComponent(String(actor));
+  const path = `/v1/${group ? "groups" : "actors"}/${name}/${action}`;
+  return await client.post(
+    query.size > 0 ? `${path}?${query}` : path,
+    await eventOf(event),
+    {
+      headers: id === undefined ? {} : { "idempotency-key": id },
+      waitMs: timeoutMs,
+    },
+  );
 }
 
 async function eventOf(argument: Argument): Promise<unknown> {

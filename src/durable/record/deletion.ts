@@ -54,6 +54,7 @@ export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
       deleted: n,
     })),
     answers: answers.map(([id]) => [id, "deleted"]),
+    ...(kept.emitted && { emitted: { ...kept.emitted, events: [] } }),
   };
 }
 

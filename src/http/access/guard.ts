@@ -98,7 +98,7 @@ export function preflight(methods: readonly string[]): Response {
     headers: {
       "access-control-allow-methods": methods.join(", "),
       "access-control-allow-headers":
-        "authorization, content-type, last-event-id, x-session-token",
+        "authorization, content-type, idempotency-key, last-event-id, x-session-token",
       "access-control-max-age": "600",
     },
   });

@@ -5,6 +5,11 @@
  */
 import * as v from "valibot";
 import { ActorError, type ActorErrorCode } from "../../api/actor_error.ts";
+import type { DurableAskOptions } from "../../api/durable.ts";
+import {
+  DIRECTORY_SCOPE,
+  directoryTerm,
+} from "../../protocol/messaging/directory.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { largeBodyBytesMax } from "../bodies/body.ts";
 import { Problem } from "../bodies/problem.ts";
@@ -16,6 +21,46 @@ const event = v.pipe(
   v.looseObject({ type: v.string() }),
   v.description('The event, such as `{"type": "get"}`.'),
 );
+
+/** Longest time limit, in ms: a request keeps its connection. */
+const timeoutMsMax = 600_000;
+
+const timeout = {
+  name: "timeout_ms",
+  description:
+    `How long to wait, up to ${timeoutMsMax}. The default is 5000, and 10000 for a durable actor.`,
+};
+
+const keyed = {
+  query: [{
+    name: "key",
+    description: "The key of a durable actor, whose type is the name.",
+  }, timeout],
+  headers: [{
+    name: "Idempotency-Key",
+    description:
+      "A durable actor processes requests with the same value once. Other actors ignore it.",
+  }],
+};
+
+const refusals = {
+  404: "The actor is not running, or doesn't exist.",
+  409:
+    "Several actors have that name, the actor ignores the event in its current state, or a durable actor has finished.",
+  422:
+    "The event or a parameter is invalid, or the actor replied with an error.",
+  503:
+    "The actor is busy or parked, ended before it replied, or its node is unreachable.",
+  504: "The actor didn't reply in time.",
+};
+
+const stored: Route["answers"] = {
+  200: {
+    description:
+      "The durable actor has processed the event, and its effect is stored.",
+    schema: v.strictObject({ stored: v.literal(true) }),
+  },
+};
 
 const shared = {
   method: "POST",
@@ -33,6 +78,7 @@ interface Recipients {
   readonly find: (
     host: RestHost,
     name: string,
+    key: string | null,
   ) => Pick<ReturnType<RestHost["actor"]>, "ask" | "send">;
 }
 
@@ -40,24 +86,40 @@ export const askRoutes: readonly Route[] = [
   ...routesTo({
     kind: "actor",
     title: "the actor with that name, wherever in the cluster it runs",
-    find: (host, name) => host.actor(name),
+    find(host, name, key) {
+      if (key !== null) return host.actor(name, key);
+      const isListed = (kind: "hosts" | "name"): boolean =>
+        host.erlang.groups(DIRECTORY_SCOPE).members(directoryTerm(kind, name))
+          .length > 0;
+      if (!isListed("hosts") || isListed("name")) return host.actor(name);
+      throw new Problem(
+        422,
+        `${name} is a type of durable actors. Name one with ?key= or --key`,
+      );
+    },
   }),
   ...routesTo({
     kind: "group",
     title:
       "one member of a group, the one with the fewest unanswered requests from this node",
-    find: (host, name) => host.group(name),
+    find(host, name, key) {
+      if (key === null) return host.group(name);
+      throw new Problem(422, "A group has no key");
+    },
   }),
 ];
 
 function routesTo({ kind, title, find }: Recipients): readonly Route[] {
-  const recipientOf = ({ host, params }: Call) => find(host, params["name"]!);
+  const recipientOf = ({ host, params, query }: Call) =>
+    find(host, params["name"]!, query.get("key"));
+  const isActor = kind === "actor";
   return [
     route({
       ...shared,
+      ...(isActor ? keyed : { query: [timeout] }),
       path: `/v1/${kind}s/:name/ask`,
       operation: `ask_${kind}`,
-      summary: `Sends an event to ${title}, and waits up to 5 s for the reply.`,
+      summary: `Sends an event to ${title}, and waits for the reply.`,
       answers: {
         200: {
           description:
@@ -65,40 +127,42 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
           schema: v.unknown(),
         },
       },
-      refusals: {
-        404: "The actor is not running.",
-        409:
-          "Several actors have that name, or the actor ignores the event in its current state.",
-        422: "The event is invalid, or the actor replied with an error.",
-        503:
-          "The actor is busy, ended before it replied, or its node is unreachable.",
-        504: "The actor didn't reply in time.",
-      },
+      refusals,
       async handle(call) {
-        const { signal } = call.request;
-        const reply = await refusing(() =>
-          recipientOf(call).ask(eventOf(call), { signal })
+        const reply = await refusing(
+          call,
+          () => recipientOf(call).ask(eventOf(call), optionsOf(call)),
         );
         return { status: 200, body: jsonOfValue(reply) ?? null };
       },
     }),
     route({
       ...shared,
+      ...(isActor && keyed),
       path: `/v1/${kind}s/:name/send`,
       operation: `send_to_${kind}`,
       summary:
         `Sends an event to ${title}. If there is none yet, the event waits up to 5 s for one.`,
       answers: {
+        ...(isActor ? stored : {}),
         202: {
           description:
             "The event was sent. If `ready` is false, the actor is behind or not running yet; wait before you send more.",
           schema: v.strictObject({ ready: v.boolean() }),
         },
       },
-      refusals: { 422: "The event is invalid." },
+      refusals: isActor ? refusals : { 422: "The event is invalid." },
       async handle(call) {
-        const ready = await refusing(() =>
-          recipientOf(call).send(eventOf(call))
+        if (call.query.has("key")) {
+          await refusing(
+            call,
+            () => recipientOf(call).ask(eventOf(call), optionsOf(call)),
+          );
+          return { status: 200, body: { stored: true } };
+        }
+        const ready = await refusing(
+          call,
+          () => recipientOf(call).send(eventOf(call)),
         );
         return { status: 202, body: { ready } };
       },
@@ -114,13 +178,40 @@ function eventOf({ body }: Call): v.InferOutput<typeof event> {
   );
 }
 
+function optionsOf(
+  { request: { headers, signal }, query }: Call,
+): DurableAskOptions {
+  const id = query.has("key") ? headers.get("idempotency-key") : null;
+  if (id === "") throw new Problem(422, "The Idempotency-Key is empty");
+  const limit = query.get(timeout.name);
+  if (
+    limit !== null &&
+    !(/^[1-9]\d*$/.test(limit) && Number(limit) <= timeoutMsMax)
+  ) {
+    throw new Problem(
+      422,
+      `The timeout must be a whole number from 1 to ${timeoutMsMax} ms`,
+    );
+  }
+  return {
+    signal,
+    ...(id !== null && { id }),
+    ...(limit !== null && { timeoutMs: Number(limit) }),
+  };
+}
+
 async function refusing<Value>(
+  { query }: Call,
   work: () => Value | Promise<Value>,
 ): Promise<Value> {
   try {
     return await work();
   } catch (error) {
     if (error instanceof Problem) throw error;
+    // Unlike a spawned actor, a durable one doesn't restart.
+    if (
+      query.has("key") && error instanceof ActorError && error.code === "exit"
+    ) throw new Problem(409, error.message);
     const status = error instanceof ActorError ? statuses[error.code] : 422;
     throw new Problem(status ?? 503, reasonOf(error));
   }

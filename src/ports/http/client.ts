@@ -14,6 +14,8 @@ import { connect as connectTls } from "node:tls";
 interface HttpClientOptions {
   /** Accepts any certificate, such as a self-signed one. */
   readonly insecure?: boolean;
+  /** How long the server was asked to wait, in ms. It extends the time limit. */
+  readonly waitMs?: number;
 }
 
 /** Sends a request. Rejects if no response arrives. */
@@ -33,9 +35,10 @@ export const sendRequest: HttpClient = async (request, options = {}) => {
   const body = new Uint8Array(await request.arrayBuffer());
   const { promise, resolve, reject } = Promise.withResolvers<Response>();
   const sent = send(request, options, body.length);
+  const limitMs = answerMsMax + (options.waitMs ?? 0);
   const waiting = setTimeout(() => {
-    sent.destroy(new Error(`no response within ${answerMsMax / 1_000} s`));
-  }, answerMsMax);
+    sent.destroy(new Error(`no response within ${limitMs / 1_000} s`));
+  }, limitMs);
   sent.once("response", (message: IncomingMessage) => {
     clearTimeout(waiting);
     resolve(responseOf(message));

@@ -11,7 +11,7 @@ import {
   type SpawnOptions,
 } from "../../api/erlang.ts";
 import type { StandardSchema } from "../../api/actors.ts";
-import type { EventTerms } from "../../protocol/erlang/event_terms.ts";
+import type { EventReader } from "../../protocol/erlang/event_terms.ts";
 import type { RecipientEnd } from "../../protocol/messaging/recipient.ts";
 import {
   DIRECTORY_SCOPE,
@@ -45,7 +45,7 @@ interface TypedOptions {
   /** Schema for events from outside. */
   readonly accepts?: StandardSchema | undefined;
   /** Events that Erlang processes can send. */
-  readonly erlang?: EventTerms | undefined;
+  readonly erlang?: EventReader | undefined;
 }
 
 /** How an actor is started, and each time it restarts. */

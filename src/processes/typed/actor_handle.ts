@@ -8,6 +8,8 @@ import { type EventObject, matchesState, type StateValue } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type { Actor, AskOptions } from "../../api/actors.ts";
 import { Pid } from "../../wire/etf/mod.ts";
+import { joined } from "../../protocol/messaging/emitted.ts";
+import type { Details } from "../../protocol/messaging/observers.ts";
 import type { Messaging } from "../../protocol/messaging/messaging.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import {
@@ -20,7 +22,12 @@ import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { ActorReference } from "./actor_reference.ts";
 import { errorOf } from "./request_errors.ts";
-import { ObservableHandle } from "./observable_handle.ts";
+import {
+  type Answered,
+  type Interest,
+  ObservableHandle,
+} from "./observable_handle.ts";
+import { Observation } from "./observation.ts";
 
 /** Default time limit of a request, in ms. */
 export const ASK_MS = 5_000;
@@ -50,6 +57,7 @@ const RETRY_MS = 1_000;
 interface VersionedSnapshot {
   readonly snapshot: any;
   readonly version: number;
+  readonly details: Details | undefined;
   /** Where the actor runs. */
   readonly node: string | undefined;
 }
@@ -89,13 +97,42 @@ export class ActorHandle extends ObservableHandle<Target>
     return (await this.#snapshotAfter(0, options)).snapshot;
   }
 
-  /** Yields the snapshot now and after each change, also after a restart, until the actor has finished. */
-  protected async *snapshots(
+  answer(event: EventObject, options?: AskOptions): Promise<Answered> {
+    return new Promise((resolve, reject) => {
+      const done = ({ value, version }: Success): void => {
+        const isReply = version === undefined;
+        resolve({ value: isReply ? value : snapshotOf(value), isReply });
+      };
+      const text = eventText(event, this.#handles.references);
+      this.#request(Subject.EVENT, text, event.type, options, done, reject);
+    });
+  }
+
+  async observe(
+    interest: Interest,
+    options?: AskOptions,
+  ): Promise<Observation> {
+    const { snapshot, version, details } = await this.#snapshotAfter(
+      questionOf(interest, 0),
+      options,
+    );
+    return new Observation(
+      snapshot,
+      version,
+      details,
+      this.#handles.references,
+    );
+  }
+
+  /** Continues after a restart. */
+  async *observations(
+    interest: Interest,
     endMs: number,
     signal?: AbortSignal,
-    onlyEnd = false,
-  ): AsyncGenerator<any, void, void> {
-    const { messaging, nowMs } = this.#handles;
+  ): AsyncGenerator<Observation, void, void> {
+    const { messaging, nowMs, references } = this.#handles;
+    const onlyEnd = interest === "end";
+    let details: Details | undefined;
     const first = onlyEnd ? LAST_SNAPSHOT : 0;
     let known = first, failures = 0;
     let node = onlyEnd ? messaging.lastNodeOf(this.target) : undefined;
@@ -103,18 +140,20 @@ export class ActorHandle extends ObservableHandle<Target>
       const timeoutMs = Math.min(WATCH_MS, endMs - nowMs());
       try {
         const options = { timeoutMs, ...(signal && { signal }) };
-        const latest = await this.#on(node).#snapshotAfter(known, options);
+        const question = questionOf(interest, known, details?.emitted?.last);
+        const latest = await this.#on(node).#snapshotAfter(question, options);
         // If the actor finishes before the next request, only its node still knows it.
         node = latest.node;
         known = latest.version;
         failures = 0;
-        yield latest.snapshot;
+        details = completed(details, latest.details);
+        yield new Observation(latest.snapshot, known, details, references);
         if (latest.snapshot.status !== "active") return;
       } catch (error) {
         if (!this.#mayReturn(error)) throw error;
         if (error.code === "timeout") continue;
         if (onlyEnd && error.code === "exit") throw error.cause ?? error;
-        node = undefined;
+        node = details = undefined;
         // The next incarnation numbers its snapshots from the start.
         if (error.code !== "busy") known = first;
         if (failures++ === 0) continue;
@@ -139,12 +178,12 @@ export class ActorHandle extends ObservableHandle<Target>
   }
 
   #snapshotAfter(
-    known: number,
+    known: number | string,
     options?: AskOptions,
   ): Promise<VersionedSnapshot> {
     return new Promise((resolve, reject) => {
-      const done = ({ value, version = 0 }: Success, node?: string) =>
-        resolve({ snapshot: snapshotOf(value), version, node });
+      const done = ({ value, version = 0, details }: Success, node?: string) =>
+        resolve({ snapshot: snapshotOf(value), version, details, node });
       const what = "its snapshot";
       this.#request(Subject.SNAPSHOT, known, what, options, done, reject);
     });
@@ -196,6 +235,27 @@ export class ActorHandle extends ObservableHandle<Target>
   }
 }
 
+/** The content of a request for a snapshot. */
+function questionOf(
+  interest: Interest,
+  version: number,
+  lastEvent = 0,
+): number | string {
+  if (interest === "end") return version;
+  return `${version},${interest === "events" ? lastEvent : true}`;
+}
+
+/** An answer has only the emitted events that are new. */
+function completed(
+  earlier: Details | undefined,
+  latest: Details | undefined,
+): Details | undefined {
+  if (!earlier?.emitted || !latest?.emitted || earlier.epoch !== latest.epoch) {
+    return latest;
+  }
+  return { ...latest, emitted: joined(earlier.emitted, latest.emitted) };
+}
+
 /**
  * Encodes an event.
  *
@@ -221,6 +281,10 @@ const machineMethods = {
     return this.tags.includes(tag);
   },
 };
+
+export function isMachineSnapshot(value: unknown): boolean {
+  return Object.prototype.isPrototypeOf.call(machineMethods, value as object);
+}
 
 /** Adds the methods of a machine's snapshot to a view of it. */
 export function snapshotOf(view: any): any {

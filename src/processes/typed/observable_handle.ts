@@ -1,14 +1,27 @@
 /**
- * What the handles of ordinary and of durable actors share: `subscribe`, `waitFor` and `ref`.
+ * What the handles of ordinary and of durable actors share: `subscribe`, `on`, `waitFor` and `ref`.
  *
  * @module
  */
 // deno-lint-ignore-file no-explicit-any -- src/api/actors.ts has the types
 import type { EventObject, Observer } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
-import type { Actor, AskOptions } from "../../api/actors.ts";
+import type { Actor, AskOptions, ListenOptions } from "../../api/actors.ts";
+import type { DurableAskOptions } from "../../api/durable.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import { ActorReference, type DurableTarget } from "./actor_reference.ts";
+import type { Cursor, Observation } from "./observation.ts";
+import { notCreated } from "./request_errors.ts";
+
+/** What an observer wants: snapshots, also emitted events, or only the last snapshot of this incarnation. */
+export type Interest = "snapshots" | "events" | "end";
+
+/** What `ask` resolves to. */
+export interface Answered {
+  readonly value: unknown;
+  /** Otherwise it is a snapshot. */
+  readonly isReply: boolean;
+}
 
 interface Parts {
   readonly nowMs: () => number;
@@ -22,6 +35,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
   readonly target: To;
   readonly #parts: Parts;
   readonly #askMs: number;
+  #latest: Observation | undefined;
 
   /** `askMs` is the default time limit. */
   constructor(name: string, target: To, parts: Parts, askMs: number) {
@@ -33,15 +47,27 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
 
   abstract send(event: EventObject): boolean;
 
-  /**
-   * Yields the snapshot now and after each change, until the actor has finished or that time is reached. With `onlyEnd`,
-   * it may skip all but the last, and doesn't wait for a restart.
-   */
-  protected abstract snapshots(
+  abstract answer(
+    event: EventObject,
+    options?: DurableAskOptions,
+  ): Promise<Answered>;
+
+  /** Reads the actor once. */
+  abstract observe(
+    interest: Interest,
+    options?: AskOptions,
+  ): Promise<Observation>;
+
+  /** Reads the actor now and after each change, until it has finished or that time is reached. */
+  abstract observations(
+    interest: Interest,
     endMs: number,
     signal?: AbortSignal,
-    onlyEnd?: boolean,
-  ): AsyncGenerator<any, void, void>;
+  ): AsyncGenerator<Observation, void, void>;
+
+  getSnapshot(): any {
+    return this.#latest?.snapshot;
+  }
 
   get ref(): any {
     return new ActorReference(this);
@@ -53,7 +79,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     return this.follow(observer, false);
   }
 
-  /** Subscribes to {@linkcode snapshots}. */
+  /** Subscribes to {@linkcode observations}. */
   follow(
     observer: ((snapshot: any) => void) | Partial<Observer<any>>,
     onlyEnd: boolean,
@@ -62,18 +88,14 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
       ? { next: observer, error: undefined, complete: undefined }
       : observer;
     const stop = new AbortController();
-    const notify = (call: () => void) => {
-      if (stop.signal.aborted) return;
-      try {
-        call();
-      } catch (thrown) {
-        this.#parts.listenerFailed(thrown);
-      }
-    };
+    const notify = this.#notifier(stop.signal);
     const follow = async () => {
+      const interest = onlyEnd ? "end" : "snapshots";
       for await (
-        const snapshot of this.snapshots(Infinity, stop.signal, onlyEnd)
+        const seen of this.observations(interest, Infinity, stop.signal)
       ) {
+        if (!onlyEnd && seen.isAfter(this.#latest)) this.#latest = seen;
+        const snapshot = this.#snapshotIn(seen);
         notify(() => next?.(snapshot));
       }
     };
@@ -84,12 +106,72 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     return { unsubscribe: () => stop.abort() };
   }
 
+  on(
+    type: string,
+    listener: (event: any) => void,
+    options: ListenOptions = {},
+  ): { unsubscribe(): void } {
+    const { listenerFailed } = this.#parts;
+    const {
+      onError = listenerFailed,
+      onMissed = () =>
+        listenerFailed(
+          new Error(`A listener may have missed events of ${this.name}`),
+        ),
+    } = options;
+    const stop = new AbortController();
+    const notify = this.#notifier(stop.signal);
+    const listen = async (): Promise<void> => {
+      let cursor: Cursor | undefined;
+      for await (
+        const seen of this.observations("events", Infinity, stop.signal)
+      ) {
+        const news = seen.newsAfter(cursor);
+        if (!news) {
+          throw new TypeError(
+            `Cannot listen to ${this.name}: its node runs an older version of Rookery`,
+          );
+        }
+        cursor = news.cursor;
+        if (news.hasGap) notify(onMissed);
+        for (const event of news.events) {
+          if (type === "*" || event.type === type) {
+            notify(() => listener(event));
+          }
+        }
+      }
+    };
+    listen().catch((error) => {
+      const isStop = error instanceof ActorError && error.code === "stopped";
+      if (!isStop || options.onError) notify(() => onError(error));
+    });
+    return { unsubscribe: () => stop.abort() };
+  }
+
+  /** Returns a function that calls the program until the signal aborts. */
+  #notifier(signal: AbortSignal): (call: () => void) => void {
+    return (call) => {
+      if (signal.aborted) return;
+      try {
+        call();
+      } catch (thrown) {
+        this.#parts.listenerFailed(thrown);
+      }
+    };
+  }
+
+  #snapshotIn({ snapshot }: Observation): any {
+    if (snapshot) return snapshot;
+    throw notCreated(this.name);
+  }
+
   async waitFor(
     predicate: (snapshot: any) => boolean,
     { timeoutMs = this.#askMs, signal }: AskOptions = {},
   ): Promise<any> {
     const endMs = this.#parts.nowMs() + timeoutMs;
-    for await (const snapshot of this.snapshots(endMs, signal)) {
+    for await (const seen of this.observations("snapshots", endMs, signal)) {
+      const snapshot = this.#snapshotIn(seen);
       if (predicate(snapshot)) return snapshot;
       if (snapshot.status === "active") continue;
       const message =

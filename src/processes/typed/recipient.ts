@@ -75,6 +75,10 @@ export class ActorRecipient implements Recipient {
     return () => subscription.unsubscribe();
   }
 
+  onEmitted(listener: (event: Message) => void): void {
+    this.ref.on("*", listener);
+  }
+
   silence(before: object, event: Message): ReturnType<Recipient["silence"]> {
     switch (this.#kind ??= kindOf(this.ref)) {
       case "machine":

@@ -99,6 +99,13 @@ export function errorOf(
   }
 }
 
+export function notCreated(name: string): ActorError {
+  return new ActorError(
+    `${name} doesn't exist. Check the key, or call create() first`,
+    "noproc",
+  );
+}
+
 /** Explains why some nodes could not be reached, for the end of a message. */
 export function textOf(unreachable: readonly FailedNode[]): string {
   return unreachable.slice(0, failedNodesShown)

@@ -25,7 +25,13 @@ interface Shape {
   readonly reply: AnyTermType | undefined;
 }
 
-export class EventTerms {
+/** Converts the messages for an actor to events. */
+export interface EventReader {
+  read(term: Term, isCall: boolean): Message | undefined;
+  replyTo(type: string): AnyTermType | undefined;
+}
+
+export class EventTerms implements EventReader {
   readonly #shapes: ReadonlyMap<string, Shape>;
 
   constructor(shapes: EventShapes) {

@@ -13,7 +13,7 @@ import {
 } from "../../wire/etf/mod.ts";
 import type { ParsedMessage } from "../distribution/message_kinds.ts";
 import { sendable } from "../distribution/sendable.ts";
-import type { EventTerms } from "../erlang/event_terms.ts";
+import type { EventReader } from "../erlang/event_terms.ts";
 import type { AnyTermType } from "../erlang/term_type.ts";
 import { reasonOf } from "../reason.ts";
 import { PendingRequest } from "./pending_request.ts";
@@ -29,7 +29,7 @@ export type ErlangMessage = Exclude<
 export interface ErlangRecipient {
   readonly recipient: Recipient;
   /** The events that it takes; undefined if none are described. */
-  readonly events: EventTerms | undefined;
+  readonly events: EventReader | undefined;
   /** Sends the answer to a call. */
   answer(to: Pid, tag: Term, answer: Term): void;
   /** Runs `task` once the actor has handled its event. */
@@ -48,7 +48,7 @@ export function deliverErlang(
   const answer = message.type === "call"
     ? (answer: Term) => to.answer(message.from, message.tag, answer)
     : undefined;
-  const event = events?.read(term);
+  const event = events?.read(term, answer !== undefined);
   if (!event) {
     if (answer) return answer(errorTerm(new Atom("not_understood")));
     const why = events

@@ -5,6 +5,7 @@
  */
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import { reasonOf } from "../reason.ts";
+import type { Details } from "./observers.ts";
 import { PendingRequest } from "./pending_request.ts";
 import type { Recipient } from "./recipient.ts";
 
@@ -20,6 +21,8 @@ interface Caller {
 /** Its answers are messages as `peer.ts` describes them. */
 export class IncomingRequest extends PendingRequest<string> {
   readonly id: number;
+  /** Set if the caller is a subscriber or listener. */
+  details: (() => Details) | undefined;
   readonly #caller: Caller;
 
   constructor(id: number, recipient: Recipient, caller: Caller) {
@@ -36,7 +39,8 @@ export class IncomingRequest extends PendingRequest<string> {
   protected override snapshotOf(snapshot: object, version: number): string {
     const { references } = this.#caller;
     const text = encodeValue(viewOf(snapshot), { references, lenient: true });
-    return `[3,${this.id},${text},${version}]`;
+    const more = this.details ? `,${JSON.stringify(this.details())}` : "";
+    return `[3,${this.id},${text},${version}${more}]`;
   }
 
   protected override failureOf(code: string, error: unknown): string {

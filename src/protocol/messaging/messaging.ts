@@ -9,6 +9,7 @@ import { Pid } from "../../wire/etf/identifiers.ts";
 import { hasMarks } from "../../wire/values/decode.ts";
 import { pidKey } from "../distribution/numbering.ts";
 import type { Address } from "../distribution/route.ts";
+import { Observers } from "./observers.ts";
 import {
   type DropCode,
   type OutgoingRequest,
@@ -42,6 +43,7 @@ export class Messaging {
     Recipient,
     { snapshot: object; version: number }
   >();
+  readonly #observers = new WeakMap<Recipient, Observers>();
   #pauses: Pause[] = [];
   #lastVersion = 0;
   #isWaiting = false;
@@ -60,6 +62,7 @@ export class Messaging {
       references: host.references,
       find: (target) => host.find(target),
       versionOf: (recipient) => this.#versionOf(recipient),
+      observersOf: (recipient) => this.#observersOf(recipient),
       later: (task) => host.later(task),
       dropped: (to, type = "", ...why) =>
         host.dropped(textOf(to), type, ...why),
@@ -314,6 +317,17 @@ export class Messaging {
     const socket = this.#sockets.get(node);
     if (socket && this.#host.isFree(node, urgency)) socket.post(text);
     else this.#host.queue(node, text, urgency);
+  }
+
+  #observersOf(recipient: Recipient): Observers {
+    let observers = this.#observers.get(recipient);
+    if (!observers) {
+      // The time tells the runs of a node apart, and nodes too. Browsers get it, so it has no address.
+      const epoch = `${this.#host.nowMs()} ${++this.#lastVersion}`;
+      observers = new Observers(recipient, epoch, this.#host);
+      this.#observers.set(recipient, observers);
+    }
+    return observers;
   }
 
   #versionOf(recipient: Recipient): number {

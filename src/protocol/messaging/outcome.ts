@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Details } from "./observers.ts";
 
 /** Why a request has no reply. */
 export type RequestFailure =
@@ -34,6 +35,7 @@ export type RequestOutcome =
     readonly value: unknown;
     /** Only for snapshots. */
     readonly version?: number | undefined;
+    readonly details?: Details | undefined;
   }
   | {
     readonly ok: false;
@@ -55,7 +57,7 @@ export const LAST_SNAPSHOT = -1;
 /** A request made by this node. */
 export interface OutgoingRequest {
   readonly subject: typeof Subject[keyof typeof Subject];
-  /** The event as JSON, or the version of the caller's latest snapshot. */
+  /** The event as JSON, or the version of the caller's latest snapshot and what follows it in the message. */
   readonly content: string | number;
   readonly deadlineMs: number;
   /** Whether a node that stops waits for the outcome. */

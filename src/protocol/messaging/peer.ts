@@ -10,6 +10,9 @@
  *     [4, id, code, error]        there will be no reply
  *     [5, id]                     the caller no longer waits
  *
+ * To its request for a snapshot, a subscriber adds `true`, and a listener the number of the last emitted event that it has.
+ * The reply then ends with the details of `observers.ts`.
+ *
  * `to` is the name of an actor, or the three numbers of its pid. A request to the empty name fails behind all
  * messages that wait to be sent, which tells a node that stops that it has received them.
  *
@@ -20,6 +23,7 @@ import { restore } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import type { Address } from "../distribution/route.ts";
 import { IncomingRequest } from "./incoming_request.ts";
+import type { Details, Observers } from "./observers.ts";
 import {
   type DropCode,
   LAST_SNAPSHOT,
@@ -43,6 +47,7 @@ export interface PeerHost {
   find(target: Pid | string): Recipient | undefined;
   /** The number of an actor's latest snapshot. */
   versionOf(recipient: Recipient): number;
+  observersOf(recipient: Recipient): Observers;
   /** Runs `task` once the actors have handled their events. */
   later(task: () => void): void;
   /** Reports a dropped event. */
@@ -198,7 +203,7 @@ export class Peer {
     this.#received.set(id, request);
     recipient.requests.add(request);
     if (message[0] === Subject.SNAPSHOT) {
-      return this.#awaitSnapshot(request, content as number);
+      return this.#awaitSnapshot(request, content as number, message[4]);
     }
     if (recipient.isCompleted) return request.fail("completed");
     let event: Message;
@@ -239,15 +244,35 @@ export class Peer {
     }
   }
 
-  #awaitSnapshot(request: IncomingRequest, known: number): void {
+  #awaitSnapshot(
+    request: IncomingRequest,
+    known: number,
+    wanted: unknown,
+  ): void {
     const { recipient } = request;
+    const observers = wanted === undefined
+      ? undefined
+      : this.#host.observersOf(recipient);
+    const received = typeof wanted === "number" ? wanted : undefined;
+    const listened = received === undefined ? undefined : observers;
+    listened?.listen();
+    request.details = observers && (() => observers.details(received));
     const look = () => {
       if (known === LAST_SNAPSHOT && !recipient.isCompleted) return;
+      if (!this.#received.has(request.id)) return;
       const version = this.#host.versionOf(recipient);
-      if (version !== known) request.showSnapshot(version);
+      if (version !== known || listened?.last !== received) {
+        request.showSnapshot(version);
+      }
     };
     look();
-    if (this.#received.has(request.id)) request.release = recipient.watch(look);
+    if (!this.#received.has(request.id)) return;
+    const unwatch = recipient.watch(look);
+    listened?.waiting.add(look);
+    request.release = () => {
+      unwatch();
+      listened?.waiting.delete(look);
+    };
   }
 
   #receiveOutcome(message: readonly unknown[], isMarked: boolean): void {
@@ -262,8 +287,9 @@ export class Peer {
     let outcome: RequestOutcome;
     try {
       const version = typeof extra === "number" ? extra : undefined;
+      const details = message.length > 4 ? message[4] as Details : undefined;
       outcome = message[0] === 3
-        ? { ok: true, value: read(content), version }
+        ? { ok: true, value: read(content), version, details }
         : { ok: false, code: content as RequestFailure, error: read(extra) };
     } catch (error) {
       outcome = { ok: false, code: "error", error };

@@ -58,6 +58,8 @@ export interface Recipient {
   snapshot(): object;
   /** Calls `onChange` after each handled event. Returns a function that stops this. */
   watch(onChange: () => void): () => void;
+  /** Calls `listener` with each event that the actor emits from now on. */
+  onEmitted(listener: (event: Message) => void): void;
   /**
    * What to answer if the actor handled a request without reading `reply`. `before` is its snapshot before the event.
    */

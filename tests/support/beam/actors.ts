@@ -196,3 +196,5 @@ function isTagged(term: Term | undefined, tag: string): term is Tuple<Term> {
 function numberOf(term: Term | undefined): number {
   return typeof term === "number" ? term : NaN;
 }
+
+export { account, accountEvents } from "../account.ts";

@@ -1,0 +1,88 @@
+/**
+ * Passes messages of Erlang and Elixir processes on to durable actors: `{key, event}`, or `{key, event, request_id}`.
+ *
+ * @module
+ */
+import type { EventObject } from "xstate";
+import { ActorError } from "../api/actor_error.ts";
+import {
+  type EventReader,
+  type EventShapes,
+  EventTerms,
+} from "../protocol/erlang/event_terms.ts";
+import { type AnyTermType, t } from "../protocol/erlang/term_type.ts";
+import { reasonOf } from "../protocol/reason.ts";
+import { Atom, type Encodable, type Term, Tuple } from "../wire/etf/mod.ts";
+import type { DurableHandle, DurableHandles } from "./client/handle.ts";
+
+export interface KeyedEvent {
+  readonly type: "erlang";
+  readonly key: string;
+  readonly event: EventObject;
+  readonly id: string | undefined;
+  readonly isCall: boolean;
+}
+
+export class ErlangCalls implements EventReader {
+  readonly #type: string;
+  readonly #events: EventTerms;
+  readonly #actor: (key: string) => DurableHandle;
+  readonly #dropped: DurableHandles["dropped"];
+
+  constructor(
+    type: string,
+    shapes: object,
+    actor: (key: string) => DurableHandle,
+    dropped: DurableHandles["dropped"],
+  ) {
+    this.#type = type;
+    this.#events = new EventTerms(shapes as EventShapes);
+    this.#actor = actor;
+    this.#dropped = dropped;
+  }
+
+  read(term: Term, isCall: boolean): KeyedEvent | undefined {
+    if (!(term instanceof Tuple) || term.elements.length > 3) return undefined;
+    const [first, second, third] = term.elements;
+    if (first === undefined || second === undefined) return undefined;
+    const key = t.text.read(first), event = this.#events.read(second);
+    const id = third === undefined ? undefined : t.text.read(third);
+    if (key === undefined || !event || (third !== undefined && !id)) {
+      return undefined;
+    }
+    return { type: "erlang", key, event, id, isCall };
+  }
+
+  replyTo(): AnyTermType {
+    return t.term;
+  }
+
+  /** Resolves to the answer once the effect of the event is stored. */
+  async answer({ key, event, id, isCall }: KeyedEvent): Promise<Encodable> {
+    const reply = isCall && this.#events.replyTo(event.type);
+    try {
+      const { value, isReply } = await this.#actor(key).answer(
+        event,
+        id === undefined ? {} : { id },
+      );
+      if (!reply) return new Atom("ok");
+      return isReply ? reply.write(value) : errorTerm(new Atom("no_reply"));
+    } catch (error) {
+      if (!isCall) {
+        this.#dropped(
+          `${this.#type}/${key}`,
+          event.type,
+          "error",
+          reasonOf(error),
+        );
+      }
+      return errorTerm(
+        error instanceof ActorError ? new Atom(error.code) : reasonOf(error),
+      );
+    }
+  }
+}
+
+function errorTerm(why: Encodable): Encodable {
+  return new Tuple<Encodable>([new Atom("error"), why]);
+}

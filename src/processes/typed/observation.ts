@@ -1,0 +1,84 @@
+/**
+ * What a subscriber or listener knows of an actor at one moment.
+ *
+ * @module
+ */
+import type { EventObject } from "xstate";
+import { after, type EmittedLog } from "../../protocol/messaging/emitted.ts";
+import type { Details } from "../../protocol/messaging/observers.ts";
+import {
+  isPossible,
+  type Possible,
+} from "../../protocol/messaging/possible.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import type { References } from "../../wire/values/encode.ts";
+
+export interface ObservedSnapshot {
+  readonly status: string;
+  can(event: EventObject): boolean;
+}
+
+/** The last emitted event that a listener has. */
+export type Cursor = readonly [epoch: string, number: number];
+
+export interface News {
+  readonly cursor: Cursor;
+  readonly events: readonly EventObject[];
+  /** Whether events may be missing. */
+  readonly hasGap: boolean;
+}
+
+export class Observation {
+  /** Undefined for a durable actor that waits for `create`. */
+  readonly snapshot: ObservedSnapshot | undefined;
+  readonly epoch: string;
+  readonly version: number;
+  readonly #details: Details | undefined;
+  readonly #references: References;
+
+  /** Earlier releases send no details. */
+  constructor(
+    snapshot: { readonly status: string } | undefined,
+    version: number,
+    details: Details | undefined,
+    references: References,
+  ) {
+    const possible: Possible = details?.possible ??
+      (snapshot?.status === "active" ? [["*", true]] : []);
+    // Not enumerable, so that it equals the snapshot that `ask` returns.
+    this.snapshot = snapshot && Object.defineProperties(snapshot, {
+      can: { value: ({ type }: EventObject) => isPossible(possible, type) },
+      possibleEvents: {
+        value: possible.flatMap(([type, may]) => may ? [type] : []),
+      },
+    }) as ObservedSnapshot;
+    this.epoch = details?.epoch ?? "";
+    this.version = version;
+    this.#details = details;
+    this.#references = references;
+  }
+
+  get isLast(): boolean {
+    return this.snapshot !== undefined && this.snapshot.status !== "active";
+  }
+
+  isAfter(other: Observation | undefined): boolean {
+    return this.epoch !== other?.epoch || this.version > other.version;
+  }
+
+  /** The events after the cursor; none without one. Undefined if the actor's node can't tell. */
+  newsAfter(cursor: Cursor | undefined): News | undefined {
+    if (!this.#details) return undefined;
+    const { emitted = noEvents, isLate = false } = this.#details;
+    const { epoch } = this, { last } = emitted;
+    if (!cursor) return { cursor: [epoch, last], events: [], hasGap: isLate };
+    const known = cursor[0] === epoch ? cursor[1] : 0;
+    const events = after(emitted, known).events.flatMap(([, text]) =>
+      text === null ? [] : [decodeValue(text, this.#references) as EventObject]
+    );
+    const hasGap = cursor[0] !== epoch || events.length < last - known;
+    return { cursor: [epoch, Math.max(known, last)], events, hasGap };
+  }
+}
+
+const noEvents: EmittedLog = { last: 0, untilMs: 0, events: [] };

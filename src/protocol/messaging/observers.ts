@@ -1,0 +1,72 @@
+/**
+ * What subscribers and listeners get in addition to a snapshot. Nothing of it is computed for other callers.
+ *
+ * @module
+ */
+import type { References } from "../../wire/values/encode.ts";
+import {
+  after,
+  type EmittedLog,
+  listened,
+  trimmed,
+  withEvent,
+} from "./emitted.ts";
+import { type Possible, possibleIn } from "./possible.ts";
+import type { Recipient } from "./recipient.ts";
+
+export interface Details {
+  readonly possible: Possible;
+  /** The incarnation of a spawned actor. Only the versions and numbers of the same one can be compared. */
+  readonly epoch?: string;
+  readonly emitted?: EmittedLog;
+  /** Whether the actor has processed later messages of the listener before this answer. */
+  readonly isLate?: boolean;
+}
+
+interface Host {
+  readonly references: References;
+  nowMs(): number;
+  later(task: () => void): void;
+}
+
+/** Serves the observers of one incarnation of a spawned actor. */
+export class Observers {
+  /** They are called after a step that has emitted events. */
+  readonly waiting: Set<() => void> = new Set();
+  readonly #recipient: Recipient;
+  readonly #epoch: string;
+  readonly #host: Host;
+  #log: EmittedLog | undefined;
+
+  constructor(recipient: Recipient, epoch: string, host: Host) {
+    this.#recipient = recipient;
+    this.#epoch = epoch;
+    this.#host = host;
+  }
+
+  /** Number of the latest emitted event. */
+  get last(): number {
+    return this.#log?.last ?? 0;
+  }
+
+  listen(): void {
+    const host = this.#host;
+    if (!this.#log) {
+      this.#recipient.onEmitted((event) => {
+        this.#log = withEvent(this.#log!, event, host.nowMs(), host.references);
+        for (const wake of this.waiting) host.later(wake);
+        this.waiting.clear();
+      });
+    }
+    this.#log = trimmed(listened(this.#log, host.nowMs()), host.nowMs());
+  }
+
+  /** `received` is the number of the last event that a listener has. */
+  details(received: number | undefined): Details {
+    return {
+      possible: possibleIn(this.#recipient.snapshot()),
+      epoch: this.#epoch,
+      ...(received !== undefined && { emitted: after(this.#log!, received) }),
+    };
+  }
+}

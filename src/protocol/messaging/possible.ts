@@ -1,0 +1,74 @@
+/**
+ * Finds out which events a machine may take, without knowing their payloads.
+ *
+ * @module
+ */
+import { isSendableType, type Message } from "./recipient.ts";
+
+/** The types that the active states name, wildcards included, and whether an event of each may cause a transition. */
+export type Possible =
+  readonly (readonly [type: string, isPossible: boolean])[];
+
+interface Transition {
+  readonly target?: unknown;
+  readonly actions: readonly unknown[];
+}
+
+interface MachineSnapshot {
+  readonly status: string;
+  readonly _nodes?: readonly {
+    readonly transitions: ReadonlyMap<string, readonly Transition[]>;
+  }[];
+  can(event: Message): boolean;
+}
+
+/** Logic that is no machine takes every event. */
+export function possibleIn(given: object): Possible {
+  const snapshot = given as MachineSnapshot;
+  if (snapshot.status !== "active") return [];
+  if (!snapshot._nodes) return [["*", true]];
+  const possible = new Map<string, boolean>();
+  for (const { transitions } of snapshot._nodes) {
+    for (const [type, all] of transitions) {
+      if (!isSendableType(type)) continue;
+      if (type.endsWith("*")) {
+        // Its guards may depend on the real type.
+        if (all.some(({ target, actions }) => target || actions.length > 0)) {
+          possible.set(type, true);
+        }
+      } else if (!possible.has(type)) {
+        possible.set(type, mayTake(snapshot, type));
+      }
+    }
+  }
+  return [...possible];
+}
+
+export function isPossible(possible: Possible, type: string): boolean {
+  return possible.find(([known]) => known === type)?.[1] ??
+    possible.some(([known]) =>
+      known.endsWith("*") && `${type}.`.startsWith(known.slice(0, -1))
+    );
+}
+
+function mayTake(snapshot: MachineSnapshot, type: string): boolean {
+  let needsPayload = false;
+  const stop = (): never => {
+    needsPayload = true;
+    throw unknownPayload;
+  };
+  const event = new Proxy({ type }, {
+    get: (_, key) => key === "type" ? type : stop(),
+    has: (_, key) => key === "type" || stop(),
+    getOwnPropertyDescriptor: stop,
+    ownKeys: stop,
+  });
+  try {
+    return snapshot.can(event) || needsPayload;
+  } catch {
+    // Only the real event can tell. If a guard throws then too, its sender gets the error.
+    return true;
+  }
+}
+
+const unknownPayload = new Error("The payload of this event is unknown");
