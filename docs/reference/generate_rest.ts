@@ -105,6 +105,10 @@ The actor can run on any node of the cluster. Values that JSON doesn't have are 
 | a reference to an actor | its name |
 | \`undefined\` | \`null\`; omitted in objects |
 
+For a [durable actor](../guides/durable.md), name its type and add its key: \`POST /v1/actors/expense/ask?key=17\`. Both
+\`ask\` and \`send\` then succeed only once the effect of the event is stored. After a 503, a 504 or a lost response, the
+event may have been processed: repeat the request with the same \`Idempotency-Key\`, at any node.
+
 An event is plain JSON. If the actor expects a \`Date\`, let its \`accepts\` schema convert the string.
 
 ## Differences from gossiperl
@@ -125,10 +129,12 @@ function part(
   },
 ): string {
   const { summary, parameters = [], requestBody, responses } = operation;
-  const query = parameters.filter((parameter) => parameter.in === "query");
+  const optional = parameters.filter((parameter) => parameter.in !== "path");
   const rows = [
-    ...query.map(({ name, description = "" }) =>
-      `| \`?${name}=\` | ${cell(description)} |`
+    ...optional.map(({ name, in: place, description = "" }) =>
+      `| \`${place === "query" ? `?${name}=` : `${name}:`}\` | ${
+        cell(description)
+      } |`
     ),
     ...Object.entries(responses).filter(isOwn).map(answerRow),
   ];

@@ -5,6 +5,7 @@
  */
 import type {
   AnyActorLogic,
+  EmittedFrom,
   EventFromLogic,
   EventObject,
   InputFrom,
@@ -51,6 +52,17 @@ export type StateOf<Entry> = IsAny<Entry> extends true ? any
   : Entry extends ByKey<infer Logic> ? StateOf<Logic>
   : Entry extends AnyActorLogic ? View<Entry>
   : unknown;
+
+/** The events that an actor emits. */
+// deno-lint-ignore no-explicit-any
+export type EmittedOf<Entry> = IsAny<Entry> extends true ? any
+  : Entry extends ByKey<infer Logic> ? EmittedOf<Logic>
+  : Entry extends AnyActorLogic ? EmittedFrom<Entry>
+  : EventObject;
+
+/** What a listener for that type gets. */
+export type Received<Emitted extends EventObject, Type> = IsAny<Emitted> extends
+  true ? Emitted : Type extends "*" ? Emitted : OfType<Emitted, Type>;
 
 /** The input of an actor. */
 export type InputOf<Entry> = IsAny<Entry> extends true ? unknown

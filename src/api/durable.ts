@@ -12,7 +12,13 @@ import type {
   StateValue,
 } from "xstate";
 import type { Answer, OutputIn, WithoutReply, Written } from "./actor_types.ts";
-import type { Actor, AskOptions, StandardSchema } from "./actors.ts";
+import type {
+  Actor,
+  AnyEmitted,
+  AskOptions,
+  StandardSchema,
+} from "./actors.ts";
+import type { ErlangShapes } from "./erlang_shapes.ts";
 
 /** How to ask a durable actor. The default of `timeoutMs` is 10,000. */
 export interface DurableAskOptions extends AskOptions {
@@ -35,7 +41,8 @@ export interface DurableActor<
   Event extends EventObject,
   State = unknown,
   Input = unknown,
-> extends Actor<Event, State> {
+  Emitted extends EventObject = AnyEmitted,
+> extends Actor<Event, State, Emitted> {
   /**
    * Starts the actor with this input, unless it exists. Resolves once it is stored.
    *
@@ -93,6 +100,8 @@ export interface HostOptions<
 > {
   /** Events from other actors and nodes must match this schema. Others are refused, and the actor never gets them. */
   readonly accepts?: StandardSchema<WithoutReply<EventFromLogic<Machine>>>;
+  /** Events that Erlang and Elixir processes can send as `{key, event}`, described as for `spawn`. */
+  readonly erlang?: ErlangShapes<EventFromLogic<Machine>>;
   /**
    * Stored contexts must match this schema, which may add what is missing. Otherwise `migrate` runs, or callers get an
    * error. References to actors have their stored form.

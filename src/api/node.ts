@@ -15,6 +15,7 @@ import type {
 } from "./actors.ts";
 import type {
   DurableEntries,
+  EmittedOf,
   EventOf,
   Fits,
   InputOf,
@@ -58,16 +59,25 @@ export interface Node<Actors extends object = AnyActors>
     name: N & (N extends unknown ? Fits<Logic, Actors[N]> : never),
     logic: Logic,
     ...options: SpawnArguments<Actors, Logic>
-  ): SpawnedActor<EventOf<Logic>, StateOf<Logic>> & DeprecatedSpawned;
+  ):
+    & SpawnedActor<EventOf<Logic>, StateOf<Logic>, EmittedOf<Logic>>
+    & DeprecatedSpawned;
   /** The actor with that name, wherever it runs, or the process with that pid. It need not exist yet. */
   actor<N extends keyof PlainEntries<Actors> & string>(
     name: N | Pid | NamedProcess,
-  ): Actor<EventOf<Actors[N]>, StateOf<Actors[N]>> & DeprecatedRemote<N>;
+  ):
+    & Actor<EventOf<Actors[N]>, StateOf<Actors[N]>, EmittedOf<Actors[N]>>
+    & DeprecatedRemote<N>;
   /** The durable actor with that key, on whichever node it runs. */
   actor<N extends keyof DurableEntries<Actors> & string>(
     name: N,
     key: string,
-  ): DurableActor<EventOf<Actors[N]>, StateOf<Actors[N]>, InputOf<Actors[N]>>;
+  ): DurableActor<
+    EventOf<Actors[N]>,
+    StateOf<Actors[N]>,
+    InputOf<Actors[N]>,
+    EmittedOf<Actors[N]>
+  >;
   /**
    * Lets this node run durable actors of a type. Call it on several nodes with the same store: if one of them fails, the
    * others continue its actors.

@@ -23,6 +23,7 @@ import {
 import { Mailer } from "./client/mail.ts";
 import { Router } from "./client/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
+import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
 import { type HostedType, hostedType } from "./machine/hosted_type.ts";
 import { Replica } from "./replica.ts";
@@ -163,7 +164,14 @@ export class NodeDurable {
         "Cannot host durable actors without a store. Pass one to startNode: { durable: { store } }",
       );
     }
-    this.#links.host(name, type.version);
+    const erlang = type.erlang &&
+      new ErlangCalls(
+        name,
+        type.erlang,
+        (key) => this.actor(name, key),
+        this.#parts.dropped,
+      );
+    this.#links.host(name, type.version, erlang);
     this.#replica.add(name, type);
   }
 

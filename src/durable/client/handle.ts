@@ -15,11 +15,22 @@ import type {
 import {
   checkType,
   type Handles,
+  isMachineSnapshot,
   snapshotOf,
 } from "../../processes/typed/actor_handle.ts";
 import type { DurableTarget } from "../../processes/typed/actor_reference.ts";
-import { errorOf, textOf } from "../../processes/typed/request_errors.ts";
-import { ObservableHandle } from "../../processes/typed/observable_handle.ts";
+import {
+  errorOf,
+  notCreated,
+  textOf,
+} from "../../processes/typed/request_errors.ts";
+import {
+  type Answered,
+  type Interest,
+  ObservableHandle,
+} from "../../processes/typed/observable_handle.ts";
+import { Observation } from "../../processes/typed/observation.ts";
+import { RELISTEN_MS } from "../../protocol/messaging/emitted.ts";
 import type { DropCode } from "../../protocol/messaging/outcome.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import {
@@ -33,6 +44,7 @@ import { REPEAT_MS_MAX } from "../record/receipts.ts";
 import { storeReason } from "../store/health.ts";
 import {
   type Message,
+  type Observed,
   type Outcome,
   type SentEvent,
   valueOf,
@@ -155,11 +167,40 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     await this.#control("delete", "delete", options);
   }
 
-  /** Yields the snapshot now and after each change, until the actor has finished. */
-  protected async *snapshots(
+  async answer(
+    event: EventObject,
+    options?: DurableAskOptions,
+  ): Promise<Answered> {
+    const value = await this.ask(event, options);
+    return { value, isReply: !isMachineSnapshot(value) };
+  }
+
+  async observe(
+    interest: Interest,
+    options?: AskOptions,
+  ): Promise<Observation> {
+    const n = this.#handles.next();
+    const message: Message = interest === "events"
+      ? { n, control: "listen" }
+      : { n, control: "snapshot", isObserver: true };
+    return this.#observationOf(
+      await this.#call(message, "its snapshot", options),
+    );
+  }
+
+  #observationOf(outcome: Outcome): Observation {
+    const { seq, details } = outcome as Observed;
+    const snapshot = outcome.type === "done"
+      ? undefined
+      : this.#valueOf(outcome).snapshot;
+    return new Observation(snapshot, seq, details, this.#handles.references);
+  }
+
+  async *observations(
+    interest: Interest,
     endMs: number,
     signal?: AbortSignal,
-  ): AsyncGenerator<any, void, void> {
+  ): AsyncGenerator<Observation, void, void> {
     const { nowMs } = this.#handles;
     let known = -1;
     while (nowMs() < endMs) {
@@ -167,16 +208,19 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       const options = { timeoutMs, ...(signal && { signal }) };
       try {
         // Reads that wait for a change don't check whether another node runs the actor now. This one does.
-        const latest = await this.#latest(options);
+        const latest = await this.observe(interest, options);
+        const untilMs = interest === "events"
+          ? Math.min(endMs, nowMs() + RELISTEN_MS)
+          : endMs;
         for (
-          let next: Versioned | undefined = latest;
+          let next: Observation | undefined = latest;
           next;
-          next = await this.#after(known, endMs, signal)
+          next = await this.#after(known, untilMs, signal)
         ) {
-          if (next.seq === known) continue;
-          known = next.seq;
-          yield next.snapshot;
-          if (next.snapshot.status !== "active") return;
+          if (next.version === known) continue;
+          known = next.version;
+          yield next;
+          if (next.isLast) return;
         }
       } catch (error) {
         const isLate = error instanceof ActorError && error.code === "timeout";
@@ -195,7 +239,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     seq: number,
     endMs: number,
     signal?: AbortSignal,
-  ): Promise<Versioned | undefined> {
+  ): Promise<Observation | undefined> {
     const { router, mailer, nowMs } = this.#handles;
     for (
       let remoteMs = WATCH_MS;
@@ -209,7 +253,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         undefined
       );
       signal?.throwIfAborted();
-      if (outcome?.type === "snapshot") return this.#valueOf(outcome);
+      if (outcome?.type === "snapshot") return this.#observationOf(outcome);
       if (outcome?.type !== "done") {
         await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
       } else if (outcome.isUnchanged) continue;
@@ -339,12 +383,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         "parked",
       );
     }
-    if (code === "noproc") {
-      return new ActorError(
-        `${name} doesn't exist. Check the key, or call create() first`,
-        "noproc",
-      );
-    }
+    if (code === "noproc") return notCreated(name);
     if (code === "deleted") {
       return new ActorError(
         `${name} was deleted after it had processed "${subject}"`,

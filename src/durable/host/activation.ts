@@ -140,7 +140,7 @@ export class Activation implements RowUser {
   /** The stored snapshot, if that is at hand and newer. */
   viewAfter(seq: number): Outcome | undefined {
     return this.#resting && this.#row.seq > seq
-      ? this.#actor.view()
+      ? this.#actor.observed()
       : undefined;
   }
 
@@ -256,8 +256,8 @@ export class Activation implements RowUser {
     if (holder !== undefined && holder !== lease) {
       if (this.#isFresh && this.#queue.isReading) {
         this.#restore();
-        for (const { batch, at } of this.#queue.remove(isAsked)) {
-          batch.settle(at, this.#actor.view());
+        for (const { batch, at, message } of this.#queue.remove(isAsked)) {
+          batch.settle(at, this.#actor.receive(batch, message).outcome);
         }
       }
       throw new Elsewhere(holder, true);
@@ -405,7 +405,7 @@ export class Activation implements RowUser {
     }
     this.#release();
     if (next.commit.sent) sent(next.commit.sent);
-    watchers.stored(this.#id, this.#row.seq, () => this.#actor.view());
+    watchers.stored(this.#id, this.#row.seq, () => this.#actor.observed());
     this.#answer();
   }
 

@@ -4,6 +4,12 @@
  * @module
  */
 import type { AnyMachineSnapshot } from "xstate";
+import {
+  listened,
+  trimmed,
+  withEvent,
+} from "../../protocol/messaging/emitted.ts";
+import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { viewOf } from "../../protocol/messaging/incoming_request.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
@@ -24,6 +30,7 @@ import {
   decodeEvent,
   isRead,
   type Message,
+  type Observed,
   type Outcome,
   partsOf,
   type SentEvent,
@@ -116,6 +123,15 @@ export class LoadedActor {
       created: (self: object) =>
         rememberHandle(self, this.#reference().handle as never),
       input: (input: Input) => host.input(input) || this.#arrivedLate(input),
+      emitted: (event: object) => {
+        const books = this.#books;
+        books.emitted &&= withEvent(
+          books.emitted,
+          event,
+          host.wallMs(),
+          references,
+        );
+      },
       report: (error: unknown) => this.#onError(error),
       outgoing: (target: object, event: AnyEvent) => {
         const to = host.durableIdOf(target);
@@ -310,6 +326,8 @@ export class LoadedActor {
         this.#books.failures = { ...failures, count: 0, retryAtMs };
         this.isChanged = true;
       }
+      if (message.control === "listen") return this.#listen(batch, message.n);
+      if ("isObserver" in message) return { outcome: this.observed() };
       return { outcome: this.view() };
     }
     const { n, event: sent, isRequest, id } = message;
@@ -458,6 +476,7 @@ export class LoadedActor {
       return { append: tombstoneOf(row, this.#former, lastNumber) };
     }
     const machine = this.#machineText();
+    this.#books.emitted &&= trimmed(this.#books.emitted, this.#host.wallMs());
     const { status, value } = this.#held.snapshot as AnyMachineSnapshot;
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
     const { isParked } = this;
@@ -506,6 +525,36 @@ export class LoadedActor {
     const { references } = this.#host;
     if (this.#isMissing) return failure("noproc", references);
     return snapshotOutcome(this.#held.snapshot, this.#seq, references);
+  }
+
+  /** The snapshot for subscribers and listeners. */
+  observed(isLate = false): Observed {
+    const { emitted } = this.#former ?? this.#books;
+    const possible = this.#isMissing || this.isParked
+      ? []
+      : possibleIn(this.#held.snapshot);
+    const outcome: Outcome = this.#isMissing ? { type: "done" } : this.view();
+    return {
+      ...outcome,
+      seq: this.#seq,
+      details: { possible, isLate, ...(emitted && { emitted }) },
+    };
+  }
+
+  #listen({ from }: Sent, n: number): Slot {
+    const books = this.#former ?? this.#books;
+    const log = listened(books.emitted, this.#host.wallMs());
+    const isDone = this.exists &&
+      (this.#held.snapshot as AnyMachineSnapshot).status !== "active";
+    if (log !== books.emitted && !isDone) {
+      books.emitted = log;
+      // What the first step emits wasn't kept when it was taken for a reader.
+      if (!this.exists) this.#machine = undefined;
+      this.isChanged = true;
+    }
+    return {
+      outcome: this.observed(repeated(books, from, n, undefined) !== undefined),
+    };
   }
 
   /** Adds an event to the history. */

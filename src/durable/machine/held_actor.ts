@@ -39,6 +39,8 @@ export interface HeldActorHost {
   input(input: Input): void;
   /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
   outgoing(target: object, event: AnyEvent): boolean;
+  /** Gets the events that the machine itself emits, as part of their step. */
+  emitted?(event: object): void;
   /** Receives errors of actions and cleanups that no machine handles. */
   report(error: unknown): void;
   /** Running work by effect id. It continues when the actor is restored from its stored state. */
@@ -346,6 +348,9 @@ export class HeldActor {
       });
     };
     scope.emit = (event) => {
+      if (this.#phase === "stepping" && !ref._parent) {
+        this.#host.emitted?.(event as object);
+      }
       if (this.#phase === "idle") emit(event);
       else this.#later(() => emit(event));
     };

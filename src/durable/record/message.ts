@@ -5,6 +5,7 @@
  */
 import type { StandardSchema } from "../../api/actors.ts";
 import { validated } from "../../processes/typed/validated.ts";
+import type { Details } from "../../protocol/messaging/observers.ts";
 import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { copyPlain, type References } from "../../wire/values/encode.ts";
@@ -28,6 +29,14 @@ export type Message =
   | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
   /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
   | { readonly n: number; readonly control: "create"; readonly input: string }
+  /** Asks for the snapshot with its details. */
+  | {
+    readonly n: number;
+    readonly control: "snapshot";
+    readonly isObserver: true;
+  }
+  /** The same, and makes the actor keep its emitted events for a while. */
+  | { readonly n: number; readonly control: "listen" }
   /** Asks for the next snapshot after `seq`, for `waitMs` at most. It is alone in its batch. */
   | {
     readonly n: number;
@@ -93,6 +102,12 @@ export type Outcome =
     /** Whether the reader can wait again without reading the snapshot. */
     readonly isUnchanged?: boolean;
   };
+
+/** The outcome for a subscriber or listener. It is `done` if the actor waits for `create`. Earlier releases add no details. */
+export type Observed = Outcome & {
+  readonly seq: number;
+  readonly details?: Details;
+};
 
 /** The message was not processed, or nobody knows: send it again. */
 export class TryAgain extends Error {

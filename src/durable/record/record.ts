@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { EmittedLog } from "../../protocol/messaging/emitted.ts";
 import { hasMarks, restore } from "../../wire/values/decode.ts";
 import {
   encodeValue,
@@ -61,6 +62,8 @@ export interface Bookkeeping {
   answers: (readonly [id: string, answer: Answer | null | "deleted"])[];
   outbox: readonly Outgoing[];
   lastSent: number;
+  /** Only once someone has listened. */
+  emitted?: EmittedLog;
   failures?: Failures;
   /** Whether further senders and answers are in rows of their own. */
   hasReceipts?: true;

@@ -37,6 +37,7 @@ export interface RookeryNodeOptions {
   /** Default: none. */
   readonly topologies?: NodeSettings["topologies"];
   readonly overlays?: NodeSettings["overlays"];
+  readonly durable?: NodeSettings["durable"];
   /** Runs the driver. Default: Deno with `--allow-net`. */
   readonly command?: readonly string[];
 }
@@ -60,6 +61,7 @@ export class RookeryNode implements AsyncDisposable {
       topologies,
       distribution: { cookie, ...distribution },
       ...overlays && { overlays },
+      ...options.durable && { durable: options.durable },
     };
     this.process = host.spawn([...command, JSON.stringify(settings)], {
       input: true,
