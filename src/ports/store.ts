@@ -98,6 +98,8 @@ export const historyDefault = 100;
 export interface DurableStore extends AsyncDisposable, Partial<Coordination> {
   /** Creates or updates its tables. Called once, before everything else. */
   open(): Promise<void>;
+  /** Whether two appends at once are faster than one after the other. */
+  readonly appendsOverlap?: boolean;
   /** Problems that `open` found and that don't keep the store from working. */
   readonly openWarnings?: readonly string[];
   /** Changes replies and events that are stored apart from states, for example to encrypt them. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { Append } from "rookery/durable";
+import { type Append, MemoryStore } from "rookery/durable";
 import { Fleet, keysUpTo } from "./fleet.ts";
 
 Deno.test("one step sends to 10,000 actors, and each of them answers once", async () => {
@@ -62,7 +62,7 @@ Deno.test("a burst of timers wakes few actors at a time, and long work takes no 
     waking = Math.max(waking, fleet.calls.load! - fleet.runs.length);
   await fleet.pass(1_100);
   assert.deepEqual([fleet.runs.length, fleet.calls.load], [2_000, 2_000]);
-  assert.ok(waking <= 128, `${waking} at once`);
+  assert.ok(waking <= 64, `${waking} at once`);
 });
 
 Deno.test("kept replies and an unchanged large state are not written again", async () => {
@@ -87,4 +87,30 @@ Deno.test("kept replies and an unchanged large state are not written again", asy
     await actor.ask({ type: "echo", text: "" }, options);
     assert.ok(last.commit!.keepsState);
   }
+});
+
+Deno.test("at twice its rate, a node answers at that rate and refuses the rest as busy", async () => {
+  class Slow extends MemoryStore {
+    override async append(batch: readonly Append[]) {
+      await new Promise<void>((done) =>
+        fleet.sim.clock.setTimeout(done, batch.length * 2)
+      );
+      return super.append(batch);
+    }
+  }
+  const fleet = new Fleet(false, new Slow());
+  const { node } = await fleet.start();
+  const failures = new Set();
+  let answered = 0;
+  for (let tick = 0; tick < 240; tick++) {
+    for (const key of keysUpTo(100)) {
+      node.actor("counter", `${tick}.${key}`).ask({ type: "add" }).then(
+        () => answered++,
+        ({ code }) => failures.add(code),
+      );
+    }
+    await fleet.pass(100);
+  }
+  assert.deepEqual([...failures], ["busy"]);
+  assert.ok(answered >= 0.9 * 24 * 500, `${answered} answered`);
 });

@@ -59,6 +59,9 @@ const WATCH_MS = 20_000, WATCH_MS_MAX = 320_000;
 /** Time until a failed request for the next snapshot is made again, in ms. */
 const REWATCH_MS = 100;
 
+/** Time until a subscriber of an overloaded node reads again, in ms. */
+const BUSY_MS = 1_000;
+
 /** Shared by all durable handles of a node. */
 export interface DurableHandles {
   readonly mailer: Mailer;
@@ -223,8 +226,9 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
           if (next.isLast) return;
         }
       } catch (error) {
-        const isLate = error instanceof ActorError && error.code === "timeout";
-        if (!isLate) throw error;
+        const code = error instanceof ActorError && error.code;
+        if (code === "busy") await this.#handles.mailer.pause(BUSY_MS);
+        else if (code !== "timeout") throw error;
       }
     }
   }

@@ -8,6 +8,7 @@ import type { Clock } from "../../ports/world.ts";
 import type { Message, Outcome } from "../record/message.ts";
 import { Pauses } from "./pauses.ts";
 import { ATTEMPT_MS, type Router } from "./router.ts";
+import { Turns } from "./turns.ts";
 
 /** Messages of one sender that wait for one actor. */
 const WAITING_MAX = 1_024;
@@ -23,6 +24,15 @@ const SWEEP_MS = 100;
 
 /** Time until a message from an outbox is sent to a parked actor again, in ms. */
 const PARKED_MS = 30_000;
+
+/**
+ * An attempt gives up its turn once one that began so much later has been answered, or else after the longer time, in ms. So
+ * actors that don't answer hold up no others, while a slow store gets no more to do.
+ */
+const OVERTAKEN_MS = 200, TURN_MS_MAX = 3_000;
+
+/** The part of its time that a message may expect to wait for a turn. */
+const WAIT_SHARE = 0.5;
 
 /** Why a message has no outcome. */
 export type MailFailure = "timeout" | "busy" | "noproc" | "closed";
@@ -51,6 +61,8 @@ interface Waiting {
 /** Messages of one sender that wait for one actor. */
 interface Lane {
   waiting: Waiting[];
+  /** When its turn began; undefined without one. */
+  turnSinceMs: number | undefined;
   /** The attempt to send the first of them. */
   attempt:
     | { readonly untilMs: number; readonly giveUp: () => void }
@@ -63,6 +75,9 @@ export class Mailer {
   /** By sender and recipient. */
   readonly #lanes = new Map<string, Lane>();
   readonly #pauses: Pauses;
+  readonly #turns: Turns;
+  /** When the latest attempt began that has been answered. */
+  #answeredSinceMs = -Infinity;
   #sweeping: unknown;
   #isClosed = false;
 
@@ -70,6 +85,7 @@ export class Mailer {
     this.#clock = clock;
     this.#router = router;
     this.#pauses = new Pauses(clock);
+    this.#turns = new Turns(clock);
   }
 
   get isIdle(): boolean {
@@ -107,15 +123,21 @@ export class Mailer {
     const key = `${mail.from} ${mail.to}`;
     const lane = this.#lanes.get(key);
     // Actors limit their outboxes themselves.
-    const isFull = mail.timeoutMs < Infinity && lane !== undefined &&
-      lane.waiting.length >= WAITING_MAX;
+    const isFull = mail.timeoutMs < Infinity &&
+      (lane
+        ? lane.waiting.length >= WAITING_MAX
+        : this.#turns.waitMs > mail.timeoutMs * WAIT_SHARE);
     if (this.#isClosed || isFull) {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
       return cancel;
     }
     if (lane) lane.waiting.push(waiting);
     else {
-      const lane = { waiting: [waiting], attempt: undefined };
+      const lane = {
+        waiting: [waiting],
+        turnSinceMs: undefined,
+        attempt: undefined,
+      };
       this.#lanes.set(key, lane);
       void this.#run(key, lane);
     }
@@ -153,10 +175,15 @@ export class Mailer {
     this.#sweeping = undefined;
     if (this.#isClosed) return;
     const nowMs = this.#clock.nowMs();
+    const stuckMs = Math.max(
+      this.#answeredSinceMs - OVERTAKEN_MS,
+      nowMs - TURN_MS_MAX,
+    );
     let isNeeded = false;
     for (const lane of this.#lanes.values()) {
       this.#expire(lane, nowMs);
       if (lane.attempt && lane.attempt.untilMs <= nowMs) lane.attempt.giveUp();
+      if ((lane.turnSinceMs ?? Infinity) <= stuckMs) this.#endTurn(lane);
       isNeeded ||= lane.attempt !== undefined ||
         lane.waiting.some(({ mail }) => mail.timeoutMs < Infinity);
     }
@@ -173,7 +200,15 @@ export class Mailer {
         this.#router.entryOf(to) !== undefined;
       this.#settle(waiting, isHosted ? "timeout" : "noproc");
     }
-    lane.waiting = lane.waiting.filter(({ isSettled }) => !isSettled);
+    if (lane.waiting.some(({ isSettled }) => isSettled)) {
+      lane.waiting = lane.waiting.filter(({ isSettled }) => !isSettled);
+    }
+  }
+
+  #endTurn(lane: Lane): void {
+    if (lane.turnSinceMs === undefined) return;
+    lane.turnSinceMs = undefined;
+    this.#turns.end();
   }
 
   /** Sends the messages of a lane, one batch after the other. */
@@ -181,13 +216,19 @@ export class Mailer {
     // Messages that are sent at the same time go together.
     await Promise.resolve();
     let pauseMs = 0;
-    while (!this.#isClosed) {
+    while (
+      !this.#isClosed && lane.waiting.some(({ isSettled }) => !isSettled)
+    ) {
       if (pauseMs > 0) await this.#pauses.start(pauseMs).over;
+      const turn = this.#turns.take();
+      if (turn) await turn;
       const nowMs = this.#clock.nowMs();
+      lane.turnSinceMs = nowMs;
       this.#expire(lane, nowMs);
       if (lane.waiting.length === 0) break;
       const batch = lane.waiting.slice(0, BATCH_MAX);
       const outcomes = await this.#attempt(lane, batch, nowMs + ATTEMPT_MS);
+      this.#endTurn(lane);
       if (!outcomes) {
         pauseMs = Math.min(
           Math.max(RETRY_MS, pauseMs * 2),
@@ -196,6 +237,7 @@ export class Mailer {
         continue;
       }
       pauseMs = 0;
+      this.#answeredSinceMs = Math.max(this.#answeredSinceMs, nowMs);
       batch.forEach((waiting, at) => {
         const outcome = outcomes[at]!;
         const isParked = outcome.type === "failure" &&
@@ -205,6 +247,7 @@ export class Mailer {
         else this.#settle(waiting, outcome);
       });
     }
+    this.#endTurn(lane);
     this.#lanes.delete(key);
   }
 

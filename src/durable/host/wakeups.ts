@@ -8,7 +8,7 @@ import type { Clock } from "../../ports/world.ts";
 import type { Found } from "../store/by_connections.ts";
 
 /** Actors between their wake-up and their first append. Work that runs for days takes no place. */
-const WAKING_MAX = 128;
+const WAKING_MAX = 64;
 
 /** Actors read from the store at once. */
 export const PAGE = 1_000;

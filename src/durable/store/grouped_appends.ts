@@ -13,6 +13,9 @@ export interface GroupLimits {
   readonly stateLengthMax: number;
 }
 
+/** Appends from which on a group is worth a transaction beside another one. */
+const GROUP_MIN = 16;
+
 interface Waiting {
   readonly append: Append;
   readonly done: PromiseWithResolvers<boolean>;
@@ -21,23 +24,33 @@ interface Waiting {
 /**
  * Returns a function that appends to `store`. What arrives during an append waits, and then goes into the next one
  * together. It resolves to whether the store accepted the append, and rejects if the outcome is unknown.
+ *
+ * With `appendsOverlap`, many appends make two groups, so that the node prepares one while the database writes the other.
  */
 export function groupAppends(
-  store: Pick<DurableStore, "append">,
+  store: Pick<DurableStore, "append" | "appendsOverlap">,
   limits: GroupLimits = { appendsMax: 512, stateLengthMax: 4_000_000 },
 ): (append: Append) => Promise<boolean> {
   let waiting: Waiting[] = [];
-  let isWriting = false;
+  let writing = 0, isPlanned = false;
 
-  const write = async () => {
-    isWriting = true;
-    await Promise.resolve(); // other appends of this turn join the group
-    while (waiting.length > 0) {
-      const [group, later] = split(waiting, limits);
-      waiting = later;
-      await writeGroup(store, group);
-    }
-    isWriting = false;
+  const write = (): void => {
+    isPlanned = false;
+    const mayOverlap = store.appendsOverlap &&
+      waiting.length >= GROUP_MIN * (2 - writing);
+    if (waiting.length === 0 || writing >= (mayOverlap ? 2 : 1)) return;
+    const share = mayOverlap && writing === 0 ? waiting.length >> 1 : Infinity;
+    const [group, later] = split(waiting, {
+      ...limits,
+      appendsMax: Math.min(share, limits.appendsMax),
+    });
+    waiting = later;
+    writing++;
+    void writeGroup(store, group).then(() => {
+      writing--;
+      write();
+    });
+    write();
   };
 
   return (append) => {
@@ -45,7 +58,9 @@ export function groupAppends(
     if (problem !== undefined) return Promise.reject(new DataRefused(problem));
     const done = Promise.withResolvers<boolean>();
     waiting.push({ append, done });
-    if (!isWriting) void write();
+    // Other appends of this turn join the group.
+    if (!isPlanned) void Promise.resolve().then(write);
+    isPlanned = true;
     return done.promise;
   };
 }

@@ -32,6 +32,9 @@ export const migrations: readonly string[] = [
   // trigger refuses. What the unlogged tables lose in a crash is sent or read again.
   `ALTER TABLE durable_actor ADD holder text COLLATE "C", ADD lost boolean, ADD stamp text;
   UPDATE durable_actor SET due = 1 WHERE due < 0;
+  IF (SELECT 'lz4' = ANY (enumvals) FROM pg_settings WHERE name = 'default_toast_compression') THEN
+    ALTER TABLE durable_actor ALTER state SET COMPRESSION lz4;
+  END IF;
   CREATE TABLE durable_lease (id text COLLATE "C" PRIMARY KEY, renewals bigint NOT NULL, about text NOT NULL)
     WITH (fillfactor = 30);
   CREATE TABLE durable_inbox (

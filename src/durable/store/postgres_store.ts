@@ -85,6 +85,7 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   #lastCharacter: string | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
   #earlier: number | undefined;
+  readonly appendsOverlap: boolean = true;
   /** Risky settings that `open` found. */
   openWarnings: readonly string[] = [];
 

@@ -24,6 +24,9 @@ export const INBOX_PAGE = 256;
 /** Characters from which on a state is written apart from small ones, which would wait for it. */
 const LARGE = 16_384;
 
+/** Preparing a group of large states blocks the node, so such groups are small. */
+const largeLimits = { appendsMax: 64, stateLengthMax: 1_000_000 };
+
 /** How long the inbox of an actor that can't take events is left alone, in ms. */
 const POSTPONED_MS = 30_000;
 
@@ -67,11 +70,14 @@ export class StoreAccess {
     this.#inbox = groupReads((ids) => shared.readInboxes(ids, INBOX_PAGE));
     this.#relay = groupReads((letters) => shared.relayLetters(letters));
     const writer = { append: (batch: readonly Append[]) => this.#write(batch) };
-    const asked = groupAppends(writer);
+    const fast = { ...writer, appendsOverlap: store.appendsOverlap === true };
+    const asked = groupAppends(fast);
     // A store without coordination may rely on getting one append at a time.
-    this.#lanes = this.#adapter
-      ? { asked, own: asked, large: asked }
-      : { asked, own: groupAppends(writer), large: groupAppends(writer) };
+    this.#lanes = this.#adapter ? { asked, own: asked, large: asked } : {
+      asked,
+      own: groupAppends(fast),
+      large: groupAppends(writer, largeLimits),
+    };
   }
 
   /** Whether the store has leases, inboxes and receipts. */
