@@ -48,6 +48,11 @@ export async function modulePage(
 ): Promise<string> {
   const { nodes } = JSON.parse(await deno(["doc", "--json", source]));
   const [{ module_doc, symbols }] = Object.values(nodes) as [Documentation];
+  // A module may export a declaration under another name.
+  const renamed = Deno.readTextFileSync(new URL(source, root)).matchAll(
+    /(?<=^export (?:type )?\{[^}]*)(\w+) as (\w+)/gm,
+  );
+  const originals = new Map([...renamed].map(([, from, to]) => [to, from]));
   const sections = [
     ["Functions and values", ["function", "variable"]],
     ["Classes", ["class"]],
@@ -62,7 +67,10 @@ export async function modulePage(
           (kinds as readonly string[]).includes(first!.kind)
         )
         .sort((a, b) => a.name.localeCompare(b.name));
-      return own.length === 0 ? [] : [`## ${heading}`, ...own.map(section)];
+      return own.length === 0 ? [] : [
+        `## ${heading}`,
+        ...own.map((each) => section(each, originals.get(each.name))),
+      ];
     }),
   ].join("\n\n");
   return await deno(["fmt", "--ext=md", "-"], text);
@@ -86,11 +94,17 @@ async function deno(args: readonly string[], input = ""): Promise<string> {
   return new TextDecoder().decode(stdout);
 }
 
-function section({ name, declarations }: Export): string {
+function section(
+  { name, declarations }: Export,
+  original: string = name,
+): string {
   const [{ location, jsDoc = {} }] = declarations as [
     Export["declarations"][number],
   ];
-  const code = declarationsOf(location.filename).get(name);
+  const code = declarationsOf(location.filename).get(original)?.replace(
+    original,
+    name,
+  );
   if (code === undefined) {
     throw new Error(`${name} is not declared by its name`);
   }
@@ -104,6 +118,7 @@ function prose({ doc = "", tags = [] }: Comment): string {
   const others = tags.map(({ kind, tsType, doc = "" }) => {
     if (kind === "example") return doc;
     if (kind === "return") return `**Returns:** ${doc}`;
+    if (kind === "deprecated") return `**Deprecated.** ${doc}`;
     if (kind !== "throws") return "";
     return `**Throws${tsType ? ` \`${tsType.repr}\`` : ""}:** ${doc}`;
   });
