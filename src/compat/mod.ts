@@ -3,14 +3,17 @@
  *
  * @module
  */
+import { connectOverlay as connect } from "../../mod.ts";
 import { DistributionError } from "../api/distribution.ts";
 import type { Actors } from "../api/erlang.ts";
 import type { Events } from "../api/events.ts";
 import type * as current from "../api/node.ts";
+import type { OverlayClient } from "../api/overlay_client.ts";
 import type { OverlayNotification } from "../api/overlay_events.ts";
 import { warnings } from "../api/warnings.ts";
 import { runNode } from "../node.ts";
 import { realWorld } from "../ports/real_world.ts";
+import type { OverlayClientSettings } from "../protocol/overlay/client_settings.ts";
 import type { NodeSettings } from "../protocol/settings/node.ts";
 import {
   type EarlierEvent,
@@ -70,7 +73,24 @@ export async function startNode(
       : warnings(completeWorld(world), { warnings: false, ...settings }),
     ...(signal && { signal }),
   });
+  skipPastEvents(node.events);
   return earlierNode(node);
+}
+
+/** Joins an overlay from a process that runs no node. Its `events` begin after it has connected. */
+export async function connectOverlay(
+  settings: OverlayClientSettings,
+  world?: PartialWorld,
+): Promise<OverlayClient> {
+  const client = await connect(settings, world);
+  skipPastEvents(client.events);
+  return client;
+}
+
+/** Only the first subscriber gets the events of the start. */
+function skipPastEvents(events: Events<unknown>): void {
+  const unsubscribe = events.subscribe(() => {});
+  unsubscribe();
 }
 
 const distributionDefaults = { connect_all: false };

@@ -15,7 +15,13 @@ import { levelOf } from "../../src/cli/log/log.ts";
 import { currentPath } from "../../src/compat/paths.ts";
 import { scxmlOf } from "../../src/compat/scxml.ts";
 import { chartOf } from "../../src/inspector/chart/chart.ts";
-import { replyOf, requestTerm } from "../../src/inspector/node/request.ts";
+import { RemoteSource } from "../../src/inspector/node/remote_source.ts";
+import {
+  replyOf,
+  replyTerm,
+  requestOf,
+  requestTerm,
+} from "../../src/inspector/node/request.ts";
 import { everythingMachine } from "../inspector/chart/everything.ts";
 import { freePort } from "../support/free_port.ts";
 import { fileOf, firstRelease } from "./releases.ts";
@@ -255,9 +261,12 @@ Deno.test("with compat, a node starts although its HTTP port is taken", async ()
     rookery.startNode(settings),
     rookery.HttpError,
   );
-  await using waiting = await compat.startNode(settings);
-  await waiting.stop();
-  const events = await Array.fromAsync(waiting.events);
+  const events: compat.NodeEvent[] = [];
+  await using _waiting = await compat.startNode(
+    settings,
+    undefined,
+    (event) => events.push(event),
+  );
   assert.partialDeepStrictEqual(events, [{
     type: "http_refused",
     reason: "address_in_use",
@@ -404,4 +413,34 @@ Deno.test("a chart's SCXML is what the first release wrote", async () => {
       scxmlOf(chartOf(lamp)!),
     );
   }
+});
+
+Deno.test("with compat, events begin when the program subscribes", async () => {
+  await using nodes = await pair();
+  const types = Array.fromAsync(nodes.old.events, ({ type }) => type);
+  await nodes.old.stop();
+  assert.deepEqual((await types).filter((type) => /^node_st/.test(type)), [
+    "node_stopped",
+  ]);
+});
+
+Deno.test("a selection reaches the inspector of an earlier node", async () => {
+  const wished = Promise.withResolvers<unknown>();
+  const source = new RemoteSource({
+    node: "old@host",
+    call(term) {
+      const request = requestOf(term);
+      assert("what" in request);
+      if (request.what === "wish") wished.resolve(request.args["wish"]);
+      return Promise.resolve(
+        replyTerm(
+          request.what === "configure"
+            ? { type: "error", code: "malformed", why: "unknown" }
+            : { type: "ok", value: { viewer: "1" } },
+        ),
+      );
+    },
+  });
+  (await source.open()).configure({ selected: "x:1" });
+  assert.deepEqual(await wished.promise, { log: false, selected: "x:1" });
 });

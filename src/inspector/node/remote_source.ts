@@ -88,7 +88,8 @@ export class RemoteSource implements InspectorSource {
     const reply = replyOf(await call(requestTerm(request)));
     if (!reply) throw new Error(`${node} has an incompatible inspector`);
     if (reply.type === "error" && reply.code !== "gone") {
-      throw new Error(`${node} refused the inspector: ${reply.why}`);
+      const error = new Error(`${node} refused the inspector: ${reply.why}`);
+      throw Object.assign(error, { refusal: reply.code });
     }
     return reply;
   }
@@ -170,9 +171,9 @@ class RemoteViewing implements Viewing {
     unknown?: () => void,
   ): void {
     const viewer = this.#viewer;
-    this.#ask({ what, args: { viewer, ...args } }).then((reply) => {
-      if (reply.type === "error" && reply.code === "malformed") unknown?.();
-    }, () => {});
+    this.#ask({ what, args: { viewer, ...args } }).catch((error) => {
+      if (error?.refusal === "malformed") unknown?.();
+    });
   }
 }
 
