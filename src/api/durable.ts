@@ -19,6 +19,7 @@ import type {
   StandardSchema,
 } from "./actors.ts";
 import type { ErlangShapes } from "./erlang_shapes.ts";
+import type { WorkPolicies } from "./durable_work.ts";
 
 /** How to ask a durable actor. The default of `timeoutMs` is 10,000. */
 export interface DurableAskOptions extends AskOptions {
@@ -116,6 +117,8 @@ export interface HostOptions<
   readonly deleteDoneAfterMs?: number;
   /** Only `create` creates actors. Other calls for a key without an actor fail with the code `noproc`. */
   readonly requireCreate?: boolean;
+  /** Attempts, timeouts and limits for work, by its name in `setup({ actors })`. */
+  readonly work?: WorkPolicies<Machine>;
 }
 
 /** Options for `host`; `input` or `requireCreate` is required if the machine's input is. */

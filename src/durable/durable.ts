@@ -158,7 +158,7 @@ export class NodeDurable {
     machine: AnyStateMachine,
     options: HostOptions & Pick<HostedType, "input"> = {},
   ): void {
-    const type = hostedType(name, machine, options);
+    const type = hostedType(name, machine, options, this.#store?.store);
     if (!this.#replica) {
       throw new TypeError(
         "Cannot host durable actors without a store. Pass one to startNode: { durable: { store } }",

@@ -34,3 +34,5 @@ export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
 export type * from "../ports/store.ts";
 export type * from "../ports/coordination.ts";
 export type { StoreNotification } from "../api/durable_events.ts";
+export type * from "../ports/queues.ts";
+export type * from "../api/durable_work.ts";

@@ -4,6 +4,7 @@
  * @module
  */
 import type { StoreNotification } from "../api/durable_events.ts";
+import type { WorkQueues } from "../ports/queues.ts";
 import type { DurableStore } from "../ports/store.ts";
 import { Lease, RENEW_MS } from "./client/lease.ts";
 import type { Links } from "./client/links.ts";
@@ -19,6 +20,7 @@ import type { HostedType } from "./machine/hosted_type.ts";
 import type { Batch, Outcome } from "./record/message.ts";
 import { storeReason, type Use } from "./store/health.ts";
 import { StoreAccess } from "./store/store_access.ts";
+import { Dispatcher } from "./work/dispatcher.ts";
 
 /** Times between two rounds of an idle node, in ms. */
 const POLL_MS = 300, SCAN_MS = 1_000, CLEAN_MS = 60_000;
@@ -52,10 +54,11 @@ export class Replica implements Local {
   readonly relay: Relay;
   readonly host: DurableHost;
   readonly duties: Readonly<
-    Record<"lease" | "poller" | "scanner" | "cleaner", Duty>
+    Record<"lease" | "poller" | "scanner" | "cleaner" | "dispatcher", Duty>
   >;
   readonly #parts: ReplicaParts;
   readonly #watchers: Watchers;
+  readonly #dispatcher: Dispatcher;
   readonly #closed = new AbortController();
   #isOpen = false;
 
@@ -83,6 +86,7 @@ export class Replica implements Local {
     );
     const renew = (): void => this.duties.lease.wake();
     const expect = (): void => poller.expect();
+    const dispatch = (): void => this.duties.dispatcher.wake();
     const lease = this.lease = new Lease({
       process,
       clock,
@@ -95,6 +99,7 @@ export class Replica implements Local {
           [name, { version }],
         ) => [name, version]),
         isTaking: this.host.isTaking,
+        limited: this.#dispatcher.limited,
       }),
       lost: () => {
         this.host.abandon();
@@ -117,6 +122,7 @@ export class Replica implements Local {
       links,
       router,
       renew,
+      dispatch,
       rescan: () => this.duties.scanner.wake(),
       expect,
     });
@@ -129,6 +135,13 @@ export class Replica implements Local {
       host,
       hurry: () => this.duties.poller.wake(),
       failed: (error) => this.#warn("Cannot answer another process", error),
+    });
+    this.#dispatcher = new Dispatcher({
+      clock,
+      store: store as WorkQueues,
+      lease,
+      host,
+      hurry: dispatch,
     });
     const pollMs = access.isCoordinated ? POLL_MS : RELOAD_MS;
     this.duties = {
@@ -148,6 +161,10 @@ export class Replica implements Local {
         READ_MS_MAX,
         () => host.scan(this.#pace(SCAN_MS)),
       ),
+      dispatcher: this.#chore(
+        "Cannot start work that waits for a limit",
+        () => this.#dispatcher.dispatch(this.#pace(POLL_MS)),
+      ),
       cleaner: new Duty({
         clock,
         retryMs: CLEAN_MS,
@@ -162,6 +179,9 @@ export class Replica implements Local {
 
   add(name: string, type: HostedType): void {
     this.host.add(name, type);
+    if (this.access.isCoordinated && this.#parts.store.findQueues) {
+      this.#dispatcher.add(name, type.work);
+    }
     this.#offer();
     this.duties.cleaner.wake();
   }
@@ -233,6 +253,22 @@ export class Replica implements Local {
     });
   }
 
+  /** A duty whose failure leaves the rest of the store usable. */
+  #chore(what: string, work: () => Promise<number>): Duty {
+    let isFailing = false;
+    return new Duty({
+      clock: this.#parts.services.clock,
+      retryMs: RENEW_MS,
+      limitMs: READ_MS_MAX,
+      work: () => this.#isActive ? work() : Promise.resolve(ALONE_MS),
+      succeeded: () => void (isFailing = false),
+      failed: (error) => {
+        if (!isFailing) this.#warn(what, error);
+        isFailing = !this.access.health.isFailing;
+      },
+    });
+  }
+
   async #renew(): Promise<number> {
     const { open, store, publish } = this.#parts;
     if (this.#closed.signal.aborted) return ALONE_MS;
@@ -286,6 +322,7 @@ export class Replica implements Local {
     this.#parts.mailer.retryNow();
     this.duties.scanner.wake();
     this.duties.poller.wake();
+    this.duties.dispatcher.wake();
   }
 
   #warn(what: string, error: unknown): void {

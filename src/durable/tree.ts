@@ -6,6 +6,7 @@
  *     ├── lease    renews this process's lease, and revokes those that have run out
  *     ├── poller   fetches messages and changes
  *     ├── scanner  wakes actors that are due
+ *     ├── dispatcher  starts work that waits for limits
  *     └── cleaner  deletes old actors and receipts
  *
  * @module

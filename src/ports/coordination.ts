@@ -7,6 +7,8 @@
  * @module
  */
 
+import type { Ticket } from "./queues.ts";
+
 /** The row of a process. Others revoke it if `renewals` stops growing. */
 export interface StoredLease {
   /** New at each start, and after each revocation. */
@@ -49,7 +51,16 @@ export interface Commit {
   readonly receipts?: readonly Receipt[] | undefined;
   /** Removes the receipts that never expire, except so many with the highest `n`, and those that tie with them. */
   readonly receiptsKept?: number | undefined;
+  /** Tickets to add or replace. Deleting the actor removes all. */
+  readonly tickets?: readonly Ticket[] | undefined;
+  /** Effect ids of the tickets to remove. */
+  readonly ticketsEnded?: readonly string[] | undefined;
+  /** Replaces its entries in the index of fields, which also get the status and value of the append. */
+  readonly terms?: Terms | undefined;
 }
+
+/** The values of an actor's declared fields as short texts, by the names of the fields. */
+export type Terms = Readonly<Record<string, string>>;
 
 /** A text for an actor or a process. */
 export interface Letter {

@@ -6,7 +6,14 @@
  *
  * @module
  */
-import type { Commit, Coordination, Head } from "./coordination.ts";
+import type {
+  Commit,
+  Coordination,
+  Head,
+  Letter,
+  Terms,
+} from "./coordination.ts";
+import type { WorkQueues } from "./queues.ts";
 
 /** The latest state of a durable actor. */
 export interface StoredActor {
@@ -69,8 +76,43 @@ export interface Listed extends Omit<StoredActor, "state" | "head"> {
   readonly changedAtMs: number;
 }
 
+/** Conditions that only a store with {@link Searches} gets. */
+export interface Filter {
+  /** Exactly one of these state values. */
+  readonly values?: readonly string[];
+  /** All of these. The store searches by the first one. */
+  readonly terms?: Terms;
+}
+
+/** The methods of a store for lists by state and by declared fields. */
+export interface Searches {
+  /** The state values that the actors of a type have. */
+  findValues(type: string): Promise<readonly string[]>;
+  countMatches(
+    type: string,
+    filter: Filter & Pick<ListQuery, "status">,
+  ): Promise<number>;
+  /**
+   * Looks at the next `limit` rows of a type, and returns the actors without a term for one of the fields. `last` is for the
+   * next call, and missing at the end.
+   */
+  findUnindexed(
+    type: string,
+    fields: readonly string[],
+    page: { readonly after: string; readonly limit: number },
+  ): Promise<
+    { readonly ids: readonly string[]; readonly last: string | undefined }
+  >;
+}
+
+/** Runs a statement whose parameters are `$1`, `$2` and so on. */
+export type RunStatement = (
+  text: string,
+  values: string[],
+) => PromiseLike<unknown>;
+
 /** Which actors to list, ordered by id. Deleted ones are left out. */
-export interface ListQuery {
+export interface ListQuery extends Filter {
   readonly type?: string;
   /** Beginning of the key. */
   readonly keyPrefix?: string;
@@ -93,9 +135,14 @@ export const historyDefault = 100;
 
 /**
  * Keeps durable actors. A method that rejects may have done its work. A store has all methods of {@link Coordination} or
- * none.
+ * none, and so with {@link WorkQueues} and {@link Searches}, which build on it.
  */
-export interface DurableStore extends AsyncDisposable, Partial<Coordination> {
+export interface DurableStore
+  extends
+    AsyncDisposable,
+    Partial<Coordination>,
+    Partial<WorkQueues>,
+    Partial<Searches> {
   /** Creates or updates its tables. Called once, before everything else. */
   open(): Promise<void>;
   /** Whether two appends at once are faster than one after the other. */
@@ -106,6 +153,10 @@ export interface DurableStore extends AsyncDisposable, Partial<Coordination> {
   sealText?(text: string): string | Promise<string>;
   /** Undoes `sealText`. */
   unsealText?(text: string): string | Promise<string>;
+  /** Adds an event to the inbox of an actor. */
+  addLetter?(letter: Letter): Promise<void>;
+  /** The same within a transaction of the program. */
+  addLetterWithin?(letter: Letter, run: RunStatement): Promise<void>;
   load(id: string): Promise<StoredActor | undefined>;
   /** Returns whether each append was accepted. Contains each actor at most once. */
   append(batch: readonly Append[]): Promise<readonly boolean[]>;

@@ -11,7 +11,7 @@ import type {
 } from "../../src/ports/coordination.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 
-type Store = DurableStore & Coordination;
+type Store = Required<DurableStore> & Coordination;
 
 function write(
   id: string,
@@ -211,6 +211,116 @@ export const coordinationTests: Record<
     await one.append([write("job/4", 0)]);
     const second = await poll(other, { cursor: first.cursor });
     assert.deepEqual([second.relayed, second.changed], [[], ["job/4"]]);
+  },
+
+  async "of two writers of a ledger, one wins"(one, other) {
+    for (const version of [0, 1]) {
+      const won = await Promise.all(
+        [one, other].map((store, at) =>
+          store.writeLedger("job/run", version, `${at}`)
+        ),
+      );
+      assert.deepEqual(won.toSorted(), [false, true]);
+      assert.deepEqual(await one.readLedger("job/run"), {
+        version: version + 1,
+        text: `${won.indexOf(true)}`,
+      });
+    }
+  },
+
+  async "tickets wait in order, and run only under a valid lease"(one, other) {
+    const queue = "job/run", page = { queue, nowMs: 100, limit: 2 };
+    const ticket = (
+      work: string,
+      key: string,
+      order: number,
+      lease: string | null = null,
+    ) => ({ work, queue, key, order: 2e15 + order, lease });
+    const first = async () =>
+      (await other.findTickets(page, ['"x"', "1"])).map(({ work, holder }) =>
+        `${work} ${holder}`
+      );
+    await one.append([
+      write("job/1", 0, {
+        tickets: [ticket("d", '"x"', 4), ticket("b", '"x"', 2)],
+      }),
+      write("job/2", 0, {
+        claims: true,
+        tickets: [ticket("a", '"x"', 1), ticket("c", "1", 3)],
+      }),
+      write("job/3", 7, { tickets: [ticket("rejected", "1", 0)] }),
+    ]);
+    assert.deepEqual(await other.findQueues(), [queue]);
+    assert.deepEqual(await first(), ["a a", "b null", "c a"]);
+    await one.postponeTicket("job/2", "c", 101);
+    assert.deepEqual(await other.findWaitingKeys({ ...page, limit: 1 }, ""), [{
+      key: '"x"',
+      order: 2e15 + 1,
+    }]);
+    assert.deepEqual(await other.findWaitingKeys(page, '"x"'), [{
+      key: "1",
+      order: null,
+    }]);
+    await one.append([
+      write("job/2", 1, {
+        claims: true,
+        tickets: [ticket("a", '"x"', 1, "a")],
+        ticketsEnded: ["c"],
+      }),
+    ]);
+    assert.deepEqual(await first(), ["b null", "d null"]);
+    assert.deepEqual([...(await other.readQueue(queue, 0)).running], [[
+      '"x"',
+      1,
+    ]]);
+    await other.endLease("a", 0);
+    const { running, leases, hasWaiting, nowMs } = await other.readQueue(
+      queue,
+      Date.now(),
+    );
+    assert.deepEqual([running.size, leases, hasWaiting], [0, ["b"], true]);
+    assert.ok(Math.abs(nowMs - Date.now()) < 600_000);
+    await one.append([write("job/1", 1, undefined, { status: "deleted" })]);
+    assert.equal((await other.readQueue(queue, 0)).hasWaiting, false);
+  },
+
+  async "terms are written with the state, and serve lists and counts"(
+    one,
+    other,
+  ) {
+    const boss = "' OR ? $1 durable_x --";
+    await one.append([
+      write("job/1", 0, { terms: { boss, team: "a" } }, {
+        value: "paid",
+        status: "done",
+      }),
+      write("job/2", 0, { terms: { boss, team: "b" } }),
+      write("job/3", 0, { terms: { boss: "other" } }),
+      write("job/4", 0, {}),
+      write("job/5", 7, { terms: { boss } }),
+      write("jobs/6", 0, { terms: { boss } }),
+    ]);
+    const found = async (filter: Parameters<Store["countMatches"]>[1]) => {
+      const rows = await other.list({ type: "job", limit: 9, ...filter });
+      assert.equal(await other.countMatches("job", filter), rows.length);
+      return rows.map(({ id }) => id.slice(4)).join("");
+    };
+    assert.equal(await found({ terms: { boss } }), "12");
+    assert.equal(await found({ terms: { boss, team: "b" } }), "2");
+    assert.equal(await found({ terms: { boss }, status: "done" }), "1");
+    assert.equal(await found({ terms: { boss }, values: ["open"] }), "2");
+    assert.equal(await found({ values: [] }), "");
+    assert.deepEqual((await other.findValues("job")).toSorted(), [
+      "open",
+      "paid",
+    ]);
+    await one.append([write("job/2", 1, { terms: { team: "b" } })]);
+    await one.append([write("job/1", 1, undefined, { status: "deleted" })]);
+    assert.equal(await found({ terms: { boss } }), "");
+    assert.deepEqual(
+      await other.findUnindexed("job", ["boss"], { after: "", limit: 9 }),
+      { ids: ["job/2", "job/4"], last: undefined },
+    );
   },
 
   async "receipts are trimmed, expire, and lose their answers with the actor"(

@@ -6,6 +6,7 @@
 import { type AnyActors, type Node, type NodeEvent, startNode } from "rookery";
 import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
+import { mortalStore } from "./world.ts";
 
 export class Replicas<Actors extends object = AnyActors>
   implements AsyncDisposable {
@@ -14,21 +15,38 @@ export class Replicas<Actors extends object = AnyActors>
   readonly events: NodeEvent[] = [];
   readonly #nodes: Node<Actors>[] = [];
 
+  readonly #killed = new Set<number>();
+
   /** The first one has the address 10.0.0.1. */
   async start(store: DurableStore = this.store): Promise<Node<Actors>> {
+    const at = this.#nodes.length;
     const node = await this.sim.settle(startNode<Actors>(
       {
         topologies: {},
-        durable: { store },
+        durable: { store: mortalStore(store, () => !this.#killed.has(at)) },
       },
-      this.sim.host(`10.0.0.${this.#nodes.length + 1}`),
+      this.sim.host(`10.0.0.${at + 1}`),
     ));
     this.#nodes.push(node);
     node.events.subscribe((event) => this.events.push(event));
     return node;
   }
 
+  kill(node: Node<Actors>): void {
+    const at = this.#nodes.indexOf(node);
+    this.#killed.add(at);
+    this.sim.network.host(`10.0.0.${at + 1}`).kill();
+  }
+
+  /** The events of a type, as JSON. */
+  reported(type: NodeEvent["type"]): readonly string[] {
+    return this.events.filter((event) => event.type === type).map((event) =>
+      JSON.stringify(event)
+    );
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
-    await this.sim.settle(Promise.all(this.#nodes.map((node) => node.stop())));
+    const alive = this.#nodes.filter((_, at) => !this.#killed.has(at));
+    await this.sim.settle(Promise.all(alive.map((node) => node.stop())));
   }
 }

@@ -13,6 +13,8 @@ import { type Batch, type Outcome, TryAgain } from "../record/message.ts";
 import { failure } from "../record/replies.ts";
 import { DataRefused } from "../store/append_rows.ts";
 import { type Committed, INBOX_PAGE } from "../store/store_access.ts";
+import { Permits } from "../work/permits.ts";
+import { limitTime } from "../work/policy.ts";
 import type { ActivationHost, Problem } from "./activation_host.ts";
 import { ActorRow, type RowUser } from "./actor_row.ts";
 import { Claim } from "./claim.ts";
@@ -60,6 +62,7 @@ export class Activation implements RowUser {
   readonly #claim: Claim;
   readonly #outbox: Outbox;
   #actor!: LoadedActor;
+  #permits: Permits | undefined;
   #running = new Map<string, Run>();
   /** The items of the current turn. */
   #taken: readonly Item[] = [];
@@ -130,6 +133,19 @@ export class Activation implements RowUser {
     return this.#row.failure
       ? undefined
       : (this.#turned ??= Promise.withResolvers()).promise;
+  }
+
+  /** Resolves once it is loaded, and keeps it in memory for a moment. */
+  prepare(): Promise<void> | undefined {
+    this.#credit = 2;
+    return this.#resting ? undefined : this.wake(false);
+  }
+
+  /** Lets work start that waits for a limit. Resolves to whether it has. */
+  permit(work: string, lease: string): Promise<boolean> {
+    if (this.#row.failure) return Promise.reject(this.#row.failure);
+    void this.wake(false);
+    return (this.#permits ??= new Permits()).add(work, lease);
   }
 
   /** Whether it continues by itself at this time. */
@@ -215,7 +231,8 @@ export class Activation implements RowUser {
 
   get #hasWork(): boolean {
     return !this.#queue.isEmpty || this.#hasMail || this.#isDoubted ||
-      this.#actor.isChanged || this.#isPast(this.#dueAtMs);
+      this.#permits?.isEmpty === false || this.#actor.isChanged ||
+      this.#isPast(this.#dueAtMs);
   }
 
   get #isNeeded(): boolean {
@@ -353,7 +370,13 @@ export class Activation implements RowUser {
   #next(items: readonly Item[]): Committed | undefined {
     const actor = this.#actor;
     const consumed = consumedBy(items);
+    const isPermitted = this.#permits?.apply(
+      actor.tickets,
+      this.#host.mayClaim ? this.#host.lease : undefined,
+    );
     const claims = this.#claim.decide(actor);
+    if (!claims) actor.tickets?.withdraw();
+    else if (isPermitted) actor.isChanged = true;
     if (!actor.isChanged && !consumed) return undefined;
     const { append, messages } = actor.toAppend();
     const { lease, stamp } = this.#host;
@@ -367,7 +390,7 @@ export class Activation implements RowUser {
       ...messages,
     };
     const resumeAtMs = actor.books.recoveries?.resumeAtMs ?? 0;
-    const isDelayed = !claims && resumeAtMs > 0;
+    const isDelayed = !claims && resumeAtMs > 0 && actor.isBusy;
     return {
       ...append,
       commit,
@@ -394,6 +417,12 @@ export class Activation implements RowUser {
     this.#claim.set(this.#row.holder);
     this.#actor.accepted();
     if (problem) report(this.#id, problem);
+    for (const setback of this.#actor.setbacks.splice(0)) {
+      report(this.#id, setback);
+    }
+    const { tickets, ticketsEnded } = next.commit;
+    const movesQueue = tickets || ticketsEnded ||
+      next.status === "deleted" && this.#actor.tickets;
     if (this.#verdict) {
       report(this.#id, { type: "parked", error: this.#verdict });
     }
@@ -406,6 +435,7 @@ export class Activation implements RowUser {
     this.#release();
     if (next.commit.sent) sent(next.commit.sent);
     watchers.stored(this.#id, this.#row.seq, () => this.#actor.observed());
+    if (movesQueue) this.#host.dispatch();
     this.#answer();
   }
 
@@ -443,6 +473,7 @@ export class Activation implements RowUser {
   }
 
   #answer(): void {
+    this.#permits?.settle(this.#running);
     for (const item of this.#taken) {
       if (isAsked(item)) item.batch.settle(item.at, item.slot!.outcome);
       else if (
@@ -488,6 +519,9 @@ export class Activation implements RowUser {
       sharesStore: host.access.isCoordinated ? host.sharesStore : undefined,
       wallMs: () => host.clock.wallMs(),
       durableIdOf: host.durableIdOf,
+      nextOrder: host.nextOrder,
+      starting: (run, name) =>
+        limitTime(run, name, host.typeOf(this.#id).work, host.clock),
       input: (input) => {
         if (running !== this.#running) return true;
         if (!this.hasEnded) this.#add({ input });
@@ -496,7 +530,8 @@ export class Activation implements RowUser {
       running,
     }, stored);
     this.#row.recall(this.#actor.books);
-    const isBlamed = stored?.head.isLost && this.#actor.isWorking;
+    const isBlamed = stored?.head.isLost &&
+      (this.#actor.isWorking || this.#actor.tickets?.wasInterrupted);
     this.#verdict = isBlamed ? this.#claim.blame(this.#actor) : undefined;
     // The end of a lease makes all of its actors due, also those that have nothing left to do.
     if (stored?.dueAtMs === 0 && !this.#actor.isBusy) {
@@ -530,6 +565,7 @@ export class Activation implements RowUser {
     this.hasEnded = true;
     this.#stopWork();
     this.#outbox.cancel();
+    this.#permits?.fail(error ?? new TryAgain("The actor has left the memory"));
     this.#claim.set(undefined);
     if (error !== undefined) void this.#host.watchers.check(this.#id);
     for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {

@@ -47,6 +47,10 @@ export interface ActivationHost extends NodeServices {
   typeOf(id: string): HostedType;
   /** Whether the actors of a type are known to be in the same store. */
   sharesStore(type: string): boolean;
+  /** The time in microseconds since the Unix epoch. It grows with each call. */
+  nextOrder(): number;
+  /** Work has begun to wait for a limit, or has left a place. */
+  dispatch(): void;
   /** These events are in their inboxes now. */
   sent(letters: readonly Letter[]): void;
 }
@@ -77,6 +81,9 @@ export interface LoadedActorHost {
   input(input: Input): boolean;
   /** The id of a durable actor, if `target` is a reference to one. */
   durableIdOf(target: object): string | undefined;
+  nextOrder?(): number;
+  /** Gets each run of the work with this name before it starts. */
+  starting?(run: Run, name: string): void;
   /** Running effects, by id. */
   readonly running: Map<string, Run>;
 }

@@ -109,7 +109,7 @@ export class Claim {
   /** Returns whether the next append claims the actor. Marks it as changed if that needs one. */
   decide(actor: LoadedActor): boolean {
     const { books } = actor;
-    if (!actor.isBusy) this.forgive(actor);
+    if (!actor.isBusy && !books.tickets) this.forgive(actor);
     const claims = actor.isBusy && !this.isLeaving &&
       (this.isHeld || this.#admit(actor));
     if (claims !== this.isHeld) actor.isChanged = true;

@@ -23,7 +23,11 @@ import { Agenda, type Setback } from "../machine/agenda.ts";
 import type { Changes } from "../machine/machine_changes.ts";
 import { machineText } from "../machine/machine_text.ts";
 import { tombstoneOf, withoutAnswers } from "../record/deletion.ts";
-import { HeldActor, type HeldActorHost } from "../machine/held_actor.ts";
+import {
+  HeldActor,
+  type HeldActorHost,
+  type MayStart,
+} from "../machine/held_actor.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
 import { stateText } from "../machine/machine_nodes.ts";
 import {
@@ -60,11 +64,12 @@ import { moveOut } from "../record/receipts.ts";
 import type { Commit } from "../../ports/coordination.ts";
 import type { Append, Step, StoredActor } from "../../ports/store.ts";
 import { changed, fitState } from "../machine/stored_fit.ts";
+import { Tickets } from "../work/tickets.ts";
 
 /** A new state, and the rows that are written with it. */
 export interface Written {
   readonly append: Append;
-  readonly messages?: Pick<Commit, "sent" | "receipts" | "receiptsKept">;
+  readonly messages?: Omit<Commit, "lease" | "stamp" | "claims">;
 }
 
 interface Started {
@@ -96,6 +101,10 @@ export class LoadedActor {
   #former: Bookkeeping | undefined;
   readonly #outgoings: Outgoings;
   readonly #steps: Step[] = [];
+  /** Only if its type has policies, or had limits. */
+  readonly tickets: Tickets | undefined;
+  /** What to report once the state is stored. */
+  readonly setbacks: Setback[] = [];
   /** Whether there is something to store. */
   isChanged = false;
 
@@ -145,6 +154,11 @@ export class LoadedActor {
       },
     };
     const record = stored && decodeRecord(stored.state, references);
+    const tickets = record?.bookkeeping.tickets;
+    if (type.work || tickets) {
+      this.tickets = new Tickets(partsOf(id)[0], type.work, host, tickets);
+      this.isChanged = this.tickets.wasInterrupted;
+    }
     if (record?.machine) {
       this.#books = record.bookkeeping;
       const { state, ...changes } = fitState(
@@ -157,7 +171,7 @@ export class LoadedActor {
       const held = new HeldActor(id, machine, heldHost, state);
       const agenda = new Agenda(
         held,
-        host,
+        this.#agendaHost(),
         state.failures,
         this.#books.failures,
       );
@@ -183,12 +197,27 @@ export class LoadedActor {
       input,
       lastNumber: this.#formerNumber,
     });
-    const agenda = new Agenda(held, this.#host, undefined, undefined);
+    const agenda = new Agenda(held, this.#agendaHost(), undefined, undefined);
     this.#machine = { held, agenda };
     this.#record({ type: "xstate.init" });
     this.#former = former;
     this.isChanged = isChanged;
     return this.#machine;
+  }
+
+  #agendaHost(): ConstructorParameters<typeof Agenda>[1] {
+    const { references, stateBytesMax, wallMs, running, random } = this.#host;
+    const admits = (id: string, name: string): boolean =>
+      this.tickets?.admits(id, name) ?? true;
+    return {
+      references,
+      stateBytesMax,
+      wallMs,
+      running,
+      random,
+      admits,
+      policies: this.#type.work,
+    };
   }
 
   #started(): Started {
@@ -279,6 +308,8 @@ export class LoadedActor {
   receiveInput(input: Input): void {
     if (!this.#machine) return;
     this.isChanged = true;
+    const setback = this.#agenda.attemptAgain(input);
+    if (setback) return void this.setbacks.push(setback);
     if (!this.#held.deliver(input)) return;
     this.#record(input.event);
     if (input.run) this.#agenda.succeeded(input.run);
@@ -477,7 +508,13 @@ export class LoadedActor {
     }
     const machine = this.#machineText();
     this.#books.emitted &&= trimmed(this.#books.emitted, this.#host.wallMs());
-    const { status, value } = this.#held.snapshot as AnyMachineSnapshot;
+    const { status, value, context } = this.#held
+      .snapshot as AnyMachineSnapshot;
+    const tickets = this.tickets?.write(
+      this.#books,
+      this.#agenda.ready,
+      context,
+    );
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
     const { isParked } = this;
     const receipts = sharesStore &&
@@ -497,7 +534,10 @@ export class LoadedActor {
       value: stateText(value),
       steps: this.#steps.splice(0),
     };
-    return { append, messages: { sent: this.#outgoings.take(), ...receipts } };
+    return {
+      append,
+      messages: { sent: this.#outgoings.take(), ...receipts, ...tickets },
+    };
   }
 
   /**
@@ -508,8 +548,8 @@ export class LoadedActor {
     this.#onError = onError;
     if (!this.exists || this.#isBehind) return;
     const starts = startsWork && !this.#agenda.isParked;
-    const mayStart = (id: string): boolean =>
-      starts && this.#agenda.mayStart(id);
+    const mayStart: MayStart = (id, work) =>
+      starts && this.#agenda.mayStart(id, work);
     this.#held.release(mayStart);
     this.#held.resume(mayStart);
   }

@@ -97,7 +97,7 @@ export function moveOut(
 }
 
 /** Ids may be longer than an index allows, and contain what a database refuses. */
-function digest(text: string): string {
+export function digest(text: string): string {
   return createHash("sha256").update(JSON.stringify(text)).digest("hex").slice(
     0,
     32,

@@ -70,6 +70,31 @@ export interface Bookkeeping {
   /** Types to whose inboxes it has sent. It goes on doing that, so that its events keep their order. */
   inboxTypes?: readonly string[];
   recoveries?: Recoveries;
+  /** Work that waits for a limit or runs under one, by effect id. */
+  tickets?: Readonly<Record<string, StoredTicket>>;
+  schedules?: readonly StoredSchedule[];
+  /** A digest of what the index of fields has about it. */
+  indexed?: string;
+}
+
+export interface StoredTicket {
+  /** The name of the work. */
+  readonly name: string;
+  /** As `termOf` writes it; `null` without a key. */
+  readonly key: string;
+  /** When it began to wait, in microseconds since the Unix epoch. */
+  readonly order: number;
+  /** Only while it runs. */
+  readonly lease?: string;
+}
+
+export interface StoredSchedule {
+  readonly name: string;
+  readonly cron: string;
+  readonly zone: string;
+  /** Text written by `encodeValue`. */
+  readonly event: string;
+  readonly nextAtMs: number;
 }
 
 /** How often work has lost its process lately. */

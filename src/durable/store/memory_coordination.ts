@@ -109,6 +109,11 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     return Promise.resolve();
   }
 
+  addLetter(letter: Letter): Promise<void> {
+    this.#moveEvents(letter.to, { sent: [letter] });
+    return Promise.resolve();
+  }
+
   relayLetters(letters: readonly Letter[]): Promise<void> {
     for (const { to, body } of letters) {
       this.#processes.get(to)?.relayed.push(body);
@@ -149,6 +154,10 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     if (!signal.aborted) this.#listeners.add(onWrite);
     signal.addEventListener("abort", () => this.#listeners.delete(onWrite));
     return Promise.resolve();
+  }
+
+  protected leaseIds(): readonly string[] {
+    return [...this.#processes.keys()];
   }
 
   protected headOf(id: string): Head | undefined {
@@ -197,7 +206,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     return true;
   }
 
-  #moveEvents(id: string, { consumed = [], sent = [] }: Commit): void {
+  #moveEvents(id: string, { consumed = [], sent = [] }: Partial<Commit>): void {
     const own = this.#inboxes.get(id);
     for (const number of consumed) own?.bodies.delete(number);
     if (own?.bodies.size === 0) this.#inboxes.delete(id);

@@ -10,23 +10,25 @@ import {
   historyDefault,
   type Listed,
   type ListQuery,
+  type Searches,
   type Step,
   type StoredActor,
   type StoreOptions,
 } from "../../ports/store.ts";
-import type { DuePage, FreeActor } from "../../ports/coordination.ts";
+import type { DuePage, FreeActor, Terms } from "../../ports/coordination.ts";
 import { commitOf, dueOf } from "./append_rows.ts";
-import { MemoryCoordination } from "./memory_coordination.ts";
+import { MemoryQueues } from "./memory_queues.ts";
 
 interface Row extends Listed {
   readonly state: string;
   /** The latest steps. */
   readonly history: Step[];
   readonly steps: number;
+  readonly terms: Terms | undefined;
 }
 
 /** A {@link DurableStore} that ends with the process. */
-export class MemoryStore extends MemoryCoordination implements DurableStore {
+export class MemoryStore extends MemoryQueues implements DurableStore {
   readonly #rows = new Map<string, Row>();
   readonly #history: number;
 
@@ -60,9 +62,8 @@ export class MemoryStore extends MemoryCoordination implements DurableStore {
   #append(append: Append): boolean {
     const { id, seq, state, status, value, writer, dueAtMs, steps } = append;
     const before = this.#rows.get(id);
-    if (!this.commitAppend(append, commitOf(append, this.takenLeases))) {
-      return false;
-    }
+    const commit = commitOf(append, this.takenLeases);
+    if (!this.commitAppend(append, commit)) return false;
     const history = before?.history ?? [];
     history.push(...steps);
     // Each removal copies the rest, so it removes many at once.
@@ -80,6 +81,7 @@ export class MemoryStore extends MemoryCoordination implements DurableStore {
       changedAtMs: steps.at(-1)?.atMs ?? before?.changedAtMs ?? Date.now(),
       steps: (before?.steps ?? 0) + steps.length,
       history: status === "deleted" ? [] : history,
+      terms: status === "deleted" ? undefined : commit?.terms ?? before?.terms,
     });
     return true;
   }
@@ -118,9 +120,41 @@ export class MemoryStore extends MemoryCoordination implements DurableStore {
     const rows = [...this.#rows.values()].filter((row) => matches(row, query));
     return Promise.resolve(
       rows.sort((a, b) => a.id < b.id ? -1 : 1).slice(0, query.limit).map(
-        ({ state: _, history: _history, steps: _steps, ...listed }) => listed,
+        (
+          {
+            state: _,
+            history: _history,
+            steps: _steps,
+            terms: _terms,
+            ...listed
+          },
+        ) => listed,
       ),
     );
+  }
+
+  findValues(type: string): Promise<readonly string[]> {
+    const rows = this.#rows.values().filter((row) => matches(row, { type }));
+    return Promise.resolve([...new Set(rows.map(({ value }) => value))]);
+  }
+
+  countMatches(
+    ...[type, filter]: Parameters<Searches["countMatches"]>
+  ): Promise<number> {
+    const query = { ...filter, type };
+    return Promise.resolve(
+      [...this.#rows.values()].filter((row) => matches(row, query)).length,
+    );
+  }
+
+  findUnindexed(
+    ...[type, fields, { after, limit }]: Parameters<Searches["findUnindexed"]>
+  ): ReturnType<Searches["findUnindexed"]> {
+    const ids = [...this.#rows.values()].filter((row) =>
+      matches(row, { type, after }) &&
+      !fields.every((field) => Object.hasOwn(row.terms ?? {}, field))
+    ).map(({ id }) => id).sort().slice(0, limit);
+    return Promise.resolve({ ids, last: ids[limit - 1] });
   }
 
   counts(type: string): ReturnType<DurableStore["counts"]> {
@@ -190,11 +224,16 @@ function byTime(
 
 function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
   const slash = row.id.indexOf("/");
-  const { type, keyPrefix = "", status, value, after } = query;
+  const { type, keyPrefix = "", status, value, values, terms = {}, after } =
+    query;
   return row.status !== "deleted" &&
     (type === undefined || row.id.slice(0, slash) === type) &&
     row.id.startsWith(keyPrefix, slash + 1) &&
     (status === undefined || row.status === status) &&
     (value === undefined || `${row.value}.`.startsWith(`${value}.`)) &&
+    (values === undefined || values.includes(row.value)) &&
+    Object.entries(terms).every(([field, term]) =>
+      row.terms?.[field] === term
+    ) &&
     (after === undefined || row.id > after);
 }

@@ -35,7 +35,7 @@ const append = `
     END IF;
     FOR a IN SELECT * FROM json_to_recordset(batch) AS given (id text, seq bigint, state text, status text, value text,
       writer text, due bigint, changed bigint, count bigint, steps text, lease text, stamp text, claims boolean, sent json,
-      consumed bigint[], receipts json, "receiptsKept" int)
+      consumed bigint[], receipts json, "receiptsKept" int, tickets json, "ticketsEnded" text[], terms json)
     LOOP
       is_empty = false;
       CONTINUE WHEN a.claims AND a.lease <> ALL (valid);
@@ -76,7 +76,21 @@ const append = `
         DELETE FROM durable_receipt WHERE id = a.id AND expires IS NULL AND n < (SELECT n FROM durable_receipt
           WHERE id = a.id AND expires IS NULL ORDER BY n DESC LIMIT 1 OFFSET a."receiptsKept" - 1);
       END IF;
+      IF a."ticketsEnded" IS NOT NULL THEN
+        DELETE FROM durable_ticket WHERE id = a.id AND work = ANY (a."ticketsEnded");
+      END IF;
+      IF a.tickets IS NOT NULL THEN
+        INSERT INTO durable_ticket
+          SELECT a.id, * FROM json_to_recordset(a.tickets) AS given (work text, queue text, key text, "order" bigint, lease text)
+          ON CONFLICT (id, work) DO UPDATE SET key = excluded.key, number = excluded.number, lease = excluded.lease, due = 0;
+      END IF;
+      IF a.terms IS NOT NULL THEN
+        DELETE FROM durable_term WHERE id = a.id;
+        INSERT INTO durable_term SELECT a.id, *, a.status, a.value FROM json_each_text(a.terms);
+      END IF;
       IF a.status = 'deleted' THEN
+        DELETE FROM durable_ticket WHERE id = a.id;
+        DELETE FROM durable_term WHERE id = a.id;
         DELETE FROM durable_history WHERE id = a.id;
         UPDATE durable_receipt SET body = NULL WHERE id = a.id AND body IS NOT NULL;
       END IF;

@@ -48,6 +48,19 @@ export const migrations: readonly string[] = [
   CREATE TABLE durable_receipt (
     id text COLLATE "C", key text COLLATE "C", n bigint NOT NULL, expires bigint, body text, PRIMARY KEY (id, key));
   CREATE INDEX durable_receipt_expires ON durable_receipt (expires) WHERE expires IS NOT NULL;
+  CREATE TABLE durable_ledger (name text COLLATE "C" PRIMARY KEY, version bigint NOT NULL, body text NOT NULL)
+    WITH (fillfactor = 30);
+  CREATE TABLE durable_ticket (
+    id text COLLATE "C", work text COLLATE "C", queue text COLLATE "C" NOT NULL, key text COLLATE "C" NOT NULL,
+    number bigint NOT NULL, lease text COLLATE "C", due bigint NOT NULL DEFAULT 0, PRIMARY KEY (id, work));
+  CREATE TABLE durable_term (
+    id text COLLATE "C", field text COLLATE "C", term text COLLATE "C" NOT NULL,
+    status text COLLATE "C" NOT NULL, value text COLLATE "C" NOT NULL,
+    type text COLLATE "C" NOT NULL GENERATED ALWAYS AS (split_part(id, '/', 1)) STORED,
+    PRIMARY KEY (id, field));
+  CREATE INDEX durable_ticket_waiting ON durable_ticket (queue, key, number) WHERE lease IS NULL;
+  CREATE INDEX durable_ticket_running ON durable_ticket (queue, lease, key) WHERE lease IS NOT NULL;
+  CREATE INDEX durable_term_value ON durable_term (type, field, term, status, value, id);
   CREATE UNLOGGED TABLE durable_relay (lease text COLLATE "C" NOT NULL, body text NOT NULL);
   CREATE INDEX durable_relay_lease ON durable_relay (lease);
   CREATE UNLOGGED TABLE durable_change (

@@ -5,14 +5,7 @@
  *
  * @module
  */
-import type {
-  Due,
-  DurableStore,
-  Listed,
-  ListQuery,
-  StoredActor,
-  StoredStatus,
-} from "../../ports/store.ts";
+import type { Due, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { Head } from "../../ports/coordination.ts";
 import { groupReads } from "./grouped_reads.ts";
 
@@ -30,6 +23,25 @@ export type Row = Readonly<Record<string, unknown>>;
 /** Runs a query. */
 export type Run = (query: Query) => Promise<readonly Row[]>;
 
+/** Builds a query in which each value is a parameter. Other queries become a part of it. */
+export function sql(
+  texts: TemplateStringsArray,
+  ...parts: readonly (SqlValue | Query)[]
+): Query {
+  const queries = parts.map((part) =>
+    typeof part === "object" && part ? part : raw("?", part)
+  );
+  return {
+    text: texts.map((text, at) => text + (queries[at]?.text ?? "")).join(""),
+    values: queries.flatMap(({ values }) => values),
+  };
+}
+
+/** A part of a query. Its text must be our own. */
+export function raw(text: string, ...values: readonly SqlValue[]): Query {
+  return { text, values };
+}
+
 /** Where the SQL of the two databases differs. */
 export interface Dialect {
   /** The indexed column that has the time at which a done actor last changed. */
@@ -38,6 +50,10 @@ export interface Dialect {
   readonly among: string;
   /** A table `given` of the pairs in a parameter, which is a JSON array. Its column is `value`. */
   readonly pairs: string;
+  /** The time of the server in ms since the Unix epoch; NULL if there is no server. */
+  readonly now: string;
+  /** Joins to each row so far the rows of `table` that `rest` finds for it, as `hit`. `rest` starts with WHERE. */
+  forEach(table: string, rest: string): string;
 }
 
 /** The column `due` of an actor that has a holder. Searches for due actors start above it, so they never read these rows. */
@@ -56,7 +72,7 @@ export function trimmedAtOnce(history: number): number {
 export class SqlReads implements
   Pick<
     DurableStore,
-    "load" | "due" | "list" | "counts" | "history" | "done"
+    "load" | "due" | "history" | "done"
   > {
   readonly #run: Run;
   readonly #finished: string;
@@ -126,45 +142,6 @@ export class SqlReads implements
     }));
   }
 
-  /** Asks for each type in turn, so that every query can use an index. */
-  async list(query: ListQuery): Promise<readonly Listed[]> {
-    const { type, after = "", limit } = query;
-    const listed: Listed[] = [];
-    let next = type ?? await this.#typeAfter(after);
-    while (next !== undefined && listed.length < limit) {
-      const rows = await this.#run(
-        listQuery(next, { ...query, limit: limit - listed.length }),
-      );
-      listed.push(...rows.map(listedOf));
-      next = type === undefined
-        ? await this.#typeAfter(endOf(`${next}/`))
-        : undefined;
-    }
-    return listed;
-  }
-
-  async #typeAfter(id: string): Promise<string | undefined> {
-    const [row] = await this.#run({
-      text: `SELECT min(id) AS id FROM durable_actor
-        WHERE id > ? AND status <> 'deleted'`,
-      values: [id],
-    });
-    return typeof row?.id === "string" ? row.id.split("/", 1)[0] : undefined;
-  }
-
-  async counts(type: string): ReturnType<DurableStore["counts"]> {
-    const rows = await this.#run({
-      text: `SELECT status, value, count(*) AS count FROM durable_actor
-        WHERE type = ? AND status <> 'deleted' GROUP BY status, value`,
-      values: [type],
-    });
-    return rows.map((row) => ({
-      status: row.status as StoredStatus,
-      value: String(row.value),
-      count: Number(row.count),
-    }));
-  }
-
   /** Each row has the steps of one append, and the number of the last one. */
   async history(
     id: string,
@@ -191,45 +168,6 @@ export class SqlReads implements
   }
 }
 
-/**
- * Finds the ids before it reads whole rows: in the primary key, or if it searches by status or value, in their index,
- * which starts with the type.
- */
-function listQuery(type: string, query: ListQuery): Query {
-  const { keyPrefix = "", status, value, after = "", limit } = query;
-  const start = `${type}/${keyPrefix}`;
-  // SQLite seeks by the first condition.
-  const [from, bounds] = after.startsWith(start)
-    ? ["id > ?", [after]]
-    : ["id >= ? AND id > ?", [start, after]];
-  const conditions = [from, "id < ?", "status <> 'deleted'"];
-  const values: SqlValue[] = [...bounds, endOf(start)];
-  if (status !== undefined || value !== undefined) {
-    conditions.push("type = ?");
-    values.push(type);
-  }
-  if (status !== undefined) {
-    conditions.push("status = ?");
-    values.push(status);
-  }
-  if (value !== undefined) {
-    // In the order of text, the slash follows the dot.
-    conditions.push("(value = ? OR (value > ? AND value < ?))");
-    values.push(value, `${value}.`, `${value}/`);
-  }
-  return {
-    text: `SELECT id, seq, status, value, due, writer, changed
-      FROM durable_actor WHERE id IN (SELECT id FROM durable_actor
-        WHERE ${conditions.join(" AND ")} ORDER BY id LIMIT ?) ORDER BY id`,
-    values: [...values, limit],
-  };
-}
-
-/** Follows every text that starts with `prefix`. */
-function endOf(prefix: string): string {
-  return `${prefix}\u{10FFFF}`;
-}
-
 export function headOf(row: Row): Head {
   return {
     seq: Number(row.seq),
@@ -248,18 +186,6 @@ function storedOf(row: Row): StoredActor {
   };
 }
 
-function listedOf(row: Row): Listed {
-  return {
-    id: String(row.id),
-    seq: Number(row.seq),
-    status: row.status as StoredStatus,
-    value: String(row.value),
-    dueAtMs: timeOf(row.due),
-    writer: String(row.writer),
-    changedAtMs: Number(row.changed),
-  };
-}
-
-function timeOf(due: unknown): number | null {
+export function timeOf(due: unknown): number | null {
   return due === null ? null : Math.max(0, Number(due));
 }

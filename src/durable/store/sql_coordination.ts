@@ -17,9 +17,9 @@ import {
   headOf,
   type Row,
   type Run,
-  SqlReads,
   type SqlValue,
 } from "./sql.ts";
+import { SqlQueues } from "./sql_queues.ts";
 
 /** Receipts that one statement removes. */
 const REMOVED_MAX = 10_000;
@@ -42,7 +42,7 @@ type Statement = (
  *
  * @internal
  */
-export class SqlCoordination extends SqlReads {
+export class SqlCoordination extends SqlQueues {
   protected readonly takenLeases: Set<string> = new Set();
   readonly #run: Statement;
   readonly #runFirst: Statement;
@@ -157,6 +157,14 @@ export class SqlCoordination extends SqlReads {
       Math.ceil(untilMs),
       JSON.stringify(ids),
       Math.ceil(untilMs),
+    );
+  }
+
+  async addLetter({ to, body }: Letter): Promise<void> {
+    await this.#run(
+      "INSERT INTO durable_inbox (recipient, body) VALUES (?, ?)",
+      to,
+      body,
     );
   }
 

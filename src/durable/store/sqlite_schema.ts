@@ -42,6 +42,16 @@ export const migrations: readonly string[] = [
   CREATE TABLE durable_receipt (
     id TEXT, key TEXT, n INTEGER NOT NULL, expires INTEGER, body TEXT, PRIMARY KEY (id, key));
   CREATE INDEX durable_receipt_expires ON durable_receipt (expires) WHERE expires IS NOT NULL;
+  CREATE TABLE durable_ledger (name TEXT PRIMARY KEY, version INTEGER NOT NULL, body TEXT NOT NULL);
+  CREATE TABLE durable_ticket (
+    id TEXT, work TEXT, queue TEXT NOT NULL, key TEXT NOT NULL, number INTEGER NOT NULL, lease TEXT, due INTEGER NOT NULL,
+    PRIMARY KEY (id, work));
+  CREATE TABLE durable_term (
+    id TEXT, field TEXT, term TEXT NOT NULL, status TEXT NOT NULL, value TEXT NOT NULL, type TEXT NOT NULL,
+    PRIMARY KEY (id, field));
+  CREATE INDEX durable_ticket_waiting ON durable_ticket (queue, key, number) WHERE lease IS NULL;
+  CREATE INDEX durable_ticket_running ON durable_ticket (queue, lease, key) WHERE lease IS NOT NULL;
+  CREATE INDEX durable_term_value ON durable_term (type, field, term, status, value, id);
   CREATE TABLE durable_relay (lease TEXT NOT NULL, body TEXT NOT NULL);
   CREATE INDEX durable_relay_lease ON durable_relay (lease);
   CREATE TABLE durable_change (number INTEGER PRIMARY KEY, at INTEGER NOT NULL, lease TEXT, ids TEXT NOT NULL);

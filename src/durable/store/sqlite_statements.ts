@@ -12,6 +12,9 @@ type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 
 export const dialect: CoordinationDialect = {
   finished: "changed",
+  now: "NULL",
+  forEach: (table, rest) =>
+    `CROSS JOIN ${table} AS hit ON hit.rowid IN (SELECT rowid FROM ${table} ${rest})`,
   among: "IN (SELECT value FROM json_each(?))",
   pairs: "json_each(?) AS given",
   inboxes:
@@ -102,11 +105,38 @@ function append(run: Run, row: AppendRow, history: number): boolean {
     }
   }
   writeMessages(run, row);
+  writeTickets(run, row);
+  if (row.terms || status === "deleted") writeTerms(run, row);
   if (status === "deleted") {
+    run("DELETE FROM durable_ticket WHERE id = ?", id);
     run("DELETE FROM durable_history WHERE id = ?", id);
     run("UPDATE durable_receipt SET body = NULL WHERE id = ?", id);
   }
   return true;
+}
+
+function writeTickets(
+  run: Run,
+  { id, tickets = [], ticketsEnded = [] }: AppendRow,
+): void {
+  for (const work of ticketsEnded) {
+    run("DELETE FROM durable_ticket WHERE id = ? AND work = ?", id, work);
+  }
+  for (const { work, queue, key, order, lease } of tickets) {
+    const values = [id, work, queue, key, order, lease];
+    run("REPLACE INTO durable_ticket VALUES (?, ?, ?, ?, ?, ?, 0)", ...values);
+  }
+}
+
+function writeTerms(
+  run: Run,
+  { id, status, value, terms = {} }: AppendRow,
+): void {
+  run("DELETE FROM durable_term WHERE id = ?", id);
+  for (const [field, term] of Object.entries(terms)) {
+    const values = [id, field, term, status, value, id.split("/", 1)[0]!];
+    run("INSERT INTO durable_term VALUES (?, ?, ?, ?, ?, ?)", ...values);
+  }
 }
 
 function writeMessages(

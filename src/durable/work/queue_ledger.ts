@@ -1,0 +1,107 @@
+/**
+ * What the processes agree on about one queue of limited work, and how much its limits still allow.
+ *
+ * Work counts against both limits from its grant on. Once it has started, its ticket counts for concurrency. Its time for the
+ * rate is taken only after that, so a slow start never moves two starts closer together than the rate allows.
+ *
+ * @module
+ */
+import type { WorkLimits, WorkPolicy } from "../../api/durable_work.ts";
+import type { QueueState } from "../../ports/queues.ts";
+
+/** Most entries for the starts within one rate. Those that are close together count from the last of them. */
+const STEPS = 100;
+
+/** Stands for all keys together. */
+const ALL = "";
+
+/** Work that a process may start, or has just started. */
+export interface Grant {
+  readonly id: string;
+  readonly work: string;
+  readonly key: string;
+  readonly lease: string;
+  /** Only as long as the process with this lease hasn't taken it. */
+  readonly offeredUntilMs?: number;
+}
+
+/** Keys take turns, in their order. Those that begin to wait during a lap join the next one, so that each lap ends. */
+export interface Lap {
+  readonly after: string;
+  readonly orderMax: number;
+}
+
+type Starts = [untilMs: number, count: number][];
+
+export class QueueLedger {
+  readonly #state: QueueState;
+  readonly #policy: WorkPolicy;
+  /** By key. */
+  readonly #starts = new Map<string, Starts>();
+  grants: Grant[];
+  lap: Lap;
+
+  constructor(state: QueueState, policy: WorkPolicy) {
+    this.#state = state;
+    this.#policy = policy;
+    const { grants = [], lap = { after: "", orderMax: 0 }, starts = [] } = JSON
+      .parse(state.text ?? "{}");
+    this.grants = grants;
+    this.lap = lap;
+    for (const [key, all] of starts as [string, Starts][]) {
+      const recent = all.filter(([untilMs]) => untilMs > state.nowMs);
+      if (recent.length > 0) this.#starts.set(key, recent);
+    }
+  }
+
+  get text(): string {
+    const { grants, lap } = this;
+    return JSON.stringify({ grants, lap, starts: [...this.#starts] });
+  }
+
+  /** Time until a start no longer counts, in ms. */
+  get freeInMs(): number {
+    return this.#starts.values().reduce(
+      (min, [first]) => Math.min(min, first![0]),
+      Infinity,
+    ) - this.#state.nowMs;
+  }
+
+  /** How much more work may be granted for a key, or for all together. */
+  room(key: string = ALL): number {
+    const { concurrency = Infinity, rate } = this.#limitsOf(key);
+    const { running } = this.#state;
+    const granted =
+      this.grants.filter((grant) => key === ALL || grant.key === key).length;
+    const runs = key === ALL
+      ? running.values().reduce((sum, count) => sum + count, 0)
+      : running.get(key) ?? 0;
+    const starts =
+      this.#starts.get(key)?.reduce((sum, [, count]) => sum + count, 0) ?? 0;
+    return Math.min(concurrency - runs, (rate?.count ?? Infinity) - starts) -
+      granted;
+  }
+
+  /** Counts work that has started by now. */
+  countStart(ownKey: string): void {
+    for (const key of [ALL, ownKey]) {
+      const { rate } = this.#limitsOf(key);
+      if (!rate) continue;
+      // The time is rounded down.
+      const untilMs = this.#state.nowMs + 1 + rate.perMs;
+      const stepOf = (atMs: number): number =>
+        Math.floor(atMs * STEPS / rate.perMs);
+      const starts = this.#starts.get(key) ?? [];
+      const at = starts.findIndex(([other]) =>
+        stepOf(other) === stepOf(untilMs)
+      );
+      const [otherMs, count] = at < 0 ? [0, 0] : starts.splice(at, 1)[0]!;
+      starts.push([Math.max(otherMs, untilMs), count + 1]);
+      this.#starts.set(key, starts.sort(([a], [b]) => a - b));
+    }
+  }
+
+  #limitsOf(key: string): WorkLimits {
+    return key === ALL ? this.#policy : this.#policy.perKey ?? {};
+  }
+}

@@ -1,0 +1,80 @@
+/**
+ * What a store keeps so that limits for work hold across processes: a ticket for each piece of limited work, and a ledger for
+ * each queue. Processes decide themselves what starts next, and agree by writing the ledger.
+ *
+ * @module
+ */
+
+/** Work that waits for a limit, or runs under one. Its actor's appends write it. */
+export interface Ticket {
+  /** The effect id. */
+  readonly work: string;
+  /** The type of the actor, a slash, and the name of the work. */
+  readonly queue: string;
+  /** Never empty. */
+  readonly key: string;
+  /** Lower ones start first. */
+  readonly order: number;
+  /** The lease under which it runs; null while it waits. */
+  readonly lease: string | null;
+}
+
+/** A ticket that waits, with the id and the holder of its actor. */
+export interface WaitingTicket extends Pick<Ticket, "work" | "key"> {
+  readonly id: string;
+  readonly holder: string | null;
+}
+
+/** A key with tickets that wait. */
+export interface WaitingKey {
+  readonly key: string;
+  /** Of its first ticket; null if all are postponed. */
+  readonly order: number | null;
+}
+
+/** A text that processes share. */
+export interface Ledger {
+  /** Number of writes so far. */
+  readonly version: number;
+  readonly text: string | null;
+}
+
+/** A queue at one moment. */
+export interface QueueState extends Ledger {
+  /** The time of the database server, or else that of the caller, in ms since the Unix epoch. */
+  readonly nowMs: number;
+  /** All leases of the store. */
+  readonly leases: readonly string[];
+  readonly hasWaiting: boolean;
+  /** The number of tickets that run under these leases, by key. May be empty if none wait. */
+  readonly running: ReadonlyMap<string, number>;
+}
+
+/** Which waiting tickets or keys to find. */
+export interface QueuePage {
+  readonly queue: string;
+  readonly nowMs: number;
+  readonly limit: number;
+}
+
+/** The methods of a store for limits. */
+export interface WorkQueues {
+  readLedger(name: string): Promise<Ledger>;
+  /** Returns false, and changes nothing, unless the ledger still has this version. */
+  writeLedger(name: string, version: number, text: string): Promise<boolean>;
+  /** Includes the ledger that has the name of the queue. */
+  readQueue(queue: string, wallMs: number): Promise<QueueState>;
+  /** The queues in which tickets wait. */
+  findQueues(): Promise<readonly string[]>;
+  /** In the order of the keys, which are ASCII. */
+  findWaitingKeys(
+    page: QueuePage,
+    after: string,
+  ): Promise<readonly WaitingKey[]>;
+  /** The first `limit` tickets of each key that aren't postponed, in order. */
+  findTickets(
+    page: QueuePage,
+    keys: readonly string[],
+  ): Promise<readonly WaitingTicket[]>;
+  postponeTicket(id: string, work: string, untilMs: number): Promise<void>;
+}
