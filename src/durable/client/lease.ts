@@ -33,6 +33,9 @@ export interface About {
   readonly types: readonly (readonly [type: string, version: string])[];
   /** Whether it takes new actors. */
   readonly isTaking: boolean;
+  /** The work that it limits, and the fields that it indexes, each after its type and a slash. */
+  readonly limited?: readonly string[];
+  readonly indexed?: readonly string[];
 }
 
 interface Peer extends About {
@@ -88,6 +91,10 @@ export class Lease {
   /** Whether the store had it at the latest renewal. */
   get isHeld(): boolean {
     return this.#isHeld;
+  }
+
+  get others(): readonly About[] {
+    return [...this.#peers.values()];
   }
 
   get isAlone(): boolean {

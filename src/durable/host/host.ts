@@ -48,6 +48,8 @@ export interface DurableHostParts {
   rescan(): void;
   /** The next polls will find something. */
   expect(): void;
+  /** Asks for a look at the work that waits for limits. */
+  dispatch(): void;
 }
 
 export class DurableHost {
@@ -70,7 +72,7 @@ export class DurableHost {
     const { services, lease } = parts;
     const { clock, access } = this.#services = services;
     const phase = (): ActivationHost["phase"] => this.#phase;
-    let stamps = 0;
+    let stamps = 0, order = 0;
     this.#activationHost = {
       ...services,
       pauses: new Pauses(clock),
@@ -86,6 +88,9 @@ export class DurableHost {
       },
       stamp: () => `${lease.id} ${++stamps}`,
       doubtLease: parts.renew,
+      dispatch: parts.dispatch,
+      nextOrder: () =>
+        order = Math.max(order + 1, Math.floor(clock.wallMs() * 1_000)),
       typeOf: (id) => this.#types.get(partsOf(id)[0])!,
       sharesStore: (type) => this.#types.has(type) || lease.isShared(type),
       sent: (letters) => this.#sent(letters),
@@ -223,6 +228,17 @@ export class DurableHost {
       );
     } else if (!this.#wakeups.now(id, true)) this.#parts.expect();
     return true;
+  }
+
+  /** Loads an actor for `permit`. */
+  async prepare(id: string): Promise<void> {
+    if (this.#phase === "running") await this.#activate(id).prepare();
+  }
+
+  /** Lets work start that waits for a limit. Resolves to whether it has. */
+  async permit(id: string, work: string, lease: string): Promise<boolean> {
+    return this.#phase === "running" &&
+      await this.#activate(id).permit(work, lease);
   }
 
   /** Someone else may have changed an actor. */

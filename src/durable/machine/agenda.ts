@@ -13,8 +13,11 @@ import {
   TRYING,
   worstOf,
 } from "../record/failures.ts";
+import type { Random } from "../../ports/world.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { pauseAfter, type Policies, policyOf } from "../work/policy.ts";
 import { numberOf, placeOf } from "./family.ts";
-import type { HeldActor } from "./held_actor.ts";
+import type { HeldActor, Work } from "./held_actor.ts";
 import { isStorageError, type Limits, textOf } from "./machine_text.ts";
 import type { Input, Run } from "./run.ts";
 import { keyOf } from "./timers.ts";
@@ -23,6 +26,10 @@ import type { AnyEvent } from "./xstate_internals.ts";
 interface AgendaHost extends Limits {
   wallMs(): number;
   readonly running: ReadonlyMap<string, Run>;
+  readonly random: Random;
+  readonly policies: Policies | undefined;
+  /** Whether no limit holds the work back. */
+  admits(effectId: string, name: string): boolean;
 }
 
 /** A failure, and what follows from it. After `action`, there is nothing to try again. */
@@ -84,9 +91,11 @@ export class Agenda {
   /** Whether work runs or should run. A parked actor lets its promises finish, so that they need not run again. */
   get isBusy(): boolean {
     const { isParked } = this;
-    for (const id of this.#held.work.keys()) {
+    for (const [id, work] of this.#held.work) {
       if (
-        isParked ? this.#host.running.get(id)?.isPromise : this.mayStart(id)
+        isParked
+          ? this.#host.running.get(id)?.isPromise
+          : this.mayStart(id, work)
       ) return true;
     }
     return false;
@@ -104,8 +113,20 @@ export class Agenda {
     return nextMs;
   }
 
-  /** Whether work is not waiting for its next attempt. */
-  mayStart(effectId: string): boolean {
+  /** The work that runs, or that only a limit could hold back. */
+  get ready(): readonly (readonly [effectId: string, work: Work])[] {
+    const { isParked } = this;
+    return [...this.#held.work].filter(([id]) =>
+      this.#isTried(id) && (!isParked || this.#host.running.get(id)?.isPromise)
+    );
+  }
+
+  /** Whether work waits neither for its next attempt nor for a limit. */
+  mayStart(effectId: string, { name }: Work): boolean {
+    return this.#isTried(effectId) && this.#host.admits(effectId, name);
+  }
+
+  #isTried(effectId: string): boolean {
     return nextAttemptMs(this.#failures.get(effectId)) === TRYING;
   }
 
@@ -141,6 +162,34 @@ export class Agenda {
       if (held.fire(timer)) onStep(timer.event);
       if (this.#failures.has(next.key)) break;
     }
+  }
+
+  /**
+   * Plans another attempt if work has failed and its policy allows one. The machine must not get the input then.
+   *
+   * @throws What `retryIf` throws.
+   */
+  attemptAgain({ run, change }: Input): Setback | undefined {
+    if (!run || change?.status !== "error") return undefined;
+    const { running, policies, random } = this.#host;
+    const key = run.effectId, work = this.#held.work.get(key);
+    const policy = work && policyOf(policies, work.name);
+    if (!policy?.attempts || running.get(key) !== run) return undefined;
+    const { error } = change, { attempts } = policy;
+    // The failure is stored already if the answer to that append got lost.
+    const count = (this.#failures.get(key)?.count ?? 0) +
+      Number(this.#isTried(key));
+    const retryInMs = pauseAfter(policy, count, error, random);
+    if (retryInMs === undefined) return undefined;
+    this.#held.stopRunLater(key);
+    this.#failures.set(key, {
+      name: work!.name,
+      count,
+      reason: reasonOf(error),
+      retryAtMs: this.#host.wallMs() + retryInMs,
+      ...(attempts < Infinity && { attempts }),
+    });
+    return { type: "retry", error, retryInMs };
   }
 
   /** The machine has accepted something from this run. */
@@ -180,7 +229,7 @@ export class Agenda {
   /** Parks the actor because of the work that should run. */
   park(error: unknown): void {
     for (const [key, { name }] of this.#held.work) {
-      if (this.mayStart(key)) this.#count({ key, name }, error, true);
+      if (this.#isTried(key)) this.#count({ key, name }, error, true);
     }
   }
 
@@ -212,7 +261,14 @@ export class Agenda {
     if (!work) return { type: "action", error };
     const subject = { key: run.effectId, name: work.name };
     this.#held.stopRun(run.effectId);
-    if (change?.status !== "done") return this.#count(subject, error, false);
+    if (change?.status !== "done") {
+      const attempts = policyOf(this.#host.policies, work.name)?.attempts;
+      return this.#count(
+        subject,
+        error,
+        change?.status === "error" && attempts !== undefined,
+      );
+    }
     const output = textOf(change.output, this.#host);
     if (output !== undefined) {
       return this.#count({ ...subject, output }, error, isStorageError(error));

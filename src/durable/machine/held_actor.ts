@@ -35,6 +35,8 @@ export interface HeldActorHost {
   newEffectId(): string;
   /** Gets the `self` of the machine before its first step. */
   created(self: object): void;
+  /** Gets each run of the work with this name before it starts. */
+  starting?(run: Run, name: string): void;
   /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
   input(input: Input): void;
   /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
@@ -48,7 +50,7 @@ export interface HeldActorHost {
 }
 
 /** Decides whether the work with this effect id may start now. */
-export type MayStart = (effectId: string) => boolean;
+export type MayStart = (effectId: string, work: Work) => boolean;
 
 /** Work that the state calls for. */
 export interface Work {
@@ -251,11 +253,18 @@ export class HeldActor {
     running.delete(effectId);
   }
 
-  #start(id: string, { ref, logic }: Work, mayStart: MayStart): void {
+  /** The same with the next `release`. */
+  stopRunLater(effectId: string): void {
+    this.#later(() => this.stopRun(effectId));
+  }
+
+  #start(id: string, work: Work, mayStart: MayStart): void {
+    const { ref, logic, name } = work;
     const { running, input, report } = this.#host;
-    if (running.has(id) || !mayStart(id) || this.#isFailing(ref)) return;
+    if (running.has(id) || !mayStart(id, work) || this.#isFailing(ref)) return;
     const run = new Run(ref, logic, { family: this.#family, input, report });
     running.set(id, run);
+    this.#host.starting?.(run, name);
     run.start();
   }
 
@@ -325,7 +334,7 @@ export class HeldActor {
       this.#hasEnded = true;
       const id = effectIds.get(ref);
       if (id !== undefined && this.#work.delete(id)) {
-        this.#later(() => this.stopRun(id));
+        this.stopRunLater(id);
       }
     };
   }

@@ -6,6 +6,7 @@
  *
  * @module
  */
+import type { Clock } from "../../ports/world.ts";
 import { effectIds } from "./effect_id.ts";
 import { type Family, numberOf } from "./family.ts";
 import type {
@@ -50,6 +51,7 @@ export class Run {
   /** The first one is under way. */
   readonly #tasks: (() => void)[] = [];
   #isStopped = false;
+  #clearLimit: (() => void) | undefined;
 
   constructor(child: Ref, logic: Logic, host: RunHost) {
     this.effectId = effectIds.get(child)!;
@@ -78,6 +80,12 @@ export class Run {
     return !this.#isStopped && this.#snapshot.status === "active";
   }
 
+  /** Makes the work fail with `error()`, and aborts it, unless it ends in time. */
+  limit(clock: Clock, timeoutMs: number, error: () => unknown): void {
+    const timer = clock.setTimeout(() => this.#fail(error(), true), timeoutMs);
+    this.#clearLimit = () => clock.clearTimeout(timer);
+  }
+
   start(): void {
     this.#do(() => this.#logic.start!(this.#snapshot, this.#scope), true);
   }
@@ -99,6 +107,7 @@ export class Run {
 
   #cleanUp(snapshot: Snapshot): void {
     this.#isStopped = true;
+    this.#clearLimit?.();
     this.#snapshot = { ...snapshot, status: "stopped" };
     this.#do(() => this.#logic.transition(snapshot, stop, this.#scope));
   }
@@ -106,6 +115,7 @@ export class Run {
   #change(event: AnyEvent, change: Snapshot): void {
     if (change === this.#snapshot) return;
     this.#snapshot = change;
+    if (!this.isActive) this.#clearLimit?.();
     this.#host.input({ to: this.number, event, run: this, change });
   }
 

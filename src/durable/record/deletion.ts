@@ -43,8 +43,16 @@ export function tombstoneOf(
 
 /** Keeps of each message only that it was processed. */
 export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
-  const { senders, answers, failures: _, recoveries: _recoveries, ...kept } =
-    withSenderList(bookkeeping);
+  const {
+    senders,
+    answers,
+    failures: _,
+    recoveries: _recoveries,
+    tickets: _tickets,
+    schedules: _schedules,
+    indexed: _indexed,
+    ...kept
+  } = withSenderList(bookkeeping);
   return {
     ...kept,
     senders: senders.map(({ from, n, first }) => ({

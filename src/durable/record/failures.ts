@@ -28,6 +28,8 @@ export interface OwnFailures extends Failures {
   readonly name: string;
   /** The encoded output of work that has succeeded. The next attempt delivers it, and doesn't run the work. */
   readonly output?: string;
+  /** If a policy has planned the next attempt: how many it allows. Missing for no end. */
+  readonly attempts?: number;
 }
 
 /** By effect id, or by the key of a timer. */

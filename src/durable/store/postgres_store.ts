@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { Poll, Polled } from "../../ports/coordination.ts";
+import type { Letter, Poll, Polled } from "../../ports/coordination.ts";
 import {
   type Append,
   type DurableStore,
   historyDefault,
+  type RunStatement,
   type StoreOptions,
 } from "../../ports/store.ts";
 import { DataRefused, rowOf } from "./append_rows.ts";
@@ -31,6 +32,9 @@ import {
 
 const dialect: CoordinationDialect = {
   finished: "finished",
+  now: "floor(extract(epoch FROM clock_timestamp()) * 1000)",
+  forEach: (table, rest) =>
+    `CROSS JOIN LATERAL (SELECT * FROM ${table} ${rest}) AS hit`,
   among: "= ANY (ARRAY(SELECT json_array_elements_text(?)))",
   pairs: "json_array_elements(?) AS given",
   inboxes:
@@ -196,6 +200,19 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
       ]),
     );
     return batch.map(({ id }) => accepted.has(id));
+  }
+
+  async addLetterWithin(
+    { to, body }: Letter,
+    run: RunStatement,
+  ): Promise<void> {
+    if (this.#schema === "") {
+      throw new Error("Cannot use PostgreSQL: the store is not open yet");
+    }
+    await run(
+      `INSERT INTO ${this.#schema}.durable_inbox (recipient, body) VALUES ($1, $2)`,
+      [to, body],
+    );
   }
 
   endLease(id: string, renewals?: number): Promise<boolean> {
