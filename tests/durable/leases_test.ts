@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Append } from "rookery/durable";
+import { createMachine, forwardTo, fromCallback } from "xstate";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 
 const harmless: Record<
@@ -259,4 +260,45 @@ Deno.test("a row that the store refuses fails alone, and keeps the result of its
   a.link.fails = () => false;
   await fleet.pass(5_000);
   assert.deepEqual([fleet.runs.length, await fleet.finished()], [20, 20]);
+});
+
+Deno.test("events for a callback reach it during a hand-over", async () => {
+  const fleet = new Fleet();
+  const [a, b] = await fleet.several(2);
+  let received = 0;
+  const feed = createMachine({
+    invoke: {
+      id: "socket",
+      src: fromCallback(({ receive }) => receive(() => received++)),
+    },
+    on: { write: { actions: forwardTo("socket") } },
+  });
+  for (const { node } of [a, b]) node.host("feed", feed);
+  await a.jobs(1, 3_000);
+  const write = ({ node }: FleetNode) =>
+    node.actor("feed", "1").ask({ type: "write" });
+  await fleet.sim.settle(write(a));
+  await fleet.pass(1_000);
+  const asked = write(b);
+  await fleet.pass(0);
+  await fleet.sim.settle(Promise.all([asked, a.node.stop()]));
+  assert.equal(received, 2);
+});
+
+Deno.test("an actor that can't be loaded is tried again slowly", async () => {
+  const fleet = new Fleet();
+  const [a, b] = await fleet.several(2);
+  a.link.fails = b.link.fails = (method, [id]) =>
+    method === "load" && id === "counter/bad";
+  const bad = a.node.actor("counter", "bad");
+  fleet.calls = {};
+  a.node.actor("counter", "1").send({
+    type: "tell",
+    to: [bad.ref],
+    event: { type: "add" },
+  });
+  await fleet.pass(20_000);
+  assert.ok(fleet.calls.load! <= 12, `${fleet.calls.load} loads`);
+  a.link.fails = b.link.fails = () => false;
+  await fleet.sim.settle(bad.waitFor(({ context }) => context.n === 1));
 });

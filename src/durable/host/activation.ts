@@ -102,6 +102,11 @@ export class Activation implements RowUser {
     return this.#claim.isHeld;
   }
 
+  /** Whether a promise runs, or its result is not stored yet. */
+  get hasPromise(): boolean {
+    return this.#running.values().some(({ isPromise }) => isPromise);
+  }
+
   /**
    * Processes messages.
    *
@@ -253,7 +258,8 @@ export class Activation implements RowUser {
   #leaveIfDrained(): void {
     if (this.#host.phase === "running") return;
     if (!this.isHeld) return this.#handedOver?.resolve();
-    if (this.#running.values().some(({ isPromise }) => isPromise)) return;
+    // Messages that wait may be for its callbacks.
+    if (this.hasPromise || this.#hasMail || this.#queue.hasMessages) return;
     this.#stopWork();
     this.#claim.isLeaving = true;
   }

@@ -27,6 +27,9 @@ import { PAGE, Wakeups } from "./wakeups.ts";
 /** Time until the next attempt to load an actor that can't be restored, in ms. */
 const BROKEN_MS = 60_000;
 
+/** The same if the store has failed for it. */
+const FAILED_MS = 2_000;
+
 /** Time between two searches for idle actors, which leave the memory, in ms. */
 const TIDY_MS = 2_000;
 
@@ -160,6 +163,7 @@ export class DurableHost {
       throw new TryAgain("The store failed", { cause: health.error });
     }
     try {
+      if (this.#phase === "draining") this.#passOn(to);
       return await this.#activate(to).receive(batch);
     } catch (error) {
       const { router } = this.#parts;
@@ -218,11 +222,12 @@ export class DurableHost {
   /** The inbox of an actor has events. Returns whether this process takes care of them. */
   hasMail(id: string): boolean {
     const activation = this.#activations.get(id);
-    if (activation?.isHeld || activation && this.isTaking) {
+    if (activation && (this.isTaking || activation.hasPromise)) {
       void activation.wake(true);
     } else if (!this.#isOwner(id)) return false;
     else if (this.#isBroken(id)) {
-      const { access, report } = this.#services;
+      const { access, report, clock } = this.#services;
+      if (this.#broken.get(id)! <= clock.nowMs() + FAILED_MS) return true;
       access.postpone(id).catch((error) =>
         report(id, { type: "store", error })
       );
@@ -250,6 +255,9 @@ export class DurableHost {
 
   /** Deletes old actors. Of the nodes that host a type, one does it. */
   async deleteDone(): Promise<void> {
+    for (const id of this.#broken.keys()) {
+      if (!this.#isBroken(id)) this.#broken.delete(id);
+    }
     const { clock, node, access } = this.#services;
     for (const [name, { deleteDoneAfterMs }] of this.#types) {
       if (deleteDoneAfterMs === undefined || !this.#isOwner(`${name}/`)) {
@@ -288,6 +296,16 @@ export class DurableHost {
     this.#services.watchers.release();
     this.abandon();
     await Promise.all(this.#runs);
+  }
+
+  /** A node that drains starts no callbacks, so it leaves their events to another one, if there is one. */
+  #passOn(id: string): void {
+    const activation = this.#activations.get(id);
+    const other = this.#parts.lease.ownerOf(id, partsOf(id)[0]);
+    if (other === undefined || activation?.hasPromise) return;
+    throw activation?.isHeld
+      ? new TryAgain("The actor is being handed over")
+      : new Elsewhere(other, false);
   }
 
   #enter(phase: ActivationHost["phase"]): void {
@@ -367,6 +385,9 @@ export class DurableHost {
       this.#broken.delete(id);
     } catch (error) {
       if (!(error instanceof TryAgain)) this.#failed(id, error);
+      else if (error.cause !== undefined && this.isTaking) {
+        this.#broken.set(id, this.#services.clock.nowMs() + FAILED_MS);
+      }
     }
     if (this.#activations.get(id) === activation) this.#activations.delete(id);
     this.#wakeups.at(id, dueAtMs);

@@ -43,6 +43,8 @@ export class Poller {
     readonly wallMs: number;
   } | undefined;
   #after = "";
+  /** The inboxes of the previous poll. Those that stay are no traffic. */
+  #inboxes = "";
   #trafficAtMs = -Infinity;
   #nextAtMs = 0;
 
@@ -96,7 +98,9 @@ export class Poller {
     for (const id of isComplete ? news.changed : host.loaded) host.check(id);
 
     const nowMs = clock.nowMs();
-    if (news.relayed.length + news.inboxes.length + watched.length > 0) {
+    const before = this.#inboxes;
+    this.#inboxes = news.inboxes.join();
+    if (news.relayed.length + watched.length > 0 || this.#inboxes !== before) {
       this.#trafficAtMs = nowMs;
     }
     const calmMs = nowMs - this.#trafficAtMs;

@@ -125,6 +125,10 @@ export class Queue {
     return this.#items.length >= WAITING_MAX;
   }
 
+  get hasMessages(): boolean {
+    return this.#items.some((item) => "message" in item);
+  }
+
   get hasLetters(): boolean {
     return this.#items.some((item) => "letter" in item);
   }
