@@ -88,7 +88,10 @@ export const connectionMachine = setup({
       theirChallenge: theirChallengeOf(event),
     })),
     setReason: assign((_, { reason }: { reason: string }) => ({ reason })),
-    recordReason: assign(({ event }) => ({ reason: reasonOfEnd(event) })),
+    recordReason: assign(({ event }) => ({
+      reason: reasonOfEnd(event),
+      ...("advice" in event && { advice: event.advice }),
+    })),
     recordMismatch: assign((args) => ({ reason: mismatch(args) ?? "" })),
     offerName: report(({ context: { id, them } }) => ({
       type: "name.offered",
@@ -107,7 +110,10 @@ export const connectionMachine = setup({
   id: "connection",
   context: ({ input }) => contextOf(input),
   invoke: { src: "socket", id: "socket", input: socketInputOf },
-  output: ({ context: { reason } }) => ({ reason }),
+  output: ({ context: { reason, advice } }) => ({
+    reason,
+    ...(advice && { advice }),
+  }),
   on: {
     "socket.closed": { target: ".down", actions: "recordReason" },
     "frame.refused": { target: ".down", actions: "recordReason" },

@@ -51,11 +51,15 @@ export interface ConnectionContext extends ConnectionInput {
   readonly beganAtMs: number;
   /** Why the connection ended. */
   readonly reason: string;
+  /** The cause and what to do, if more is known than the reason. */
+  readonly advice?: string;
 }
 
 export interface ConnectionOutput {
   /** Why the connection ended, in one word. */
   readonly reason: string;
+  /** The cause and what to do, if more is known than the reason. */
+  readonly advice?: string;
 }
 
 export type ConnectionEvent =
@@ -68,7 +72,7 @@ export type ConnectionEvent =
   /** An unexpected or invalid frame or message arrived. */
   | { type: "frame.refused"; reason: string }
   /** The TCP connection has ended. */
-  | { type: "socket.closed"; reason: string }
+  | { type: "socket.closed"; reason: string; advice?: string }
   /** Too many bytes are waiting to be sent. */
   | { type: "socket.busy" }
   /** Few enough bytes are waiting again. */

@@ -21,7 +21,10 @@ import type {
   NotTried,
 } from "../../src/protocol/distribution/connection_store.ts";
 import type { Connected } from "../../src/protocol/distribution/node_table.ts";
-import type { ConnectionEvent } from "./connection_effects.ts";
+import type {
+  ConnectionEvent,
+  ConnectionOutput,
+} from "./connection_effects.ts";
 import type {
   ConnectFailed,
   ConnectionsContext,
@@ -42,6 +45,7 @@ const harmless: ReadonlySet<string> = new Set(["nok", "older_connection_kept"]);
 export function forgetAll(args: ActionArgs): void {
   const { store } = args.context;
   for (const node of store.nodes.clear()) {
+    store.namesakes.lost(node.node);
     reportDown(args, node, "connections_restarted");
   }
   store.dialing.reset();
@@ -132,6 +136,9 @@ export function connected(args: ActionArgs): void {
   toProcesses(args, { type: "node.up", node, socket, hidden, flags, creation });
   const durationMs = nowMs() - beganAtMs;
   outbox.emit({ type: "node.up", node, hidden, direction, durationMs });
+  if (store.namesakes.connected(node, creation)) {
+    outbox.emit({ type: "name.duplicated", node });
+  }
 }
 
 /** Reports to `processes` which nodes read too slowly, and which have caught up. */
@@ -149,18 +156,20 @@ export function ended(args: ActionArgs): void {
   assertEvent(event, ["pool.completed", "pool.lost"]);
   const { store } = context;
   const { id } = event;
-  const reason = "output" in event ? event.output.reason : "crashed";
+  const output = "output" in event ? event.output : { reason: "crashed" };
+  const { reason } = output;
   const nowMs = store.ambient.nowMs();
   const claimed = store.nodes.claimOf(id);
   store.nodes.settle(id);
   const node = store.nodes.ofId(id);
   if (node) {
     store.nodes.remove(node.node);
+    store.namesakes.lost(node.node);
     if (reason === "disconnected") store.dialing.forget(node.node);
     else store.dialing.lost(node.node, nowMs);
     reportDown(args, node, reason);
   } else if (store.dialing.isDialing(id)) {
-    judgeFailure(args, id, reason);
+    judgeFailure(args, id, output);
   } else if (claimed !== store.us.node && !harmless.has(reason)) {
     countRefusal(context, reason);
   }
@@ -228,7 +237,12 @@ function yieldTo(
   if (isOnItsWay) outbox.sendTo("pool", { type: "pool.stop", id: node });
 }
 
-function judgeFailure(args: ActionArgs, node: string, reason: string): void {
+function judgeFailure(
+  args: ActionArgs,
+  node: string,
+  output: ConnectionOutput,
+): void {
+  const { reason } = output;
   const { store } = args.context;
   const nowMs = store.ambient.nowMs();
   // The other node's attempt continues instead, so nothing failed.
@@ -240,7 +254,7 @@ function judgeFailure(args: ActionArgs, node: string, reason: string): void {
   const durationMs = nowMs - (store.dialing.beganAtMs(node) ?? nowMs);
   const { isNotification } = store.dialing.failed(node, reason, nowMs);
   const isRepeated = !isNotification;
-  reportFailure(args, { ...failure, node, reason, durationMs, isRepeated });
+  reportFailure(args, { ...failure, node, ...output, durationMs, isRepeated });
 }
 
 const failure = { type: "connect.failed" } as const;

@@ -56,6 +56,8 @@ export type ConnectionsNotification =
     readonly reason: string;
   }
   | ConnectFailed
+  /** Two running nodes have this name. */
+  | { readonly type: "name.duplicated"; readonly node: string }
   /**
    * Incoming connections were refused, or failed to prove their name. Reported at most once a second for each reason.
    */
@@ -71,6 +73,8 @@ export interface ConnectFailed {
   readonly node: string;
   /** The reason in one word. */
   readonly reason: string;
+  /** The cause and what to do, if more is known than the reason. */
+  readonly advice?: string;
   /** Duration of the attempt, in ms. */
   readonly durationMs: number;
   /** Whether the previous attempt failed for the same reason. */

@@ -34,6 +34,8 @@ export type DiscoveryNotification =
     readonly source: string;
     readonly reason: string;
     readonly message: string;
+    /** The cause and what to do, if more is known than the reason. */
+    readonly advice?: string;
     readonly retryInMs: number;
     /** Whether the previous lookup failed for the same reason. */
     readonly isRepeated: boolean;
@@ -47,6 +49,7 @@ interface Context extends DiscoveryInput {
   readonly nodes: readonly string[] | undefined;
   /** Why the latest lookup failed; empty if it didn't. */
   readonly reason: string;
+  readonly advice?: string | undefined;
 }
 
 /** The statechart of one place where nodes are listed. Provide `lookup`. */
@@ -83,12 +86,14 @@ export const discoveryMachine = setup({
     reportRefused: emit(({ context, event }) => {
       const { source, intervalMs: retryInMs } = context;
       const refusal = refusalIn(context, event);
-      const isRepeated = refusal.reason === context.reason;
+      const isRepeated = refusal.reason === context.reason &&
+        refusal.advice === context.advice;
       const type = "discovery.refused" as const;
       return { type, source, ...refusal, retryInMs, isRepeated };
     }),
     rememberReason: assign(({ context, event }) => ({
       reason: refusalIn(context, event).reason,
+      advice: refusalIn(context, event).advice,
     })),
   },
 }).createMachine({
@@ -134,10 +139,10 @@ function nodesIn(event: LookupEvent): readonly string[] {
 function refusalIn(
   { source, silence = "discovery_timed_out" }: Context,
   event: LookupEvent,
-) {
+): { reason: string; message: string; advice?: string } {
   if (event.type === "lookup.refused") {
-    const { reason, message } = event;
-    return { reason, message };
+    const { type: _, ...refusal } = event;
+    return refusal;
   }
   const message = `Cannot look up ${source}: no answer within ${
     slowMs / 1_000

@@ -7,7 +7,15 @@
  *
  * @module
  */
-import { and, type AnyActorLogic, assign, sendTo, setup } from "xstate";
+import {
+  and,
+  type AnyActorLogic,
+  assign,
+  emit,
+  not,
+  sendTo,
+  setup,
+} from "xstate";
 import { fromPort } from "../../src/otp/mod.ts";
 import type { ProbeValue, SocketEvent } from "../socket.ts";
 
@@ -17,10 +25,21 @@ export interface IdentityInput {
   /** The part before the `@` of a generated name. */
   readonly basename: string;
   readonly probe: ProbeValue;
+  /** How long to retry while the host has no network, in ms; default 0. */
+  readonly waitMs?: number;
 }
 
 /** Time limit for the probe to return, in ms. It is short because a node without a group must start quickly, too. */
 export const probeReturnMs = 250;
+
+/**
+ * The time limit is counted in steps of this length, in ms. However long the program computes, only one step passes, and
+ * sockets are read before the next.
+ */
+export const probeStepMs = 10;
+
+/** Pause between attempts while the host has no network, in ms. */
+const retryMs = 500;
 
 /**
  * Host part of the name if no probe returns. A probe can also return from this address, on a host without a network.
@@ -33,6 +52,9 @@ const unspecified = new Set(["0.0.0.0", "::"]);
 interface Context extends IdentityInput {
   /** This node's address, or loopback's until the probe returns. */
   readonly address: string;
+  /** How much of the current probe's time limit is left, in ms. */
+  readonly probeLeftMs: number;
+  readonly retries: number;
 }
 
 /** The composition root provides `udp`, on a port of its own. */
@@ -41,6 +63,7 @@ export const identityMachine = setup({
     context: {} as Context,
     events: {} as SocketEvent,
     input: {} as IdentityInput,
+    emitted: {} as { readonly type: "network.awaited" },
     tags: {} as "healthy" | "waiting" | "troubled",
   },
   actors: {
@@ -48,8 +71,12 @@ export const identityMachine = setup({
       throw new Error("The identity machine needs a `udp` port");
     }) as AnyActorLogic,
   },
-  delays: { probeReturn: probeReturnMs },
+  delays: { probeStep: probeStepMs, retry: retryMs },
   guards: {
+    hasTime: ({ context }) => context.probeLeftMs > probeStepMs,
+    mayWait: ({ context: { retries, waitMs = 0 } }) =>
+      retries * retryMs < waitMs,
+    retried: ({ context }) => context.retries > 0,
     named: ({ context }) => context.name !== undefined,
     ownProbe: ({ context, event }) =>
       event.type === "probe.received" && event.value.id === context.probe.id,
@@ -57,6 +84,14 @@ export const identityMachine = setup({
       event.type === "probe.received" && !unspecified.has(event.from.address),
   },
   actions: {
+    countStep: assign({
+      probeLeftMs: ({ context }) => context.probeLeftMs - probeStepMs,
+    }),
+    countRetry: assign({
+      retries: ({ context }) => context.retries + 1,
+      probeLeftMs: probeReturnMs,
+    }),
+    reportWaiting: emit({ type: "network.awaited" }),
     sendProbe: sendTo("udp", ({ context }) => ({
       type: "datagram.send",
       value: context.probe,
@@ -72,7 +107,12 @@ export const identityMachine = setup({
   },
 }).createMachine({
   id: "identity",
-  context: ({ input }) => ({ ...input, address: loopbackAddress }),
+  context: ({ input }) => ({
+    ...input,
+    address: loopbackAddress,
+    probeLeftMs: probeReturnMs,
+    retries: 0,
+  }),
   initial: "deciding",
   states: {
     deciding: {
@@ -85,17 +125,42 @@ export const identityMachine = setup({
       invoke: { src: "udp", id: "udp" },
       on: {
         "socket.bound": { actions: "sendProbe" },
-        "socket.refused": "unaddressed",
+        "socket.refused": "offline",
         "probe.received": [
           {
             guard: and(["ownProbe", "fromAnAddress"]),
             target: "known",
             actions: "rememberAddress",
           },
-          { guard: "ownProbe", target: "unaddressed" },
+          { guard: "ownProbe", target: "offline" },
         ],
       },
-      after: { probeReturn: "unaddressed" },
+      initial: "listening",
+      states: {
+        listening: {
+          description: "Waits for one step of the time limit.",
+          after: {
+            probeStep: [{
+              guard: "hasTime",
+              target: "listening",
+              reenter: true,
+              actions: "countStep",
+            }, { target: "#identity.unaddressed" }],
+          },
+        },
+      },
+    },
+    offline: {
+      description: "The host has no network. Decides whether to wait for it.",
+      always: [{ guard: not("mayWait"), target: "unaddressed" }, {
+        guard: "retried",
+        target: "waiting",
+      }, { target: "waiting", actions: "reportWaiting" }],
+    },
+    waiting: {
+      description: "Waits for the network, and probes again.",
+      tags: "waiting",
+      after: { retry: { target: "probing", actions: "countRetry" } },
     },
     known: {
       description: "The name is known and doesn't change any more.",
@@ -126,6 +191,6 @@ export function knownAs(
     readonly context: Context;
   },
 ): KnownAs | undefined {
-  if (value === "probing" || name === undefined) return undefined;
+  if (name === undefined) return undefined;
   return { node: name, isAddressKnown: value === "known" };
 }

@@ -46,6 +46,19 @@ export type DistributionNotification =
     /** Duration of the attempt, in ms. */
     readonly durationMs: number;
   }
+  /** Something is unsafe or probably wrong, but the node continues. */
+  | {
+    readonly type: "distribution_warning";
+    /** `short_cookie`, `duplicate_name`, `foreign_address`, `waiting_for_network` or `certificate_refused`. */
+    readonly reason: string;
+    /** What is wrong and what to do, in one line. */
+    readonly message: string;
+  }
+  /** This host no longer has the address in the node's name, or has it again. In between, the node is not ready. */
+  | {
+    readonly type: "address_lost" | "address_restored";
+    readonly message: string;
+  }
   /** Other nodes can connect. */
   | Endpoint & {
     readonly type: "distribution_listening";
@@ -86,7 +99,7 @@ export type DistributionNotification =
     /** The nodes without this one, connected or not. */
     readonly nodes: readonly string[];
   }
-  /** A place in the setting `connect` can't be asked for nodes. Reported once for each change of `reason`. */
+  /** A place in the setting `connect` can't be asked for nodes. Reported once for each change of the cause. */
   | {
     readonly type: "discovery_refused";
     /** The place, such as a DNS name. */

@@ -89,6 +89,12 @@ function stateOf(event: NodeEvent): State | undefined {
       return ["distribution", refusal(event)];
     case "distribution_listening":
       return ["distribution", "works again", true];
+    case "distribution_warning":
+      return [event.reason.replaceAll("_", " "), event.message];
+    case "address_lost":
+      return ["address", event.message];
+    case "address_restored":
+      return ["address", event.message, true];
     case "epmd_refused":
       return ["EPMD", `other nodes can't find this one: ${event.advice}`];
     case "epmd_registered":

@@ -1,5 +1,5 @@
 /**
- * Whether a node has started and all its sockets are open, for the readiness probe of an orchestrator.
+ * Whether a node has started, has its address and all its sockets are open, for the readiness probe of an orchestrator.
  *
  * @module
  */
@@ -16,19 +16,27 @@ export class Readiness {
   readonly #blockers = new Set(["node"]);
 
   /** Create it before the node starts, so that it misses no event. */
-  constructor(events: EventStream<NodeEvent>, { nowMs, wallMs }: Ambient) {
+  constructor(
+    events: EventStream<NodeEvent>,
+    { nowMs, wallMs }: Ambient,
+    announces: (topology: string) => boolean,
+  ) {
     this.startedAtMs = wallMs();
     this.sinceMs = nowMs();
-    events.listen((event) => update(event, this.#blockers));
+    events.listen((event) => update(event, this.#blockers, announces));
   }
 
-  /** What is not ready: `node` while it isn't running, and the paths of refused sockets. */
+  /** What is not ready: `node` while it isn't running, and the paths of actors that lack a socket or an address. */
   get blockers(): ReadonlySet<string> {
     return this.#blockers;
   }
 }
 
-function update(event: NodeEvent, blockers: Set<string>): void {
+function update(
+  event: NodeEvent,
+  blockers: Set<string>,
+  announces: (topology: string) => boolean,
+): void {
   switch (event.type) {
     case "node_started":
       return void blockers.delete("node");
@@ -44,7 +52,13 @@ function update(event: NodeEvent, blockers: Set<string>): void {
       return void blockers.delete(`topologies/${event.topology}`);
     case "socket_refused":
       return void blockers.add(`topologies/${event.topology}`);
+    case "announcement_refused":
+      return void blockers.add(`topologies/${event.topology}/beacon`);
+    case "topology_reconfigured":
+      if (announces(event.topology)) return;
+      return void blockers.delete(`topologies/${event.topology}/beacon`);
     case "topology_stopped":
+      blockers.delete(`topologies/${event.topology}/beacon`);
       return void blockers.delete(`topologies/${event.topology}`);
     case "overlay_socket_bound":
       return void blockers.delete(`overlays/${event.overlay}/${event.socket}`);
@@ -57,6 +71,10 @@ function update(event: NodeEvent, blockers: Set<string>): void {
         }
       }
       return;
+    case "address_lost":
+      return void blockers.add("distribution/address");
+    case "address_restored":
+      return void blockers.delete("distribution/address");
     case "distribution_listening":
       return void blockers.delete("distribution");
     case "distribution_refused":

@@ -184,7 +184,11 @@ export function nodeHttp(
     & Omit<HttpTreeParts, "settings" | "readiness">
     & Pick<NodeHttpParts, "settings" | "reported">,
 ): NodeHttp {
-  const readiness = new Readiness(parts.node.events, parts.ambient);
+  const { events, topologies } = parts.node;
+  const announces = (name: string): boolean =>
+    topologies.names().includes(name) &&
+    topologies.settings(name).announce === true;
+  const readiness = new Readiness(events, parts.ambient, announces);
   const make = (settings: ResolvedHttp) =>
     new RunningHttp({ ...parts, settings, readiness });
   return new NodeHttp({ settings, make, root: parts.root, reported });

@@ -110,7 +110,10 @@ export interface UdpOptions extends Endpoint {
   readonly shared: boolean;
   /** Allows sending to a broadcast address. */
   readonly broadcast: boolean;
-  /** Groups to join. Loopback to this host is always on. */
+  /**
+   * Groups to join. Loopback to this host is always on. Beside its groups, a shared socket is only sure to receive what is
+   * sent to loopback or to 255.255.255.255.
+   */
   readonly multicast?: MulticastOptions;
   /** Largest datagram to receive, in bytes. The rest of a longer one is cut off. */
   readonly receiveBytesMax: number;

@@ -8,6 +8,7 @@
  *     ├── listener     accepts connections
  *     ├── epmd         registers the port with EPMD, or serves EPMD
  *     ├── discovery    one_for_one: an actor for each place where nodes are listed
+ *     ├── address      checks that the host has the address in the node's name, unless that is loopback
  *     ├── global       registers names of actors in Erlang's `global`
  *     └── inspector    lets other nodes inspect this one
  *
@@ -31,7 +32,12 @@ import { epmdServerPort } from "../ports/distribution/epmd_server_port.ts";
 import { peerSocketPort } from "../ports/distribution/peer_socket_port.ts";
 import { listenerPort } from "../ports/distribution/listener_port.ts";
 import { type Lookup, lookupPort } from "../ports/lookup_port.ts";
-import type { IncomingConnections, TlsOptions, World } from "../ports/world.ts";
+import type {
+  IncomingConnections,
+  TcpFailure,
+  TlsOptions,
+  World,
+} from "../ports/world.ts";
 import type { Ambient } from "../protocol/ambient.ts";
 import {
   ConnectionStore,
@@ -47,6 +53,18 @@ import { processesMachine } from "../../actors/distribution/processes.ts";
 import type { ProcessAccess } from "./access.ts";
 import { lookupIn } from "./cluster/lookups.ts";
 import { type Mesh, meshMs } from "./cluster/mesh.ts";
+import {
+  epmdAddresses,
+  epmdAddressFor,
+  listenAddresses,
+  loopbackOf,
+  socketHostOf,
+} from "../protocol/distribution/listening.ts";
+import { addressMachine } from "../../actors/distribution/address.ts";
+import { addressPort } from "../ports/distribution/address_port.ts";
+import { familyOf } from "../protocol/overlay/addresses.ts";
+import type { DistributionNotification } from "../api/distribution.ts";
+import { tlsWarnings } from "./cluster/distribution_events.ts";
 
 /** System ids of the distribution's actors. */
 export const distributionPaths = {
@@ -62,13 +80,16 @@ interface DistributionParts {
   readonly world: World;
   readonly connections: IncomingConnections;
   readonly store: ConnectionStore;
+  /** Reports a client whose TLS handshake failed. */
+  readonly refused: (failure: TcpFailure) => void;
 }
 
 /** Creates the parts for a node with this name. */
 export function distributionParts(
   node: string,
   settings: ResolvedDistribution,
-  { world, ambient, connections }: {
+  { world, ambient, connections, publish }: {
+    readonly publish: (notification: DistributionNotification) => void;
     readonly world: World;
     readonly ambient: Ambient;
     readonly connections: IncomingConnections;
@@ -83,7 +104,8 @@ export function distributionParts(
   };
   const all: DistributionAmbient = { ...ambient, challenge };
   const store = new ConnectionStore(us, settings, all);
-  return { world, connections, store };
+  const refused = tlsWarnings(ambient.nowMs, publish);
+  return { world, connections, store, refused };
 }
 
 /**
@@ -112,6 +134,7 @@ export function distributionChild(
       },
       ...store.settings.erl_epmd_port === undefined ? [epmdChild(parts)] : [],
       discoveryChild(parts, mesh),
+      ...loopbackOf(store.us.node) ? [] : [addressChild(parts)],
       ...others,
     ],
   });
@@ -133,6 +156,14 @@ function epmdChild(parts: DistributionParts): ChildSpec {
       },
     },
   };
+}
+
+function addressChild({ world, store }: DistributionParts): ChildSpec {
+  const host = socketHostOf(store.us.node);
+  const isName = familyOf(host) === undefined;
+  const check = addressPort(world, host, isName) as AnyActorLogic;
+  const logic = addressMachine.provide({ actors: { check } });
+  return { id: "address", logic, input: { isName } };
 }
 
 function discoveryChild(
@@ -176,6 +207,7 @@ function connectionsChild(
     messaging: access.messaging,
     world,
     received: (node, message) => access.received(node, message),
+    oversized: (node, beginning, why) => access.oversized(node, beginning, why),
     get epmdPort() {
       return store.settings.epmd_port;
     },
@@ -203,23 +235,30 @@ function connectionsChild(
 }
 
 function tcpOf(
-  { world, connections, store }: DistributionParts,
+  { world, connections, store, refused }: DistributionParts,
 ): AnyActorLogic {
   return listenerPort({
     world,
+    refused,
+    get addresses() {
+      return listenAddresses(store.us.node, store.settings);
+    },
     get options() {
-      const { address } = store.settings;
       const port = listenPort(store.settings);
       const tls = tlsOf(store.settings);
-      return { address, port, connections, ...(tls && { tls }) };
+      return { port, connections, ...(tls && { tls }) };
     },
     listener: distributionPaths.connections,
   }) as AnyActorLogic;
 }
 
 function epmdPorts({ world, connections, store }: DistributionParts) {
+  const own = (): string => epmdAddressFor(store.us.node, store.settings);
   const registration = epmdRegistrationPort({
     world,
+    get epmdAddress() {
+      return own();
+    },
     get epmdPort() {
       return store.settings.epmd_port;
     },
@@ -227,8 +266,9 @@ function epmdPorts({ world, connections, store }: DistributionParts) {
   const server = epmdServerPort({
     world,
     connections,
-    get address() {
-      return store.settings.epmd_address;
+    addresses(needed) {
+      const { epmd_address: given } = store.settings;
+      return given ? [given] : epmdAddresses([own(), ...needed]);
     },
     get port() {
       return store.settings.epmd_port;
@@ -241,7 +281,14 @@ function epmdPorts({ world, connections, store }: DistributionParts) {
 function tlsOf(
   { tls }: Pick<ResolvedDistribution, "tls">,
 ): TlsOptions | undefined {
-  return tls && { ...tls, requireClientCertificate: tls.verify === "peer" };
+  if (!tls) return undefined;
+  const { server_name: serverName, ...rest } = tls;
+  const requireClientCertificate = tls.verify === "peer";
+  return {
+    ...rest,
+    requireClientCertificate,
+    ...(serverName && { serverName }),
+  };
 }
 
 /** Old OTP releases give 0 to 3 a special meaning. */

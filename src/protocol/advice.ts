@@ -77,8 +77,8 @@ const explanations: ReadonlyMap<string, Explanation> = new Map(
       "Check /etc/resolv.conf and the firewall",
     ],
     kubernetes_forbidden: [
-      "Kubernetes doesn't allow this pod to list endpoints",
-      "Give its service account a role for that, and run with --allow-read=/var/run/secrets",
+      "the service account lacks a permission",
+      "Bind it to a role that may list endpointslices in that namespace",
     ],
     kubernetes_failed: [
       "the API of Kubernetes doesn't answer as expected",
@@ -103,6 +103,10 @@ const explanations: ReadonlyMap<string, Explanation> = new Map(
     name_taken: [
       "another node on this host has the same name",
       "Stop it or choose another name (setting name, --name)",
+    ],
+    duplicate_name: [
+      "another running node has the same name, and is already connected",
+      "Give each node a name of its own (setting name, --name)",
     ],
     not_allowed: [
       "one node doesn't allow the other",
@@ -182,11 +186,20 @@ export function dropCauseOf(reason: string): string {
   return dropCauses[reason] ?? reason;
 }
 
-/** What failed, such as `Cannot bind 10.0.0.1:45892`. Includes the system's message only if there is no advice. */
+/** Reasons whose message has the cause. */
+const detailed: ReadonlySet<string> = new Set([
+  "kubernetes_forbidden",
+  "kubernetes_failed",
+  "finder_failed",
+  "certificate_refused",
+]);
+
+/** What failed, such as `Cannot bind 10.0.0.1:45892`. Includes the system's message only if the advice lacks the cause. */
 export function messageOf(
   { reason, message }: { readonly reason: string; readonly message: string },
 ): string {
-  return explanations.has(reason) ? message.split(": ", 1)[0]! : message;
+  const isExplained = explanations.has(reason) && !detailed.has(reason);
+  return isExplained ? message.split(": ", 1)[0]! : message;
 }
 
 /** A setting as the user knows it, such as `distribution.port (--dist-port)`. */
@@ -210,7 +223,7 @@ export function refusalText(
     case "address_unavailable":
       return `${failed}: this host doesn't have the address ${address.value}. Change ${address.name}`;
     case "certificate_refused":
-      return `${failed}: the certificate or its key is invalid. Check tls`;
+      return `${failed}: the certificate or its key is invalid. Check tls. ${message}`;
     default: {
       const why = explanations.has(reason) ? explanationOf(reason) : message;
       return `${failed} on port ${port.value}: ${why}`;

@@ -9,6 +9,18 @@ import { isFinal } from "./socket_changes.ts";
 /** Time limit for a node to start, in ms. Exceeds EPMD's limit for a registration. */
 export const startMsMax = 10_000;
 
+/**
+ * How much longer a node may wait for an address, in ms: as long as systemd waits for the network. It needs one to
+ * announce a generated name, which can't change later.
+ */
+export function addressWaitMs(
+  { name, topologies, wait_for_network }: ResolvedSettings,
+): number {
+  const needsAddress = !name?.includes("@") &&
+    Object.values(topologies).some(({ announce }) => announce);
+  return wait_for_network && needsAddress ? 120_000 : 0;
+}
+
 export class Startup {
   /** Paths of the parts that have not reported yet. */
   readonly #awaited: Set<string>;
@@ -55,9 +67,9 @@ export class Startup {
     this.#settled.reject(error);
   }
 
-  lateness(): Error {
+  lateness(limitMs: number): Error {
     const silent = [...this.#awaited].join(", ") || "overlays";
-    const limit = `${startMsMax / 1_000} s`;
+    const limit = `${limitMs / 1_000} s`;
     return new Error(
       `The node did not start within ${limit}. Not ready: ${silent}`,
     );

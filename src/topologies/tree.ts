@@ -29,6 +29,7 @@ import { hexOf } from "../wire/built_ins.ts";
 import { gossipCodec, type GossipValue } from "../wire/libcluster/codec.ts";
 import type { Codec } from "../wire/codec.ts";
 import { PROBE_ID_BYTES } from "../wire/libcluster/probe.ts";
+import { addressWaitMs } from "../protocol/startup.ts";
 
 export type { KnownAs };
 
@@ -45,8 +46,9 @@ export interface TopologyParts {
 /** The actor that decides the name of this node. Without a configured name, it probes the first topology. */
 export function identityChild(
   parts: TopologyParts & { readonly basename: string },
-  { name: given, topologies }: Pick<ResolvedSettings, "name" | "topologies">,
+  settings: ResolvedSettings,
 ): ChildSpec {
+  const { name: given, topologies } = settings;
   const { world, probe } = parts;
   const basename = given ?? parts.basename;
   const [topology] = Object.values(topologies);
@@ -60,7 +62,8 @@ export function identityChild(
   const logic = udp
     ? identityMachine.provide({ actors: { udp: udp as AnyActorLogic } })
     : identityMachine;
-  return { id: "identity", logic, input: { name, basename, probe } };
+  const input = { name, basename, probe, waitMs: addressWaitMs(settings) };
+  return { id: "identity", logic, input };
 }
 
 /** The settings of a topology. They outlive its actors, which read them when they start. */

@@ -81,7 +81,7 @@ Deno.test({
     const token = "token-of-this-program";
     await using program = new Program({ token, allow: { restart: true } });
     const mount = `${program.address}tools/house/`;
-    await using visit = await browser.visit(`${mount}?token=${token}`);
+    await using visit = await browser.visit(`${mount}#token=${token}`);
     const { page, requests } = visit;
     await selectActor(page, "lamp");
     await chartOf(page).locator(".chart-state").first().waitFor();

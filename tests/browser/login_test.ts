@@ -99,3 +99,33 @@ Deno.test({
     await other.page.getByRole("button", { name: "Log in" }).waitFor();
   },
 });
+
+Deno.test({
+  name:
+    "a link's token is in no requested URL, works in an open page, and not from another site",
+  ignore,
+}, async () => {
+  await using shown = await startInspectedNode();
+  await using visit = await browser.visit(shown.address, { expectedErrors });
+  const page = await visit.page.context().newPage();
+  const urls: string[] = [];
+  page.on("request", (request) => urls.push(request.url()));
+  await page.setContent(
+    `<a rel="noreferrer" href="${shown.loginAddress}">Go</a>`,
+  );
+  await page.getByRole("link").click();
+  await page.getByText("Another site opened this page").waitFor();
+  await page.goto("about:blank");
+  await page.goto(`${shown.address}#token=wrong`);
+  await page.getByText(/wrong|invalid/i).waitFor();
+  await page.goto(shown.loginAddress);
+  const start = page.getByRole("heading", { name: "No actors yet" });
+  await start.waitFor();
+  assert.deepEqual(
+    [...urls, page.url()].filter((url) => url.includes(token)),
+    [],
+  );
+  await page.context().clearCookies();
+  await page.goto(`${shown.address}?token=${token}`);
+  await start.waitFor();
+});

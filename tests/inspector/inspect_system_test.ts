@@ -36,7 +36,10 @@ Deno.test("inspectSystem() shows a plain XState program over HTTP", async () => 
 Deno.test("inspect() prints a link that logs in, and viewers may send events", async () => {
   using program = inspectedProgram();
   await using inspector = await inspect(program.actor);
-  const entered = await fetch(inspector.url, { redirect: "manual" });
+  assert.match(inspector.url, /\/#token=/);
+  const entered = await fetch(inspector.url.replace("#", "?"), {
+    redirect: "manual",
+  });
   await entered.body?.cancel();
   const cookie = entered.headers.get("set-cookie")!.split(";")[0]!;
   const base = new URL("./", inspector.url);

@@ -130,7 +130,7 @@ Deno.test("a program without event listeners sees why nodes can't connect", asyn
         ...settings,
         name,
         warnings: !isSilent,
-        distribution: { cookie, connect },
+        distribution: { cookie: cookie.repeat(4), connect },
       }, { ...sim.host(address), warn });
       await sim.advanceAsync(1_000);
       return await starting;

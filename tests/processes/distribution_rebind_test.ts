@@ -6,7 +6,7 @@ const cookie = "monster";
 
 Deno.test("on real sockets, a node binds its port again while a connection stays open", async () => {
   const epmd_port = freePort();
-  const common = { cookie, epmd_port, epmd_address: "127.0.0.1" };
+  const common = { cookie, epmd_port };
   const events: NodeEvent[] = [];
   const start = (name: string, onEvent: (event: NodeEvent) => void) =>
     startNode(

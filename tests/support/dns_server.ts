@@ -32,6 +32,7 @@ export class DnsServer implements AsyncDisposable {
     clients: readonly Host[],
     folder: string,
     services: Services,
+    address: string,
   ) {
     this.#clients = clients;
     this.#folder = folder;
@@ -40,7 +41,7 @@ export class DnsServer implements AsyncDisposable {
       ...[
         "--pid-file=",
         "--log-facility=-",
-        `--listen-address=${host.address}`,
+        `--listen-address=${address}`,
       ],
       ...Object.entries(services).flatMap(([name, targets]) =>
         targets.map((target) =>
@@ -59,15 +60,16 @@ export class DnsServer implements AsyncDisposable {
     host: Host,
     clients: readonly Host[],
     services: Services = {},
+    address = host.address,
   ): Promise<DnsServer> {
     const folder = await Deno.makeTempDir();
     await Deno.writeTextFile(`${folder}/hosts`, "");
-    const server = new DnsServer(host, clients, folder, services);
+    const server = new DnsServer(host, clients, folder, services, address);
     for (const client of clients) {
       await Deno.mkdir(settingsOf(client), { recursive: true });
       await Deno.writeTextFile(
         `${settingsOf(client)}/resolv.conf`,
-        `nameserver ${host.address}\nsearch default.svc.${domain} svc.${domain} ${domain}\noptions ndots:5 timeout:1 attempts:1\n`,
+        `nameserver ${address}\nsearch default.svc.${domain} svc.${domain} ${domain}\noptions ndots:5 timeout:1 attempts:1\n`,
       );
     }
     await server.#process.waitFor(/ read .*hosts/);

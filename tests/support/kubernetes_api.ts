@@ -26,12 +26,38 @@ export function endpointsOf(addresses: readonly string[]): object {
   };
 }
 
+/** The same as EndpointSlices: one for each family, and one without pods. */
+export function slicesOf(
+  addresses: readonly string[],
+  unready: readonly string[] = [],
+): object {
+  const items = ["IPv4", "IPv6"].map((addressType) => ({
+    addressType,
+    endpoints: [...addresses, ...unready].filter((ip) =>
+      ip.includes(":") === (addressType === "IPv6")
+    ).map((ip, index) => ({
+      addresses: [ip],
+      conditions: { ready: !unready.includes(ip) },
+      hostname: `shop-${index}`,
+    })),
+  }));
+  return {
+    kind: "EndpointSliceList",
+    apiVersion: "discovery.k8s.io/v1",
+    items: [...items, { addressType: "IPv4", endpoints: null }],
+  };
+}
+
 if (import.meta.main) {
   const [port, ...addresses] = Deno.args;
   const onListen = () => console.log("ready");
-  Deno.serve({ port: Number(port), onListen }, ({ url, headers }) => {
-    const { pathname, search } = new URL(url);
-    console.log(`${pathname}${search} ${headers.get("accept")}`);
-    return Response.json(endpointsOf(addresses));
-  });
+  Deno.serve(
+    { hostname: "::", port: Number(port), onListen },
+    ({ url, headers }) => {
+      const { pathname, search } = new URL(url);
+      console.log(`${pathname}${search} ${headers.get("accept")}`);
+      const listOf = pathname.endsWith("slices") ? slicesOf : endpointsOf;
+      return Response.json(listOf(addresses));
+    },
+  );
 }

@@ -1,4 +1,8 @@
-/** A chat between terminals, on one computer or several: `deno run --allow-net chat.ts ada` */
+/**
+ * A chat between terminals: `deno run --allow-net chat.ts ada`. For several computers, add the same long secret on each.
+ *
+ * @module
+ */
 import { argv, stdin } from "node:process";
 import { createInterface } from "node:readline";
 import { startNode } from "rookery";
@@ -8,11 +12,14 @@ interface Actors {
   chat: { type: "post"; from: string; text: string };
 }
 
-const [, , name = "ada"] = argv;
-const node = await startNode<Actors>({
-  name,
-  distribution: { cookie: "biscuit" },
-});
+const [, , name = "ada", cookie] = argv;
+const node = await startNode<Actors>(
+  cookie ? { name, distribution: { cookie } } : {
+    name,
+    topologies: {}, // no discovery on the network
+    distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
+  },
+);
 
 const reader = fromCallback<Actors["chat"]>(({ receive }) =>
   receive(({ from, text }) => console.log(`${from}: ${text}`))

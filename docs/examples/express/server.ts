@@ -20,6 +20,6 @@ app.post("/count/:n", (request, response) => {
   counter.send({ type: "add", n: Number(request.params.n) });
   response.sendStatus(202);
 });
-app.listen(3000, () => {
-  console.log(`http://localhost:3000/inspector?token=${token}`);
+app.listen(3000, "127.0.0.1", () => {
+  console.log(`http://localhost:3000/inspector#token=${token}`);
 });

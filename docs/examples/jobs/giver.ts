@@ -2,7 +2,10 @@
 import { startNode } from "rookery";
 import type { Actors } from "./worker.ts";
 
-const node = await startNode<Actors>({ distribution: { cookie: "biscuit" } });
+const node = await startNode<Actors>({
+  topologies: {}, // no discovery on the network
+  distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
+});
 const jobs = node.group("jobs");
 
 for (let n = 1;; n++) {

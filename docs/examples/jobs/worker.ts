@@ -1,4 +1,4 @@
-/** Start as many as you like, on one computer or several: `deno run --allow-net worker.ts` */
+/** Start as many as you like on this computer: `deno run --allow-net worker.ts` */
 import { type Reply, startNode } from "rookery";
 import { fromTransition } from "xstate";
 
@@ -22,5 +22,8 @@ async function slowSquare(n: number) {
   return n ** 2;
 }
 
-const node = await startNode<Actors>({ distribution: { cookie: "biscuit" } });
+const node = await startNode<Actors>({
+  topologies: {}, // no discovery on the network
+  distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
+});
 node.spawn("jobs", worker, { groups: ["jobs"] });

@@ -9,7 +9,7 @@ async function start() {
     distribution: { cookie: "biscuit", connect: ["host@127.0.0.1"] },
   });
   const token = crypto.randomUUID();
-  console.log(`http://localhost:3000/inspector?token=${token}`);
+  console.log(`http://localhost:3000/inspector#token=${token}`);
   return { node, inspector: inspectSystem(node.root, { token }) };
 }
 

@@ -40,7 +40,8 @@ interface Actors {
 }
 
 const node = await startNode<Actors>({
-  distribution: { cookie: "biscuit" },
+  topologies: {}, // no discovery on the network
+  distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
   durable: { store: "orders.db" }, // both processes use this file
 });
 node.host("order", order, { input: (id) => ({ id }) });

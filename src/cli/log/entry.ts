@@ -101,6 +101,8 @@ function levelOf(event: NodeEvent): LogEntry["level"] {
     case "datagrams_refused":
     case "digests_refused":
     case "distribution_refused":
+    case "distribution_warning":
+    case "address_lost":
     case "discovery_refused":
     case "global_name_taken":
     case "epmd_refused":
@@ -138,6 +140,9 @@ const actorOf: Readonly<Record<string, string>> = {
   digest_dropped: "subscriptions",
   distribution_listening: "listener",
   distribution_refused: "listener",
+  distribution_warning: "connections",
+  address_lost: "address",
+  address_restored: "address",
   epmd_registered: "epmd",
   epmd_serving: "epmd",
   epmd_refused: "epmd",

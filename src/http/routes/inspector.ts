@@ -34,7 +34,10 @@ export class InspectorSite {
       throw new Problem(404, "There is no such route. See /openapi.json");
     }
     if (!privatePaths.test(pathname)) {
-      return await this.#pages.respond(request, undefined);
+      const response = await this.#pages.respond(request, undefined);
+      // The one header of its own that a page can read. It ignores `#token=` in links on other sites.
+      if (isPage) response.headers.set("server-timing", openerOf(request));
+      return response;
     }
     checkOwnPage(request);
     switch (`${request.method} ${pathname}`) {
@@ -62,6 +65,11 @@ export class InspectorSite {
     const send = restart && allows.send;
     return { name, may: { restart, crash, send, debug: restart } };
   }
+}
+
+function openerOf({ headers }: Request): string {
+  const site = headers.get("sec-fetch-site") ?? "none";
+  return site === "none" || site === "same-origin" ? "own-site" : "other-site";
 }
 
 /** Programs that accept only JSON get an error in place of the page. */

@@ -166,7 +166,11 @@ export class History<Event extends Kept> {
       },
       cancel: over,
     }, { highWaterMark: 0 });
-    const headers = { "content-type": "text/event-stream" };
+    const headers = {
+      "content-type": "text/event-stream",
+      // Otherwise nginx holds events back until its buffer is full.
+      "x-accel-buffering": "no",
+    };
     return new Response(body, { headers });
   }
 

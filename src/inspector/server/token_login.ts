@@ -1,6 +1,6 @@
 /**
- * Login with a single token, for the inspector of a program. Opening its address with `?token=` sets a session cookie and
- * redirects to the address without the token.
+ * Login with a single token, for the inspector of a program. The page posts the token of a link with `#token=`. A link
+ * with `?token=` sets the session cookie itself, and redirects to the address without the token.
  *
  * @module
  */

@@ -10,7 +10,7 @@ import {
   type EpmdNode,
 } from "../../wire/distribution/mod.ts";
 import { concat } from "../../wire/bytes.ts";
-import type { World } from "../world.ts";
+import type { TcpSocket, World } from "../world.ts";
 
 type EpmdRegistrationNotification =
   /** The answer also contains a creation, which isn't needed. */
@@ -23,10 +23,9 @@ type EpmdRegistrationNotification =
 interface EpmdRegistrationSpec {
   readonly world: Pick<World, "tcp">;
   readonly epmdPort: number;
+  /** Where EPMD must listen for this node to be found. */
+  readonly epmdAddress: string;
 }
-
-/** EPMD always listens here, whatever other addresses it binds. */
-const loopback = "127.0.0.1";
 
 /** Returns the actor logic. Its input is the node to register. */
 export function epmdRegistrationPort(
@@ -34,33 +33,46 @@ export function epmdRegistrationPort(
 ): Logic<never, EpmdNode> {
   return fromPort<never, EpmdNode, EpmdRegistrationNotification>(
     ({ input, up }) => {
-      const { world, epmdPort } = spec;
+      const { world, epmdPort, epmdAddress } = spec;
       let bytes: Uint8Array = new Uint8Array(0);
       let isRegistered = false;
       const refuse = (reason: string) => up({ type: "epmd.refused", reason });
-      const socket = world.tcp.connect({ host: loopback, port: epmdPort }, {
-        opened: () => {},
-        received(more) {
-          // EPMD sends nothing after its answer.
-          if (isRegistered) return;
-          bytes = concat(bytes, more);
-          const answer = decodeAliveAnswer(bytes);
-          if (!answer.ok) {
-            if (answer.error.code !== "truncated") refuse("epmd_nonsense");
-            return;
-          }
-          isRegistered = answer.value.result === 0;
-          if (isRegistered) up({ type: "epmd.registered" });
-          else refuse("name_taken");
-        },
-        drained: () => {},
-        closed(failure) {
-          const isAbsent = !isRegistered && failure?.code === "refused";
-          if (isAbsent) up({ type: "epmd.absent" });
-          else refuse(`epmd_${failure?.code ?? "closed"}`);
-        },
-      });
-      socket.write(encodeEpmdRequest({ type: "alive", ...input }));
+      let socket: TcpSocket;
+      const register = (host: string): void => {
+        socket = world.tcp.connect({ host, port: epmdPort }, {
+          opened: () => {},
+          received(more) {
+            // EPMD sends nothing after its answer.
+            if (isRegistered) return;
+            bytes = concat(bytes, more);
+            const answer = decodeAliveAnswer(bytes);
+            if (!answer.ok) {
+              if (answer.error.code !== "truncated") refuse("epmd_nonsense");
+              return;
+            }
+            isRegistered = answer.value.result === 0;
+            if (isRegistered) up({ type: "epmd.registered" });
+            else refuse("name_taken");
+          },
+          drained: () => {},
+          closed(failure) {
+            // The host may have no IPv4 at all.
+            const isMissing = failure?.code === "unreachable" ||
+              failure?.code === "address_unavailable";
+            if (isMissing && !isRegistered && host !== "::1") {
+              return register("::1");
+            }
+            const isAbsent = !isRegistered && failure?.code === "refused";
+            if (isAbsent) up({ type: "epmd.absent" });
+            else refuse(`epmd_${failure?.code ?? "closed"}`);
+          },
+        });
+        socket.write(
+          encodeEpmdRequest({ type: "alive", ...input, epmdAddress }),
+        );
+      };
+      // EPMD always listens on loopback, whatever other addresses it binds.
+      register("127.0.0.1");
       return { [Symbol.dispose]: () => socket.close() };
     },
   );

@@ -7,8 +7,9 @@
 import { fromPort, type Logic } from "../../otp/mod.ts";
 import { AcceptedSocket } from "./accepted_socket.ts";
 import { notAccepting, watchAccepting } from "../tcp/accepting.ts";
-import type { TcpListenOptions } from "../tcp/world.ts";
+import type { TcpListenHandlers, TcpListenOptions } from "../tcp/world.ts";
 import type { Endpoint, World } from "../world.ts";
+import { listenAt } from "../tcp/listen_at.ts";
 
 type ListenerPortNotification =
   | { readonly type: "listener.bound" } & Endpoint
@@ -21,7 +22,10 @@ type ListenerPortNotification =
 
 interface ListenerPortSpec {
   readonly world: Pick<World, "tcp" | "clock">;
-  readonly options: TcpListenOptions;
+  readonly addresses: readonly string[];
+  readonly options: Omit<TcpListenOptions, "address">;
+  /** Reports a client whose TLS handshake failed. */
+  readonly refused: NonNullable<TcpListenHandlers["refused"]>;
   /** System id of the actor that receives `socket.accepted {socket, address, port}`. */
   readonly listener: string;
 }
@@ -29,9 +33,10 @@ interface ListenerPortSpec {
 export function listenerPort(spec: ListenerPortSpec): Logic<never, unknown> {
   return fromPort<never, unknown, ListenerPortNotification>(
     ({ up, deliver }) => {
-      const { world, options, listener: path } = spec;
+      const { world, addresses, options, refused, listener: path } = spec;
       let accepting: Disposable | undefined;
-      const listener = world.tcp.listen(options, {
+      const listener = listenAt(world.tcp, addresses, options, {
+        refused,
         listening({ address, port }) {
           accepting = watchAccepting(
             world,

@@ -11,6 +11,9 @@ import { encodeActorMessages } from "../../wire/distribution/mod.ts";
  */
 const FRAME_CHARS = 1_024;
 
+/** With a shorter message, a frame stays below the lowest `frame_bytes_max`. */
+const ALONE_CHARS = 16_384;
+
 export class MessageBatch {
   readonly #write: (frame: Uint8Array) => void;
   #messages = "";
@@ -22,6 +25,8 @@ export class MessageBatch {
 
   /** Sends a message, which is JSON. */
   post(message: string): void {
+    // Other messages must not push a large one over the receiver's limit.
+    if (message.length >= ALONE_CHARS) this.flush();
     this.#messages += this.#messages === "" ? message : `,${message}`;
     if (this.#messages.length >= FRAME_CHARS) return this.flush();
     if (this.#isFlushDue) return;

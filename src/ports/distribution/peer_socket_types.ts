@@ -33,6 +33,8 @@ export type PeerSocketEvent =
   | {
     readonly type: "socket.closed" | "frame.refused";
     readonly reason: string;
+    /** The cause and what to do, if more is known than the reason. */
+    readonly advice?: string;
   }
   | { readonly type: "frame.received"; readonly frame: HandshakeFrame };
 
@@ -69,6 +71,12 @@ export interface PeerSocketOptions {
   /** Handles messages between processes. They bypass the machines. */
   readonly received: (node: string, message: DistributionMessage) => void;
   readonly messaging: ActorMessaging;
+  /** Handles the beginning of a message that exceeds a limit. Returns false if it is invalid. */
+  readonly oversized: (
+    node: string,
+    beginning: Uint8Array,
+    why: string,
+  ) => boolean;
   /** Limit for a received frame, in bytes. */
   readonly frameBytesMax: number;
   /** Limit for unsent bytes. */

@@ -46,4 +46,6 @@ export type LookupEvent =
     readonly type: "lookup.refused";
     readonly reason: string;
     readonly message: string;
+    /** The cause and what to do, if more is known than the reason. */
+    readonly advice?: string;
   };

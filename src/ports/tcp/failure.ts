@@ -55,6 +55,29 @@ const ADVICE: { readonly [code in TcpFailureCode]?: string } = {
 const CERTIFICATE =
   /^(?:CERT_|UNABLE_TO_|DEPTH_ZERO_|SELF_SIGNED_|HOSTNAME_|INVALID_|ERR_TLS_CERT_|ERR_SSL_\w*(?:CERTIFICATE|UNKNOWN_CA))/;
 
+/** Deno also reports this for an expired certificate. */
+export const UNVERIFIED = "UNABLE_TO_VERIFY_LEAF_SIGNATURE";
+
+export const UNTRUSTED =
+  "no trusted authority signed its certificate: check the CA";
+
+/** By the platform's code. An alert comes from the other side. */
+const CERTIFICATE_ADVICE: readonly (readonly [RegExp, string])[] = [
+  [/ALERT.*EXPIRED/, "this side's certificate has expired: renew it"],
+  [/ALERT/, "the other side doesn't accept this side's certificate"],
+  [/EXPIRED/, "its certificate has expired: renew it, or check the clock"],
+  [/NOT_YET/, "its certificate is not valid yet: check the clocks"],
+  [
+    /ALTNAME|HOSTNAME/,
+    "its certificate is for another name: check the host or server_name",
+  ],
+  [
+    new RegExp(UNVERIFIED),
+    "its certificate has expired, or no trusted authority signed it",
+  ],
+  [/UNABLE_TO|SELF_SIGNED|SIGNATURE/, UNTRUSTED],
+];
+
 /** Converts `error`, which occurred during the operation `during` with `peer`. */
 export function tcpFailure(
   during: Attempt,
@@ -72,7 +95,10 @@ export function tcpFailure(
   const code = CERTIFICATE.test(key)
     ? "certificate_refused"
     : CODES_WHILE[while_]?.[key] ?? CODES[key] ?? "unknown";
-  return failure(while_, code, peer, `${message}`);
+  const advice = code === "certificate_refused"
+    ? CERTIFICATE_ADVICE.find(([codes]) => codes.test(key))?.[1]
+    : undefined;
+  return failure(while_, code, peer, `${message}`.trim(), advice);
 }
 
 /** A failure with a known meaning. */
@@ -81,8 +107,8 @@ export function failure(
   code: TcpFailureCode,
   peer: string,
   reason: string,
+  advice = ADVICE[code],
 ): TcpFailure {
-  const advice = ADVICE[code];
   const why = advice === undefined ? reason : `${reason} (${advice})`;
   return { during, code, message: `Cannot ${VERBS[during]} ${peer}: ${why}` };
 }

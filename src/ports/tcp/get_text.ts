@@ -15,7 +15,7 @@ interface GetOptions {
 type Got =
   | { readonly status: number; readonly body: string }
   /** A code of the connection, such as `timed_out`, or `not_http`. */
-  | { readonly refused: string };
+  | { readonly refused: string; readonly message: string };
 
 /** Enough for thousands of pods. */
 const answerBytesMax = 32 * 1_048_576;
@@ -40,11 +40,18 @@ export function getText(
       length += bytes.length;
       if (length <= answerBytesMax) return;
       socket.destroy();
-      onAnswer({ refused: "too_large" });
+      onAnswer({
+        refused: "too_large",
+        message: `the answer exceeds ${answerBytesMax} bytes`,
+      });
     },
     drained: () => {},
     closed(failure) {
-      onAnswer(failure ? { refused: failure.code } : answerIn(chunks));
+      onAnswer(
+        failure
+          ? { refused: failure.code, message: failure.message }
+          : answerIn(chunks),
+      );
     },
   });
   const lines = Object.entries({ host: url.host, ...headers })
@@ -60,6 +67,8 @@ function answerIn(chunks: readonly Uint8Array[]): Got {
     .join("") + decoder.decode();
   const [, status] = /^HTTP\/1\.[01] (\d{3})\b/.exec(text) ?? [];
   const end = text.indexOf("\r\n\r\n");
-  if (status === undefined || end < 0) return { refused: "not_http" };
+  if (status === undefined || end < 0) {
+    return { refused: "not_http", message: "the answer is not HTTP" };
+  }
   return { status: Number(status), body: text.slice(end + 4) };
 }

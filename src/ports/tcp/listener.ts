@@ -1,7 +1,7 @@
 /**
  * Accepts TCP connections on the real network, and does their TLS handshakes.
  *
- * Clients whose handshake fails or never begins are dropped silently.
+ * Clients whose handshake fails or never begins are dropped.
  *
  * @module
  */
@@ -114,7 +114,16 @@ export class NetTcpListener implements TcpListener {
       if (isKnown && handshake) this.#accept(socket, handshake.admitted);
       else socket.destroy();
     });
-    server.on("tlsClientError", (_error, socket) => {
+    server.on("tlsClientError", (error, socket) => {
+      const peer = socket.remoteAddress ?? "a client";
+      // If the certificate is not trusted, `error` may only say that the connection was closed.
+      const code = socket.authorizationError;
+      const cause = code
+        ? { code: String(code), message: String(code) }
+        : error;
+      if (!this.#isClosed) {
+        this.#handlers.refused?.(tcpFailure("tls", peer, cause));
+      }
       socket.destroy();
       this.#handshakeOver(socket)?.socket.destroy();
     });

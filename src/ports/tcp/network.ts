@@ -18,6 +18,7 @@ import { NetTcpListener } from "./listener.ts";
 import { endpoint, NetTcpSocket, socketsSettled } from "./socket.ts";
 import { clientTls, TLS_HANDSHAKE_MS_MAX } from "./tls.ts";
 import type { TcpConnectOptions, TcpHandlers, TcpNetwork } from "../world.ts";
+import { tlsDiagnosis } from "./certificate_dates.ts";
 
 /**
  * TCP on this host. If the peer doesn't respond, connecting takes until the system gives up, about two minutes on
@@ -55,7 +56,10 @@ function dial(
     return own.fail(tcpFailure("connect", peer, error));
   }
   own.adopt(socket);
-  if (secured) limitHandshake(socket, peer, own);
+  if (secured) {
+    limitHandshake(socket, peer, own);
+    own.diagnosis = tlsDiagnosis(socket, { ...secured.value, ...to });
+  }
   socket.once(secured ? "secureConnect" : "connect", () => {
     own.open(() => {
       const local = endpoint(socket.localAddress, socket.localPort);

@@ -48,6 +48,12 @@ export async function socketsSettled(): Promise<void> {
   await Promise.all(closing);
 }
 
+/** Calls `done` with the cause of an end. If it does so later, it returns a function that cancels it. */
+export type Diagnosis = (
+  why: TcpFailure | undefined,
+  done: (why?: TcpFailure) => void,
+) => (() => void) | undefined;
+
 export class NetTcpSocket implements TcpSocket {
   readonly #peer: string;
   readonly #queue = new WriteQueue();
@@ -55,6 +61,8 @@ export class NetTcpSocket implements TcpSocket {
   #socket: Socket | undefined;
   /** Its entry among the incoming connections; undefined for outgoing ones. */
   place: IncomingConnection | undefined;
+  diagnosis: Diagnosis | undefined;
+  #cancelDiagnosis: (() => void) | undefined;
   #isOpen = false;
   /** Whether its owner closed it, or its end was reported. */
   #isOver = false;
@@ -90,6 +98,7 @@ export class NetTcpSocket implements TcpSocket {
   }
 
   close(): void {
+    this.#cancelDiagnosis?.();
     if (this.#isOver) return;
     this.#isOver = true;
     this.#handlers = undefined;
@@ -105,6 +114,7 @@ export class NetTcpSocket implements TcpSocket {
   }
 
   destroy(): void {
+    this.#cancelDiagnosis?.();
     this.#isOver = true;
     this.#handlers = undefined;
     this.#drop();
@@ -226,7 +236,8 @@ export class NetTcpSocket implements TcpSocket {
     const handlers = this.#handlers;
     if (why) this.destroy();
     else this.close();
-    handlers?.closed(why);
+    if (!this.diagnosis) return handlers?.closed(why);
+    this.#cancelDiagnosis = this.diagnosis(why, (why) => handlers?.closed(why));
   }
 
   #closed(): void {

@@ -154,6 +154,8 @@ export interface TcpListenHandlers {
     remote: Endpoint,
     local: Endpoint,
   ): TcpAcceptedHandlers | undefined;
+  /** A client's TLS handshake failed. The listener continues. */
+  refused?(failure: TcpFailure): void;
   /** Called instead of `listening`, or later when the listener stops accepting. Close it then. */
   failed(failure: TcpFailure): void;
 }

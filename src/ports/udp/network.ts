@@ -33,6 +33,8 @@ import type {
   UdpOptions,
   UdpSocket,
 } from "../world.ts";
+import { isGroup, openApart } from "./group_sockets.ts";
+import { platform } from "node:os";
 
 const DATAGRAM_BYTES_MAX = 65_535;
 
@@ -55,11 +57,18 @@ const closing = new Set<Promise<void>>();
 export const udpNetwork: UdpNetwork = {
   // Deno 2.9.6 silently ignores other values.
   ipv6MulticastTtl: 1,
-  open: (options, handlers) => new DgramSocket(options, handlers),
+  open: (options, handlers) =>
+    platform() === "linux"
+      ? openApart(openSocket, options, handlers)
+      : openSocket(options, handlers),
   async settled() {
     await Promise.all(closing);
   },
 };
+
+function openSocket(options: UdpOptions, handlers: UdpHandlers): UdpSocket {
+  return new DgramSocket(options, handlers);
+}
 
 class DgramSocket implements UdpSocket {
   readonly #options: UdpOptions;
@@ -260,10 +269,6 @@ function addressError(
 function requireTtl(ttl: number): void {
   if (Number.isInteger(ttl) && ttl >= 1 && ttl <= 255) return;
   throw new RangeError(`a TTL of ${ttl} is not in 1 to 255`);
-}
-
-function isGroup(address: string): boolean {
-  return /^(22[4-9]|23\d)\.|^ff/i.test(address);
 }
 
 /** Requires the interface's name: with `::%3`, the system silently picks any interface. */

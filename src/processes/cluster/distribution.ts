@@ -36,8 +36,20 @@ import {
 import type { Mesh } from "./mesh.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { isNodeName } from "../../wire/node_name.ts";
+import { Reachability } from "./reachability.ts";
+import {
+  epmdAddressFor,
+  listenAddresses,
+} from "../../protocol/distribution/listening.ts";
 
 type ConnectAnswer = boolean | "ignored";
+
+/** Why a node is not connected. */
+interface Failure {
+  readonly reason: string;
+  /** Replaces the usual explanation of the reason. */
+  readonly advice?: string;
+}
 
 interface RunningDistributionParts {
   readonly store: ConnectionStore;
@@ -57,14 +69,16 @@ interface RunningDistributionParts {
 export class RunningDistribution {
   readonly #parts: RunningDistributionParts;
   /** Callbacks by node, called once it is connected or disconnected. Each gets the reason if it is not connected. */
-  readonly #waiting = new Map<string, ((reason?: string) => void)[]>();
+  readonly #waiting = new Map<string, ((failure?: Failure) => void)[]>();
   /** Attempts made by the `connect` function of the settings. There are no pauses between them, as in libcluster. */
   readonly #customDialing = new Dialing(() => 0);
   /** Runs changes of settings one at a time. */
   readonly #changes = new SocketChanges();
+  readonly #reachability: Reachability;
 
   constructor(parts: RunningDistributionParts) {
     this.#parts = parts;
+    this.#reachability = new Reachability(parts.publish);
   }
 
   nodes(): readonly NodeView[] {
@@ -92,9 +106,10 @@ export class RunningDistribution {
   async connect(node: string): Promise<void> {
     requireName(node);
     if (this.#isConnected(node)) return;
-    const reason = await this.#ask({ type: "node.connect", node });
-    if (reason === undefined) return;
-    const message = `Cannot connect to ${node}: ${explanationOf(reason)}`;
+    const failure = await this.#ask({ type: "node.connect", node });
+    if (failure === undefined) return;
+    const { reason, advice = explanationOf(reason) } = failure;
+    const message = `Cannot connect to ${node}: ${advice}`;
     throw new DistributionError(message, reason);
   }
 
@@ -135,9 +150,14 @@ export class RunningDistribution {
   reconfigure(after: ResolvedDistribution): Promise<void> {
     return this.#changes.run(() => {
       const before = this.#parts.store.settings;
-      const actors = actorsToRestart(before, after);
+      const { node } = this.#parts.store.us;
+      const movesEpmd = before.address !== after.address &&
+        after.erl_epmd_port === undefined &&
+        epmdAddressFor(node, before) !== epmdAddressFor(node, after);
+      const actors = new Set(actorsToRestart(before, after));
+      if (movesEpmd) actors.add("epmd");
       const apply = (settings: ResolvedDistribution) => this.#take(settings);
-      const rebind = () => this.#rebind(actors);
+      const rebind = () => this.#rebind([...actors], movesEpmd);
       return this.#changes.exchange({ before, after, apply, rebind });
     });
   }
@@ -147,13 +167,23 @@ export class RunningDistribution {
     for (const notification of distributionNotificationsOf(emitted)) {
       this.#parts.publish(notification);
     }
+    const { us } = this.#parts.store;
     switch (emitted.type) {
       case "discovery.resolved":
         return this.#foundAll(emitted.nodes);
+      case "address.checked":
+        return this.#reachability.addressChecked(emitted.isHeld, us);
       case "listener.bound":
+        this.#reachability.listening(emitted.address, us);
         return this.#changes.report("listener", {});
       case "listener.refused":
-        return this.#changes.report("listener", emitted);
+        this.#changes.report("listener", emitted);
+        // Without a port, there is nothing to register.
+        return this.#changes.report("epmd", {});
+      case "epmd.registered":
+      case "epmd.serving":
+      case "epmd.refused":
+        return this.#changes.report("epmd", {});
       case "node.up": {
         const { node, hidden } = emitted;
         this.#parts.connected();
@@ -164,15 +194,20 @@ export class RunningDistribution {
       }
       case "node.down":
       case "connect.failed": {
-        const { node, reason } = emitted;
-        return this.#settle(node, this.#isConnected(node) ? undefined : reason);
+        const { node } = emitted;
+        return this.#settle(
+          node,
+          this.#isConnected(node) ? undefined : emitted,
+        );
       }
     }
   }
 
   /** Settles all waiting calls, since the actors have restarted or ended and no node is connected. */
   lost(reason = "connections_restarted"): void {
-    for (const node of [...this.#waiting.keys()]) this.#settle(node, reason);
+    for (const node of [...this.#waiting.keys()]) {
+      this.#settle(node, { reason });
+    }
   }
 
   end(): void {
@@ -188,6 +223,7 @@ export class RunningDistribution {
   #take(settings: ResolvedDistribution): void {
     const { store, supervisor } = this.#parts;
     store.reconfigure(settings);
+    this.#reachability.checkCookie(store.us);
     supervisor()?.system.get(distributionPaths.connections)?.send({
       type: "settings.changed",
     });
@@ -196,8 +232,8 @@ export class RunningDistribution {
 
   /** The error for a refused listener. */
   refusalOf(refusal: Omit<SocketRefusal, "socket">): DistributionError {
-    const { settings } = this.#parts.store;
-    const { address } = settings;
+    const { settings, us } = this.#parts.store;
+    const [address] = listenAddresses(us.node, settings);
     const port = listenPort(settings);
     const message = refusalText("Cannot listen for nodes", refusal, {
       port: { name: "distribution.port (--dist-port)", value: port },
@@ -215,11 +251,16 @@ export class RunningDistribution {
   }
 
   /** Restarts actors with the settings in force. If the listener is among them, resolves once it listens. */
-  async #rebind(actors: readonly RestartedActor[]): Promise<void> {
+  async #rebind(
+    actors: readonly RestartedActor[],
+    awaitsEpmd: boolean,
+  ): Promise<void> {
     const supervisor = this.#parts.supervisor();
     if (!supervisor) return;
     const errorOf = (refusal: SocketRefusal) => this.refusalOf(refusal);
-    const sockets = actors.filter((actor) => actor === "listener");
+    const sockets = actors.filter((actor) =>
+      actor === "listener" || actor === "epmd" && awaitsEpmd
+    );
     await this.#changes.bound(sockets, errorOf, () => {
       for (const actor of actors) restartChild(supervisor, actor);
     });
@@ -232,18 +273,18 @@ export class RunningDistribution {
   /** Resolves to the reason why the node is not connected, or to undefined if it is. */
   #ask(request: { readonly type: string; readonly node: string }) {
     const connections = this.#parts.connections();
-    if (!connections) return Promise.resolve("stopped");
-    return new Promise<string | undefined>((resolve) => {
+    if (!connections) return Promise.resolve<Failure>({ reason: "stopped" });
+    return new Promise<Failure | undefined>((resolve) => {
       const { node } = request;
       getOrInsert(this.#waiting, node, () => []).push(resolve);
       connections.send(request);
     });
   }
 
-  #settle(node: string, reason?: string): void {
+  #settle(node: string, failure?: Failure): void {
     const waiting = this.#waiting.get(node) ?? [];
     this.#waiting.delete(node);
-    for (const resolve of waiting) resolve(reason);
+    for (const resolve of waiting) resolve(failure);
   }
 
   async #connectByStrategy(

@@ -9,8 +9,12 @@ import type { EpmdNotification } from "../../../actors/distribution/epmd.ts";
 import type { ListenerNotification } from "../../../actors/distribution/listener.ts";
 import type { DistributionNotification } from "../../api/distribution.ts";
 import { adviceFor } from "../../protocol/advice.ts";
+import type { AddressNotification } from "../../../actors/distribution/address.ts";
+import type { TcpFailure } from "../../ports/world.ts";
+import { reasonOf } from "../../protocol/reason.ts";
 
 export type EmittedInDistribution =
+  | AddressNotification
   | ConnectionsNotification
   | DiscoveryNotification
   | EpmdNotification
@@ -21,6 +25,15 @@ export function distributionNotificationsOf(
   emitted: EmittedInDistribution,
 ): readonly DistributionNotification[] {
   switch (emitted.type) {
+    case "address.checked":
+      return [];
+    case "name.duplicated":
+      return [
+        warning(
+          "duplicate_name",
+          `two running nodes have the same name, ${emitted.node}. The first one stays connected, and the other is refused. Give each a name of its own`,
+        ),
+      ];
     case "node.up": {
       const { node, hidden, direction, durationMs } = emitted;
       const up = { type: "node_up", node, hidden } as const;
@@ -32,8 +45,8 @@ export function distributionNotificationsOf(
       return [{ type: "node_down", node, hidden, reason }];
     }
     case "connect.failed": {
-      const { node, reason, durationMs, isRepeated } = emitted;
-      return isRepeated ? [] : [unreachable(node, reason, durationMs)];
+      const { node, reason, durationMs, isRepeated, advice } = emitted;
+      return isRepeated ? [] : [unreachable(node, reason, durationMs, advice)];
     }
     case "connections.refused": {
       const { reason, count } = emitted;
@@ -45,7 +58,7 @@ export function distributionNotificationsOf(
     }
     case "discovery.refused": {
       const { isRepeated, type: _, ...refusal } = emitted;
-      const advice = adviceFor(refusal.reason);
+      const { advice = adviceFor(refusal.reason) } = refusal;
       return isRepeated
         ? []
         : [{ type: "discovery_refused", ...refusal, advice }];
@@ -76,9 +89,9 @@ export function unreachable(
   node: string,
   detail: string,
   durationMs: number,
+  advice = adviceFor(detail),
 ): DistributionNotification {
   const reason = detail === "ignored" ? "not_part_of_network" : "unreachable";
-  const advice = adviceFor(detail);
   return {
     type: "connect_node_error",
     node,
@@ -86,5 +99,29 @@ export function unreachable(
     detail,
     advice,
     durationMs,
+  };
+}
+
+export function warning(
+  reason: string,
+  message: string,
+): DistributionNotification {
+  return { type: "distribution_warning", reason, message };
+}
+
+/** Shortest time between warnings about TLS handshakes, in ms. Anyone can cause them. */
+const tlsWarningMs = 60_000;
+
+/** Returns a function that reports clients that failed because of a certificate. */
+export function tlsWarnings(
+  nowMs: () => number,
+  publish: (notification: DistributionNotification) => void,
+): (failure: TcpFailure) => void {
+  let latestAtMs = -Infinity;
+  return ({ code, message }) => {
+    if (code !== "certificate_refused") return;
+    if (nowMs() - latestAtMs < tlsWarningMs) return;
+    latestAtMs = nowMs();
+    publish(warning(code, reasonOf(message)));
   };
 }

@@ -5,7 +5,6 @@
  */
 import type { Lookup } from "../../ports/lookup_port.ts";
 import { listEpmdNames } from "../../ports/distribution/epmd_names.ts";
-import { getText } from "../../ports/tcp/get_text.ts";
 import type { LookupEvent, World } from "../../ports/world.ts";
 import { causeOf } from "../../protocol/advice.ts";
 import { hostOf } from "../../protocol/distribution/allow.ts";
@@ -13,14 +12,11 @@ import {
   nodesAt,
   type NodeSource,
   others,
-  type PodQuery,
 } from "../../protocol/distribution/node_sources.ts";
-import {
-  endpointsPath,
-  nodesInPods,
-} from "../../protocol/distribution/pods.ts";
+import { podLookup } from "./kubernetes.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { isNodeName } from "../../wire/node_name.ts";
+import { socketHostOf } from "../../protocol/distribution/listening.ts";
 
 interface LookupParts {
   readonly world: Pick<World, "clock" | "tcp" | "dns" | "readFile">;
@@ -28,9 +24,6 @@ interface LookupParts {
   readonly own: string;
   readonly epmdPort: number;
 }
-
-/** Where Kubernetes puts the credentials of a pod. */
-const credentials = "/var/run/secrets/kubernetes.io/serviceaccount";
 
 /** How long a server may take to answer, in ms. */
 const answerMsMax = 30_000;
@@ -55,8 +48,9 @@ export function lookupIn(source: NodeSource, parts: LookupParts): Lookup {
     }
     case "epmd": {
       const isLocal = source.host === "localhost";
-      const host = isLocal ? "127.0.0.1" : source.host;
-      const called = isLocal ? hostOf(own) : host;
+      const called = isLocal ? hostOf(own) : source.host;
+      const loopback = called.includes(":") ? "::1" : "127.0.0.1";
+      const host = isLocal ? loopback : socketHostOf(`@${called}`);
       return limited(
         parts,
         (up) =>
@@ -77,7 +71,7 @@ export function lookupIn(source: NodeSource, parts: LookupParts): Lookup {
       );
     }
     case "kubernetes":
-      return limited(parts, (up) => lookupPods(source.pods, parts, up));
+      return limited(parts, podLookup(source.pods, world, own));
     case "function":
       return (up) => callFinder(source, own, up);
   }
@@ -104,64 +98,6 @@ function limited(
       },
     };
   };
-}
-
-function lookupPods(
-  pods: PodQuery,
-  parts: LookupParts,
-  up: (event: LookupEvent) => void,
-): Disposable {
-  let isWanted = true;
-  let request: Disposable | undefined;
-  // Read each time, since Kubernetes renews the token.
-  const read = (name: string) =>
-    parts.world.readFile?.(`${credentials}/${name}`);
-  Promise.all([read("token"), read("ca.crt"), read("namespace")]).then(
-    ([token, ca, namespace]) => {
-      const access = { token, ca, namespace: namespace?.trim() };
-      if (isWanted) request = askForPods(pods, access, parts, up);
-    },
-  );
-  return {
-    [Symbol.dispose]() {
-      isWanted = false;
-      request?.[Symbol.dispose]();
-    },
-  };
-}
-
-function askForPods(
-  pods: PodQuery,
-  { token, ca, namespace = "default" }: {
-    readonly token: string | undefined;
-    readonly ca: string | undefined;
-    readonly namespace: string | undefined;
-  },
-  { world, own }: LookupParts,
-  up: (event: LookupEvent) => void,
-): Disposable {
-  const where = pods.namespace ?? namespace;
-  const url = new URL(endpointsPath(pods.selector, where), pods.api);
-  const headers = {
-    accept: "application/json",
-    ...(token !== undefined && { authorization: `Bearer ${token.trim()}` }),
-  };
-  const tls = { verify: "peer", ...(ca !== undefined && { ca }) } as const;
-  const fail = (reason: string, why: string) => {
-    const message = `Cannot ask ${url.origin} for pods: ${why}`;
-    up(refused(reason, { message }));
-  };
-  return getText(world, { url, headers, tls }, (answer) => {
-    if ("refused" in answer) return fail("kubernetes_failed", answer.refused);
-    const { status, body } = answer;
-    if (status === 401 || status === 403) {
-      return fail("kubernetes_forbidden", `status ${status}`);
-    }
-    if (status !== 200) return fail("kubernetes_failed", `status ${status}`);
-    const nodes = nodesInPods(body, pods, where);
-    if (!nodes) return fail("kubernetes_failed", "the answer lists no pods");
-    up({ type: "lookup.answered", nodes: others(nodes, own) });
-  });
 }
 
 function callFinder(

@@ -6,9 +6,9 @@
 import type { FunctionModules } from "../../api/erlang_events.ts";
 import { reasonOfCrash } from "../../protocol/distribution/exit.ts";
 import type { FunctionOutcome } from "../../protocol/distribution/functions.ts";
-import { sendable } from "../../protocol/distribution/sendable.ts";
+import { resultTerm } from "../../protocol/erlang/result_term.ts";
 import { plainValue } from "../../protocol/erlang/plain_value.ts";
-import type { Encodable, Term } from "../../wire/etf/mod.ts";
+import type { Term } from "../../wire/etf/mod.ts";
 import type { ProcessAccess } from "../access.ts";
 
 type Offered = (...args: unknown[]) => unknown;
@@ -40,7 +40,7 @@ async function outcomeOf(
 ): Promise<FunctionOutcome> {
   try {
     const result = await run(...args.map(plainValue));
-    return { ok: true, value: sendable((result ?? null) as Encodable) };
+    return { ok: true, value: resultTerm(result) };
   } catch (error) {
     return { ok: false, reason: reasonOfCrash(error) };
   }

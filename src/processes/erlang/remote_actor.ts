@@ -24,9 +24,11 @@ import {
   format,
   type Pid,
   type Term,
+  text,
   Tuple,
 } from "../../wire/etf/mod.ts";
 import { isNodeName } from "../../wire/node_name.ts";
+import { isTagged } from "../../protocol/distribution/message_kinds.ts";
 
 /** Default time limit of a call, in ms; the same as for `GenServer.call/2`. */
 const callTimeoutMs = 5_000;
@@ -109,10 +111,16 @@ export class ProcessHandle implements RemoteActor {
     reason?: Term,
   ): ActorError {
     const who = nameOf(this.address);
+    const excess = isTagged(reason, "too_large", 2) &&
+      text(reason.elements[1]!);
     const why = code === "exit" && reason !== undefined
       ? `it ended with ${format(reason)}`
       : reasons[code] ?? code;
-    return new ActorError(`Cannot ${attempt} ${who}: ${why}`, code, reason);
+    return new ActorError(
+      `Cannot ${attempt} ${who}: ${excess || why}`,
+      code,
+      reason,
+    );
   }
 }
 

@@ -8,11 +8,12 @@ import type { Ambient } from "../ambient.ts";
 import { allowed } from "./allow.ts";
 import { Dialing } from "./dialing.ts";
 import { namedNodes } from "./node_sources.ts";
-import { claimOf, type Them, type Us } from "./handshake.ts";
+import { claimOf, isRookery, type Them, type Us } from "./handshake.ts";
 import { type Connected, NodeTable } from "./node_table.ts";
 import { type Verdict, verdictOn } from "./simultaneous_connects.ts";
 import type { ResolvedDistribution } from "./settings.ts";
 import { type Due, dueOn, dueOnRookery } from "./traffic.ts";
+import { Namesakes } from "./namesakes.ts";
 
 export interface DistributionAmbient extends Ambient {
   /** Returns 32 unpredictable bits. */
@@ -38,6 +39,7 @@ export class ConnectionStore {
   readonly ambient: DistributionAmbient;
   readonly dialing: Dialing;
   readonly nodes: NodeTable = new NodeTable();
+  readonly namesakes: Namesakes = new Namesakes();
   #us: Us;
   #settings: ResolvedDistribution;
   #isAllowed: (node: string) => boolean;
@@ -127,11 +129,15 @@ export class ConnectionStore {
 
   /** The answer to a node that presents itself as `them`. */
   verdictOn(them: Them): Verdict {
-    const { node } = them;
+    const { node, creation } = them;
+    const isConnected = this.nodes.connected.has(node);
+    if (isConnected && this.namesakes.isRefused(node, creation)) {
+      return isRookery(this.us, them) ? "duplicate_name" : "not_allowed";
+    }
     return verdictOn(claimOf(them), {
       us: this.us,
       isAllowed: this.#isAllowed(node),
-      isConnected: this.nodes.connected.has(node),
+      isConnected,
       isDialled: this.dialing.isDialing(node),
     });
   }

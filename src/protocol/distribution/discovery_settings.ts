@@ -18,10 +18,15 @@ export interface DiscoverySettings {
    * `LocalEpmd`.
    */
   readonly epmd?: string;
-  /** Selector of the pods, such as `app=shop`, for the API of Kubernetes: `Kubernetes`. */
+  /**
+   * Label selector of services, such as `app=shop`, for the API of Kubernetes: `Kubernetes`. Finds the ready pods behind
+   * them; the labels of the pods don't count.
+   */
   readonly kubernetes?: string;
-  /** Namespace of the pods; default this pod's. */
+  /** Namespace of the services; default this pod's. For several, list an entry for each. */
   readonly namespace?: string;
+  /** DNS domain of the cluster, for the modes `dns` and `hostname`; default `cluster.local`. */
+  readonly cluster_domain?: string;
   /**
    * How the nodes in the pods are called: after their address (`ip`, the default), its DNS name (`dns`) or, in a stateful
    * set, their host name (`hostname`).
@@ -37,7 +42,7 @@ export interface DiscoverySettings {
   readonly polling_interval?: number;
 }
 
-const dnsName = v.pipe(
+export const dnsName = v.pipe(
   v.string("allowed: a DNS name"),
   v.maxLength(253, "allowed: a DNS name of at most 253 characters"),
   v.regex(
@@ -64,6 +69,7 @@ export const placeSchema = v.pipe(
     ),
     kubernetes: v.optional(text(1_024)),
     namespace: v.optional(text(63)),
+    cluster_domain: v.optional(dnsName),
     mode: v.optional(
       v.picklist(["ip", "dns", "hostname"], "allowed: ip, dns or hostname"),
       "ip",
@@ -75,6 +81,10 @@ export const placeSchema = v.pipe(
         v.regex(
           /^https?:\/\/[^/\s]+$/,
           "allowed: a URL without a path, such as https://kubernetes.default.svc",
+        ),
+        v.check(
+          (url) => URL.canParse(url),
+          "allowed: a URL, with an IPv6 address in brackets",
         ),
       ),
       "https://kubernetes.default.svc",

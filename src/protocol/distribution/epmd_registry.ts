@@ -25,7 +25,7 @@ export class EpmdRegistry {
   answer(client: string, request: EpmdRequest, creation: number): EpmdAnswer {
     switch (request.type) {
       case "alive": {
-        const { type: _, ...node } = request;
+        const { type: _, epmdAddress: __, ...node } = request;
         const result = this.register(client, node) ? 0 : 1;
         return { type: "alive", result, creation };
       }

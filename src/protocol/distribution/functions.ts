@@ -85,7 +85,7 @@ export class Functions {
 
   /** Handles a request to spawn a process. Only those of `erpc` are understood. */
   spawn(request: SpawnRequest): void {
-    const { module, function: name, args, from, isMonitored } = request;
+    const { module, function: name, args, isMonitored } = request;
     if (module !== "erpc" || !Array.isArray(args)) {
       return this.#reply(request, "notsup");
     }
@@ -97,12 +97,31 @@ export class Functions {
       return this.#reply(request, "notsup");
     }
     const [reference, ...call] = args as readonly Term[];
+    this.#call(call[0], call[1], call[2], this.#begin(request, reference!));
+  }
+
+  /** Fails a request of which only the first arguments are known. */
+  refuse(request: SpawnRequest, reason: Term): void {
+    const { module, function: name, args, isMonitored } = request;
+    const isCall = module === "erpc" && name === "execute_call" && isMonitored;
+    if (!isCall || !Array.isArray(args) || args.length === 0) {
+      return this.#reply(request, "system_limit");
+    }
+    this.#begin(request, args[0])({ ok: false, reason });
+  }
+
+  /** Reports a process as spawned. Returns the function that ends it. */
+  #begin(
+    request: SpawnRequest,
+    reference: Term,
+  ): (outcome: FunctionOutcome) => void {
+    const { from } = request;
     const pid = this.#numbering.pid();
     this.#reply(request, pid);
-    this.#call(call[0], call[1], call[2], (outcome) => {
+    return (outcome) => {
       const result: Term[] = outcome.ok
-        ? [reference!, new Atom("return"), outcome.value]
-        : [reference!, new Atom("error"), outcome.reason, outcome.stack ?? []];
+        ? [reference, new Atom("return"), outcome.value]
+        : [reference, new Atom("error"), outcome.reason, outcome.stack ?? []];
       this.#route.post(
         {
           type: "monitor_exit",
@@ -114,7 +133,7 @@ export class Functions {
         from.node,
         "answer",
       );
-    });
+    };
   }
 
   #reply(

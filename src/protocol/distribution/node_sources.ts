@@ -42,7 +42,8 @@ export type NodeSource =
 
 /** What to ask the API of Kubernetes, and how the nodes in the pods are called. */
 export interface PodQuery
-  extends Pick<Place, "api" | "mode" | "namespace" | "service"> {
+  extends
+    Pick<Place, "api" | "mode" | "namespace" | "service" | "cluster_domain"> {
   readonly selector: string;
   readonly basename: string;
 }
@@ -61,7 +62,24 @@ export function nodeSources(
         ? functionSource(entry, index + 1)
         : placeSource(entry, own)
     );
-  return [...new Map(sources.map((source) => [source.id, source])).values()];
+  const distinct = new Map(sources.map((each) => [keyOf(each), each]));
+  return [...Map.groupBy(distinct.values(), ({ id }) => id).values()].flatMap((
+    alike,
+  ) => alike.length > 1 ? alike.map(numbered) : alike);
+}
+
+function keyOf(source: NodeSource): string {
+  if (source.type !== "kubernetes") return source.id;
+  return JSON.stringify({ ...source.pods, polling_interval: undefined });
+}
+
+/** Tells apart places with the same selector. */
+function numbered(place: NodeSource, index: number): NodeSource {
+  const namespace = place.type === "kubernetes" && place.pods.namespace;
+  const source = `${place.source} (${index + 1}${
+    namespace ? `, in ${namespace}` : ""
+  })`;
+  return { ...place, id: `${place.id}:${index + 1}`, source };
 }
 
 function functionSource(find: FindNodes, number: number): NodeSource {

@@ -6,64 +6,108 @@
 import * as v from "valibot";
 import type { PodQuery } from "./node_sources.ts";
 
-const address = v.object({
-  ip: v.string(),
-  hostname: v.optional(v.string()),
-});
+/** What lists the pods behind a service. Kubernetes has deprecated `endpoints`, but older roles allow nothing else. */
+export type PodResource = "endpointslices" | "endpoints";
 
-/** Endpoints: the addresses of ready pods. */
-const endpoints = v.object({
-  items: v.array(
-    v.object({
-      subsets: v.optional(
-        v.nullable(
-          v.array(
-            v.object({ addresses: v.optional(v.nullable(v.array(address))) }),
-          ),
-        ),
-      ),
-    }),
-  ),
-});
-
-/** The path that lists the endpoints of the pods. */
-export function endpointsPath(selector: string, namespace: string): string {
-  const query = `labelSelector=${encodeURIComponent(selector)}`;
-  return `/api/v1/namespaces/${
-    encodeURIComponent(namespace)
-  }/endpoints?${query}`;
+interface Pod {
+  readonly ip: string;
+  readonly hostname?: string | undefined;
 }
 
-/** The nodes in the pods that `json` lists; undefined if it isn't such a list. */
+const hostname = v.optional(v.string());
+
+const subset = v.object({
+  addresses: v.nullish(v.array(v.object({ ip: v.string(), hostname })), []),
+});
+
+const endpoint = v.object({
+  addresses: v.array(v.string()),
+  conditions: v.nullish(v.object({ ready: v.nullish(v.boolean()) })),
+  hostname,
+});
+
+/** Endpoints have `subsets`, slices the other two. */
+const item = v.object({
+  subsets: v.nullish(v.array(subset), []),
+  addressType: v.optional(v.string()),
+  endpoints: v.nullish(v.array(endpoint), []),
+});
+
+const list = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ items: v.nullable(v.array(item), []) }),
+);
+
+const status = v.pipe(
+  v.string(),
+  v.parseJson(),
+  v.object({ message: v.string() }),
+);
+
+/** The path that lists the pods. Both resources have the labels of their service. */
+export function podsPath(
+  resource: PodResource,
+  selector: string,
+  namespace: string,
+): string {
+  const api = resource === "endpoints" ? "api" : "apis/discovery.k8s.io";
+  const where = encodeURIComponent(namespace);
+  const query = `labelSelector=${encodeURIComponent(selector)}`;
+  return `/${api}/v1/namespaces/${where}/${resource}?${query}`;
+}
+
+/** The reason in the body of a refusal. Proxies answer with plain text. */
+export function refusalIn(body: string): string {
+  const parsed = v.safeParse(status, body);
+  return parsed.success ? parsed.output.message : body.trim();
+}
+
+/** The nodes in the ready pods that `json` lists; undefined if it isn't such a list. `own` is this node. */
 export function nodesInPods(
   json: string,
-  { mode, service, basename }: PodQuery,
+  query: PodQuery,
   namespace: string,
+  own: string,
 ): readonly string[] | undefined {
-  let given: unknown;
-  try {
-    given = JSON.parse(json);
-  } catch {
-    return undefined;
+  const parsed = v.safeParse(list, json);
+  if (!parsed.success) return undefined;
+  const pods = parsed.output.items.flatMap(podsIn);
+  // With two families, each pod is listed twice. Its node is called as this one is.
+  const usesIpv6 = /@(.*:|[\da-f-]*--|([\da-f]+-){7})/.test(own);
+  const alike = pods.filter(({ ip }) => ip.includes(":") === usesIpv6);
+  const chosen = alike.length > 0 && query.mode !== "hostname" ? alike : pods;
+  return chosen.flatMap((pod) => hostOfPod(pod, query, namespace) ?? []).map((
+    host,
+  ) => `${query.basename}@${host}`);
+}
+
+function podsIn(
+  { subsets, addressType, endpoints }: v.InferOutput<typeof item>,
+): readonly Pod[] {
+  if (addressType === "FQDN") return [];
+  return [
+    ...subsets.flatMap(({ addresses }) => addresses),
+    // The API defines a missing condition as ready, and gives only the first address a meaning.
+    ...endpoints.flatMap(({ addresses: [ip], conditions, hostname }) =>
+      ip === undefined || conditions?.ready === false ? [] : [{ ip, hostname }]
+    ),
+  ];
+}
+
+function hostOfPod(
+  { ip, hostname }: Pod,
+  { mode, service, cluster_domain: domain = "cluster.local" }: PodQuery,
+  namespace: string,
+): string | undefined {
+  switch (mode) {
+    case "ip":
+      return ip;
+    case "dns":
+      return `${ip.replace(/[.:]/g, "-")}.${namespace}.pod.${domain}`;
+    case "hostname":
+      return hostname
+        ? `${hostname}.${service}.${namespace}.svc.${domain}`
+        : undefined;
   }
-  const list = v.safeParse(endpoints, given);
-  if (!list.success) return undefined;
-  const addresses = list.output.items
-    .flatMap(({ subsets }) => subsets ?? [])
-    .flatMap(({ addresses }) => addresses ?? []);
-  const hosts = addresses.flatMap(({ ip, hostname }) => {
-    switch (mode) {
-      case "ip":
-        return [ip];
-      case "dns":
-        return [
-          `${ip.replaceAll(".", "-")}.${namespace}.pod.cluster.local`,
-        ];
-      case "hostname":
-        return hostname === undefined
-          ? []
-          : [`${hostname}.${service}.${namespace}.svc.cluster.local`];
-    }
-  });
-  return hosts.map((host) => `${basename}@${host}`);
 }

@@ -177,6 +177,12 @@ export class ProcessRegistry implements Route {
     return this.#outbox.take();
   }
 
+  /** Ends a call of the program whose answer can't be read. */
+  failCall(reference: Reference, why: Term): Effects {
+    this.#calls.fail(reference, why);
+    return this.#outbox.take();
+  }
+
   reply(to: Pid, tag: Term, answer: Term): Effects {
     const message = answerMessage(to, tag, answer, this.#local.client);
     this.post(message, to.node, "answer");

@@ -7,17 +7,21 @@
  */
 import * as v from "valibot";
 import { isNodeName } from "../../wire/node_name.ts";
-import { type DiscoverySettings, placeSchema } from "./discovery_settings.ts";
+import {
+  type DiscoverySettings,
+  dnsName,
+  placeSchema,
+} from "./discovery_settings.ts";
 import { Secret } from "../../wire/secret.ts";
 import {
   flag,
-  ipv4Address,
   notAList,
   problemsOf,
   SettingsError,
   text,
   whole,
 } from "../settings/checks.ts";
+import { isAddress } from "../../wire/gossiperl/address.ts";
 
 /** Settings of the Erlang distribution. Only the cookie is required. */
 export interface DistributionSettings {
@@ -27,7 +31,10 @@ export interface DistributionSettings {
   readonly hidden?: boolean;
   /** TCP port for connections from other nodes; default 0, any free port. */
   readonly port?: number;
-  /** Address to listen on; default 0.0.0.0. */
+  /**
+   * Address to listen on. The default follows the node's name: loopback for `127.0.0.1`, `::1` and `localhost`, 0.0.0.0
+   * for other IPv4 addresses, and `::` for IPv6 addresses and host names.
+   */
   readonly address?: string;
   /**
    * TCP port of every node in the cluster, including this one, which then needs no EPMD; default none. The same as
@@ -36,7 +43,10 @@ export interface DistributionSettings {
   readonly erl_epmd_port?: number;
   /** EPMD's port on all hosts; default 4369. */
   readonly epmd_port?: number;
-  /** Address on which this node serves EPMD if the host has none; default 0.0.0.0. */
+  /**
+   * Address on which this node serves EPMD if the host has none. By default loopback, and all addresses while a node
+   * that other hosts may look for is registered.
+   */
   readonly epmd_address?: string;
   /**
    * Silence after which an Erlang or Elixir node counts as down, in seconds; default 60. This node sends something every
@@ -69,7 +79,7 @@ export interface DistributionSettings {
     /** Hosts, such as `10.0.*`. */
     readonly hosts?: readonly string[];
   };
-  /** Largest accepted message, in bytes; default 134217728. OTP has no limit. */
+  /** Largest accepted message, in bytes; default 134217728. A larger one fails alone. OTP has no limit. */
   readonly frame_bytes_max?: number;
   /** Limit for unsent bytes to one peer; default 268435456. Beyond it, the connection is closed. */
   readonly send_queue_bytes_max?: number;
@@ -83,6 +93,8 @@ export interface DistributionSettings {
     readonly ca?: string;
     /** Whether to verify the certificates of peers; default `peer`. */
     readonly verify?: "peer" | "none";
+    /** DNS name that the certificates of peers must contain, if all nodes share one; default the host in their name. */
+    readonly server_name?: string;
   };
   /**
    * Replaces the built-in way to connect to discovered nodes, like libcluster's `connect`, `disconnect` and
@@ -119,6 +131,11 @@ const oneGigabyte = 1_073_741_824;
 const nodeName = v.pipe(
   v.string("allowed: name@host"),
   v.check(isNodeName, "allowed: name@host, such as web@192.168.1.10"),
+);
+
+const ipAddress = v.pipe(
+  v.string("allowed: an IP address"),
+  v.check(isAddress, "allowed: an IP address such as 192.168.1.10 or fd00::10"),
 );
 
 const patterns = v.pipe(
@@ -168,10 +185,10 @@ export const distributionSchema = v.pipe(
     ),
     hidden: v.optional(flag(), false),
     port: v.optional(whole(0, 65_535), 0),
-    address: v.optional(ipv4Address, "0.0.0.0"),
+    address: v.optional(ipAddress),
     erl_epmd_port: v.optional(whole(1, 65_535)),
     epmd_port: v.optional(whole(1, 65_535), 4_369),
-    epmd_address: v.optional(ipv4Address, "0.0.0.0"),
+    epmd_address: v.optional(ipAddress),
     net_ticktime: v.optional(whole(4, 86_400), 60),
     connect: v.optional(
       v.pipe(
@@ -201,6 +218,15 @@ export const distributionSchema = v.pipe(
         cert: pem,
         key: secret(65_536),
         ca: v.optional(pem),
+        server_name: v.optional(
+          v.pipe(
+            dnsName,
+            v.check(
+              (name) => !isAddress(name),
+              "allowed: a DNS name, not an address",
+            ),
+          ),
+        ),
         verify: v.optional(
           v.picklist(["peer", "none"], 'allowed: "peer" or "none"'),
           "peer",

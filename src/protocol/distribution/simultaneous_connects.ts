@@ -39,6 +39,8 @@ export type Verdict =
   | "nok"
   /** An older connection exists. Is it gone? */
   | "alive"
+  /** Another running node has the name. */
+  | "duplicate_name"
   /** The settings forbid the name, a required feature is missing, or the name is this node's own. */
   | "not_allowed";
 

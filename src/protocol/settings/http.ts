@@ -40,7 +40,7 @@ export interface HttpSettings {
   readonly superuser?: HttpUser | null;
   /** A token for read-only access to everything, with at least 32 characters. */
   readonly read_token?: string | Secret | null;
-  /** A token with at least 32 characters that opens the inspector as the superuser, with the address `/?token=`. */
+  /** A token with at least 32 characters that opens the inspector as the superuser, with the address `/#token=`. */
   readonly inspector_token?: string | Secret | null;
   /**
    * Whether to store a token for commands of the same user on this host. Needs permission to write files. Default:

@@ -11,7 +11,7 @@ import {
   type EtfErrorCode,
   INFLATED_BYTES_MAX,
 } from "../etf/limits.ts";
-import { VERSION } from "../etf/tags.ts";
+import { Tag, VERSION } from "../etf/tags.ts";
 import { type Term, Tuple } from "../etf/term.ts";
 import { TermDecoder } from "../etf/term_decoder.ts";
 import { ByteReader } from "../reader.ts";
@@ -80,6 +80,7 @@ function readMessage(
   reader: Reader,
   isPassThrough: boolean,
   terms: TermDecoder,
+  readPayload = readTerm,
 ): DistributionMessage | undefined {
   const control = readTerm(reader, isPassThrough, terms);
   if (!(control instanceof Tuple)) return undefined;
@@ -91,7 +92,7 @@ function readMessage(
   const extra = elements.length - shape.arity;
   if (extra < 0 || extra > 0 && !shape.isOpen) return undefined;
   const payload = shape.hasPayload
-    ? readTerm(reader, isPassThrough, terms)
+    ? readPayload(reader, isPassThrough, terms)
     : null;
   if (reader.remaining > 0) reader.fail("trailing_bytes");
   return shape.meaning(elements, payload);
@@ -105,4 +106,38 @@ function readTerm(
   const at = reader.offset;
   if (isPassThrough && reader.u8() !== VERSION) reader.fail("bad_version", at);
   return terms.read();
+}
+
+/**
+ * Decodes the beginning of a message. If the payload is a tuple or a list, it has those of its first two elements that
+ * are complete, which tell who waits for an answer. Any other payload is null.
+ */
+export function decodeBeginning(
+  bytes: Uint8Array,
+): DistributionMessage | undefined {
+  const reader: Reader = new ByteReader(bytes);
+  const terms = new TermDecoder(reader as ByteReader<EtfErrorCode>, defaults);
+  const message = readMessage(
+    reader,
+    readForm(reader),
+    terms,
+    readFirstElements,
+  );
+  return reader.error === undefined ? message : undefined;
+}
+
+function readFirstElements(outer: Reader, isPassThrough: boolean): Term {
+  const reader = new ByteReader<EtfErrorCode>(outer.view(outer.remaining));
+  if (isPassThrough) reader.u8();
+  const tag = reader.u8();
+  if (tag !== Tag.SMALL_TUPLE && tag !== Tag.LIST) return null;
+  const count = tag === Tag.LIST ? reader.u32() : reader.u8();
+  const terms = new TermDecoder(reader, defaults);
+  const elements: Term[] = [];
+  while (elements.length < Math.min(count, 2)) {
+    const element = terms.read();
+    if (reader.error !== undefined) break;
+    elements.push(element);
+  }
+  return tag === Tag.LIST ? elements : new Tuple(elements);
 }

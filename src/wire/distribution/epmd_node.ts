@@ -8,6 +8,7 @@ import { isNodeName } from "../node_name.ts";
 import type { ByteReader } from "../reader.ts";
 import { utf8Text } from "../text.ts";
 import type { ByteWriter } from "../writer.ts";
+import { isAddress } from "../gossiperl/address.ts";
 
 /** A node registered with EPMD. */
 export interface EpmdNode {
@@ -21,6 +22,8 @@ export interface EpmdNode {
   readonly lowest: number;
   /** The node's name before the `@`. */
   readonly name: string;
+  /** Where EPMD must listen for the node to be found. Rookery sends it as extra data, which OTP ignores. */
+  readonly epmdAddress?: string;
 }
 
 /** Why a request or answer was refused. */
@@ -45,7 +48,7 @@ export type EpmdErrorCode =
 /** Limit for a name, in bytes of UTF-8. No node has a longer one. */
 export const EPMD_NAME_BYTES_MAX = 255;
 
-/** Limit for the extra data, which is unused. */
+/** Limit for the extra data. */
 const EPMD_EXTRA_BYTES_MAX = 255;
 
 /** `'M'` for a normal node, `'H'` for a hidden one. */
@@ -76,7 +79,9 @@ export function writeEpmdNode(writer: ByteWriter, node: EpmdNode): void {
   writer.u16(node.lowest);
   writer.u16(utf8.encode(node.name).length);
   writeEpmdName(writer, node.name);
-  writer.u16(0);
+  const extra = utf8.encode(node.epmdAddress ?? "");
+  writer.u16(extra.length);
+  writer.bytes(extra);
 }
 
 /** Reads a name of `bytes` bytes; default all remaining ones. */
@@ -93,7 +98,7 @@ export function readEpmdName(
   return "";
 }
 
-/** Reads a node, and skips its extra data. */
+/** Reads a node. Skips extra data that is no address. */
 export function readEpmdNode(reader: ByteReader<EpmdErrorCode>): EpmdNode {
   const portAt = reader.offset;
   const port = reader.u16();
@@ -110,8 +115,10 @@ export function readEpmdNode(reader: ByteReader<EpmdErrorCode>): EpmdNode {
   const extraAt = reader.offset;
   const extraBytes = reader.u16();
   if (extraBytes > EPMD_EXTRA_BYTES_MAX) reader.fail("too_large", extraAt);
-  reader.advance(extraBytes);
-  return { port, hidden: type === HIDDEN, highest, lowest, name };
+  const extra = reader.view(extraBytes);
+  const epmdAddress = utf8Text(extra, 0, extra.length) ?? "";
+  const node = { port, hidden: type === HIDDEN, highest, lowest, name };
+  return isAddress(epmdAddress) ? { ...node, epmdAddress } : node;
 }
 
 /** Whether `name` is valid before the `@` of a node's name. */

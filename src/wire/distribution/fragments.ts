@@ -56,13 +56,17 @@ interface FragmentLimits {
   readonly heldBytesMax: number;
   /** Number of incomplete messages. */
   readonly sequencesMax: number;
+  /** If given, a message above `bytesMax` is cut to this many bytes instead of being refused. */
+  readonly keptBytes?: number;
 }
 
 interface Sequence {
   readonly id: bigint;
   /** The number of the next fragment; 0 after the last one. */
   due: bigint;
-  readonly message: ByteWriter;
+  message: ByteWriter;
+  /** Bytes so far, including those that were cut off. */
+  bytes: number;
 }
 
 const HEADER = Uint8Array.of(VERSION, FrameTag.HEADER, 0);
@@ -92,6 +96,7 @@ export class Reassembly {
   readonly #limits: FragmentLimits;
   readonly #sequences = new Map<bigint, Sequence>();
   #heldBytes = 0;
+  #cutFrom = 0;
   /** The message to which the next piece belongs. */
   #arriving: Sequence | undefined;
 
@@ -105,6 +110,11 @@ export class Reassembly {
   /** Bytes in incomplete messages. */
   get heldBytes(): number {
     return this.#heldBytes;
+  }
+
+  /** The size of the message that `take` returned last, if it was cut; otherwise 0. */
+  get cutFrom(): number {
+    return this.#cutFrom;
   }
 
   /** Whether the next bytes are for `take`: a fragment, or a further piece of one. */
@@ -147,7 +157,7 @@ export class Reassembly {
     const room = Math.max(announced, dataBytes);
     const message = new ByteWriter(HEADER.length + room);
     message.bytes(HEADER);
-    this.#sequences.set(id, { id, due: number, message });
+    this.#sequences.set(id, { id, due: number, message, bytes: HEADER.length });
     return undefined;
   }
 
@@ -161,12 +171,11 @@ export class Reassembly {
     if (sequence === undefined || number !== sequence.due || number === 0n) {
       return refuse("out_of_order", NUMBER_AT);
     }
-    const { bytesMax, heldBytesMax } = this.#limits;
+    const { bytesMax, heldBytesMax, keptBytes } = this.#limits;
     const bytes = data.length + bytesMissing;
-    if (sequence.message.length + bytes > bytesMax) {
-      return refuse("too_large", NUMBER_AT);
-    }
-    if (number !== 1n && this.#heldBytes + bytes > heldBytesMax) {
+    if (sequence.bytes + bytes > bytesMax) {
+      if (!keptBytes) return refuse("too_large", NUMBER_AT);
+    } else if (number !== 1n && this.#heldBytes + bytes > heldBytesMax) {
       return refuse("too_many", NUMBER_AT);
     }
     sequence.due -= 1n;
@@ -178,12 +187,23 @@ export class Reassembly {
     data: Uint8Array,
     bytesMissing: number,
   ): Result<Uint8Array | undefined, FragmentErrorCode> {
-    const { id, due, message } = sequence;
-    message.bytes(data);
-    this.#heldBytes += data.length;
+    const { bytesMax, keptBytes = 0 } = this.#limits;
+    if (sequence.bytes <= bytesMax) {
+      this.#heldBytes -= sequence.message.length;
+      sequence.message.bytes(data);
+      if (sequence.message.length > bytesMax) {
+        const kept = sequence.message.view().subarray(0, keptBytes);
+        sequence.message = new ByteWriter(kept.length);
+        sequence.message.bytes(kept);
+      }
+      this.#heldBytes += sequence.message.length;
+    }
+    sequence.bytes += data.length;
+    const { id, due, message, bytes } = sequence;
     this.#arriving = bytesMissing > 0 ? sequence : undefined;
     if (bytesMissing > 0 || due > 0n) return accept(undefined);
     this.#sequences.delete(id);
+    this.#cutFrom = bytes > bytesMax ? bytes : 0;
     this.#heldBytes -= message.length - HEADER.length;
     return accept(message.view());
   }

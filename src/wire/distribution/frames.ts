@@ -16,6 +16,8 @@ export interface Framing {
   readonly prefixBytes: 2 | 4;
   /** Limit for a body, in bytes. */
   readonly bytesMax: number;
+  /** If given, `next` returns this many bytes of a body above the limit and skips the rest. At most `bytesMax`. */
+  readonly keptBytes?: number;
   /**
    * Decides by the beginning of an incomplete body whether `next` returns it in pieces, as they arrive. Without it,
    * `next` returns only whole ones.
@@ -56,6 +58,8 @@ export class FrameReader {
   /** Position of the chunk in the stream. */
   #passed = 0;
   #bytesMissing = 0;
+  #bytesToSkip = 0;
+  #cutFrom = 0;
   /** The received part of an incomplete frame, including its length. */
   #held = new ByteWriter(0);
   #error: WireError<FrameErrorCode> | undefined;
@@ -72,6 +76,11 @@ export class FrameReader {
   /** Bytes missing from the frame of which `next` returned a piece; 0 after the last piece and after a whole frame. */
   get bytesMissing(): number {
     return this.#bytesMissing;
+  }
+
+  /** The size of the body of which `next` returned only the beginning; otherwise 0. */
+  get cutFrom(): number {
+    return this.#cutFrom;
   }
 
   /** Changes the format for all bytes that have not been read. */
@@ -109,6 +118,7 @@ export class FrameReader {
    */
   next(): Uint8Array | undefined {
     if (this.#error !== undefined) return undefined;
+    if (this.#cutFrom > 0 && !this.#skip()) return undefined;
     if (this.#held.length > 0) return this.#nextInPieces();
     const chunk = this.#chunk;
     if (this.#at === chunk.length) return undefined;
@@ -116,7 +126,7 @@ export class FrameReader {
     const bodyAt = this.#at + this.#framing.prefixBytes;
     if (bodyAt > chunk.length) return this.#hold();
     const size = this.#sizeAt(chunk, this.#at);
-    if (size > this.#framing.bytesMax) return this.#refuse(this.#at);
+    if (size > this.#framing.bytesMax) return this.#cut(size);
     const end = bodyAt + size;
     if (end > chunk.length) {
       if (!this.#framing.inPieces?.(chunk.subarray(bodyAt))) {
@@ -141,7 +151,7 @@ export class FrameReader {
     const { prefixBytes, bytesMax } = this.#framing;
     if (!this.#holds(prefixBytes)) return undefined;
     const size = this.#sizeAt(this.#held.view(), 0);
-    if (size > bytesMax) return this.#refuse(this.#at - this.#held.length);
+    if (size > bytesMax) return this.#cut(size);
     if (!this.#holds(prefixBytes + size)) return undefined;
     const end = prefixBytes + size;
     const frame = this.#held.view();
@@ -149,6 +159,26 @@ export class FrameReader {
     // After a change to a shorter length, more than one frame may be held.
     if (end < frame.length) this.#held.bytes(frame.subarray(end));
     return frame.subarray(prefixBytes, end);
+  }
+
+  #cut(size: number): Uint8Array | undefined {
+    const { prefixBytes, keptBytes } = this.#framing;
+    if (!keptBytes) return this.#refuse(this.#at - this.#held.length);
+    if (!this.#holds(prefixBytes + keptBytes)) return undefined;
+    const beginning = this.#held.view().subarray(prefixBytes);
+    this.#held = new ByteWriter(0);
+    this.#cutFrom = size;
+    this.#bytesToSkip = size - beginning.length;
+    return beginning;
+  }
+
+  /** Skips the rest of a body that was cut. Returns whether it has ended. */
+  #skip(): boolean {
+    const bytes = Math.min(this.#bytesToSkip, this.#chunk.length - this.#at);
+    this.#at += bytes;
+    this.#bytesToSkip -= bytes;
+    if (this.#bytesToSkip === 0) this.#cutFrom = 0;
+    return this.#bytesToSkip === 0;
   }
 
   /** Copies from the chunk until `bytes` bytes are held. Returns whether there were enough. */

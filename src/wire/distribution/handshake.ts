@@ -41,6 +41,8 @@ export const statuses = [
   "ok_simultaneous",
   "nok",
   "not_allowed",
+  /** Only between Rookery nodes: another running node has the name. */
+  "duplicate_name",
   "alive",
   "true",
   "false",

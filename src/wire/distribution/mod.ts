@@ -5,7 +5,7 @@
  */
 export * from "./actor_messages.ts";
 export * from "./challenge.ts";
-export { decodeMessage } from "./decode_message.ts";
+export { decodeBeginning, decodeMessage } from "./decode_message.ts";
 export { encodeFrames, encodeMessage } from "./encode_message.ts";
 export * from "./epmd.ts";
 export * from "./epmd_answers.ts";

@@ -4,6 +4,7 @@ import {
   identityMachine,
   knownAs,
   probeReturnMs,
+  probeStepMs,
 } from "../../../actors/topology/identity.ts";
 import { startTree } from "../../../src/otp/mod.ts";
 import { VirtualClock } from "../../../src/sim/clock.ts";
@@ -29,13 +30,19 @@ const back = (address: string, value: Value = probe) => ({
   from: { address, port: 4_000 },
   atMs: 0,
 });
-const timedOut = timerFired("probeReturn", "identity.probing");
+const timedOut = Array(probeReturnMs / probeStepMs).fill(
+  timerFired("probeStep", "identity.probing.listening"),
+);
 
 const table: Record<string, [object[], string, string | undefined]> = {
-  "it probes if there is no configured name": [[], "probing", undefined],
+  "it probes if there is no configured name": [
+    [],
+    "probing.listening",
+    undefined,
+  ],
   "it is still probing once its socket is bound": [
     [bound],
-    "probing",
+    "probing.listening",
     undefined,
   ],
   "its name has the source address of its probe": [
@@ -45,12 +52,12 @@ const table: Record<string, [object[], string, string | undefined]> = {
   ],
   "it ignores the probe of another node": [
     [bound, back("10.0.0.9", { type: "probe", id: "theirs" })],
-    "probing",
+    "probing.listening",
     undefined,
   ],
   "it ignores heartbeats": [
     [bound, back("10.0.0.9", { type: "heartbeat", node: "b@10.0.0.9" })],
-    "probing",
+    "probing.listening",
     undefined,
   ],
   "it doesn't use 0.0.0.0": [
@@ -79,12 +86,12 @@ const table: Record<string, [object[], string, string | undefined]> = {
     "rookery-1@127.0.0.1",
   ],
   "without an answer, it uses loopback": [
-    [bound, timedOut],
+    [bound, ...timedOut],
     "unaddressed",
     "rookery-1@127.0.0.1",
   ],
   "a late answer changes nothing": [
-    [bound, timedOut, back("10.0.0.1")],
+    [bound, ...timedOut, back("10.0.0.1")],
     "unaddressed",
     "rookery-1@127.0.0.1",
   ],

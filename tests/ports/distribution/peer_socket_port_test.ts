@@ -56,6 +56,7 @@ function startSocket(
     received: (_, message) => void delivered.push(message),
     messaging: { opened: () => {}, received: () => true },
     frameBytesMax: 1_000_000,
+    oversized: () => false,
     queueBytesMax: 16_000_000,
     ...limits,
   });
@@ -208,7 +209,7 @@ Deno.test("a socket closes a connection with too much waiting data", () => {
   end();
 });
 
-Deno.test("a socket refuses frames that are too large, and drops messages that can't be encoded", () => {
+Deno.test("a socket refuses frames that are too large and invalid, and drops messages that can't be encoded", () => {
   const sim = simulation({ seed: 1 });
   const { first, second, end } = pair(sim);
   first.send(message(() => {}));

@@ -21,9 +21,7 @@ Deno.test("distribution: only the cookie is required", () => {
   assert.deepEqual(rest, {
     hidden: false,
     port: 0,
-    address: "0.0.0.0",
     epmd_port: 4_369,
-    epmd_address: "0.0.0.0",
     net_ticktime: 60,
     connect: [],
     frame_bytes_max: 134_217_728,
@@ -99,7 +97,7 @@ const refused: [string, unknown, RegExp][] = [
   [
     "an invalid address",
     { cookie: "c", address: "here" },
-    /^distribution\.address: given "here"; allowed: an IPv4 address/,
+    /^distribution\.address: given "here"; allowed: an IP address/,
   ],
   [
     "an invalid pattern",

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { isIP } from "node:net";
 
 /** The files and their contents. */
 interface Certificates extends AsyncDisposable {
@@ -18,24 +19,33 @@ interface Certificates extends AsyncDisposable {
   readonly erl: string;
 }
 
-/** Creates certificates for nodes at these addresses. */
+/** Creates certificates for nodes at these addresses or DNS names. An expired one needs `faketime`. */
 export async function certificates(
   addresses: readonly string[],
+  { isExpired = false } = {},
 ): Promise<Certificates> {
   const folder = await Deno.makeTempDir({ prefix: "rookery-tls-" });
   const at = (name: string) => `${folder}/${name}.pem`;
   // OTP looks for the host part of a node name among the DNS names, even if it is an address.
   const names = addresses.flatMap((address) => [
-    `IP:${address}`,
+    ...isIP(address) ? [`IP:${address}`] : [],
     `DNS:${address}`,
   ]).join(",");
   const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"];
-  await openssl(
+  await run(
+    "openssl",
     ...["req", "-x509", ...newKey, "-nodes", "-days", "2"],
-    ...["-subj", "/CN=authority of a test", "-keyout", at("ca-key")],
+    ...[
+      "-subj",
+      `/CN=authority ${crypto.randomUUID()}`,
+      "-keyout",
+      at("ca-key"),
+    ],
     ...["-out", at("ca")],
   );
-  await openssl(
+  await run(
+    ...isExpired ? ["faketime", "-f", "-9d"] : [],
+    "openssl",
     ...["req", "-x509", ...newKey, "-nodes", "-days", "2"],
     ...["-subj", "/CN=nodes of a test", "-CA", at("ca")],
     ...["-CAkey", at("ca-key"), "-addext", `subjectAltName=${names}`],
@@ -60,14 +70,14 @@ export async function certificates(
   };
 }
 
-async function openssl(...args: readonly string[]): Promise<void> {
-  const { success, stderr } = await new Deno.Command("openssl", {
+async function run(...[program, ...args]: readonly string[]): Promise<void> {
+  const { success, stderr } = await new Deno.Command(program!, {
     args: [...args],
     stdin: "null",
   }).output();
   if (!success) {
     throw new Error(
-      `openssl ${args.join(" ")}\n${new TextDecoder().decode(stderr)}`,
+      `${program} ${args.join(" ")}\n${new TextDecoder().decode(stderr)}`,
     );
   }
 }

@@ -1,0 +1,119 @@
+/**
+ * Fails a message that exceeds this node's limits, and nothing else. Its beginning tells who waits for it, on either node.
+ *
+ * The receiver does this, since Erlang's nodes know no limit and each Rookery node may have another.
+ *
+ * @module
+ */
+import { parseMessage } from "../../protocol/distribution/message_kinds.ts";
+import type {
+  Effect,
+  ProcessRegistry,
+} from "../../protocol/distribution/process_registry.ts";
+import type { Messaging } from "../../protocol/messaging/messaging.ts";
+import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
+import {
+  decodeBeginning,
+  type DistributionMessage,
+  isActorMessages,
+  splitActorMessages,
+} from "../../wire/distribution/mod.ts";
+import {
+  atom,
+  format,
+  Reference,
+  type Term,
+  toTerm,
+  Tuple,
+  tuple,
+} from "../../wire/etf/mod.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
+import { tooLargeText } from "../../protocol/distribution/too_large.ts";
+
+interface Receiver {
+  readonly registry: ProcessRegistry;
+  readonly messaging: Messaging;
+  readonly dropped: MessagingHost["dropped"];
+}
+
+/** Handles the beginning of a message from `node`. Returns the effects, or undefined if it is invalid. */
+export function failOversized(
+  node: string,
+  beginning: Uint8Array,
+  why: string,
+  receiver: Receiver,
+): readonly Effect[] | undefined {
+  const { registry, dropped } = receiver;
+  if (isActorMessages(beginning)) {
+    return failActorMessage(node, beginning, why, receiver);
+  }
+  const message = decodeBeginning(beginning);
+  if (!message) return undefined;
+  const text = tooLargeText("message", node, registry.node, why);
+  const to = "to" in message ? message.to : registry.node;
+  dropped(typeof to === "string" ? to : format(to), "message", "invalid", text);
+  return failSignal(
+    node,
+    message,
+    toTerm(tuple(atom("too_large"), text)),
+    registry,
+  );
+}
+
+/** `src/protocol/messaging/peer.ts` describes the messages. */
+function failActorMessage(
+  node: string,
+  beginning: Uint8Array,
+  why: string,
+  { registry, messaging, dropped }: Receiver,
+): readonly Effect[] | undefined {
+  const { complete, rest } = splitActorMessages(beginning);
+  const [, kind, id, name] =
+    /^\[([0-4]),(?:(\d+),)?(?:"([^"\\]*)",)?/.exec(rest) ?? [];
+  if (kind === undefined || kind !== "0" && id === undefined) return undefined;
+  if (!messaging.received(node, complete)) return undefined;
+  const isReply = kind === "3" || kind === "4";
+  const what = isReply ? "reply" : "message";
+  const text = tooLargeText(what, node, registry.node, why);
+  const json = `[4,${id},"error",${encodeValue(new RangeError(text))}]`;
+  if (isReply) {
+    dropped(registry.node, "reply", "invalid", text);
+    return messaging.received(node, `[${json}]`) ? [] : undefined;
+  }
+  const [, type = "message"] = /^[^{]*\{"type":"([^"\\]*)"/.exec(rest) ?? [];
+  dropped(name ?? registry.node, type, "invalid", text);
+  if (kind !== "0") {
+    registry.post({ type: "actor_messages", json }, node, "answer");
+  }
+  return registry.settle();
+}
+
+function failSignal(
+  node: string,
+  message: DistributionMessage,
+  reason: Term,
+  registry: ProcessRegistry,
+): readonly Effect[] {
+  switch (message.type) {
+    case "exit":
+    case "exit2":
+    case "monitor_exit":
+      return registry.received(node, { ...message, reason });
+    case "spawn_request":
+      registry.functions.refuse(message, reason);
+      return registry.settle();
+    case "send":
+    case "reg_send": {
+      const { message: payload, to } = message;
+      if (!(payload instanceof Tuple)) return [];
+      const [first] = payload.elements;
+      if (first instanceof Reference) return registry.failCall(first, reason);
+      const call = parseMessage(new Tuple<Term>([...payload.elements, null]));
+      if (call.type !== "call") return [];
+      const answer = tuple(atom(to === "rex" ? "badrpc" : "error"), reason);
+      return registry.reply(call.from, call.tag, toTerm(answer));
+    }
+    default:
+      return [];
+  }
+}
