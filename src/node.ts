@@ -66,7 +66,7 @@ import {
   type ResolvedSettings,
   resolveSettings,
 } from "./protocol/settings/node.ts";
-import { startMsMax, Startup } from "./protocol/startup.ts";
+import { addressWaitMs, startMsMax, Startup } from "./protocol/startup.ts";
 import { uuidOf } from "./protocol/uuid.ts";
 
 export type { Node, NodeView, PeerView };
@@ -101,10 +101,11 @@ export async function runNode(
   const node = new RunningNode(resolved, world, onEvent, services);
   const stop = () => void node.stop();
   let late: Error | undefined;
+  const limitMs = startMsMax + addressWaitMs(resolved);
   const deadline = world.clock.setTimeout(() => {
-    late = node.startup.lateness();
+    late = node.startup.lateness(limitMs);
     stop();
-  }, startMsMax);
+  }, limitMs);
   signal?.addEventListener("abort", stop);
   try {
     await node.start();
@@ -408,6 +409,16 @@ export class RunningNode implements Node {
       this.startup.report("identity");
     };
     identity.subscribe({ next, error: () => {} });
+    identity.on(
+      "network.awaited",
+      () =>
+        this.#publish({
+          type: "distribution_warning",
+          reason: "waiting_for_network",
+          message:
+            "the node starts once it has an address for its name and a route to the multicast group",
+        }),
+    );
   }
 
   #startedActor(ref: AnyRef, path: string): void {

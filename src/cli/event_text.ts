@@ -207,8 +207,11 @@ function tokenText({ tokenFile, tokenRefused }: HttpListening): string {
 
 /** The inspector's URL for a browser on this host. A URL with `token` logs its user in as the superuser. */
 export function inspectorUrl(listening: HttpListening, token?: string): string {
-  const query = token === undefined ? "" : `?token=${token}`;
-  return `${localUrl(listening)}/${query}`;
+  // Browsers don't send the fragment, so it reaches no log or trace.
+  const fragment = token === undefined
+    ? ""
+    : `#token=${encodeURIComponent(token)}`;
+  return `${localUrl(listening)}/${fragment}`;
 }
 
 function distributionSentence(
@@ -224,7 +227,9 @@ function distributionSentence(
     case "connect_node_error":
       return `cannot connect to ${event.node}: ${event.advice}`;
     case "distribution_listening":
-      return `listening for nodes on ${event.address}:${event.port}`;
+      return `listening for nodes on ${
+        event.address.includes(":") ? `[${event.address}]` : event.address
+      }:${event.port}`;
     case "epmd_registered":
       return `registered port ${event.port} with EPMD`;
     case "epmd_serving":
@@ -233,6 +238,11 @@ function distributionSentence(
       return event.nodes.length === 0
         ? `${event.source} leads to no other node`
         : `${event.source} leads to ${event.nodes.join(", ")}`;
+    case "distribution_warning":
+      return `warning: ${event.message}`;
+    case "address_lost":
+    case "address_restored":
+      return event.message;
     case "global_name_taken":
       return `cannot register the global name ${event.name}: ${event.holder} has it`;
     case "connections_refused":

@@ -196,6 +196,10 @@ function commandLine(
       number,
     )
     .option(
+      "--dist-address <address>",
+      "address for connections from other nodes (default: loopback for a loopback name, else all)",
+    )
+    .option(
       "--epmd-port <port>",
       "port of EPMD on every host (default: 4369)",
       number,

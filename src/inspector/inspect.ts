@@ -56,7 +56,7 @@ export async function inspect(
   const allow = options.allow ?? { restart: true, send: true };
   const inspector = inspectSystem(actor, { ...options, token, allow });
   const { server, port } = await serveLocally(inspector.listener, wanted);
-  const url = `http://127.0.0.1:${port}/?token=${encodeURIComponent(token)}`;
+  const url = `http://127.0.0.1:${port}/#token=${encodeURIComponent(token)}`;
   // The program may print its results on standard output.
   const output = outputOf("stderr");
   output.line(`Inspector: ${url}`);

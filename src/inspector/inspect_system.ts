@@ -18,7 +18,7 @@ export interface InspectOptions {
   /** Title of the page; the root actor's id by default. */
   readonly title?: string;
   /**
-   * Requires a login. Open `http://127.0.0.1:PORT/?token=TOKEN`, or enter the token on the page. At least 16 characters.
+   * Requires a login. Open `http://127.0.0.1:PORT/#token=TOKEN`, or enter the token on the page. At least 16 characters.
    * Without it, everyone who can reach the port can open the inspector; on 127.0.0.1 that is every user of this computer.
    */
   readonly token?: string;

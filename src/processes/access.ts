@@ -30,6 +30,7 @@ import type {
   Effect,
   ProcessRegistry,
 } from "../protocol/distribution/process_registry.ts";
+import { failOversized } from "./cluster/oversized.ts";
 
 interface ProcessAccessParts {
   readonly registry: ProcessRegistry;
@@ -211,6 +212,22 @@ export class ProcessAccess {
     } catch (error) {
       crash(processes, error);
     }
+  }
+
+  /** Handles the beginning of a message that exceeds a limit. Returns false if it is invalid. */
+  oversized(node: string, beginning: Uint8Array, why: string): boolean {
+    const processes = this.#processes();
+    if (!processes) return true;
+    const { registry, messaging } = this;
+    const receiver = { registry, messaging, dropped: this.#dropped };
+    try {
+      const effects = failOversized(node, beginning, why, receiver);
+      if (!effects) return false;
+      this.due(effects);
+    } catch (error) {
+      crash(processes, error);
+    }
+    return true;
   }
 
   /**

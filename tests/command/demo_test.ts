@@ -18,7 +18,7 @@ Deno.test({
 }, async () => {
   await using host = await loneHost();
   const demo = await started(host);
-  assert.match(demo.text, /^ {2}http:\/\/127\.0\.0\.1:8080\/\?token=\w+$/m);
+  assert.match(demo.text, /^ {2}http:\/\/127\.0\.0\.1:8080\/#token=\w+$/m);
   assert.match(demo.text, /^ {2}iex --name me@127\.0\.0\.1 --cookie \w+$/m);
 
   await seesTheOthers(host, demo);
@@ -60,7 +60,7 @@ Deno.test({
   await using host = await loneHost();
   await started(host);
   const second = await started(host);
-  assert.match(second.text, /^ {2}http:\/\/127\.0\.0\.1:8081\/\?token=/m);
+  assert.match(second.text, /^ {2}http:\/\/127\.0\.0\.1:8081\/#token=/m);
   assert.match(second.text, /^ {2}ERL_EPMD_PORT=4370 iex /m);
   await seesTheOthers(host, second);
 });
@@ -134,7 +134,7 @@ async function started(host: Host): Promise<Started> {
   await process.waitFor(/^Press Ctrl\+C/, patienceMs);
   const text = process.lines.join("\n");
   const [, token] = /--token (\w+)/.exec(text) ?? [];
-  const [, origin] = /(http:\/\/127\.0\.0\.1:\d+)\/\?token/.exec(text) ?? [];
+  const [, origin] = /(http:\/\/127\.0\.0\.1:\d+)\/#token/.exec(text) ?? [];
   assert(token && origin, text);
   return { process, text, reader: ["--token", token, "--url", origin] };
 }

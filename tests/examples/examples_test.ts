@@ -12,6 +12,7 @@ import {
   type Host,
   loneHost,
   type RunningProcess,
+  segment,
   type SpawnOptions,
 } from "../support/netns.ts";
 import { killShop } from "./order.ts";
@@ -108,4 +109,30 @@ Deno.test({
   const command = [Deno.execPath(), "run", ...program];
   await killShop((...args) => host.spawn([...command, ...args], { cwd }));
   await Deno.remove(cwd, { recursive: true });
+});
+
+Deno.test({
+  name:
+    "example: with a published cookie or key, nothing listens beyond loopback",
+  ignore: needs("ip", "ss"),
+}, async () => {
+  await using lan = await segment(1);
+  const host = lan.host(0);
+  await run(host, "counter/host.ts").waitFor(/The counter runs/);
+  await run(host, "printer/office.ts").waitFor(/The overlay runs/);
+  await run(host, "chat/chat.ts", [], { input: true }).waitFor(/^Online/);
+  run(host, "jobs/worker.ts");
+  await run(host, "jobs/giver.ts").waitFor(/ = /);
+  const sockets = (await host.run(["ss", "-Hlntu"])).trim().split("\n");
+  assert(sockets.length >= 6);
+  assert.doesNotMatch(
+    await host.ip("maddress", "show", "dev", "eth0"),
+    /239\.255/,
+  );
+  assert.deepEqual(
+    sockets.filter((line) =>
+      !/ (127\.0\.0\.1|\[::1\]|239\.255\.1\.1):\d/.test(line)
+    ),
+    [],
+  );
 });

@@ -61,7 +61,7 @@ Deno.test({
   }
   assert.equal(
     await server.waitFor(/^\/api/),
-    "/api/v1/namespaces/default/endpoints?labelSelector=app%3Dshop application/json",
+    "/apis/discovery.k8s.io/v1/namespaces/default/endpointslices?labelSelector=app%3Dshop application/json",
   );
   await rookery.run(
     async ({ node }, cookie, found) => {

@@ -65,7 +65,7 @@ Deno.test({
 
     const printed = await Deno.readTextFile(errors);
     const [, token = ""] =
-      /^inspector: https:\/\/127\.0\.0\.1:8080\/\?token=(\S{32,})$/m
+      /^inspector: https:\/\/127\.0\.0\.1:8080\/#token=(\S{32,})$/m
         .exec(printed) ?? [];
     assert.notEqual(token, "", printed);
     assert.equal(printed.split(token).length, 2, "the token is printed once");

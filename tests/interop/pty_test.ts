@@ -45,7 +45,7 @@ Deno.test({
   const [inspector] = all.filter((line) => line.startsWith("inspector: "));
   assert.match(
     inspector!,
-    /^inspector: http:\/\/127\.0\.0\.1:\d+\/\?token=\w+$/,
+    /^inspector: http:\/\/127\.0\.0\.1:\d+\/#token=\w+$/,
   );
   const shown = all.filter((line) =>
     !generated.includes(line) && line !== inspector

@@ -263,7 +263,10 @@ for (const runtime of ["node22", "bun"]) {
 
     assert.match(await get(`${site}/inspector/about`), /Not logged in/);
     const cookies = ["-b", `${cwd}/cookies`, "-c", `${cwd}/cookies`];
-    assert.match(await get("-L", ...cookies, page), /inspector\/page\.js/);
+    assert.match(
+      await get("-L", ...cookies, page.replace("#", "?")),
+      /inspector\/page\.js/,
+    );
     const stream = ["curl", "-sSN", ...cookies, `${site}/inspector/stream`];
     await host.spawn(stream).waitFor(/^data: .*"distribution"/);
   });

@@ -31,6 +31,7 @@ export interface UpOptions extends HttpOptions {
   readonly cookie?: string;
   readonly hidden?: boolean;
   readonly distPort?: number;
+  readonly distAddress?: string;
   readonly epmdPort?: number;
   readonly netTicktime?: number;
   readonly connect?: readonly string[];
@@ -74,6 +75,7 @@ const gossipOptions: Readonly<Record<string, keyof UpOptions>> = {
 const distributionOptions: Readonly<Record<string, keyof UpOptions>> = {
   "--hidden": "hidden",
   "--dist-port": "distPort",
+  "--dist-address": "distAddress",
   "--epmd-port": "epmdPort",
   "--net-ticktime": "netTicktime",
   "--connect": "connect",
@@ -167,6 +169,7 @@ async function distributionOf(
     hidden: options.hidden,
     ...(options.compat && { connect_all: false }),
     port: options.distPort,
+    ...(options.distAddress !== undefined && { address: options.distAddress }),
     epmd_port: options.epmdPort,
     net_ticktime: options.netTicktime,
     connect: options.connect?.map(nodeOrPlace),

@@ -9,6 +9,8 @@ import type { Message, Outcome } from "../record/message.ts";
 import { Pauses } from "./pauses.ts";
 import { ATTEMPT_MS, type Router } from "./router.ts";
 import { Turns } from "./turns.ts";
+import { isTooLarge } from "../../protocol/distribution/too_large.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
 
 /** Messages of one sender that wait for one actor. */
 const WAITING_MAX = 1_024;
@@ -60,6 +62,8 @@ interface Waiting {
 
 /** Messages of one sender that wait for one actor. */
 interface Lane {
+  /** Lower than `BATCH_MAX` after a batch or its answer was too large for a node. */
+  batchMax?: number;
   waiting: Waiting[];
   /** When its turn began; undefined without one. */
   turnSinceMs: number | undefined;
@@ -226,7 +230,7 @@ export class Mailer {
       lane.turnSinceMs = nowMs;
       this.#expire(lane, nowMs);
       if (lane.waiting.length === 0) break;
-      const batch = lane.waiting.slice(0, BATCH_MAX);
+      const batch = lane.waiting.slice(0, lane.batchMax ?? BATCH_MAX);
       const outcomes = await this.#attempt(lane, batch, nowMs + ATTEMPT_MS);
       this.#endTurn(lane);
       if (!outcomes) {
@@ -238,6 +242,7 @@ export class Mailer {
       }
       pauseMs = 0;
       this.#answeredSinceMs = Math.max(this.#answeredSinceMs, nowMs);
+      lane.batchMax &&= Math.min(lane.batchMax + 1, BATCH_MAX);
       batch.forEach((waiting, at) => {
         const outcome = outcomes[at]!;
         const isParked = outcome.type === "failure" &&
@@ -273,7 +278,19 @@ export class Mailer {
           from,
           messages,
           ...(isRepeated && { isRepeated }),
-        }).then(resolve, ({ cause }: Error) => {
+        }).then(resolve, (error: Error) => {
+          if (isTooLarge(error)) {
+            lane.batchMax = Math.ceil(batch.length / 2);
+            // A message from an outbox waits for a higher limit.
+            if (batch.length === 1 && batch[0]!.mail.timeoutMs < Infinity) {
+              return resolve([{
+                type: "failure",
+                code: "error",
+                error: encodeValue(error),
+              }]);
+            }
+          }
+          const { cause } = error;
           if (cause !== undefined) {
             for (const waiting of lane.waiting) waiting.cause = cause;
           }

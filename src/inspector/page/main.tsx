@@ -13,13 +13,15 @@ import { followFragment } from "./shell/fragment.ts";
 import { applyTheme } from "./shell/theme.ts";
 import { startTicks } from "./shell/ticks.ts";
 import { keepTitle } from "./shell/window_title.ts";
+import { followLoginLinks } from "./shell/login_link.ts";
 
 applyTheme();
 startTicks();
 keepTitle();
 listenToKeys();
+const loggedIn = followLoginLinks();
 followFragment();
 followConnections();
-stayConnected();
+loggedIn.then(stayConnected);
 passOnReports();
 render(<App />, document.body);

@@ -1,7 +1,8 @@
 /**
  * The port that serves EPMD where no other program does. It handles clients and bytes; its machine handles requests.
  *
- * A client that sends no request within a few seconds is disconnected.
+ * A client that sends no request within a few seconds is disconnected. The addresses on which it listens follow the
+ * needs of the registered nodes.
  *
  * @module
  */
@@ -21,6 +22,7 @@ import type {
   TcpSocket,
 } from "../tcp/world.ts";
 import type { Endpoint, IncomingConnections, World } from "../world.ts";
+import { listenAt } from "../tcp/listen_at.ts";
 
 interface EpmdAnswerCommand {
   readonly type: "epmd.answer";
@@ -43,7 +45,10 @@ type EpmdServerNotification =
   /** The client sent `epmd -kill` from this host. */
   | { readonly type: "epmd.left" | "epmd.kill"; readonly client: string };
 
-interface EpmdServerSpec extends Endpoint {
+interface EpmdServerSpec {
+  /** Where to listen if the other registered nodes need these addresses. */
+  readonly addresses: (needed: readonly string[]) => readonly string[];
+  readonly port: number;
   readonly world: Pick<World, "tcp" | "clock">;
   readonly connections: IncomingConnections;
 }
@@ -62,6 +67,8 @@ interface Client {
   readonly reader: FrameReader;
   /** Disconnects a client without a request; undefined once it has sent one. */
   timer: unknown;
+  /** The address that its node needs, if it asked to register one. */
+  needs?: string;
 }
 
 export function epmdServerPort(
@@ -69,7 +76,9 @@ export function epmdServerPort(
 ): Logic<EpmdAnswerCommand, unknown> {
   return fromPort<EpmdAnswerCommand, unknown, EpmdServerNotification>(
     ({ up }) => {
-      const { world, connections, address, port } = spec;
+      const { world, connections, port } = spec;
+      /** What the registered nodes need, by client. */
+      const needed = new Map<string, string>();
       const clients = new Map<string, Client>();
       let serial = 0;
 
@@ -77,6 +86,7 @@ export function epmdServerPort(
         if (!clients.delete(client.id)) return;
         world.clock.clearTimeout(client.timer);
         client.socket.close();
+        if (needed.delete(client.id)) follow();
         up({ type: "epmd.left", client: client.id });
       };
       const take = (client: Client, bytes: Uint8Array) => {
@@ -98,6 +108,11 @@ export function epmdServerPort(
           return leave(client);
         }
         stopTimer(client);
+        if (request.value.type === "alive") {
+          // Erlang's nodes name no address, and register by the family that they use.
+          client.needs = request.value.epmdAddress ??
+            (client.from.address === "::1" ? "::" : "0.0.0.0");
+        }
         up({ type: "epmd.asked", client: client.id, request: request.value });
       };
       const stopTimer = (client: Client) => {
@@ -127,13 +142,13 @@ export function epmdServerPort(
       };
 
       let accepting: Disposable | undefined;
+      let addresses = spec.addresses([]);
       const listen = (): TcpListener =>
-        world.tcp.listen({ address, port, connections }, {
+        listenAt(world.tcp, addresses, { port, connections }, {
           listening() {
             accepting = watchAccepting(world, listener, () => {
               up({ type: "epmd.rebinding" });
-              listener.close();
-              listener = listen();
+              rebind();
             });
             up({ type: "epmd.serving" });
           },
@@ -141,14 +156,26 @@ export function epmdServerPort(
           failed: ({ code }) => up({ type: "epmd.unserved", reason: code }),
         });
       let listener = listen();
+      const rebind = (): void => {
+        accepting?.[Symbol.dispose]();
+        listener.close();
+        listener = listen();
+      };
+      const follow = (): void => {
+        const before = addresses;
+        addresses = spec.addresses([...needed.values()]);
+        if (String(addresses) !== String(before)) rebind();
+      };
       return {
         receive({ client: id, answer }) {
           const client = clients.get(id);
           if (!client) return;
           client.socket.write(encodeEpmdAnswer(answer));
           const isKept = answer.type === "alive" && answer.result === 0;
-          if (isKept) client.socket.prove?.();
-          else leave(client);
+          if (!isKept) return leave(client);
+          client.socket.prove?.();
+          needed.set(id, client.needs!);
+          follow();
         },
         [Symbol.dispose]() {
           accepting?.[Symbol.dispose]();

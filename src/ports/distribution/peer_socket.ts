@@ -10,12 +10,15 @@ import {
   encodeFrames,
   encodeHandshake,
   formOf,
+  FRAGMENT_BYTES,
+  FRAGMENT_BYTES_MIN,
   frameAfter,
   FrameReader,
   HANDSHAKE_BYTES_MAX,
   type HandshakeFrame,
   isActorMessages,
   isForPieces,
+  isFragment,
   type MessageForm,
   type OutgoingMessage,
   Reassembly,
@@ -32,6 +35,7 @@ import type {
   PeerSocketTraffic,
 } from "./peer_socket_types.ts";
 import type { TcpHandlers, TcpSocket } from "../tcp/world.ts";
+import type { TcpFailure } from "../world.ts";
 
 /**
  * Shortest time between the latest data sent and a keep-alive in reply, in ms. The peer may have a tick time of a few
@@ -42,6 +46,14 @@ export const answerAfterMs = 900;
 
 /** Limits for a message. They are higher than for a node that has not proved its name. */
 const limits = { depthMax: DEPTH_CEILING, elementsMax: 16_777_216 } as const;
+
+const excesses: Readonly<Record<string, string>> = {
+  too_deep: `it is nested more than ${limits.depthMax} deep`,
+  too_many: `it has more than ${limits.elementsMax} elements`,
+};
+
+/** How much of an oversized message is read, to find out who waits for it. */
+const keptBytes = FRAGMENT_BYTES_MIN;
 
 export class PeerSocket implements Disposable {
   readonly #spec: PeerSocketOptions;
@@ -65,6 +77,8 @@ export class PeerSocket implements Disposable {
   /** Must not be 0: see `fragmented`. */
   #sequence = 1n;
   #isBusy = false;
+  /** The largest write since the connection became busy. One large message doesn't show that the peer is slow. */
+  #largestBytes = 0;
   #isReading = false;
   #isOver = false;
   readonly #batch = new MessageBatch((frame) => {
@@ -85,7 +99,10 @@ export class PeerSocket implements Disposable {
       prefixBytes: this.#prefixBytes,
       bytesMax: HANDSHAKE_BYTES_MAX,
     });
-    this.#reassembly = new Reassembly({ bytesMax: spec.frameBytesMax });
+    this.#reassembly = new Reassembly({
+      bytesMax: spec.frameBytesMax,
+      keptBytes,
+    });
   }
 
   /** Takes over an accepted connection. */
@@ -98,7 +115,7 @@ export class PeerSocket implements Disposable {
   dial(node: string): void {
     this.#isDialled = true;
     const { world, epmdPort, nodePort } = this.#spec;
-    const [name = "", host = ""] = node.split("@");
+    const [name = "", host = ""] = node.replace(/[[\]]/g, "").split("@");
     if (nodePort !== undefined) {
       // Later, as with an answer of EPMD.
       const timer = world.clock.setTimeout(() => {
@@ -161,15 +178,26 @@ export class PeerSocket implements Disposable {
     received: (bytes) => this.#received(bytes),
     drained: () => {
       this.#isBusy = false;
+      this.#largestBytes = 0;
       this.#up({ type: "socket.drained" });
     },
-    closed: (failure) => this.#end(failure?.code ?? "connection_closed"),
+    closed: (failure) =>
+      this.#end(failure?.code ?? "connection_closed", this.#tlsAdvice(failure)),
   };
 
-  #end(reason: string): void {
+  /** Explains the end of a connection, if TLS is the cause. */
+  #tlsAdvice(failure: TcpFailure | undefined): string | undefined {
+    if (failure?.during === "tls") return failure.message;
+    // In TLS 1.3, the server checks the client's certificate after the client has finished, and may just disconnect.
+    const isUnanswered = this.#due === "status" && this.#traffic.bytesIn === 0;
+    if (!this.#spec.tls || !isUnanswered) return undefined;
+    return "the other node closed the connection after the TLS handshake, so it probably refuses this node's certificate. Check that `ca` there includes its authority";
+  }
+
+  #end(reason: string, advice?: string): void {
     if (this.#isOver) return;
     this.#isOver = true;
-    this.#up({ type: "socket.closed", reason });
+    this.#up({ type: "socket.closed", reason, ...(advice && { advice }) });
   }
 
   /** Returns whether the bytes are not needed any more. Messages never refer to them. */
@@ -215,18 +243,38 @@ export class PeerSocket implements Disposable {
 
   #takeMessage(frame: Uint8Array, node: string): void {
     if (frame.length === 0) return void this.#traffic.ticksReceived++;
+    const { cutFrom } = this.#reader;
+    if (cutFrom > 0 && isFragment(frame)) return this.#refuse("too_large");
     const isPart = this.#reassembly.expects(frame);
-    if (!isPart && isActorMessages(frame)) {
-      return this.#takeActorMessages(frame, node);
-    }
     const body = isPart ? this.#reassembled(frame) : frame;
     if (body === undefined) return;
     const { frameBytesMax: bytesMax } = this.#spec;
+    const bytes = (isPart ? this.#reassembly.cutFrom : cutFrom) || body.length;
+    if (bytes > bytesMax) {
+      return this.#skip(
+        body,
+        node,
+        `it has ${bytes} bytes, and the limit is ${bytesMax} (distribution.frame_bytes_max)`,
+      );
+    }
+    if (isActorMessages(body)) return this.#takeActorMessages(body, node);
     const decoded = decodeMessage(body, { bytesMax, ...limits }, isPart);
+    const excess = !decoded.ok && excesses[decoded.error.code];
+    if (excess) return this.#skip(body, node, excess);
     if (!decoded.ok) return this.#refuse(decoded.error.code);
     this.#traffic.framesIn++;
     const { value: message } = decoded;
     this.#spec.received(node, message);
+  }
+
+  #skip(body: Uint8Array, node: string, why: string): void {
+    this.#traffic.framesIn++;
+    const isValid = this.#spec.oversized(
+      node,
+      body.subarray(0, keptBytes),
+      why,
+    );
+    if (!isValid) this.#refuse("too_large");
   }
 
   #takeActorMessages(frame: Uint8Array, node: string): void {
@@ -254,8 +302,14 @@ export class PeerSocket implements Disposable {
     const form = formOf(flags);
     this.#established = { peer, form };
     this.#socket?.prove?.();
-    const bytesMax = this.#spec.frameBytesMax;
-    this.#reader.switchTo({ prefixBytes: 4, bytesMax, inPieces: isForPieces });
+    // A whole fragment must fit, with its header.
+    const bytesMax = Math.max(this.#spec.frameBytesMax, 2 * FRAGMENT_BYTES);
+    this.#reader.switchTo({
+      prefixBytes: 4,
+      bytesMax,
+      keptBytes,
+      inPieces: isForPieces,
+    });
     for (const message of this.#early.splice(0)) this.#send(message);
     if (form.isRookery && !this.#isOver) {
       this.#spec.messaging.opened(peer, this.#batch);
@@ -286,7 +340,8 @@ export class PeerSocket implements Disposable {
     this.#traffic.sentAtMs = this.#spec.world.clock.nowMs();
     this.#traffic.bytesOut += bytes.length;
     if (hasRoom) return;
-    if (socket.waitingBytes > this.#spec.queueBytesMax) {
+    this.#largestBytes = Math.max(this.#largestBytes, bytes.length);
+    if (socket.waitingBytes - this.#largestBytes > this.#spec.queueBytesMax) {
       socket.destroy();
       return this.#end("send_queue_full");
     }

@@ -56,7 +56,8 @@ export interface NodeSettings {
   readonly allow_chaos?: boolean;
   /**
    * Whether the node starts even if a port or address is refused, and retries until it gets it: for nodes that start
-   * before their network does. Default: false.
+   * before their network does. If the node needs an address for its name, it waits up to two minutes for one.
+   * Default: false.
    */
   readonly wait_for_network?: boolean;
   /**

@@ -25,7 +25,7 @@ export const root = { username: "root", password: "root-password" };
 /** Credentials for reading. */
 export const reader = { username: "reader", password: "reader-password" };
 
-/** The token in the address that the command prints at the start, after `?token=`. */
+/** The token in the address that the command prints at the start, after `#token=`. */
 export const token = "inspector-token-of-at-least-32-characters";
 
 interface InspectedNode extends AsyncDisposable {
@@ -86,7 +86,7 @@ function addressesOf(events: readonly NodeEvent[]) {
   assert(listening?.type === "http_listening", "there is no HTTP server");
   const { port } = listening;
   const address = `http://127.0.0.1:${port}/`;
-  return { port, address, loginAddress: `${address}?token=${token}` };
+  return { port, address, loginAddress: `${address}#token=${token}` };
 }
 
 /** Settings for nodes that can connect to each other. The first one serves EPMD. */

@@ -9,19 +9,22 @@ import { connect } from "../connection.ts";
 import { logIn } from "../requests.ts";
 import { Brand } from "./brand.tsx";
 import { Icon } from "./icons.tsx";
+import { linkProblem } from "./login_link.ts";
 
 type Way = "password" | "token";
 
 export function Login(): JSX.Element {
   const [way, setWay] = useState<Way>("password");
   const [isSending, setSending] = useState(false);
-  const [problem, setProblem] = useState<string>();
+  const [formProblem, setProblem] = useState<string>();
+  const problem = linkProblem.value ?? formProblem;
   const submit = async (event: TargetedSubmitEvent<HTMLFormElement>) => {
     event.preventDefault();
     const fields = new FormData(event.currentTarget);
     const text = (field: string) => String(fields.get(field) ?? "");
     setSending(true);
     setProblem(undefined);
+    linkProblem.value = undefined;
     const answer = await logIn(
       way === "token"
         ? { token: text("token").trim() }
@@ -123,7 +126,7 @@ function TokenField(): JSX.Element {
       />
       <span id="token-hint" class="hint">
         In the address that the node printed when it started, after{" "}
-        <code>?token=</code>
+        <code>#token=</code>
       </span>
     </label>
   );
