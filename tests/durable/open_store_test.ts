@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "../../src/durable/store/memory_store.ts";
-import { openStore } from "../../src/durable/store/open_store.ts";
+import { openStore, placeOf } from "../../src/durable/store/open_store.ts";
 import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
+import { resolveSettings } from "../../src/protocol/settings/node.ts";
+import { ran } from "../cli/client_world.ts";
 import { freePort } from "../support/free_port.ts";
 
 Deno.test("a path opens a SQLite file", async () => {
@@ -24,4 +26,174 @@ Deno.test("a URL opens PostgreSQL, and an error doesn't show its password", asyn
 Deno.test("a store of your own is used as it is", async () => {
   const store = new MemoryStore();
   assert.equal(await openStore(store), store);
+});
+
+Deno.test("spaces, quotes, letter case and sqlite: are understood", () => {
+  const files = {
+    "orders.db": [
+      " orders.db\r\n",
+      '"orders.db"',
+      "' orders.db'",
+      "\uFEFForders.db",
+      "“orders.db”",
+      "sqlite:orders.db",
+      "SQLite://orders.db",
+      "file:orders.db",
+    ],
+    "/none/Orders.db": [
+      "sqlite:///none/Orders.db",
+      "sqlite3:/none/Orders.db",
+      "file:///none/Orders.db",
+    ],
+    "./orders.db": ["sqlite:///./orders.db"],
+    ":memory:": [":memory:", "sqlite::memory:", "sqlite:///:memory:"],
+  };
+  for (const [file, spellings] of Object.entries(files)) {
+    for (const text of spellings) {
+      assert.deepEqual(placeOf(text), { file }, text);
+    }
+  }
+  for (
+    const file of [
+      "orders",
+      "my orders.db",
+      "C:\\a@b\\o.db",
+      "a@host.db",
+      "data/year=1/o.db",
+      "./undefined",
+      "at-12:30:00.db",
+      "file:o.db?mode=rwc",
+    ]
+  ) {
+    assert.deepEqual(placeOf(file), { file });
+  }
+  for (
+    const text of [
+      " postgres://u:p@db/x\n",
+      "'POSTGRESQL://u:p@db/x'",
+      "postgres://u@/x?host=db",
+    ]
+  ) {
+    const place = placeOf(text);
+    assert.equal("url" in place && place.url.address, "db:5432");
+  }
+});
+
+Deno.test("a mistake doesn't become the name of a new file", () => {
+  const mistakes = [
+    ...[
+      " ",
+      '""',
+      "undefined",
+      '"undefined"',
+      "NULL",
+      "[object Object]",
+      "sqlite:",
+      "sqlite:undefined",
+      "sqlite:a.db?mode=ro",
+    ],
+    ...[
+      "$DATABASE_URL",
+      "${DB}",
+      "$(DB)",
+      "${{Postgres.URL}}",
+      "%DB%",
+      "DATABASE_URL",
+      "process.env.DATABASE_URL",
+    ],
+    ...[
+      "host=db user=app",
+      "User ID=app;Host=db",
+      "DATABASE_URL=postgres://db/x",
+      "localhost:5432",
+      "10.0.0.1:5432",
+    ],
+    ...[
+      "mysql://db/x",
+      "jdbc:postgresql://db/x",
+      "postgres:orders",
+      "postgres:/db/x",
+      "postgres//db/x",
+      '"orders.db',
+    ],
+  ];
+  for (const text of mistakes) {
+    assert.throws(
+      () => placeOf(text),
+      /^TypeError: The store .* Pass a URL/,
+      text,
+    );
+  }
+});
+
+Deno.test("a file that exists opens, whatever its name is", async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  for (const name of ["${DB}", "a.db ", 'a.db"']) {
+    const file = `${folder}/${name}`;
+    await Deno.writeTextFile(file, "");
+    assert.deepEqual(placeOf(file), { file });
+  }
+});
+
+Deno.test("no error about a mistyped store has its password", async () => {
+  const host = `127.0.0.1:${freePort()}`;
+  const texts = [
+    ...[
+      "postgres://",
+      '"postgres://',
+      "postgress://",
+      "postgres:/",
+      "/none/postgres:/",
+      "",
+    ]
+      .map((start) => `${start}app:marlin@${host}/db`),
+    ...[
+      "marlin#1",
+      "1#marlin",
+      "a/marlin",
+      "a?marlin",
+      "a@marlin",
+      "a marlin",
+      "marlin%ff",
+    ]
+      .map((password) => `postgres://app:${password}@${host}/db`),
+    `postgres://${host}/db?password=marlin`,
+    "host=127.0.0.1 password='a marlin'",
+  ];
+  const isSilent = (error: unknown): boolean =>
+    !Deno.inspect(error).includes("marlin");
+  for (const text of texts) {
+    await assert.rejects(openStore(text), isSilent, text);
+    assert.throws(() => resolveSettings({ durable: text }), isSilent, text);
+    for (const more of [[], [`--stor=${text}`], ["order", text]]) {
+      const args = ["durable", "list", "--store", text, ...more];
+      const { code, err } = await ran(args, () => assert.fail());
+      assert.ok(code > 1 && isSilent(err), err);
+    }
+  }
+  await assert.rejects(new SqliteStore(texts[0]!).open(), isSilent);
+});
+
+Deno.test("a subclass that changes states but no other text gets a warning", async () => {
+  class Counting extends SqliteStore {
+    override append: SqliteStore["append"] = (batch) => super.append(batch);
+  }
+  class Encrypting extends Counting {
+    override load(id: string): ReturnType<SqliteStore["load"]> {
+      return super.load(id);
+    }
+  }
+  class Sealing extends Encrypting {
+    sealText = encodeURI;
+    unsealText = decodeURI;
+  }
+  for (const Store of [Counting, Encrypting, Sealing]) {
+    await using store = await openStore(new Store(":memory:"));
+    assert.match(
+      `${store.openWarnings}`,
+      Store === Encrypting ? /stored apart from states/ : /^$/,
+    );
+  }
 });

@@ -89,10 +89,7 @@ export class Actors implements AsyncDisposable {
     const lines = log.trim().split("\n");
     const runs = new Set(lines);
     assert.ok(runs.size < lines.length, "no work was interrupted");
-    const work = [...runs].map((line) => {
-      const { from, id } = JSON.parse(line);
-      return `${id.slice(0, id.indexOf("#"))} ${from}`;
-    });
+    const work = [...runs].map((line) => JSON.parse(line).first);
     assert.equal(new Set(work).size, runs.size, "work got another id");
   }
 

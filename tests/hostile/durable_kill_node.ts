@@ -21,9 +21,9 @@ export const collector = setup({
       | { type: "timer" },
   },
   actors: {
-    handle: fromPromise<number, { from: number; to: number }>(
-      async ({ input: { from, to }, self }) => {
-        const line = JSON.stringify({ from, id: effectId(self) });
+    handle: fromPromise<number, { first: number; to: number }>(
+      async ({ input: { first, to }, self }) => {
+        const line = JSON.stringify({ first, id: effectId(self) });
         await Deno.writeTextFile(Deno.args[1]!, `${line}\n`, { append: true });
         await new Promise((resolve) => setTimeout(resolve, 300));
         return to;
@@ -54,7 +54,7 @@ export const collector = setup({
       invoke: {
         src: "handle",
         input: ({ context }) => ({
-          from: context.handled,
+          first: context.ids[context.handled]!,
           to: context.ids.length,
         }),
         onDone: {

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import pg from "pg";
+import { eventually } from "./eventually.ts";
 import { freePort } from "./free_port.ts";
 import { whereIs } from "./needs.ts";
 
@@ -10,7 +12,7 @@ import { whereIs } from "./needs.ts";
 export class PostgresServer implements AsyncDisposable {
   /** Has its Unix socket, which programs in other network namespaces can reach. */
   readonly folder: string;
-  readonly #port = freePort();
+  readonly port: number = freePort();
   #schemas = 0;
 
   readonly #fsync: "on" | "off";
@@ -22,12 +24,7 @@ export class PostgresServer implements AsyncDisposable {
 
   /** With `fsync`, commits wait for the disk, as in production. */
   static async start(fsync: "on" | "off" = "off"): Promise<PostgresServer> {
-    const folder = await Deno.makeTempDir();
-    const server = new PostgresServer(folder, fsync);
-    const { uid, gid } = serverUser();
-    if (uid !== undefined && gid !== undefined) {
-      await Deno.chown(folder, uid, gid);
-    }
+    const server = new PostgresServer(await serverFolder(), fsync);
     // Another order of text than that of bytes, as most servers have it.
     await server.#run(
       "initdb",
@@ -56,14 +53,106 @@ export class PostgresServer implements AsyncDisposable {
     return `${this.#url}?host=${host}&options=-csearch_path%3D${name}`;
   }
 
+  /** The URL of a new database. `options` are those of `CREATE DATABASE`, and `settings` its defaults. */
+  async newDatabase(
+    options = "",
+    ...settings: readonly string[]
+  ): Promise<string> {
+    const name = `d${++this.#schemas}`;
+    await sql(this.#url, `CREATE DATABASE ${name} ${options}`);
+    for (const setting of settings) {
+      await sql(this.#url, `ALTER DATABASE ${name} SET ${setting}`);
+    }
+    return this.#url.replace(/postgres$/, name);
+  }
+
+  /** Starts a server that follows this one until `SELECT pg_promote()`. */
+  async standby(): Promise<PostgresServer> {
+    const standby = new PostgresServer(await serverFolder(), this.#fsync);
+    await standby.#run(
+      "pg_basebackup",
+      `--dbname=${this.#url}`,
+      "--pgdata=data",
+      "--write-recovery-conf",
+      "--checkpoint=fast",
+      "--no-sync",
+    );
+    await standby.resume();
+    return standby;
+  }
+
+  /** Copies a database into a new one by `pg_dump` and `pg_restore`, and returns its URL. */
+  async restoredCopy(url: string): Promise<string> {
+    await this.#run("pg_dump", "--format=custom", "--file=backup", url);
+    const copy = await this.newDatabase();
+    await this.#run("pg_restore", `--dbname=${copy}`, "backup");
+    return copy;
+  }
+
+  /** Offers TLS, and requires it and a password of all roles except `test`. */
+  async secure({ cert, key }: { cert: string; key: string }): Promise<void> {
+    const files = {
+      "server.crt": cert,
+      "server.key": key,
+      "postgresql.auto.conf": "ssl = on",
+      "pg_hba.conf": [
+        "local all test trust",
+        "host all,replication test 127.0.0.1/32 trust",
+        "hostssl all all 127.0.0.1/32 scram-sha-256",
+      ].join("\n"),
+    };
+    for (const [name, text] of Object.entries(files)) {
+      const file = `${this.folder}/data/${name}`;
+      await Deno.writeTextFile(file, `${text}\n`, { mode: 0o600 });
+      await giveToServer(file);
+    }
+    await this.stop();
+    await this.resume();
+  }
+
+  /** Starts PgBouncer in transaction mode. It erases the session after each transaction. */
+  async pooler(): Promise<Pooler> {
+    const port = freePort(), file = `${this.folder}/pgbouncer${port}.ini`;
+    await Deno.writeTextFile(
+      file,
+      [
+        "[databases]",
+        `* = host=127.0.0.1 port=${this.port} user=test`,
+        "[pgbouncer]",
+        "listen_addr = 127.0.0.1",
+        `listen_port = ${port}`,
+        `unix_socket_dir = ${this.folder}`,
+        "auth_type = any",
+        "pool_mode = transaction",
+        "default_pool_size = 5",
+        "server_round_robin = 1",
+        "server_reset_query = RESET ALL; DEALLOCATE ALL; SELECT pg_advisory_unlock_all()",
+        "server_reset_query_always = 1",
+      ].join("\n"),
+    );
+    const child = new Deno.Command(whereIs("pgbouncer")!, {
+      args: ["--quiet", file],
+      ...serverUser(),
+    }).spawn();
+    await using stack = new AsyncDisposableStack();
+    stack.defer(async () => {
+      child.kill("SIGKILL");
+      await child.status;
+    });
+    await eventually(async () => {
+      await sql(withPort(this.#url, port), "SELECT 1");
+    });
+    return Object.assign(stack.move(), { port });
+  }
+
   get #url(): string {
-    return `postgres://test@127.0.0.1:${this.#port}/postgres`;
+    return `postgres://test@127.0.0.1:${this.port}/postgres`;
   }
 
   /** Starts the server after {@link stop}. */
   async resume(): Promise<void> {
     const options = [
-      `-p ${this.#port}`,
+      `-p ${this.port}`,
       "-c listen_addresses=127.0.0.1",
       `-c unix_socket_directories=${this.folder}`,
       `-c fsync=${this.#fsync}`,
@@ -116,6 +205,36 @@ export class PostgresServer implements AsyncDisposable {
     }).output();
     if (code !== 0) throw new Error(`${program} ended with code ${code}`);
   }
+}
+
+export interface Pooler extends AsyncDisposable {
+  readonly port: number;
+}
+
+/** Runs statements on a connection of their own. Returns the rows of the last one as arrays. */
+export async function sql(url: string, text: string): Promise<unknown[][]> {
+  const client = new pg.Client(url);
+  await client.connect();
+  try {
+    return [await client.query({ text, rowMode: "array" })].flat().at(-1).rows;
+  } finally {
+    await client.end();
+  }
+}
+
+export function withPort(url: string, port: number): string {
+  return url.replace(/:\d+\//, `:${port}/`);
+}
+
+async function serverFolder(): Promise<string> {
+  const folder = await Deno.makeTempDir();
+  await giveToServer(folder);
+  return folder;
+}
+
+async function giveToServer(path: string): Promise<void> {
+  const { uid, gid } = serverUser();
+  if (uid !== undefined && gid !== undefined) await Deno.chown(path, uid, gid);
 }
 
 async function isRunning(pid: string): Promise<boolean> {

@@ -32,7 +32,7 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
   ],
   [/^[a-z][\w ]*=/i, "has the form name=value"],
   [
-    /^[a-z][\w+.-]+:(?!\d\d[:.].*\D$)|:\/\/|^postgres(ql)?\/\/|^[^/\\]*:[^/\\].*@/i,
+    /^[a-z][\w+.-]+:(?!\d\d[:.].*\D$)|:\/\/|^[\d.]+:\d+(\/|$)|^postgres(ql)?\/\/|^[^/\\]*:[^/\\].*@/i,
     "is a URL of another kind, or a mistyped one",
   ],
   [/^["'`]|["'`]$/, "has a quote at only one end"],
