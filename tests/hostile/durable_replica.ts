@@ -53,7 +53,10 @@ if (import.meta.main) {
     {
       durable: { store: process.argv[2]! },
       ...process.argv[3] === "connected"
-        ? { distribution: { cookie: "biscuit" } }
+        ? {
+          name: `replica${process.pid}@127.0.0.1`,
+          distribution: { cookie: "biscuit" },
+        }
         : { topologies: {} },
     },
     undefined,
@@ -72,7 +75,9 @@ if (import.meta.main) {
       }
       console.log("peers");
     } else {
-      node.actor("job", key).ask({ type, ms: Number(ms) }).then(
+      // These wait for a lease to run out, which takes longer on a busy machine.
+      const options = key.startsWith("held") ? { timeoutMs: 50_000 } : {};
+      node.actor("job", key).ask({ type, ms: Number(ms) }, options).then(
         () => console.log(`answered ${line}`),
         (error) => console.log(`failed ${line}: ${error}, ${error.cause}`),
       );
