@@ -21,9 +21,10 @@ if (!(endsAtMs > Date.now())) {
 }
 
 // Not interrupted when the time is up, because these tests start servers.
-const killing = test({ ROOKERY_KILL_SECONDS: "60" }, [
+const killing = test({ ROOKERY_KILL_SECONDS: "60", ROOKERY_ROLLING: "full" }, [
   "tests/hostile/durable_kill_sqlite_test.ts",
   "tests/hostile/durable_kill_postgres_test.ts",
+  "tests/hostile/durable_replicas_test.ts",
 ]);
 if (!(await killing.status).success) Deno.exit(1);
 

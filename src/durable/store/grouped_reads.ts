@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DataRefused } from "./append_rows.ts";
 
 /** Keys in one query. With the largest states, its result has 64 MB. */
 const KEYS_MAX = 256;
@@ -17,18 +18,23 @@ export function groupReads<Key, Value>(
   const waiting: [Key, PromiseWithResolvers<Value>][] = [];
   let isReading = false;
 
+  /** A key that the store refuses fails alone. */
+  const readGroup = async (group: typeof waiting): Promise<void> => {
+    try {
+      const values = await read(group.map(([key]) => key));
+      group.forEach(([, done], at) => done.resolve(values?.[at] as Value));
+    } catch (error) {
+      if (error instanceof DataRefused && group.length > 1) {
+        await readGroup(group.slice(0, group.length >> 1));
+        await readGroup(group.slice(group.length >> 1));
+      } else for (const [, done] of group) done.reject(error);
+    }
+  };
+
   const readAll = async (): Promise<void> => {
     isReading = true;
     await Promise.resolve(); // other calls of this turn join the group
-    while (waiting.length > 0) {
-      const group = waiting.splice(0, KEYS_MAX);
-      try {
-        const values = await read(group.map(([key]) => key));
-        group.forEach(([, done], at) => done.resolve(values?.[at] as Value));
-      } catch (error) {
-        for (const [, done] of group) done.reject(error);
-      }
-    }
+    while (waiting.length > 0) await readGroup(waiting.splice(0, KEYS_MAX));
     isReading = false;
   };
 
