@@ -1,7 +1,7 @@
 /**
  * Kills nodes of durable actors for a minute, and then runs the simulations under new random seeds until the time is up
  * or one fails: `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
- * program.
+ * program. At the end, the oracle compares 100,000 machines, or `--machines N`, however long that takes.
  *
  * @module
  */
@@ -11,12 +11,18 @@ const { values } = parseArgs({
   args: Deno.args,
   options: {
     minutes: { type: "string", default: "10" },
+    machines: { type: "string", default: "100000" },
     filter: { type: "string", default: "" },
   },
 });
 const endsAtMs = Date.now() + Number(values.minutes) * 60_000;
 if (!(endsAtMs > Date.now())) {
   console.error(`--minutes ${values.minutes}: give a number above 0`);
+  Deno.exit(2);
+}
+
+if (!/^\d+$/.test(values.machines)) {
+  console.error(`--machines ${values.machines}: give a whole number`);
   Deno.exit(2);
 }
 
@@ -54,6 +60,18 @@ for (let round = 1; Date.now() < endsAtMs; round++) {
 }
 
 if (watching && !(await watching).success) Deno.exit(1);
+
+// Two processes share the machines, and each of the oracle's three tests has its own.
+const share = {
+  ROOKERY_MACHINES: `${Math.ceil(Number(values.machines) / 6)}`,
+  ROOKERY_SEEDS_FROM: crypto.randomUUID(),
+};
+if (
+  !(await test(share, [
+    "tests/oracle/oracle_test.ts",
+    "tests/npm/oldest_xstate_test.ts",
+  ]).status).success
+) Deno.exit(1);
 
 function test(
   env: Readonly<Record<string, string>>,

@@ -116,8 +116,10 @@ export class Dice {
 
 export function planOf(seed: number): Plan {
   const dice = new Dice(seed);
+// Errors and events within a step often end the comparison early, so most plans have few.
+const roughness = dice.pick([0, 0.2, 1]);
   return {
-    machines: [0, 1, 2].map((level) => machineOf(dice, level)),
+    machines: [0, 1, 2].map((level) => machineOf(dice, level, roughness)),
     steps: dice.some(8, 16, (at) => ({
       do: at === 0 || dice.chance(0.6)
         ? "event"
@@ -133,7 +135,7 @@ export function statesIn(state: StatePlan): readonly StatePlan[] {
   return [state, ...state.states.flatMap(statesIn)];
 }
 
-function machineOf(dice: Dice, level: number): StatePlan {
+function machineOf(dice: Dice, level: number, roughness: number): StatePlan {
   let count = 0;
   const state = (type: StatePlan["type"], depth: number): StatePlan => {
     const id = `m${level}s${count++}`;
@@ -162,16 +164,16 @@ function machineOf(dice: Dice, level: number): StatePlan {
   const child = (id: string): ChildPlan => ({
     src: dice.pick(sources),
     id: dice.maybe(0.5, [id]),
-    systemId: dice.maybe(0.05, ["known"]),
+    systemId: dice.maybe(0.1 * roughness, ["known"]),
     isInline: dice.chance(0.2),
-    quirk: dice.maybe(0.2, ["throws", "sends", "echoes", "chokes"]),
+    quirk: dice.maybe(0.2 * roughness, ["throws", "sends", "echoes", "chokes"]),
   });
   const action = (): ActionPlan => {
     const event = dice.pick(EVENTS), id = dice.pick(["t", "u"]);
-    if (dice.chance(0.03)) {
+    if (dice.chance(0.03 * roughness)) {
       return { do: level > 0 && dice.chance(0.7) ? "throw" : "badAssign" };
     }
-    if (dice.chance(0.02)) return { do: "selfSend", event };
+    if (dice.chance(0.02 * roughness)) return { do: "selfSend", event };
     const kind = dice.pick([
       "log",
       "log",

@@ -19,7 +19,9 @@ import { storeCodes, useStore } from "./store.ts";
 
 export async function check(
   file: string,
-  { json = false, ...source }: StoreOptions,
+  { json = false, wake = false, ...source }: StoreOptions & {
+    readonly wake?: boolean;
+  },
 ): Promise<number> {
   const types = await typesOf(file);
   return await useStore(source, async (store) => {
@@ -27,10 +29,15 @@ export async function check(
     const stored = await storedTypes(store);
     const reports: TypeReport[] = [];
     for (const [name, type] of types) {
-      const report = await checkStored(store, name, type);
+      const report = await checkStored(
+        store,
+        name,
+        type,
+        wake ? Date.now() : undefined,
+      );
       isFitting &&= report.misfits === 0;
       reports.push(report);
-      if (!json) printReport(report);
+      if (!json) printReport(report, wake);
     }
     const unchecked = stored.filter((type) => !types.has(type));
     if (json) printJson({ ok: isFitting, types: reports, unchecked });
@@ -49,12 +56,34 @@ async function typesOf(file: string): Promise<ReturnType<typeof typesIn>> {
   }
 }
 
-function printReport({ type, actors, misfits, reasons }: TypeReport): void {
+function printReport(
+  { type, actors, misfits, reasons, additions, doubts }: TypeReport,
+  isWoken: boolean,
+): void {
   const count = actors.toLocaleString("en");
-  if (misfits === 0) return console.log(printable(`${type}: ${count} fit`));
-  console.log(
-    printable(`${type}: ${misfits.toLocaleString("en")} of ${count} don't fit`),
-  );
+  const summary = misfits === 0
+    ? `${count} fit`
+    : `${misfits.toLocaleString("en")} of ${count} don't fit`;
+  console.log(printable(`${type}: ${summary}`));
+  printReasons(reasons);
+  if (additions.length > 0) {
+    const when = isWoken
+      ? "these continue now"
+      : "these continue when they are loaded. After you deploy, run this with --wake";
+    console.log(printable(`${type}: ${when}`));
+    printReasons(additions);
+  }
+  if (doubts.length > 0) {
+    console.log(
+      printable(
+        `${type}: an earlier release of Rookery stored these, so check them yourself`,
+      ),
+    );
+    printReasons(doubts);
+  }
+}
+
+function printReasons(reasons: TypeReport["reasons"]): void {
   for (const { reason, actors, examples } of reasons) {
     const more = actors > examples.length ? ", …" : "";
     console.log(printable(`  ${reason}`));

@@ -10,7 +10,9 @@ import type { LoadedActorHost } from "./activation_host.ts";
 import { hostedType } from "../machine/hosted_type.ts";
 import type { Changes } from "../machine/machine_changes.ts";
 import { LoadedActor } from "./loaded_actor.ts";
-import type { DurableStore } from "../../ports/store.ts";
+import { stateText } from "../machine/machine_nodes.ts";
+import { parkedReason } from "../record/retry.ts";
+import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 
 /** Actors read from the store at once. */
 const PAGE = 500;
@@ -69,12 +71,12 @@ function isMachine(value: unknown): value is AnyStateMachine {
     "implementations" in value && "getStateNodeById" in value;
 }
 
-/** Loads each actor of a type as a node would. Calls `onBehind` for those that have something to start. */
+/** Loads each actor of a type as a node would. With `wakeAtMs`, makes those due that have something to start. */
 export async function checkStored(
   store: DurableStore,
   type: string,
   hosted: HostedType,
-  onBehind?: (id: string) => Promise<void>,
+  wakeAtMs?: number,
 ): Promise<TypeReport> {
   const reasons = new Tally(), additions = new Tally(), doubts = new Tally();
   let actors = 0, misfits = 0, after: string | undefined;
@@ -82,14 +84,19 @@ export async function checkStored(
     const query = { type, limit: PAGE, ...(after !== undefined && { after }) };
     const page = await store.list(query);
     const stored = await Promise.all(page.map(({ id }) => store.load(id)));
+    const woken: Append[] = [];
     for (const [at, { id }] of page.entries()) {
       const found = changesOf(id, hosted, stored[at]);
       if (found.misfits.length > 0) misfits++;
       reasons.add(id, found.misfits);
       additions.add(id, found.additions.map(({ text }) => text));
       doubts.add(id, found.doubts);
-      if (found.additions.length > 0) await onBehind?.(id);
+      if (found.additions.length > 0 && wakeAtMs !== undefined) {
+        woken.push(...wakingOf(id, stored[at]!, wakeAtMs));
+      }
     }
+    // If the store rejects one, a node has loaded that actor meanwhile.
+    if (woken.length > 0) await store.append(woken);
     actors += page.length;
     after = page.length === PAGE ? page.at(-1)!.id : undefined;
   } while (after !== undefined);
@@ -101,6 +108,30 @@ export async function checkStored(
     additions: additions.sorted(),
     doubts: doubts.sorted(),
   };
+}
+
+/** Returns what makes an idle actor due. Others are loaded anyway, or wait for `retry`. */
+function wakingOf(
+  id: string,
+  stored: StoredActor,
+  dueAtMs: number,
+): readonly Append[] {
+  if (
+    (stored.dueAtMs ?? Infinity) <= dueAtMs ||
+    parkedReason(stored) !== undefined
+  ) return [];
+  const { seq, state, writer } = stored;
+  const { status, value } = JSON.parse(state).machine.snapshot;
+  return [{
+    id,
+    seq,
+    state,
+    writer,
+    status,
+    value: stateText(value),
+    dueAtMs,
+    steps: [],
+  }];
 }
 
 class Tally {

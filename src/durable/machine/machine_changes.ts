@@ -102,10 +102,12 @@ export function changesOf(
       misfits.push(`No transition handles the timer "${type}"`);
     }
     const invokes = active.flatMap(({ invoke }) => invoke);
-    const unclaimed: string[] = [];
+    const repeated = (invoke: Invoke): string | undefined => repeatedBy(invoke, snapshot, invokes, isFirstFormat);
     for (const [id, child] of Object.entries(snapshot.children!)) {
       const invoke = invokes.findLast((invoke) => invoke.id === id);
-      if (!invoke && (child.isInvoked || isFirstFormat)) unclaimed.push(id);
+      if (invoke && isPositional(id) && invoke.src !== child.src && invokes.some(({ src }) => src === child.src)) {
+  misfits.push(`The child "${id}" has other logic at this position now. Rename it in \`migrate\``);
+}
       if (hasEnded(child)) continue;
       if (invoke) update(child, invoke);
       const misfit = misfitOf(part, id, child, invoke);
@@ -125,24 +127,49 @@ export function changesOf(
     for (const gap of gapsOf(part, timers)) {
       if (snapshot.settled?.includes(gap.key)) continue;
       if (!isFirstFormat || isSurelyNew(machine, gap, isSameVersion)) {
-        addGap(changes, path, gap, unclaimed);
+        addGap(changes, path, gap, repeated);
       } else if (!isSameVersion) {
         changes.doubts.push(
           `"${gap.key}" in "${gap.node.id}" counts as over. If it is new, add it in \`migrate\``,
         );
       }
     }
-    addRegions(changes, part);
+    addRegions(changes, part, repeated);
   }
   changes.additions.sort((a, b) => b.path.length - a.path.length);
   return changes;
+}
+
+type Repeated = (invoke: Invoke) => string | undefined;
+
+/** An invoke that seems new may be an old one with another id. Starting it would repeat work under a new effect id. */
+function repeatedBy(added: Invoke, { children }: StoredSnapshot, invokes: readonly Invoke[], isFirstFormat: boolean): string | undefined {
+  const stateOf = (id: string): string => id.slice(id.indexOf("."));
+  for (const [id, { src, isInvoked }] of Object.entries(children!)) {
+    const isAlike = src === added.src || isInline(src);
+    const start = `The new invoke "${added.id}" may repeat the child "${id}"`;
+    if (!invokes.some((invoke) => invoke.id === id)) {
+      if (isInvoked || (isFirstFormat && isAlike)) return `${start}. Rename or remove that child in \`migrate\``;
+    } else if (isAlike && isPositional(id) && isPositional(added.id) && stateOf(id) === stateOf(added.id)) {
+      return `${start}. Give the new one an id, and put it last`;
+    }
+  }
+}
+
+/** Whether XState has made this id from the position of an `invoke`. */
+function isPositional(id: string): boolean {
+  return /^\d+\./.test(id);
+}
+
+function isInline(src: string): boolean {
+  return src.startsWith("xstate.invoke.");
 }
 
 function addGap(
   { additions, misfits }: Changes,
   path: string,
   gap: Gap,
-  unclaimed: readonly string[],
+  repeated: Repeated,
 ): void {
   const { node, key } = gap;
   const add = (text: string, actions: readonly Implementation[]): void =>
@@ -156,17 +183,11 @@ function addGap(
       ]);
     case "always":
       return add(`The new \`always\` of "${node.id}" is evaluated`, []);
-    case "invoke":
-      if (unclaimed.length === 0) {
-        return add(`The new invoke "${key}" of "${node.id}" starts`, [
-          startOf(gap.invoke),
-        ]);
-      }
-      return void misfits.push(
-        `The new invoke "${key}" of "${node.id}" may repeat the child "${
-          unclaimed[0]
-        }". Rename or remove that child in \`migrate\``,
-      );
+case "invoke": {
+ const misfit = repeated(gap.invoke);
+ if (misfit) misfits.push(misfit);
+ return add(`The new invoke "${key}" of "${node.id}" starts`, [startOf(gap.invoke)]);
+}
     case "end":
       misfits.push(
         `"${node.id}" waits for "${key}", which has already happened. Set the next state in \`migrate\``,
@@ -176,7 +197,7 @@ function addGap(
 
 function addRegions(
   { additions, misfits }: Changes,
-  { active, path }: Part,
+  { active, path }: Part, repeated: Repeated,
 ): void {
   const [root] = active;
   if (isComplete(root!, active)) {
@@ -196,7 +217,8 @@ function addRegions(
           `The new region "${node.id}" begins in a final or history state. Set its state in \`migrate\``,
         );
       }
-      const actions = entered.flatMap((
+      misfits.push(...entered.flatMap(({ invoke }) => invoke).flatMap((invoke) => repeated(invoke) ?? []));
+const actions = entered.flatMap((
         { entry, invoke, initial },
       ) => [...entry, ...invoke.map(startOf), ...initial?.actions ?? []]);
       additions.push({
@@ -214,7 +236,7 @@ function update(
   { src, onSnapshot, systemId }: Invoke,
 ): void {
   // Other logic may have taken its position.
-  if (child.src.startsWith("xstate.invoke.")) child.src = src;
+  if (isInline(child.src)) child.src = src;
   if (child.src !== src) return;
   if (onSnapshot) child.syncSnapshot = true;
   child.systemId ??= systemId;

@@ -1,0 +1,204 @@
+/** Changes of machines that the oracle's edits don't make, and `migrate`. */
+// deno-lint-ignore-file no-explicit-any -- the machines' types are not the subject
+import assert from "node:assert/strict";
+import { effectId } from "rookery/durable";
+import {
+  assign,
+  createMachine,
+  fromCallback,
+  fromPromise,
+  stopChild,
+} from "xstate";
+import { job, Site } from "./site.ts";
+
+const quick = fromPromise(() => Promise.resolve());
+const endless = fromCallback(() => {});
+const actors = { quick, endless };
+const ended = { initial: "x", states: { x: { type: "final" } } };
+const tick = {
+  actions: assign({ n: ({ context }: any) => (context.n ?? 0) + 1 }),
+};
+
+for (
+  const [what, busy] of Object.entries({
+    delay: { after: { 20_000: "done" } },
+    invoke: { invoke: { src: quick, onDone: "done" } },
+    always: { always: "done" },
+    region: {
+      type: "parallel",
+      states: { a: { after: { 100: "#job.done" } } },
+    },
+  })
+) {
+  Deno.test(`a woken actor starts a new ${what} without a message, also under the same version`, async () => {
+    await using site = new Site();
+    await site.begin(job({}, {}, { version: "1" }));
+    const next = job(busy, {}, { version: "1" });
+    await site.deploy(next);
+    assert.equal((await site.check(next, true)).additions.length, 1);
+    await site.sim.advanceAsync(25_000);
+    assert.equal((await site.store.list({ limit: 1 }))[0]!.value, "done");
+  });
+}
+
+for (
+  const [reason, before, after] of [
+    ["reads event.cents", {}, {
+      invoke: { src: quick, input: ({ event }: any) => event.cents },
+    }],
+    ["may repeat the child", { invoke: { id: "a", src: "quick" } }, {
+      invoke: { id: "b", src: "quick" },
+    }],
+    ["put it last", { invoke: { src: endless } }, { invoke: [{ src: quick }, { src: endless }] }],
+["No active state invokes", { invoke: { id: "a", src: "endless" } }, {}],
+    ["another kind of logic", { invoke: { src: endless } }, {
+      invoke: { src: createMachine({}) },
+    }],
+    ['waits for "xstate.done.actor', { invoke: { src: quick } }, {
+      invoke: { src: quick, onDone: "done" },
+    }],
+    ['waits for "xstate.done.state', ended, { ...ended, onDone: "done" }],
+    ["would be done", {}, { type: "final" }],
+    ["no longer parallel", { type: "parallel", states: { a: {}, b: {} } }, {
+      initial: "a",
+      states: { a: {}, b: {} },
+    }],
+    ["other logic at this position", { invoke: { src: "endless" } }, {
+      invoke: [{ src: "quick" }, { src: "endless" }],
+    }],
+  ] as const
+) {
+  Deno.test(`the check and callers learn of a misfit: ${reason}`, async () => {
+    await using site = new Site();
+    await site.begin(job(before, actors));
+    await site.after(100);
+    const next = job(after, actors);
+    assert.match(
+      (await site.check(next)).reasons[0]!.reason,
+      new RegExp(reason),
+    );
+    await site.deploy(next);
+    await assert.rejects(site.after(0), new RegExp(reason));
+  });
+}
+
+Deno.test("a timer that migrate adds is stored by the first load, and can be cancelled", async () => {
+  for (const leaves of [false, true]) {
+    await using site = new Site();
+    await site.begin(job({}));
+    await site.deploy(
+      job({
+        after: { 90_000: "done" },
+        on: { again: { target: "busy", reenter: true } },
+      }),
+      {
+        migrate: (stored) => ({
+          ...stored,
+          timers: [{
+            event: { type: "xstate.after.90000.job.busy" },
+            dueAtMs: site.sim.clock.wallMs() + 20_000,
+          }],
+        }),
+      },
+    );
+    await site.after(0);
+    if (leaves) await site.ask("again");
+    assert.equal((await site.after(21_000)).value, leaves ? "busy" : "done");
+  }
+});
+
+Deno.test("migrate can keep a new delay from starting, and must give a timer a time", async () => {
+  await using site = new Site();
+  await site.begin(job({}));
+  const next = job({ after: { 100: "done" }, on: { tick } });
+  await site.deploy(next, {
+    migrate: (stored) => ({
+      ...stored,
+      timers: [{ event: { type: "x" }, dueAtMs: NaN }],
+    }),
+  });
+  await assert.rejects(site.after(0), /timers\[0\] needs/);
+  await site.deploy(next, {
+    migrate: (stored) => ({
+      ...stored,
+      settled: ["xstate.after.100.job.busy"],
+    }),
+  });
+  await site.ask("tick");
+  await site.after(10_000);
+  assert.equal((await site.after(10_000)).value, "busy");
+});
+
+Deno.test("work that migrate renames keeps its effect id, and a copy gets its own", async () => {
+  await using site = new Site();
+  const ids: string[] = [];
+  const work = fromCallback(({ self }) => void ids.push(effectId(self)));
+  const machine = (...names: string[]): unknown =>
+    job({ invoke: names.map((id) => ({ id, src: "work" })) }, { work });
+  await site.begin(machine("a"));
+  await site.deploy(machine("b"), {
+    migrate: (stored) => ({ ...stored, children: { b: stored.children.a! } }),
+  });
+  await site.after(5_000);
+  await site.deploy(machine("b", "c"), {
+    migrate(stored) {
+      const [child] = Object.values(stored.children);
+      return { ...stored, children: { b: child!, c: child! } };
+    },
+  });
+  await site.after(5_000);
+  assert.deepEqual(ids.map((id) => ids.indexOf(id)).sort(), [
+    0,
+    0,
+    0,
+    ids.findIndex((id) => id !== ids[0]),
+  ]);
+});
+
+Deno.test("a state in the first format starts only what its machine could not have left undone", async () => {
+  await using site = new Site();
+  const state = JSON.stringify({
+    machine: {
+      snapshot: { status: "active", value: "busy", context: {}, children: {} },
+      timers: [],
+      running: {},
+      lastNumber: 1,
+    },
+    bookkeeping: {
+      version: "1",
+      senders: [],
+      answers: [],
+      outbox: [],
+      lastSent: 0,
+    },
+  });
+  await site.store.append([{
+    id: "job/1",
+    seq: 0,
+    state,
+    writer: "",
+    dueAtMs: null,
+    status: "active",
+    value: "busy",
+    steps: [],
+  }]);
+  const found = async (busy: object, version: string): Promise<number[]> => {
+    const { misfits, additions, doubts } = await site.check(
+      job(busy, actors, { version }),
+    );
+    return [misfits, additions.length, doubts.length];
+  };
+  const invoke = { id: "a", src: "endless" };
+  const over = {
+    after: { 100: tick },
+    invoke,
+    on: { stop: { actions: stopChild("a") } },
+  };
+  assert.deepEqual(await found(over, "1"), [0, 0, 0]);
+  assert.deepEqual(await found(over, "2"), [0, 0, 2]);
+  assert.deepEqual(await found({ after: { 100: "done" }, invoke }, "1"), [
+    0,
+    2,
+    0,
+  ]);
+});
