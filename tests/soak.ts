@@ -61,15 +61,15 @@ for (let round = 1; Date.now() < endsAtMs; round++) {
 
 if (watching && !(await watching).success) Deno.exit(1);
 
-// Two processes share the machines, and each of the oracle's three tests has its own.
+// Each of the oracle's three tests has its own machines, and runs with the newest and the oldest XState.
 const share = {
-  ROOKERY_MACHINES: `${Math.ceil(Number(values.machines) / 6)}`,
+  ROOKERY_MACHINES: `${Math.ceil(Number(values.machines) / 3)}`,
   ROOKERY_SEEDS_FROM: crypto.randomUUID(),
 };
 if (
   !(await test(share, [
     "tests/oracle/oracle_test.ts",
-    "tests/npm/oldest_xstate_test.ts",
+    "tests/npm/xstate_test.ts",
   ]).status).success
 ) Deno.exit(1);
 

@@ -49,8 +49,10 @@ for (
     ["may repeat the child", { invoke: { id: "a", src: "quick" } }, {
       invoke: { id: "b", src: "quick" },
     }],
-    ["put it last", { invoke: { src: endless } }, { invoke: [{ src: quick }, { src: endless }] }],
-["No active state invokes", { invoke: { id: "a", src: "endless" } }, {}],
+    ["put it last", { invoke: { src: endless } }, {
+      invoke: [{ src: quick }, { src: endless }],
+    }],
+    ["No active state invokes", { invoke: { id: "a", src: "endless" } }, {}],
     ["another kind of logic", { invoke: { src: endless } }, {
       invoke: { src: createMachine({}) },
     }],

@@ -348,7 +348,7 @@ Deno.test("a machine that finishes in its first step runs its actions once", asy
     }),
   );
   for (const _ of [1, 2]) {
-    await assert.rejects(site.ask("go"), { code: "completed" });
+    await assert.rejects(site.ask("go"), /finished before it replied/);
     await site.after(10_000);
   }
   assert.equal(runs, 1);

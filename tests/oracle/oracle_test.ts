@@ -1,7 +1,7 @@
 /**
  * Random machines behave in Rookery as they do with `createActor`.
  *
- * `ROOKERY_MACHINES=1000` sets the number of machines, and `ROOKERY_SEED=7` runs only that one.
+ * `ROOKERY_MACHINES=1000` gives each test so many new machines instead of the usual ones, and `ROOKERY_SEED=7` runs only that one.
  */
 import { forEachSeed } from "rookery/sim";
 import { seedOf, tries } from "../support/sim_scenario.ts";
@@ -18,10 +18,11 @@ function oracle(
   ) => Promise<unknown>,
 ): void {
   const one = Deno.env.get("ROOKERY_SEED");
-  const length = Number(Deno.env.get("ROOKERY_MACHINES") ?? tries(80));
-  const seeds = one === undefined
-    ? Array.from({ length }, (_, at) => at < 40 ? at : seedOf(`${name} ${at}`))
-    : [Number(one)];
+  const count = Deno.env.get("ROOKERY_MACHINES");
+  const seeds = one !== undefined
+    ? [Number(one)]
+    : Array.from({ length: Number(count ?? tries(40)) }, (_, at) =>
+      count === undefined ? at : seedOf(`${name} ${at}`));
   Deno.test(name, () =>
     forEachSeed(seeds, async (seed) => {
       const plan = planOf(seed);

@@ -116,8 +116,8 @@ export class Dice {
 
 export function planOf(seed: number): Plan {
   const dice = new Dice(seed);
-// Errors and events within a step often end the comparison early, so most plans have few.
-const roughness = dice.pick([0, 0.2, 1]);
+  // Errors and events within a step often end the comparison early, so most plans have few.
+  const roughness = dice.pick([0, 0.2, 1]);
   return {
     machines: [0, 1, 2].map((level) => machineOf(dice, level, roughness)),
     steps: dice.some(8, 16, (at) => ({

@@ -173,7 +173,7 @@ export class Hosted implements AsyncDisposable {
         const error = await sim.settle(asked).then(
           () => undefined,
           (error) =>
-            ["unhandled", "completed"].includes(error.code) ? undefined : error,
+            ["unhandled", "exit"].includes(error.code) ? undefined : error,
         );
         assert.equal(
           error !== undefined,

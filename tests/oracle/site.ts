@@ -34,20 +34,23 @@ export class Site implements AsyncDisposable {
   node!: Node;
 
   /** Replaces the node. */
-  async deploy(machine: any, options: HostOptions = {}): Promise<void> {
+  async deploy(
+    machine: any,
+    options: Pick<HostOptions, "migrate"> = {},
+  ): Promise<void> {
     await this.stop();
     const settings = {
       topologies: {},
       warnings: false,
+      drain_ms: 0,
       durable: { store: this.store },
     };
     this.node = await this.sim.settle(
       startNode(settings, this.sim.host("10.0.0.1")),
     );
-    this.node.on(
-      "actor_crashed",
-      ({ reason }) => void this.crashes.push(reason),
-    );
+    this.node.events.subscribe((event) => {
+      if (event.type === "actor_crashed") this.crashes.push(event.reason);
+    });
     this.node.host("job", machine, options);
   }
 

@@ -9,7 +9,7 @@
 import { replaceParts } from "./replace_parts.ts";
 import { isRunning, type Ref } from "./xstate_internals.ts";
 
-/** A property, so that the `self` of a run inherits it. */
+/** A property, so that the `self` of a run has it too. */
 const identity = Symbol("identity");
 
 interface Member extends Ref {
@@ -58,7 +58,7 @@ export class Family {
 
   /** Returns the actor of this load for one of any load. */
   current(ref: Ref): Ref {
-    return this.members.get(numberOf(ref)) ?? ref;
+    return this.members.get(numberOf(ref)) ?? ref.ref;
   }
 
   withCurrent<Value>(value: Value): Value {

@@ -102,12 +102,18 @@ export function changesOf(
       misfits.push(`No transition handles the timer "${type}"`);
     }
     const invokes = active.flatMap(({ invoke }) => invoke);
-    const repeated = (invoke: Invoke): string | undefined => repeatedBy(invoke, snapshot, invokes, isFirstFormat);
+    const repeated = (invoke: Invoke): string | undefined =>
+      repeatedBy(invoke, snapshot, invokes, isFirstFormat);
     for (const [id, child] of Object.entries(snapshot.children!)) {
       const invoke = invokes.findLast((invoke) => invoke.id === id);
-      if (invoke && isPositional(id) && invoke.src !== child.src && invokes.some(({ src }) => src === child.src)) {
-  misfits.push(`The child "${id}" has other logic at this position now. Rename it in \`migrate\``);
-}
+      if (
+        invoke && isPositional(id) && invoke.src !== child.src &&
+        invokes.some(({ src }) => src === child.src)
+      ) {
+        misfits.push(
+          `The child "${id}" has other logic at this position now. Rename it in \`migrate\``,
+        );
+      }
       if (hasEnded(child)) continue;
       if (invoke) update(child, invoke);
       const misfit = misfitOf(part, id, child, invoke);
@@ -143,14 +149,24 @@ export function changesOf(
 type Repeated = (invoke: Invoke) => string | undefined;
 
 /** An invoke that seems new may be an old one with another id. Starting it would repeat work under a new effect id. */
-function repeatedBy(added: Invoke, { children }: StoredSnapshot, invokes: readonly Invoke[], isFirstFormat: boolean): string | undefined {
+function repeatedBy(
+  added: Invoke,
+  { children }: StoredSnapshot,
+  invokes: readonly Invoke[],
+  isFirstFormat: boolean,
+): string | undefined {
   const stateOf = (id: string): string => id.slice(id.indexOf("."));
   for (const [id, { src, isInvoked }] of Object.entries(children!)) {
     const isAlike = src === added.src || isInline(src);
     const start = `The new invoke "${added.id}" may repeat the child "${id}"`;
     if (!invokes.some((invoke) => invoke.id === id)) {
-      if (isInvoked || (isFirstFormat && isAlike)) return `${start}. Rename or remove that child in \`migrate\``;
-    } else if (isAlike && isPositional(id) && isPositional(added.id) && stateOf(id) === stateOf(added.id)) {
+      if (isInvoked || (isFirstFormat && isAlike)) {
+        return `${start}. Rename or remove that child in \`migrate\``;
+      }
+    } else if (
+      isAlike && isPositional(id) && isPositional(added.id) &&
+      stateOf(id) === stateOf(added.id)
+    ) {
       return `${start}. Give the new one an id, and put it last`;
     }
   }
@@ -183,11 +199,13 @@ function addGap(
       ]);
     case "always":
       return add(`The new \`always\` of "${node.id}" is evaluated`, []);
-case "invoke": {
- const misfit = repeated(gap.invoke);
- if (misfit) misfits.push(misfit);
- return add(`The new invoke "${key}" of "${node.id}" starts`, [startOf(gap.invoke)]);
-}
+    case "invoke": {
+      const misfit = repeated(gap.invoke);
+      if (misfit) misfits.push(misfit);
+      return add(`The new invoke "${key}" of "${node.id}" starts`, [
+        startOf(gap.invoke),
+      ]);
+    }
     case "end":
       misfits.push(
         `"${node.id}" waits for "${key}", which has already happened. Set the next state in \`migrate\``,
@@ -197,7 +215,8 @@ case "invoke": {
 
 function addRegions(
   { additions, misfits }: Changes,
-  { active, path }: Part, repeated: Repeated,
+  { active, path }: Part,
+  repeated: Repeated,
 ): void {
   const [root] = active;
   if (isComplete(root!, active)) {
@@ -217,8 +236,12 @@ function addRegions(
           `The new region "${node.id}" begins in a final or history state. Set its state in \`migrate\``,
         );
       }
-      misfits.push(...entered.flatMap(({ invoke }) => invoke).flatMap((invoke) => repeated(invoke) ?? []));
-const actions = entered.flatMap((
+      misfits.push(
+        ...entered.flatMap(({ invoke }) => invoke).flatMap((invoke) =>
+          repeated(invoke) ?? []
+        ),
+      );
+      const actions = entered.flatMap((
         { entry, invoke, initial },
       ) => [...entry, ...invoke.map(startOf), ...initial?.actions ?? []]);
       additions.push({

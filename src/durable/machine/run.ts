@@ -60,7 +60,11 @@ export class Run {
     this.#logic = logic;
     this.#host = host;
     this.#snapshot = { ...child._snapshot, status: "active" };
-    const self: Ref = Object.create(child);
+    // With `child` as its prototype, each `self` would have a shape of its own, which slows XState down.
+    const self: Ref = Object.assign(
+      Object.create(Object.getPrototypeOf(child)),
+      child,
+    );
     self.getSnapshot = () => this.#snapshot;
     effectIds.set(self, this.effectId);
     runs.set(self, this);

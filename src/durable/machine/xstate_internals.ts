@@ -65,6 +65,8 @@ export interface System {
 export interface Ref {
   id: string;
   sessionId: string;
+  /** Itself, or the original of a copy. */
+  readonly ref: Ref;
   readonly src: unknown;
   readonly system: System;
   readonly options: { readonly id?: string; readonly systemId?: string };
@@ -128,11 +130,12 @@ export function stepWith(
   transition: Logic["transition"],
 ): void {
   const { logic } = ref;
-  ref.logic = Object.create(logic);
-  ref.logic.transition = (...given): Snapshot => {
-    ref.logic = logic;
-    return transition(...given);
-  };
+  ref.logic = {
+    transition(...given): Snapshot {
+      ref.logic = logic;
+      return transition(...given);
+    },
+  } as Logic;
   ref.send(event);
 }
 
