@@ -160,6 +160,27 @@ Not in durable_machines.ts: cart`,
   assert.match(err, /^error: Cannot use deno\.json: /);
 });
 
+Deno.test("durable check lists what actors will start, and --wake makes them due", async () => {
+  await using store = await storeFile();
+  const { pathname } = new URL("durable_added.ts", import.meta.url);
+  const due = async (): Promise<string[]> => {
+    await using opened = new SqliteStore(store.file);
+    await opened.open();
+    return (await opened.due(Date.now(), 99)).map(({ id }) => id);
+  };
+  const { code, out } = await store.run("check", pathname);
+  assert.deepEqual([code, ...out.slice(0, 4)], [
+    0,
+    "cart: 1 fit",
+    "cart: these continue when they are loaded. After you deploy, run this with --wake",
+    '  The new delay "5000" of "cart" starts',
+    "    1: cart/1",
+  ]);
+  assert.deepEqual(await due(), []);
+  assert.equal((await store.run("check", pathname, "--wake")).code, 0);
+  assert.deepEqual(await due(), ["cart/1"]);
+});
+
 Deno.test("a missing store is an error, and no file is created", async () => {
   const { code, err } = await ran(
     ["durable", "list", "--store", "/nowhere/a.db"],

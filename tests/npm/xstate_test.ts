@@ -25,7 +25,11 @@ Deno.test("durable actors work with the oldest XState", async () => {
   const files = ["features", "machine", "order", "xstate_contract"].map((
     name,
   ) => `tests/durable/${name}_test.ts`);
-  const { success, output } = await withXState(oldest, "test", files);
+  const { success, output } = await withXState(oldest, "test", [
+    ...files,
+    "tests/oracle",
+    "tests/processes/typed/machines_test.ts",
+  ]);
   assert(success, output);
 });
 

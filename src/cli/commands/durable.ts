@@ -85,6 +85,10 @@ export function addDurable(
       "<file>",
       "module that exports machines, or a function host(node)",
     )
+    .option(
+      "--wake",
+      "after a deployment, let idle actors start what was added to their states",
+    )
     .action(async (file: string, options: StoreOptions) => {
       const { check } = await import("../durable/check.ts");
       setExitCode(await check(file, options));
