@@ -10,14 +10,15 @@
  */
 
 /**
- * Whether to skip a test: true if one of `programs` is not on PATH. `ip` also needs the permission to create
- * network namespaces, which only root has, and not in every container.
+ * Whether to skip a test: true if one of `programs` is not on PATH. `ip` and `unshare` also need the permission to
+ * create namespaces, which only root has, and not in every container.
  *
  * @throws {Error} If a program is missing and the environment has `ROOKERY_REQUIRE=all`.
  */
 export function needs(...programs: string[]): boolean {
   const missing = programs.filter((program) =>
-    !whereIs(program) || (program === "ip" && !mayCreateNamespaces())
+    !whereIs(program) ||
+    (["ip", "unshare"].includes(program) && !mayCreateNamespaces())
   );
   if (missing.length > 0 && Deno.env.get("ROOKERY_REQUIRE") === "all") {
     throw new Error(
