@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { secret } from "../support/account.ts";
 import { Beam } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
@@ -6,7 +7,9 @@ import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash } from "./beam_pair.ts";
 
-const driver = new URL("../support/beam/driver.ts", import.meta.url).pathname;
+const driver = fileURLToPath(
+  new URL("../support/beam/driver.ts", import.meta.url),
+);
 
 Deno.test({
   name:
