@@ -250,7 +250,7 @@ test("one statement that gets no answer makes a store leave all its connections"
   await using link = await TcpLink.to(server.port);
   const url = withPort(await server.newSchema(), link.port);
   await using store = await openStore(`${url}&query_timeout=3000`);
-  await Promise.all(keys(8).map((type) => store.counts(type)));
+  await Promise.all(keys(8).map((id) => store.history(id, { limit: 1 })));
   link.swallow();
   link.target = server.port;
   await assert.rejects(store.counts("order"), /timeout/);
@@ -268,13 +268,13 @@ test("a pool with one connection and no time limits serves the lease first, and 
   stack.defer(() => pool.end());
   const store = stack.use(new PostgresStore(pool));
   await store.open();
-  let counted = 0;
-  const counts = keys(100).map((type) =>
-    store.counts(type).then(() => counted++)
+  let answered = 0;
+  const reads = keys(100).map((id) =>
+    store.history(id, { limit: 1 }).then(() => answered++)
   );
   await store.renewLease("none", "{}");
-  assert.ok(counted <= 3, `${counted} statements came first`);
-  await Promise.all(counts);
+  assert.ok(answered <= 3, `${answered} statements came first`);
+  await Promise.all(reads);
 
   await using jobs = await startJobs({ durable: { store } });
   await jobs.ask("1", "go");
