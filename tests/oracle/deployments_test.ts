@@ -7,13 +7,18 @@ import {
   createMachine,
   fromCallback,
   fromPromise,
+  fromTransition,
   stopChild,
 } from "xstate";
 import { job, Site } from "./site.ts";
 
 const quick = fromPromise(() => Promise.resolve());
 const endless = fromCallback(() => {});
-const actors = { quick, endless };
+const actors = {
+  quick,
+  endless,
+  count: fromTransition((n: number) => n + 1, 0),
+};
 const ended = { initial: "x", states: { x: { type: "final" } } };
 const tick = {
   actions: assign({ n: ({ context }: any) => (context.n ?? 0) + 1 }),
@@ -161,9 +166,17 @@ Deno.test("a state in the first format starts only what its machine could not ha
   await using site = new Site();
   const state = JSON.stringify({
     machine: {
-      snapshot: { status: "active", value: "busy", context: {}, children: {} },
+      snapshot: {
+        status: "active",
+        value: "busy",
+        context: {},
+        children: {
+          k: { src: "count", snapshot: { status: "active", context: 0 } },
+        },
+      },
       timers: [],
-      running: {},
+      // Work that the child has replaced.
+      running: { "/k": 1 },
       lastNumber: 1,
     },
     bookkeeping: {

@@ -171,6 +171,9 @@ for (
   const [kind, entry] of Object.entries({
     throws: fail,
     rejects: () => Promise.resolve().then(fail),
+    "is named reply and rejects": function reply(): Promise<void> {
+      return Promise.resolve().then(fail);
+    },
   })
 ) {
   Deno.test(`an action that ${kind} reaches onError from a grandchild, and is reported without one`, async () => {

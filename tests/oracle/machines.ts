@@ -83,7 +83,7 @@ export function machineOf(
     machine[method] = (...given: any[]): unknown => {
       const { self, system } = given[at];
       // A spawned actor shares the counter with its node.
-      if (!self._parent) system._bookId = (): string => `x:0${outside.ids++}`;
+      if (!self._parent) system._bookId = (): string => `x:${outside.ids++}`;
       return original(...given);
     };
   }

@@ -19,7 +19,7 @@ export function upgraded(id: string, stored: StoredMachine): StoredMachine {
   ].filter((path) => typeof path === "string");
   const paths = new Map<unknown, string>();
   const visit = (
-    { children = {} }: StoredSnapshot,
+    { children = {}, status }: StoredSnapshot,
     parent: string,
     formerParent: string,
   ): void => {
@@ -33,6 +33,8 @@ export function upgraded(id: string, stored: StoredMachine): StoredMachine {
       const former = pathOf(formerParent, madeUp ?? key);
       paths.set(former, path);
       child.number = ++lastNumber;
+      // Also one that was spawned in its parent's last step, and never started.
+      if (status !== "active") child.hasEnded = true;
       if (former in running) {
         child.effectId = `${id}${former}#${running[former]}`;
       }

@@ -60,7 +60,7 @@ export interface Work {
   readonly name: string;
 }
 
-/** Actions that only change the actor's own system, and the `reply` action. They are part of the step. */
+/** Actions that only change the actor's own system. They are part of the step. */
 const immediate = new Set([
   "xstate.raise",
   "xstate.sendTo",
@@ -68,7 +68,6 @@ const immediate = new Set([
   "xstate.spawnChild",
   "xstate.stopChild",
   "xstate.emit",
-  "reply",
 ]);
 
 export class HeldActor {
@@ -353,7 +352,10 @@ export class HeldActor {
       if (immediate.has(action.type)) return actionExecutor(action);
       actionExecutor({
         ...action,
-        exec: () => this.#later(() => this.#act(ref, action)),
+        exec: () =>
+          action.type === "reply"
+            ? this.#reply(ref, action)
+            : this.#later(() => this.#act(ref, action)),
       });
     };
     scope.emit = (event) => {
@@ -399,6 +401,15 @@ export class HeldActor {
         return snapshot;
       },
     });
+  }
+
+  /** A reply is part of the step, also that of a custom action with this name. */
+  #reply(ref: Ref, action: Action): void {
+    const result = action.exec?.(action.info, action.params);
+    if (!(result instanceof Promise)) return;
+    // It may reject before the step is stored. `#act` handles that afterwards.
+    result.catch(() => {});
+    this.#later(() => this.#act(ref, { ...action, exec: () => result }));
   }
 
   #act(ref: Ref, { exec, info, params }: Action): void {

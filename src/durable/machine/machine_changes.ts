@@ -116,10 +116,15 @@ export function changesOf(
       }
       if (hasEnded(child)) continue;
       if (invoke) update(child, invoke);
+      const logic = logicOf(machine, child.src);
+      // The first format also lists work that this child has replaced.
+      if (
+        isFirstFormat && logic && !isWork(logic) && "context" in child.snapshot
+      ) delete child.effectId;
       const misfit = misfitOf(part, id, child, invoke);
       if (misfit) misfits.push(misfit);
       else if (
-        child.effectId === undefined && isWork(logicOf(machine, child.src)!)
+        child.effectId === undefined && isWork(logic!)
       ) {
         changes.additions.push({
           path,
