@@ -28,7 +28,7 @@ const common = {
 } satisfies esbuild.BuildOptions;
 
 /** Modules that work on older versions of Node, too. */
-const anyNode = ["otp", "etf"];
+const anyNode = ["otp", "etf", "client"];
 
 /** Code that runs `refuse`, which can use `message`, if Node is too old. */
 function nodeCheck(refuse: string): string {

@@ -16,6 +16,7 @@ export const titles: Readonly<Record<number, string>> = {
   409: "Conflict",
   412: "Precondition Failed",
   413: "Content Too Large",
+  415: "Unsupported Media Type",
   421: "Misdirected Request",
   422: "Unprocessable Content",
   429: "Too Many Requests",

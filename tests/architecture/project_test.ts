@@ -78,6 +78,7 @@ const known = new Set(
   ["actors", "actor_types", "durable", "reply"].map((name) =>
     `src/api/${name}.ts`
   )
+    .concat("src/client/types.ts", "src/serve/types.ts")
     .flatMap((path) => {
       const text = Deno.readTextFileSync(new URL(path, root));
       const [imported = ""] = /^import type \{[^}]*\} from "xstate";/m

@@ -5,10 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { setImmediate } from "node:timers";
-import {
-  eventsOf,
-  type StreamEvent,
-} from "../../src/cli/client/event_stream.ts";
+import { eventsOf, type StreamEvent } from "../../src/wire/event_stream.ts";
 import type { ActorRow, Frame } from "../../src/inspector/watch/frame.ts";
 import { flushMs } from "../../src/inspector/watch/hub.ts";
 import {

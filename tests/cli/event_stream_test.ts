@@ -4,7 +4,7 @@ import {
   eventsOf,
   lineCharsMax,
   type StreamEvent,
-} from "../../src/cli/client/event_stream.ts";
+} from "../../src/wire/event_stream.ts";
 
 const text = ': alive\n\nid: a-1\nevent: member_in\ndata: {"member":\n' +
   'data: "ü"}\n\nid: a-2\n\ndata: x\r\n\r\nevent: cut_off\ndata: y\n';

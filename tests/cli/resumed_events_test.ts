@@ -1,8 +1,5 @@
 import assert from "node:assert/strict";
-import {
-  lineCharsMax,
-  type StreamEvent,
-} from "../../src/cli/client/event_stream.ts";
+import { lineCharsMax, type StreamEvent } from "../../src/wire/event_stream.ts";
 import { ClientError } from "../../src/cli/client/rest.ts";
 import {
   patienceMs,

@@ -6,7 +6,7 @@
  */
 import type { Clock } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/reason.ts";
-import { eventsOf, type StreamEvent } from "./event_stream.ts";
+import { eventsOf, type StreamEvent } from "../../wire/event_stream.ts";
 import { pause, unlessAborted } from "../interruption.ts";
 import { clientCodes, ClientError } from "./rest.ts";
 

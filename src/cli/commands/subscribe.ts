@@ -9,7 +9,7 @@ import type { Clock } from "../../ports/world.ts";
 import { printable, reasonOf } from "../../protocol/reason.ts";
 import { addClientCommand, type ClientSetting } from "../client/command.ts";
 import type { ClientOptions } from "../client/options.ts";
-import type { StreamEvent } from "../client/event_stream.ts";
+import type { StreamEvent } from "../../wire/event_stream.ts";
 import { interruption, unlessAborted } from "../interruption.ts";
 import { clientCodes, ClientError } from "../client/rest.ts";
 import { resumedEvents } from "../client/resumed_events.ts";

@@ -34,14 +34,14 @@ export class Observation {
   readonly epoch: string;
   readonly version: number;
   readonly #details: Details | undefined;
-  readonly #references: References;
+  readonly #references: References | undefined;
 
   /** Earlier releases send no details. */
   constructor(
     snapshot: { readonly status: string } | undefined,
     version: number,
-    details: Details | undefined,
-    references: References,
+    details?: Details,
+    references?: References,
   ) {
     const possible: Possible = details?.possible ??
       (snapshot?.status === "active" ? [["*", true]] : []);
@@ -53,7 +53,8 @@ export class Observation {
       },
     }) as ObservedSnapshot;
     this.epoch = details?.epoch ?? "";
-    this.version = version;
+    // A read within a batch has the number of the state before it. The next state makes up for that, but the last has none.
+    this.version = this.isLast ? version + 0.5 : version;
     this.#details = details;
     this.#references = references;
   }
@@ -63,7 +64,11 @@ export class Observation {
   }
 
   isAfter(other: Observation | undefined): boolean {
-    return this.epoch !== other?.epoch || this.version > other.version;
+    if (this.epoch !== other?.epoch) return true;
+    if (this.version !== other.version) return this.version > other.version;
+    // A spawned actor can emit without changing.
+    return (this.#details?.emitted?.last ?? 0) >
+      (other.#details?.emitted?.last ?? 0);
   }
 
   /** The events after the cursor; none without one. Undefined if the actor's node can't tell. */

@@ -99,8 +99,11 @@ export function errorOf(
   }
 }
 
+/** Unlike other errors with the code `noproc`, this one is an answer of the actor's host. */
+export class NotCreated extends ActorError {}
+
 export function notCreated(name: string): ActorError {
-  return new ActorError(
+  return new NotCreated(
     `${name} doesn't exist. Check the key, or call create() first`,
     "noproc",
   );

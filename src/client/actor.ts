@@ -1,0 +1,307 @@
+/**
+ * An actor on the server, as a client sees it. Answers and the stream both bring snapshots; the newest one counts.
+ *
+ * @module
+ */
+import type {
+  Position,
+  Result,
+  Shown,
+  Update,
+  Wanted,
+} from "../protocol/served.ts";
+import {
+  type Connection,
+  mayPass,
+  observerOf,
+  type Topic,
+} from "./connection.ts";
+import { ClientError, isTransient } from "./error.ts";
+import { type Snapshot, snapshotOf } from "./snapshot.ts";
+import { newId, type Outgoing, type Transport } from "./transport.ts";
+import type { ClientObserver, SendOptions, WaitOptions } from "./types.ts";
+
+/** How long events wait until a new listener is registered, in ms. */
+const LISTEN_MS_MAX = 5_000;
+
+interface Event {
+  readonly type: string;
+}
+
+interface Watcher extends ClientObserver<Snapshot> {
+  /** Only listeners have it. */
+  readonly event?: (event: Event) => void;
+  readonly missed?: (() => void) | undefined;
+  /** The snapshot or error that it got last. */
+  known?: unknown;
+}
+
+export class RemoteActor implements Topic {
+  error: ClientError | undefined;
+  readonly #target: Wanted;
+  readonly #transport: Transport;
+  readonly #connection: Connection;
+  readonly #watchers = new Set<Watcher>();
+  #snapshot: Snapshot | undefined;
+  #version: Position | undefined;
+  /** Of the previous start of a spawned actor, whose snapshots may still be under way. */
+  #formerEpoch: string | undefined;
+  /** Whether the user may have changed, and with it the view of the same version. */
+  #isDoubted = false;
+  /** Whether something has arrived since the first watcher came. */
+  #isLive = false;
+  #listeners = 0;
+  #cursor: Position | undefined;
+  /** Set until the server has answered a new listener. */
+  #registered: (() => void) | undefined;
+  /** Keeps calls in order. */
+  #queue: Promise<unknown> = Promise.resolve();
+
+  constructor(target: Wanted, transport: Transport, connection: Connection) {
+    this.#target = target;
+    this.#transport = transport;
+    this.#connection = connection;
+  }
+
+  readonly getSnapshot = (): Snapshot | undefined => this.#snapshot;
+
+  readonly subscribe = (
+    observer: ClientObserver<Snapshot> | ((snapshot: Snapshot) => void),
+  ): { unsubscribe(): void } => this.#watch(observerOf(observer));
+
+  on(
+    type: string,
+    listener: (event: Event) => void,
+    { onMissed, onError }: {
+      onMissed?: () => void;
+      onError?: (error: ClientError) => void;
+    } = {},
+  ): { unsubscribe(): void } {
+    const event = (event: Event): void => {
+      if (type === "*" || event.type === type) listener(event);
+    };
+    return this.#watch({ event, missed: onMissed, error: onError });
+  }
+
+  async create(input?: unknown, options?: WaitOptions): Promise<object> {
+    const { existed, snapshot } = await this.#call(
+      "create",
+      { input },
+      options,
+    );
+    return { existed, snapshot };
+  }
+
+  async ask(event: Event, options?: SendOptions): Promise<unknown> {
+    const { isReply, reply, snapshot } = await this.#call(
+      "ask",
+      { event },
+      options,
+    );
+    return isReply ? reply : snapshot;
+  }
+
+  async send(event: Event, options?: SendOptions): Promise<void> {
+    await this.#call("send", { event }, options);
+  }
+
+  async snapshot(options?: WaitOptions): Promise<unknown> {
+    const { snapshot } = await this.#call("snapshot", {}, options);
+    if (!snapshot) throw this.error;
+    return snapshot;
+  }
+
+  async waitFor(
+    predicate: (snapshot: Snapshot) => boolean,
+    options: WaitOptions = {},
+  ): Promise<Snapshot> {
+    let subscription: { unsubscribe(): void } | undefined;
+    try {
+      return await this.#transport.within(
+        options,
+        () =>
+          new Promise((resolve, reject) => {
+            subscription = this.#watch({
+              next(snapshot: Snapshot): void {
+                try {
+                  if (predicate(snapshot)) resolve(snapshot);
+                } catch (error) {
+                  reject(error);
+                }
+              },
+              error: (error) => isTransient(error) || reject(error),
+              complete: () =>
+                reject(
+                  new ClientError(
+                    "exit",
+                    "The actor finished without reaching the expected state",
+                  ),
+                ),
+            });
+          }),
+      );
+    } finally {
+      subscription?.unsubscribe();
+    }
+  }
+
+  /** The user may be another one now. */
+  doubt(): void {
+    this.#isDoubted = true;
+    this.#isLive = false;
+    if (this.#watchers.size === 0) this.#snapshot = undefined;
+    else this.#connection.topics.add(this);
+  }
+
+  wanted(): Wanted {
+    return {
+      ...this.#target,
+      listens: this.#listeners > 0,
+      cursor: this.#cursor,
+    };
+  }
+
+  update(update: Update): void {
+    const { events = [], cursor, hasGap, snapshot } = update;
+    this.#cursor = cursor ?? this.#cursor;
+    this.#registered?.();
+    const isLast = this.#take(update as Shown) && snapshot &&
+      snapshot.status !== "active";
+    // The server has ended this subscription, so the stream can stay for the others.
+    if (isLast) this.#connection.topics.delete(this);
+    this.#publish();
+    if (hasGap) this.#each(({ missed }) => missed?.());
+    for (const emitted of events) this.#each(({ event }) => event?.(emitted));
+    if (isLast && this.#connection.topics.size === 0) this.#connection.renew();
+  }
+
+  fail(error: ClientError): void {
+    if (!mayPass(error)) {
+      this.#snapshot = undefined;
+      this.#registered?.();
+    }
+    this.#setError(error);
+    this.#publish();
+  }
+
+  async #call(
+    operation: Outgoing["operation"],
+    fields: object,
+    options: SendOptions = {},
+  ): Promise<Result> {
+    const isDurable = this.#target.key !== undefined;
+    const after = this.#queue;
+    const call = this.#transport.call({
+      operation,
+      body: { ...this.#target, ...fields },
+      id: isDurable && "event" in fields ? options.id ?? newId() : undefined,
+      repeats: isDurable || operation === "snapshot",
+      after,
+    }, options);
+    // A spawned actor may reply only after a later event.
+    if (operation === "send" || (isDurable && operation !== "snapshot")) {
+      this.#enqueue(call);
+    }
+    const result = await call;
+    if (!result.version) return result;
+    // A subscription that was refused may be allowed now.
+    if (this.#watchers.size > 0 && (this.error || operation === "create")) {
+      this.#renew();
+    }
+    this.#take(result as Shown);
+    this.#publish();
+    return { ...result, snapshot: this.#snapshot };
+  }
+
+  #enqueue(work: Promise<unknown>): void {
+    this.#queue = Promise.allSettled([this.#queue, work]).then(() => {});
+  }
+
+  /** Keeps a snapshot unless a newer one is known. Returns false in that case. */
+  #take({ version, snapshot }: Shown): boolean {
+    const [epoch, number] = version,
+      [knownEpoch, known = -1] = this.#version ?? [];
+    if (
+      epoch === knownEpoch
+        ? number < known
+        : epoch && epoch === this.#formerEpoch
+    ) return false;
+    const isSame = epoch === knownEpoch && number === known && this.#snapshot &&
+      !this.#isDoubted;
+    if (epoch !== knownEpoch) this.#formerEpoch = knownEpoch;
+    this.#version = version;
+    this.#isDoubted = false;
+    if (
+      !isSame && JSON.stringify(snapshot) !== JSON.stringify(this.#snapshot)
+    ) this.#snapshot = snapshot && snapshotOf(snapshot);
+    this.#setError(
+      this.#snapshot
+        ? undefined
+        : new ClientError("noproc", "The actor doesn't exist"),
+    );
+    return true;
+  }
+
+  #setError(error: ClientError | undefined): void {
+    this.#isLive = true;
+    if (error?.code !== this.error?.code) this.error = error;
+  }
+
+  /** Gives each watcher the current snapshot or error, unless it has that. */
+  #publish(): void {
+    const { error } = this, snapshot = this.#snapshot;
+    if (!this.#isLive) return;
+    this.#each((watcher) => {
+      if (watcher.known === (error ?? snapshot)) return;
+      watcher.known = error ?? snapshot;
+      if (error) return watcher.error?.(error);
+      watcher.next?.(snapshot!);
+      if (snapshot!.status !== "active") watcher.complete?.();
+    });
+  }
+
+  #each(call: (watcher: Watcher) => void): void {
+    for (const watcher of [...this.#watchers]) {
+      if (this.#watchers.has(watcher)) {
+        this.#transport.notify(() => call(watcher));
+      }
+    }
+  }
+
+  #watch(watcher: Watcher): { unsubscribe(): void } {
+    const { topics } = this.#connection;
+    this.#watchers.add(watcher);
+    const isFirstListener = watcher.event && this.#listeners++ === 0;
+    if (isFirstListener) this.#holdCalls();
+    if (!topics.has(this)) this.#isLive = false;
+    if (isFirstListener || !topics.has(this)) this.#renew();
+    queueMicrotask(() => this.#publish());
+    const unsubscribe = (): void => {
+      if (!this.#watchers.delete(watcher)) return;
+      if (watcher.event && --this.#listeners === 0) this.#registered?.();
+      if (this.#watchers.size === 0 && topics.delete(this)) {
+        this.#connection.renew();
+      }
+    };
+    return { unsubscribe };
+  }
+
+  /** Lets later calls wait for the new listener, so that it gets what they cause. */
+  #holdCalls(): void {
+    this.#cursor = undefined;
+    const wait = (): Promise<void> =>
+      new Promise((resolve) => this.#registered = resolve);
+    this.#enqueue(
+      this.#transport.within({ timeoutMs: LISTEN_MS_MAX }, wait).catch(
+        (error) => {
+          if (isTransient(error)) this.#each(({ missed }) => missed?.());
+        },
+      ),
+    );
+  }
+
+  #renew(): void {
+    this.#connection.topics.add(this);
+    this.#connection.renew();
+  }
+}

@@ -1,0 +1,172 @@
+/**
+ * The one stream of a client. When its subscriptions change, a new stream replaces it, because a second request might reach
+ * another replica.
+ *
+ * @module
+ */
+import { KEEP_ALIVE_MS, type Update, type Wanted } from "../protocol/served.ts";
+import { eventsOf } from "../wire/event_stream.ts";
+import { ClientError, clientErrorOf, isTransient } from "./error.ts";
+import { ATTEMPT_MS, pauseMs, type Transport } from "./transport.ts";
+import type { ClientObserver, ConnectionState, Observable } from "./types.ts";
+
+/** Silence after which a stream counts as lost, in ms. */
+const SILENCE_MS = 2 * KEEP_ALIVE_MS + 5_000;
+
+/** Time after which a stream has proved to work, so that pauses start small again, in ms. */
+const STABLE_MS = 15_000;
+
+/** An actor with subscribers or listeners. */
+export interface Topic {
+  wanted(): Wanted;
+  update(update: Update): void;
+  fail(error: ClientError): void;
+}
+
+export class Connection implements Observable<ConnectionState> {
+  readonly topics: Set<Topic> = new Set();
+  readonly #transport: Transport;
+  readonly #observers = new Set<ClientObserver<ConnectionState>>();
+  #state: ConnectionState = { status: "idle" };
+  #stream: AbortController | undefined;
+  #next: unknown;
+  #watchdog: unknown;
+  #failures = 0;
+  #openedAtMs = Infinity;
+
+  constructor(transport: Transport) {
+    this.#transport = transport;
+  }
+
+  readonly getSnapshot = (): ConnectionState => this.#state;
+
+  readonly subscribe: Observable<ConnectionState>["subscribe"] = (given) => {
+    const observer = observerOf(given);
+    this.#observers.add(observer);
+    return { unsubscribe: () => void this.#observers.delete(observer) };
+  };
+
+  /** Replaces the stream. All changes of one task share the new one. */
+  renew(): void {
+    const { clock, isClosed } = this.#transport;
+    this.#drop();
+    clock.clearTimeout(this.#next);
+    this.#next = undefined;
+    if (isClosed || this.topics.size === 0) {
+      return this.#enter(isClosed ? "closed" : "idle");
+    }
+    this.#next = clock.setTimeout(() => void this.#open(), 0);
+    if (["idle", "refused"].includes(this.#state.status)) {
+      this.#enter("connecting");
+    }
+  }
+
+  async #open(): Promise<void> {
+    this.#drop();
+    this.#next = undefined;
+    const { signal } = this.#stream = new AbortController();
+    const topics = [...this.topics];
+    try {
+      this.#expect(ATTEMPT_MS);
+      const body = JSON.stringify({
+        subscriptions: topics.map((topic) => topic.wanted()),
+      });
+      const response = await this.#transport.post("stream", body, signal);
+      for await (const { data } of eventsOf(this.#chunks(response, signal))) {
+        if (signal.aborted) return;
+        const update: Update = JSON.parse(data);
+        const topic = topics[update.at]!, { failure } = update;
+        if (!failure) topic.update(update);
+        else {
+          const error = new ClientError(failure.code, failure.detail);
+          if (mayPass(error)) this.#retry();
+          topic.fail(error);
+        }
+      }
+      throw new ClientError("unavailable", "The server has ended the stream");
+    } catch (error) {
+      if (!signal.aborted) this.#lost(clientErrorOf(error));
+    }
+  }
+
+  /** Not all browsers can iterate over a body. */
+  async *#chunks(
+    response: Response,
+    signal: AbortSignal,
+  ): AsyncGenerator<Uint8Array, void, void> {
+    const reader = response.body!.getReader();
+    // It rejects if `fetch` has reacted to the signal already.
+    const cancel = (): void => void reader.cancel().catch(() => {});
+    if (signal.aborted) return cancel();
+    signal.addEventListener("abort", cancel);
+    this.#openedAtMs = this.#transport.clock.nowMs();
+    while (true) {
+      const { done, value } = await reader.read();
+      if (done || signal.aborted) return;
+      this.#expect(SILENCE_MS);
+      this.#enter("connected");
+      yield value;
+    }
+  }
+
+  #expect(withinMs: number): void {
+    const { clock } = this.#transport;
+    clock.clearTimeout(this.#watchdog);
+    this.#watchdog = clock.setTimeout(
+      () => this.#lost(new ClientError("timeout", "The stream is silent")),
+      withinMs,
+    );
+  }
+
+  #lost(error: ClientError): void {
+    if (mayPass(error)) this.#retry();
+    this.#drop();
+    this.#enter(mayPass(error) ? "reconnecting" : "refused", error);
+    if (!mayPass(error)) {
+      for (const topic of [...this.topics]) topic.fail(error);
+    }
+  }
+
+  #retry(): void {
+    const { clock } = this.#transport;
+    if (clock.nowMs() - this.#openedAtMs > STABLE_MS) this.#failures = 0;
+    this.#next ??= clock.setTimeout(
+      () => void this.#open(),
+      pauseMs(++this.#failures),
+    );
+  }
+
+  #drop(): void {
+    this.#transport.clock.clearTimeout(this.#watchdog);
+    this.#openedAtMs = Infinity;
+    this.#stream?.abort();
+  }
+
+  #enter(status: ConnectionState["status"], error?: ClientError): void {
+    if (
+      status === this.#state.status &&
+      error?.message === this.#state.error?.message
+    ) return;
+    this.#state = { status, error };
+    for (const { next } of [...this.#observers]) {
+      this.#transport.notify(() => next?.(this.#state));
+    }
+  }
+}
+
+/** Reading again does no harm, so it is also tried after a failure of the server. */
+export function mayPass(error: ClientError): boolean {
+  return isTransient(error) || error.code === "internal";
+}
+
+/** Returns a new object, so that the same observer can subscribe twice. */
+export function observerOf<Value>(
+  given: ClientObserver<Value> | ((value: Value) => void),
+): ClientObserver<Value> {
+  if (typeof given === "function") return { next: given };
+  return {
+    next: given.next?.bind(given),
+    error: given.error?.bind(given),
+    complete: given.complete?.bind(given),
+  };
+}

@@ -1,0 +1,37 @@
+/**
+ * The error of a client.
+ *
+ * @module
+ */
+import type { ServedErrorCode } from "../protocol/served.ts";
+
+/** Why a call or a subscription failed. */
+export type ClientErrorCode = ServedErrorCode | "closed";
+
+/** A call or a subscription failed. */
+export class ClientError extends Error {
+  override readonly name = "ClientError";
+  readonly code: ClientErrorCode;
+  /** Whether an attempt got no clear answer, so that the actor may have processed the event, or still may. */
+  isUncertain = false;
+  /** The id of the request. Pass it as `id` to repeat that safely. */
+  id: string | undefined;
+
+  constructor(code: ClientErrorCode, message: string, cause?: unknown) {
+    super(message, cause === undefined ? undefined : { cause });
+    this.code = code;
+  }
+}
+
+/** Whether another attempt may succeed. */
+export function isTransient({ code }: ClientError): boolean {
+  return code === "unavailable" || code === "timeout";
+}
+
+export function clientErrorOf(error: unknown): ClientError {
+  return error instanceof ClientError ? error : new ClientError(
+    "unavailable",
+    `Cannot reach the server: ${error}`,
+    error,
+  );
+}

@@ -1,0 +1,217 @@
+/**
+ * Makes the requests of a client, and repeats those for which that is safe.
+ *
+ * @module
+ */
+import { realClock } from "../ports/clock.ts";
+import type { Clock } from "../ports/world.ts";
+import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
+import { ClientError, clientErrorOf, isTransient } from "./error.ts";
+import type { ConnectOptions, WaitOptions } from "./types.ts";
+
+/** Default time limit, in ms. It covers a fail-over. */
+const TIMEOUT_MS = 30_000;
+
+/** Time after which a request is repeated, in ms. The server gives up a little earlier. */
+export const ATTEMPT_MS = 12_000;
+
+/** Pause before another attempt, in ms. It doubles each time, up to the maximum. */
+const RETRY_MS = 200, RETRY_MS_MAX = 5_000;
+
+export interface Outgoing {
+  readonly operation: "create" | "ask" | "send" | "snapshot";
+  readonly body: object;
+  readonly id: string | undefined;
+  readonly repeats: boolean;
+  /** What must be over before it is sent. */
+  readonly after: Promise<unknown>;
+}
+
+export class Transport {
+  readonly clock: Clock;
+  readonly #base: string;
+  readonly #options: ConnectOptions;
+  readonly #waits = new Set<AbortController>();
+  isClosed = false;
+
+  constructor(base: string, options: ConnectOptions) {
+    this.clock = options.clock ?? realClock;
+    this.#base = base.replace(/\/$/, "");
+    this.#options = options;
+  }
+
+  async post(
+    operation: string,
+    body: string,
+    signal: AbortSignal,
+    id?: string,
+  ): Promise<Response> {
+    const { headers: given, credentials, fetch: send = fetch } = this.#options;
+    const headers = new Headers(
+      typeof given === "function" ? await given() : given,
+    );
+    headers.set("content-type", "application/json");
+    if (id !== undefined) {
+      headers.set("idempotency-key", encodeURIComponent(id));
+    }
+    signal.throwIfAborted();
+    const url = `${this.#base}/${operation}`;
+    const response = await send(url, {
+      method: "POST",
+      headers,
+      body,
+      signal,
+      ...(credentials && { credentials }),
+    });
+    const { ok, status } = response,
+      type = response.headers.get("content-type") ?? "";
+    if (ok && type.includes(operation === "stream" ? "event-stream" : "json")) {
+      return response;
+    }
+    const text = await response.text();
+    const { code, detail } = type.includes("problem+json") && JSON.parse(text);
+    // A proxy or other middleware may have answered.
+    throw new ClientError(
+      code ?? codeOf(status),
+      detail ?? `Unexpected response from ${url}: ${status} ${type}`,
+    );
+  }
+
+  async call(
+    { operation, body, id, repeats, after }: Outgoing,
+    options: WaitOptions,
+  ): Promise<Result> {
+    const timeoutMs = Math.max(
+      1,
+      Math.min(
+        options.timeoutMs ?? TIMEOUT_MS,
+        repeats ? ATTEMPT_MS - 2_000 : CALL_MS_MAX,
+      ),
+    );
+    const text = JSON.stringify({ ...body, timeoutMs }, refuseLoss);
+    const attempt = async (signal: AbortSignal): Promise<Result> =>
+      (await this.post(operation, text, signal, id)).json();
+    let unanswered = 0, last: ClientError | undefined;
+    try {
+      return await this.within(options, async (signal) => {
+        await after;
+        while (true) {
+          signal.throwIfAborted();
+          unanswered++;
+          try {
+            return await (repeats
+              ? this.within({ timeoutMs: ATTEMPT_MS, signal }, attempt)
+              : attempt(signal));
+          } catch (error) {
+            signal.throwIfAborted();
+            last = clientErrorOf(error);
+            if (!isTransient(last) && last.code !== "internal") unanswered--;
+            if (!repeats || !isTransient(last)) throw last;
+          }
+          await this.#pause(pauseMs(unanswered), signal);
+        }
+      });
+    } catch (error) {
+      if (!(error instanceof ClientError)) throw error;
+      throw Object.assign(
+        error,
+        { id, isUncertain: unanswered > 0 },
+        last && last !== error && { cause: last },
+      );
+    }
+  }
+
+  /** Runs `work` until the time is up, the caller aborts, or the client is closed. */
+  async within<Value>(
+    { timeoutMs = TIMEOUT_MS, signal }: WaitOptions,
+    work: (signal: AbortSignal) => Promise<Value>,
+  ): Promise<Value> {
+    if (!(timeoutMs >= 0)) throw new RangeError(`Cannot wait ${timeoutMs} ms`);
+    if (this.isClosed) throw closed();
+    signal?.throwIfAborted();
+    const wait = new AbortController();
+    const abort = (): void => wait.abort(signal!.reason);
+    const timer = this.clock.setTimeout(
+      () =>
+        wait.abort(
+          new ClientError("timeout", `No answer within ${timeoutMs} ms`),
+        ),
+      timeoutMs,
+    );
+    signal?.addEventListener("abort", abort);
+    this.#waits.add(wait);
+    try {
+      return await new Promise((resolve, reject) => {
+        wait.signal.addEventListener("abort", () => reject(wait.signal.reason));
+        work(wait.signal).then(resolve, reject);
+      });
+    } finally {
+      this.clock.clearTimeout(timer);
+      signal?.removeEventListener("abort", abort);
+      this.#waits.delete(wait);
+    }
+  }
+
+  /** Calls the program. What it throws is an uncaught error, as with listeners of the DOM, and disturbs no other observer. */
+  notify(call: () => void): void {
+    try {
+      call();
+    } catch (error) {
+      this.clock.setTimeout(() => {
+        throw error;
+      }, 0);
+    }
+  }
+
+  close(): void {
+    this.isClosed = true;
+    for (const wait of this.#waits) wait.abort(closed());
+  }
+
+  #pause(ms: number, signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.clock.clearTimeout(timer);
+        signal.removeEventListener("abort", end);
+        resolve();
+      };
+      const timer = this.clock.setTimeout(end, ms);
+      signal.addEventListener("abort", end);
+    });
+  }
+}
+
+/** It varies, so that the clients of a lost replica don't all return at once. */
+export function pauseMs(failures: number): number {
+  return Math.min(RETRY_MS * 2 ** (failures - 1), RETRY_MS_MAX) *
+    (1 - Math.random() / 2);
+}
+
+/** Pages without TLS have no `randomUUID`. */
+export function newId(): string {
+  return crypto.getRandomValues(new Uint32Array(4)).join("-");
+}
+
+function closed(): ClientError {
+  return new ClientError("closed", "The client was closed");
+}
+
+function codeOf(status: number): ClientError["code"] {
+  if (status >= 500 || status === 408 || status === 429) return "unavailable";
+  return status === 401
+    ? "unauthenticated"
+    : status === 403
+    ? "forbidden"
+    : "invalid";
+}
+
+/** JSON would turn `NaN` into `null`, and a `Map` or a file into `{}`. */
+function refuseLoss(key: string, value: unknown): unknown {
+  const isKept = typeof value === "number"
+    ? Number.isFinite(value)
+    : /Object|\bArray]|String|Boolean|Null|Undefined/.test(
+      Object.prototype.toString.call(value),
+    );
+  if (isKept) return value;
+  throw new TypeError(`Cannot send ${key}: JSON has no such value`);
+}

@@ -1,0 +1,191 @@
+/**
+ * The types of a client. They follow from what the server passes to `serve`.
+ *
+ * @module
+ */
+import type { Clock } from "../ports/world.ts";
+import type { ClientError } from "./error.ts";
+
+/** A value after its way through JSON. */
+export type Json<Value> = unknown extends Value ? Value
+  : Value extends string | number | boolean | null | undefined | void ? Value
+  : Value extends bigint | Uint8Array | RegExp ? string
+  : Value extends { toJSON(): infer Written } ? Written
+  : Value extends ReadonlyMap<infer Key, infer Item> ? [Json<Key>, Json<Item>][]
+  : Value extends ReadonlySet<infer Item> ? Json<Item>[]
+  : Value extends (...args: never) => unknown ? undefined
+  : { [Key in keyof Value]: Json<Value[Key]> };
+
+/** What a client knows of the actors of one type. */
+export interface Contract {
+  key: [key?: string];
+  event: unknown;
+  input: unknown;
+  view: unknown;
+  replies: unknown;
+  emitted: unknown;
+}
+
+type Loose = { readonly type: string; readonly [field: string]: unknown };
+
+/** A server whose type isn't known. */
+export interface UnknownApi {
+  readonly contracts?: Record<
+    string,
+    Contract & {
+      event: Loose;
+      emitted: Loose;
+      view: Record<string, unknown>;
+      replies: Record<string, unknown>;
+    }
+  >;
+}
+
+type TypeOf<Event> = Event extends { readonly type: infer Type extends string }
+  ? Type
+  : never;
+
+type OfType<Event, Type> = Event extends unknown
+  ? Type extends TypeOf<Event> | "*" ? Event : never
+  : never;
+
+/** A state value, or its outer part. */
+type Pattern<Value> = Value extends string ? Value
+  :
+    | (keyof Value & string)
+    | `${keyof Value & string}.${string}`
+    | { readonly [Key in keyof Value]?: Pattern<NonNullable<Value[Key]>> };
+
+/** What the server's `view` returns, with the methods that this allows. */
+export type ClientSnapshot<Of extends Contract> =
+  & Json<
+    Omit<Of["view"], "status" | "can" | "possibleEvents" | "matches" | "hasTag">
+  >
+  & {
+    readonly status: "active" | "done" | "error" | "stopped";
+    /** Those of the served types for which `can` is true. */
+    readonly possibleEvents: readonly TypeOf<Of["event"]>[];
+    /** False if the state ignores every event of this type. It knows neither the payload nor what `authorize` would say. */
+    can<Event extends { readonly type: TypeOf<Of["event"]> }>(
+      event: Event,
+    ): boolean;
+  }
+  & ([Of["view"]] extends [{ readonly value: infer Value }]
+    ? { matches(value: Pattern<Value>): boolean }
+    : unknown)
+  & ([Of["view"]] extends [{ readonly tags: unknown }]
+    ? { hasTag(tag: string): boolean }
+    : unknown);
+
+/** How long to wait. */
+export interface WaitOptions {
+  /** In ms, for all attempts together; 30,000. */
+  readonly timeoutMs?: number;
+  readonly signal?: AbortSignal;
+}
+
+/** How to send an event. */
+export interface SendOptions extends WaitOptions {
+  /** A durable actor processes the events of one user with the same type and id once. The default is random. */
+  readonly id?: string;
+}
+
+/** Gets values. A subscription goes on after an error. */
+export interface ClientObserver<Value> {
+  readonly next?: ((value: Value) => void) | undefined;
+  readonly error?: ((error: ClientError) => void) | undefined;
+  readonly complete?: (() => void) | undefined;
+}
+
+/** Something that `useSelector` of `@xstate/react` can follow. */
+export interface Observable<Value, Initial = never> {
+  /** The latest value. It stays the same object until that changes. */
+  getSnapshot(): Value | Initial;
+  subscribe(
+    observer: ClientObserver<Value> | ((value: Value) => void),
+  ): { unsubscribe(): void };
+}
+
+/** An actor on the server. Its snapshot is undefined until one has arrived, and while the user may not read it. */
+export interface ClientActor<Of extends Contract>
+  extends Observable<ClientSnapshot<Of>, undefined> {
+  /** Why subscribers get no snapshots at the moment. */
+  readonly error: ClientError | undefined;
+  /** Starts the actor unless it exists. `existed` is also true if an earlier attempt of this call has created it. */
+  create(
+    ...given: undefined extends Of["input"]
+      ? [input?: Json<Of["input"]>, options?: WaitOptions]
+      : [input: Json<Of["input"]>, options?: WaitOptions]
+  ): Promise<
+    {
+      readonly existed: boolean;
+      readonly snapshot: ClientSnapshot<Of> | undefined;
+    }
+  >;
+  /** Resolves to the reply if the server has a view for it, or else to a snapshot after the event. */
+  ask<Type extends TypeOf<Of["event"]>>(
+    event: { readonly type: Type } & Json<OfType<Of["event"], Type>>,
+    options?: SendOptions,
+  ): Promise<
+    Type extends keyof Of["replies"] ? Json<Of["replies"][Type]>
+      : ClientSnapshot<Of> | undefined
+  >;
+  /** Resolves once the effect is stored; for a spawned actor, once the server has passed the event on. */
+  send(event: Json<Of["event"]>, options?: SendOptions): Promise<void>;
+  /** Reads the snapshot from the server. */
+  snapshot(options?: WaitOptions): Promise<ClientSnapshot<Of>>;
+  /** Resolves to the first snapshot, from now on, for which `predicate` returns true. */
+  waitFor(
+    predicate: (snapshot: ClientSnapshot<Of>) => boolean,
+    options?: WaitOptions,
+  ): Promise<ClientSnapshot<Of>>;
+  /** Calls the listener with emitted events, in order and each at most once. `onMissed` reports gaps. */
+  on<Type extends TypeOf<Of["emitted"]> | "*">(
+    type: Type,
+    listener: (event: Json<OfType<Of["emitted"], Type>>) => void,
+    options?: {
+      readonly onMissed?: () => void;
+      readonly onError?: (error: ClientError) => void;
+    },
+  ): { unsubscribe(): void };
+}
+
+/** The state of a client's stream. */
+export interface ConnectionState {
+  /** `idle` without subscriptions. After `refused`, such as without a login, call `reconnect`. */
+  readonly status:
+    | "idle"
+    | "connecting"
+    | "connected"
+    | "reconnecting"
+    | "refused"
+    | "closed";
+  readonly error?: ClientError | undefined;
+}
+
+/** The actors of a server. */
+export interface Client<Contracts> {
+  /** Returns the same object for the same actor, so a component can call it while it renders. */
+  actor<Name extends keyof Contracts & string>(
+    name: Name,
+    ...key: Extract<Contracts[Name], Contract>["key"]
+  ): ClientActor<Extract<Contracts[Name], Contract>>;
+  readonly connection: Observable<ConnectionState>;
+  /** Subscribes again with the current credentials. Call it when the user or the permissions have changed. */
+  reconnect(): void;
+  /** Ends all subscriptions and calls. */
+  close(): void;
+}
+
+/** How a client makes its requests. */
+export interface ConnectOptions {
+  /** A function is called for each attempt, and can refresh a token. */
+  readonly headers?:
+    | Record<string, string>
+    | (() => Record<string, string> | Promise<Record<string, string>>);
+  /** `include` sends cookies to another origin. */
+  readonly credentials?: "omit" | "same-origin" | "include";
+  readonly fetch?: (url: string, init: RequestInit) => Promise<Response>;
+  /** For tests with simulated time. */
+  readonly clock?: Clock;
+}

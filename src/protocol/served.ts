@@ -1,0 +1,73 @@
+/**
+ * The messages between `rookery/client` and `rookery/serve`. Each request is a POST with JSON to `create`, `ask`, `send`,
+ * `snapshot` or `stream`. No request depends on an earlier one, so any replica can take it.
+ *
+ * @module
+ */
+
+/** Why a call or a subscription failed. The guide to browsers explains each. */
+export type ServedErrorCode =
+  | "invalid"
+  | "unauthenticated"
+  | "forbidden"
+  | "noproc"
+  | "unhandled"
+  | "exit"
+  | "parked"
+  | "refused"
+  | "internal"
+  | "unavailable"
+  | "timeout";
+
+/** A part of each problem document. */
+export interface Failure {
+  readonly code: ServedErrorCode;
+  readonly detail: string;
+}
+
+/** Numbers can be compared within an epoch. A durable actor has only one, and a spawned one has one for each start. */
+export type Position = readonly [epoch: string, number: number];
+
+/** An actor at one moment. */
+export interface Shown {
+  readonly version: Position;
+  /** Missing if the actor waits for `create`. */
+  readonly snapshot?: {
+    readonly status: string;
+    readonly possibleEvents: readonly string[];
+  };
+}
+
+/** The response to a call. It shows the actor only to a caller that may read it. */
+export interface Result extends Partial<Shown> {
+  readonly isReply?: true;
+  readonly reply?: unknown;
+  readonly existed?: boolean;
+}
+
+/** An element of `subscriptions` in the request for a stream. */
+export interface Wanted {
+  readonly type: string;
+  readonly key?: string | undefined;
+  /** Whether it includes emitted events. */
+  readonly listens?: boolean | undefined;
+  /** The last of those that the client has. */
+  readonly cursor?: Position | undefined;
+}
+
+/** An event of a stream. */
+export interface Update extends Partial<Shown> {
+  /** The index of the subscription. */
+  readonly at: number;
+  /** Ends the subscription. */
+  readonly failure?: Failure;
+  readonly events?: readonly { readonly type: string }[];
+  readonly cursor?: Position;
+  readonly hasGap?: boolean;
+}
+
+/** Longest silence of a stream, in ms. Proxies wait longer. */
+export const KEEP_ALIVE_MS = 15_000;
+
+/** Longest time limit of one request, in ms. */
+export const CALL_MS_MAX = 60_000;

@@ -1,0 +1,163 @@
+/**
+ * One caller's access to one actor. Everything that leaves the server passes a view here.
+ *
+ * @module
+ */
+import type { EventObject } from "xstate";
+import type { Node } from "../api/node.ts";
+import type { DurableHandle } from "../durable/client/handle.ts";
+import type { Clock } from "../ports/world.ts";
+import type { Answered } from "../processes/typed/observable_handle.ts";
+import type { Observation } from "../processes/typed/observation.ts";
+import { reasonOf } from "../protocol/reason.ts";
+import type { Result, Shown, Wanted } from "../protocol/served.ts";
+import type { Feeds } from "./feeds.ts";
+import type { Caller, Spec } from "./options.ts";
+import { Refusal } from "./refusal.ts";
+import type { ServeLimits, Viewer } from "./types.ts";
+
+/** Shared by all requests of a handler. */
+export interface Service {
+  readonly node: Pick<Node, "actor">;
+  readonly specs: ReadonlyMap<string, Spec>;
+  readonly limits: ServeLimits;
+  readonly feeds: Feeds;
+  readonly clock: Clock;
+  readonly report: (error: unknown) => void;
+}
+
+export interface Session {
+  readonly request: Request;
+  caller: Caller;
+  /** @throws {Refusal} If the request has no user any more. */
+  identify(): Promise<Caller>;
+}
+
+export type Intent =
+  | { readonly operation: "read" }
+  | { readonly operation: "send"; readonly event: EventObject }
+  | { readonly operation: "create"; readonly input: unknown };
+
+/** Undefined without `identify`. */
+export function idOf(caller: Caller): string | number | undefined {
+  return typeof caller === "object" ? caller.id : caller;
+}
+
+export class Access {
+  readonly spec: Spec;
+  /** That of a spawned actor has no `create`. */
+  readonly handle: DurableHandle;
+  readonly #session: Session;
+  readonly #key: string;
+
+  /** @throws {Refusal} If the actor isn't exposed. */
+  constructor(
+    { node, specs }: Service,
+    session: Session,
+    { type, key }: Wanted,
+  ) {
+    const spec = specs.get(type);
+    if (!spec) {
+      throw new Refusal("invalid", "This type of actor isn't served", 404);
+    }
+    if ((key === undefined) !== Boolean(spec.spawned)) {
+      throw new Refusal(
+        "invalid",
+        `${type} ${spec.spawned ? "has no" : "needs a"} key`,
+      );
+    }
+    this.spec = spec;
+    this.#session = session;
+    this.#key = key ?? "";
+    try {
+      this.handle = (key === undefined
+        ? node.actor(type)
+        : node.actor(type, key)) as DurableHandle;
+    } catch (error) {
+      throw new Refusal("invalid", reasonOf(error));
+    }
+  }
+
+  get viewer(): Viewer<Caller> {
+    const { request, caller } = this.#session;
+    return { request, caller, key: this.#key };
+  }
+
+  /** Resolves to whether the caller may do this, or to the fields to add if so. */
+  async authorize(
+    intent: Intent,
+    read: () => Observation | Promise<Observation>,
+  ): Promise<boolean | object> {
+    const { request, caller } = this.#session;
+    const snapshot = async (): Promise<unknown> => (await read()).snapshot;
+    const verdict = await this.spec.authorize({
+      request,
+      caller,
+      key: this.#key,
+      snapshot,
+      ...intent,
+    });
+    if (!verdict || verdict === true) return verdict === true;
+    if (isRecord(verdict.add)) return verdict.add;
+    throw new TypeError(
+      `authorize must return true, false or { add } for ${this.handle.name}`,
+    );
+  }
+
+  shown({ snapshot, epoch, version }: Observation): Shown {
+    if (!snapshot) return { version: [epoch, version] };
+    const { view, events } = this.spec;
+    return {
+      version: [epoch, version],
+      snapshot: Object.assign(
+        {},
+        this.#fields(view.snapshot(snapshot, this.viewer)),
+        {
+          status: snapshot.status,
+          possibleEvents: events.filter((type) => snapshot.can({ type })),
+        },
+      ),
+    };
+  }
+
+  emitted(events: readonly EventObject[]): readonly EventObject[] {
+    return events.flatMap((event) => {
+      const { type } = event;
+      const fields = own(this.spec.view.emitted, type)?.(event, this.viewer);
+      return fields === undefined ? [] : [{ ...this.#fields(fields), type }];
+    });
+  }
+
+  /** Undefined if replies to this type stay on the server. */
+  replied(type: string, { value, isReply }: Answered): Result | undefined {
+    const view = own(this.spec.view.replies, type);
+    // An actor that doesn't reply answers with its whole snapshot.
+    return view &&
+      { isReply: true, reply: isReply ? view(value, this.viewer) : undefined };
+  }
+
+  /** Undefined if the error stays on the server. */
+  explained(error: unknown): string | undefined {
+    const message = this.spec.view.error?.(error, this.viewer);
+    return typeof message === "string" ? message : undefined;
+  }
+
+  #fields(viewed: unknown): object {
+    // Copying the fields would bypass a `toJSON` that hides some.
+    if (isRecord(viewed) && !("toJSON" in viewed)) return viewed;
+    throw new TypeError(
+      `A view of ${this.handle.name} must return a plain object, and can't be async`,
+    );
+  }
+}
+
+export function isRecord(value: unknown): value is object {
+  return Object.prototype.toString.call(value) === "[object Object]";
+}
+
+function own<Value>(
+  record: Readonly<Record<string, Value>> | undefined,
+  key: string,
+): Value | undefined {
+  return record && Object.hasOwn(record, key) ? record[key] : undefined;
+}

@@ -1,0 +1,185 @@
+/**
+ * Handles `create`, `ask`, `send` and `snapshot`.
+ *
+ * @module
+ */
+import * as v from "valibot";
+import type { EventObject } from "xstate";
+import { ActorError } from "../api/actor_error.ts";
+import type { AskOptions } from "../api/actors.ts";
+import type { Answered } from "../processes/typed/observable_handle.ts";
+import {
+  Observation,
+  type ObservedSnapshot,
+} from "../processes/typed/observation.ts";
+import { NotCreated } from "../processes/typed/request_errors.ts";
+import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
+import {
+  Access,
+  idOf,
+  type Intent,
+  isRecord,
+  type Service,
+  type Session,
+} from "./access.ts";
+import { parsed } from "./json.ts";
+import { Refusal } from "./refusal.ts";
+
+const ID_CHARS_MAX = 255;
+
+const callBody = v.object({
+  type: v.string(),
+  key: v.optional(v.string()),
+  event: v.optional(v.unknown()),
+  input: v.optional(v.unknown()),
+  timeoutMs: v.optional(
+    v.pipe(v.number(), v.minValue(1), v.maxValue(CALL_MS_MAX)),
+    10_000,
+  ),
+});
+
+export class Call {
+  readonly #service: Service;
+  readonly #body: v.InferOutput<typeof callBody>;
+  readonly #access: Access;
+  readonly #options: AskOptions;
+  /** The actor before the call, if that was needed. */
+  #before: Promise<Observation> | undefined;
+
+  constructor(service: Service, session: Session, body: unknown) {
+    this.#service = service;
+    this.#body = parsed(body, callBody);
+    this.#access = new Access(service, session, this.#body);
+    this.#options = { timeoutMs: this.#body.timeoutMs };
+  }
+
+  async snapshot(): Promise<Result> {
+    await this.#authorize({ operation: "read" });
+    const seen = await (this.#before ?? this.#read());
+    if (!seen.snapshot) throw new Refusal("noproc");
+    return this.#access.shown(seen);
+  }
+
+  async create(): Promise<Result> {
+    const { spec: { create }, handle } = this.#access;
+    if (!create) {
+      throw new Refusal("forbidden", "Clients can't create these actors");
+    }
+    let input = create === true
+      ? this.#body.input
+      : parsed(this.#body.input, create);
+    const added = await this.#authorize({ operation: "create", input });
+    if (added) {
+      if (input !== undefined && !isRecord(input)) {
+        throw new Refusal("invalid", "The input must be an object");
+      }
+      input = { ...input, ...added };
+    }
+    const { existed } = await this.#outcome(
+      handle.create(input, this.#options),
+    );
+    // The actor may be another user's.
+    return { existed, ...await this.#ifReadable(await this.#read()) };
+  }
+
+  async send(): Promise<Result> {
+    const { spec, handle } = this.#access;
+    const event = await this.#event();
+    if (spec.spawned) handle.send(event);
+    else await this.#answer(event);
+    return {};
+  }
+
+  async ask(): Promise<Result> {
+    const event = await this.#event();
+    const answered = await this.#answer(event);
+    return this.#access.replied(event.type, answered) ??
+      await this.#ifReadable(await this.#after(answered));
+  }
+
+  /** The snapshot of an answer has neither a version nor the possible events, so the actor is read again. */
+  async #after({ value, isReply }: Answered): Promise<Observation> {
+    const snapshot = value as ObservedSnapshot;
+    const isGone = this.#access.spec.spawned && !isReply &&
+      snapshot.status !== "active";
+    return isGone ? new Observation(snapshot, 0) : await this.#read();
+  }
+
+  /** Returns the event for the actor, if the caller may send it. */
+  async #event(): Promise<EventObject> {
+    const { events, accepts } = this.#access.spec;
+    const given = this.#body.event as EventObject;
+    if (!isRecord(given) || "reply" in given) {
+      throw new Refusal(
+        "invalid",
+        "An event is an object with a type, and without a reply",
+      );
+    }
+    const { type } = given;
+    if (!events.includes(type)) {
+      throw new Refusal("forbidden", "Clients can't send events of this type");
+    }
+    const event = accepts
+      ? { ...parsed(given, accepts) as object, type }
+      : given;
+    const added = await this.#authorize({ operation: "send", event });
+    return { ...event, ...added, type };
+  }
+
+  #answer(event: EventObject): Promise<Answered> {
+    const { handle, viewer: { request, caller } } = this.#access;
+    const given = request.headers.get("idempotency-key");
+    if (given !== null && (given === "" || given.length > ID_CHARS_MAX)) {
+      throw new Refusal(
+        "invalid",
+        `An Idempotency-Key has 1 to ${ID_CHARS_MAX} characters`,
+      );
+    }
+    // Otherwise an id could fetch the reply to another user, to the server's own code, or through another event's view.
+    const id = given &&
+      JSON.stringify(["serve", idOf(caller), event.type, given]);
+    return this.#outcome(
+      handle.answer(event, { ...this.#options, ...(id && { id }) }),
+    );
+  }
+
+  /** Returns the fields to add. */
+  async #authorize(intent: Intent): Promise<object | undefined> {
+    const verdict = await this.#access.authorize(
+      intent,
+      () => this.#before ??= this.#read(),
+    );
+    if (!verdict) throw new Refusal("forbidden");
+    return verdict === true ? undefined : verdict;
+  }
+
+  async #ifReadable(seen: Observation): Promise<Result> {
+    const mayRead = await this.#access.authorize(
+      { operation: "read" },
+      () => seen,
+    );
+    return mayRead ? this.#access.shown(seen) : {};
+  }
+
+  #read(): Promise<Observation> {
+    return this.#service.feeds.read(this.#access.handle, "snapshots");
+  }
+
+  /** Translates the ways in which an actor turns a request down. */
+  async #outcome<Value>(request: Promise<Value>): Promise<Value> {
+    try {
+      return await request;
+    } catch (error) {
+      if (error instanceof NotCreated) throw new Refusal("noproc");
+      if (error instanceof ActorError) {
+        const { code } = error;
+        const isFinal = code === "unhandled" || code === "parked" ||
+          (code === "exit" && !this.#access.spec.spawned);
+        throw isFinal ? new Refusal(code) : error;
+      }
+      const message = this.#access.explained(error);
+      if (message === undefined) this.#service.report(error);
+      throw new Refusal("refused", message);
+    }
+  }
+}

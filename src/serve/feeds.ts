@@ -1,0 +1,101 @@
+/**
+ * Lets all clients of an actor share one subscription and its reads.
+ *
+ * @module
+ */
+import type {
+  Interest,
+  ObservableHandle,
+} from "../processes/typed/observable_handle.ts";
+import type { Observation } from "../processes/typed/observation.ts";
+import { freeze } from "./json.ts";
+
+type Source = Pick<
+  ObservableHandle<never>,
+  "name" | "observe" | "observations"
+>;
+
+export interface Follower {
+  next(seen: Observation): void;
+  fail(error: unknown): void;
+}
+
+interface Feed {
+  readonly followers: Set<Follower>;
+  readonly stop: AbortController;
+  latest?: Observation;
+}
+
+export class Feeds {
+  readonly #feeds = new Map<string, Feed>();
+  readonly #reads = new Map<
+    string,
+    { readonly running: Promise<Observation>; next?: Promise<Observation> }
+  >();
+
+  /** The result is never older than this call, so it can't be that of a read that is under way. */
+  read(source: Source, interest: Interest): Promise<Observation> {
+    const id = `${interest} ${source.name}`;
+    const known = this.#reads.get(id);
+    if (known) {
+      const again = (): Promise<Observation> => this.read(source, interest);
+      return known.next ??= known.running.then(again, again);
+    }
+    const running = source.observe(interest).then(frozen).finally(() =>
+      this.#reads.delete(id)
+    );
+    this.#reads.set(id, { running });
+    return running;
+  }
+
+  /** Passes on what follows `start`. Returns a function that ends this. */
+  follow(
+    source: Source,
+    interest: Interest,
+    start: Observation,
+    follower: Follower,
+  ): () => void {
+    const id = `${interest} ${source.name}`;
+    const feed = this.#feeds.get(id) ?? this.#open(id, source, interest);
+    feed.followers.add(follower);
+    if (feed.latest?.epoch === start.epoch) follower.next(feed.latest);
+    return () => {
+      feed.followers.delete(follower);
+      if (feed.followers.size === 0) this.#close(id, feed);
+    };
+  }
+
+  #open(id: string, source: Source, interest: Interest): Feed {
+    const feed: Feed = { followers: new Set(), stop: new AbortController() };
+    this.#feeds.set(id, feed);
+    const run = async (): Promise<void> => {
+      try {
+        for await (
+          const seen of source.observations(
+            interest,
+            Infinity,
+            feed.stop.signal,
+          )
+        ) {
+          feed.latest = frozen(seen);
+          for (const follower of feed.followers) follower.next(seen);
+        }
+      } catch (error) {
+        for (const follower of feed.followers) follower.fail(error);
+      }
+      this.#close(id, feed);
+    };
+    void run();
+    return feed;
+  }
+
+  #close(id: string, feed: Feed): void {
+    if (this.#feeds.get(id) === feed) this.#feeds.delete(id);
+    feed.stop.abort();
+  }
+}
+
+function frozen(seen: Observation): Observation {
+  freeze(seen.snapshot);
+  return seen;
+}

@@ -1,0 +1,91 @@
+/**
+ * The values that enter and leave the server.
+ *
+ * @module
+ */
+import type { StandardSchema } from "../api/actors.ts";
+import { jsonOfValue } from "../http/bodies/value_json.ts";
+import { check } from "../processes/typed/validated.ts";
+import { MARK } from "../wire/values/encode.ts";
+import { Refusal } from "./refusal.ts";
+
+const DEPTH_MAX = 32;
+
+/** Keys that could turn data into a reference to an actor, or change a prototype. */
+const reserved: ReadonlySet<string> = new Set([
+  MARK,
+  "xstate$$type",
+  "__proto__",
+]);
+
+/** @throws {Refusal} Unless parsed JSON is plain data. */
+export function checkPlain(value: unknown, depth = 0): void {
+  if (value === Infinity || value === -Infinity) {
+    throw new Refusal("invalid", "A number is too large");
+  }
+  if (typeof value !== "object" || value === null) return;
+  if (depth > DEPTH_MAX) {
+    throw new Refusal(
+      "invalid",
+      `The body is nested more than ${DEPTH_MAX} deep`,
+    );
+  }
+  for (const [key, part] of Object.entries(value)) {
+    if (reserved.has(key)) {
+      throw new Refusal("invalid", `The key ${key} is reserved`);
+    }
+    checkPlain(part, depth + 1);
+  }
+}
+
+/** @throws {Refusal} If what a client has sent doesn't match the schema. */
+export function parsed<Value>(
+  given: unknown,
+  schema: StandardSchema<Value>,
+): Value {
+  const { value, problems } = check(given, schema);
+  if (problems) throw new Refusal("invalid", problems.slice(0, 10).join("; "));
+  return value as Value;
+}
+
+/** Writes what a view has returned: of errors only name and message, and no references to actors. */
+export function jsonText(value: unknown): string {
+  return JSON.stringify(outgoing(value));
+}
+
+function outgoing(value: unknown): unknown {
+  if (typeof value !== "object" || value === null) {
+    return typeof value === "function" ? undefined : jsonOfValue(value);
+  }
+  if (Array.isArray(value)) return value.map(outgoing);
+  if (Object.getPrototypeOf(value) !== Object.prototype) {
+    if (value instanceof Error) {
+      return { name: value.name, message: value.message };
+    }
+    if (value instanceof Promise) {
+      throw new TypeError("A view must not return a promise");
+    }
+    if (value instanceof Set || value instanceof Map) {
+      return [...value].map(outgoing);
+    }
+    if (
+      ArrayBuffer.isView(value) || value instanceof ArrayBuffer ||
+      value instanceof RegExp
+    ) return jsonOfValue(value);
+    if ("sessionId" in value && "send" in value) return undefined;
+  }
+  if ("toJSON" in value && typeof value.toJSON === "function") {
+    return outgoing(value.toJSON());
+  }
+  const copy: Record<string, unknown> = { ...value };
+  for (const key in copy) copy[key] = outgoing(copy[key]);
+  return copy;
+}
+
+/** Viewers share a snapshot, so a view that changed it would change what others get. */
+export function freeze(value: unknown): void {
+  if (typeof value !== "object" || value === null) return;
+  for (const part of Object.values(Object.freeze(value))) {
+    if (Array.isArray(part) || part?.constructor === Object) freeze(part);
+  }
+}

@@ -1,0 +1,95 @@
+/**
+ * Lets browsers and serverless functions reach the actors that you list, with `rookery/client`. The guide is
+ * docs/guides/browser.md.
+ *
+ * @module
+ */
+import type { EventStream } from "../api/event_stream.ts";
+import type { NodeEvent } from "../api/events.ts";
+import { listenerErrors } from "../api/listener_failed.ts";
+import type { Node } from "../api/node.ts";
+import { realClock } from "../ports/clock.ts";
+import type { Service } from "./access.ts";
+import { Feeds } from "./feeds.ts";
+import { Handler } from "./handler.ts";
+import { resolve } from "./options.ts";
+import { Streams } from "./streams.ts";
+import { listenerOf, type Respond, responseOf } from "./transports.ts";
+import type {
+  ContractOf,
+  Exposure,
+  Identity,
+  Served,
+  ServeOptions,
+} from "./types.ts";
+
+export type {
+  Attempt,
+  ContractOf,
+  Exposed,
+  Exposure,
+  Identity,
+  Served,
+  ServeLimits,
+  ServeOptions,
+  SnapshotView,
+  Verdict,
+  Viewer,
+  Views,
+} from "./types.ts";
+
+/**
+ * Returns a handler of HTTP requests for these actors. They may run on any node.
+ *
+ * @throws {TypeError} If an option is missing or invalid. The message lists all problems.
+ */
+export function serve<
+  Actors extends object,
+  const Specs extends object,
+  Caller extends Identity | undefined = undefined,
+>(
+  node: Node<Actors>,
+  actors: Specs & Exposure<NoInfer<Actors>, NoInfer<Caller>>,
+  options: ServeOptions<Caller> = {},
+): Served<
+  {
+    [Name in keyof Specs & keyof Actors]: ContractOf<Actors[Name], Specs[Name]>;
+  }
+> {
+  const events = node.events as EventStream<NodeEvent>;
+  const { clock = realClock } = options;
+  const publish = listenerErrors(
+    () => clock.nowMs(),
+    (failed) => events.publish({ atMs: clock.wallMs(), ...failed }),
+  );
+  const report = (error: unknown): void => {
+    // `onError` may throw or reject too.
+    new Promise((resolve) => resolve((options.onError ?? publish)(error)))
+      .catch(publish);
+  };
+  const service: Service = {
+    ...resolve(actors, options),
+    node: node as unknown as Node,
+    feeds: new Feeds(),
+    clock,
+    report,
+  };
+  const streams = new Streams(service);
+  const handler = new Handler(service, streams, options);
+  const respond: Respond = (request, context) =>
+    handler.respond(request, context);
+  const unlisten = events.listen(({ type }) => {
+    if (type === "store_failed") streams.dismiss();
+    if (type === "node_draining") close();
+  });
+  const close = (): void => {
+    unlisten();
+    streams.close();
+  };
+  node.closed.then(close, close);
+  return Object.assign(
+    async (request: Request, context?: unknown) =>
+      responseOf(await respond(request, context)),
+    { listener: listenerOf(respond, report), close },
+  );
+}

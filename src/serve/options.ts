@@ -1,0 +1,114 @@
+/**
+ * Checks what is passed to `serve`.
+ *
+ * @module
+ */
+import * as v from "valibot";
+import type { AnyActors } from "../api/actors.ts";
+import { check } from "../processes/typed/validated.ts";
+import type { Exposed, Identity, ServeLimits, Views } from "./types.ts";
+
+export type Caller = Identity | undefined;
+
+type AnyExposed = Exposed<AnyActors[string], Caller>;
+
+export interface Spec extends AnyExposed {
+  readonly view: Views<AnyActors[string], Caller>;
+}
+
+const fn = v.function("must be a function");
+const keys = ({ expected }: v.BaseIssue<unknown>): string =>
+  expected === "never"
+    ? "is unknown"
+    : expected === "Object"
+    ? "must be an object"
+    : "is required";
+const isSchema = (value: unknown): boolean => "~standard" in Object(value);
+const byType = v.optional(v.record(v.string(), fn));
+const views = v.strictObject({
+  snapshot: fn,
+  replies: byType,
+  emitted: byType,
+  error: v.optional(fn),
+}, keys);
+
+const exposure = v.record(
+  v.string(),
+  v.strictObject({
+    events: v.array(v.pipe(
+      v.string(),
+      v.check(
+        (type) => !/^@?xstate\.|\*$/.test(type),
+        "must be neither a wildcard nor one of XState's own events",
+      ),
+    )),
+    accepts: v.optional(v.custom(isSchema, "must be a Standard Schema")),
+    create: v.optional(
+      v.custom(
+        (given) => typeof given === "boolean" || isSchema(given),
+        "must be true or a Standard Schema",
+      ),
+    ),
+    spawned: v.optional(v.boolean()),
+    authorize: fn,
+    view: v.lazy((given) => typeof given === "function" ? fn : views),
+  }, keys),
+);
+
+const amount = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
+
+const limits = v.optional(
+  v.strictObject({
+    bodyBytes: v.optional(amount, 131_072),
+    subscriptions: v.optional(amount, 256),
+    streams: v.optional(amount, 10_000),
+    streamsPerCaller: v.optional(amount, 32),
+    stallMs: v.optional(amount, 30_000),
+    reauthorizeMs: v.optional(amount, 60_000),
+  }, keys),
+  {},
+);
+
+const options = v.strictObject({
+  identify: v.optional(fn),
+  origins: v.optional(v.array(v.pipe(
+    v.string(),
+    v.regex(
+      /^[a-z][a-z\d+.-]*:\/\/[a-z\d.:[\]_-]+$/,
+      "must be an origin without a path, such as https://app.example.com",
+    ),
+  ))),
+  limits,
+  onError: v.optional(fn),
+  clock: v.optional(v.unknown()),
+}, keys);
+
+/** @throws {TypeError} Lists all problems. */
+export function resolve(
+  actors: object,
+  given: { readonly limits?: unknown },
+): { specs: ReadonlyMap<string, Spec>; limits: ServeLimits } {
+  const problems = [check(actors, exposure), check(given, options)].flatMap((
+    { problems = [] },
+  ) => problems);
+  if (problems.length > 0) {
+    throw new TypeError(`Cannot serve actors:\n- ${problems.join("\n- ")}`);
+  }
+  const specs = new Map<string, Spec>();
+  for (
+    const [name, { view, ...rest }] of Object.entries(
+      actors as Record<string, AnyExposed>,
+    )
+  ) {
+    if (rest.spawned && rest.create) {
+      throw new TypeError(
+        `Cannot serve ${name}: only durable actors have create`,
+      );
+    }
+    specs.set(name, {
+      ...rest,
+      view: typeof view === "function" ? { snapshot: view } : view,
+    });
+  }
+  return { specs, limits: v.parse(limits, given.limits) };
+}

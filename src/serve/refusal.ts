@@ -1,0 +1,55 @@
+/**
+ * The errors that clients see. Other messages may contain addresses, queries or a machine's data, and stay on the server.
+ *
+ * @module
+ */
+import { ActorError } from "../api/actor_error.ts";
+import { Problem } from "../http/bodies/problem.ts";
+import type { Failure, ServedErrorCode } from "../protocol/served.ts";
+
+const standard: Readonly<
+  Record<ServedErrorCode, readonly [status: number, detail: string]>
+> = {
+  invalid: [400, "The request is invalid"],
+  unauthenticated: [401, "Log in first"],
+  forbidden: [403, "You are not allowed to do this"],
+  noproc: [404, "The actor doesn't exist"],
+  unhandled: [409, "The actor ignores this event in its current state"],
+  exit: [409, "The actor has finished or was deleted"],
+  parked: [409, "The actor has failed too often and waits for an operator"],
+  refused: [422, "The actor has refused the request"],
+  internal: [500, "The server has failed. Its log says why"],
+  unavailable: [503, "The actor is unavailable at the moment"],
+  timeout: [504, "The actor didn't answer in time"],
+};
+
+export class Refusal extends Error {
+  readonly failure: Failure;
+  readonly status: number;
+
+  constructor(
+    code: ServedErrorCode,
+    detail: string = standard[code][1],
+    status: number = standard[code][0],
+  ) {
+    super(detail);
+    this.failure = { code, detail };
+    this.status = status;
+  }
+}
+
+/** Reports the error unless the client learns all of it. */
+export function refusalOf(
+  error: unknown,
+  report: (error: unknown) => void,
+): Refusal {
+  if (error instanceof Refusal) return error;
+  if (error instanceof Problem) {
+    return new Refusal("invalid", error.message, error.status);
+  }
+  const code = error instanceof ActorError ? error.code : undefined;
+  if (code !== "stopped") report(error);
+  return new Refusal(
+    code === undefined ? "internal" : code === "timeout" ? code : "unavailable",
+  );
+}

@@ -1,0 +1,191 @@
+/**
+ * The event streams of clients, each with all subscriptions of its client.
+ *
+ * @module
+ */
+import * as v from "valibot";
+import { KEEP_ALIVE_MS, type Update, type Wanted } from "../protocol/served.ts";
+import { lineCharsMax } from "../wire/event_stream.ts";
+import { idOf, type Service, type Session } from "./access.ts";
+import { jsonText, parsed } from "./json.ts";
+import { Refusal } from "./refusal.ts";
+import { type Outlet, Subscription } from "./subscription.ts";
+import type { Sink, Source } from "./transports.ts";
+
+/** How long a stream goes on while `identify` runs again, in ms. */
+const IDENTIFY_MS_MAX = 5_000;
+
+const streamBody = v.object({
+  subscriptions: v.pipe(
+    v.array(v.object({
+      type: v.string(),
+      key: v.optional(v.string()),
+      listens: v.optional(v.boolean()),
+      cursor: v.optional(
+        v.tuple([
+          v.string(),
+          v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
+        ]),
+      ),
+    })),
+    v.nonEmpty(),
+  ),
+});
+
+export class Streams {
+  readonly #service: Service;
+  readonly #open = new Set<Stream>();
+  readonly #counts = new Map<unknown, number>();
+  #isClosed = false;
+
+  constructor(service: Service) {
+    this.#service = service;
+  }
+
+  /** @throws {Refusal} If there are too many. */
+  open(session: Session, body: unknown): Source {
+    const { subscriptions } = parsed(body, streamBody);
+    const { streams, streamsPerCaller } = this.#service.limits;
+    if (this.#isClosed || this.#open.size >= streams) {
+      throw new Refusal("unavailable", "This server takes no more streams");
+    }
+    const id = idOf(session.caller), count = this.#counts.get(id) ?? 0;
+    if (id !== undefined && count >= streamsPerCaller) {
+      throw new Refusal(
+        "unavailable",
+        `A user can have ${streamsPerCaller} streams at most`,
+        429,
+      );
+    }
+    const stream = new Stream(this.#service, session, subscriptions, () => {
+      this.#open.delete(stream);
+      const left = this.#counts.get(id)! - 1;
+      if (left > 0) this.#counts.set(id, left);
+      else this.#counts.delete(id);
+    });
+    this.#open.add(stream);
+    this.#counts.set(id, count + 1);
+    return stream;
+  }
+
+  /** Makes clients connect again, perhaps to another replica. */
+  dismiss(): void {
+    for (const stream of this.#open) stream.end();
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    this.dismiss();
+  }
+}
+
+class Stream implements Outlet, Source {
+  readonly service: Service;
+  readonly session: Session;
+  isReady = true;
+  readonly #wanted: readonly Wanted[];
+  readonly #ended: () => void;
+  readonly #subscriptions: Subscription[] = [];
+  /** Counts the turns of subscriptions, so that a busy actor can't keep the others from a slow client. */
+  #turn = 0;
+  #sink: Sink | undefined;
+  #hasEnded = false;
+  #keepAlive: unknown;
+  #expiry: unknown;
+  #stall: unknown;
+
+  constructor(
+    service: Service,
+    session: Session,
+    wanted: readonly Wanted[],
+    ended: () => void,
+  ) {
+    this.service = service;
+    this.session = session;
+    this.#wanted = wanted;
+    this.#ended = ended;
+  }
+
+  start(sink: Sink): void {
+    if (this.#hasEnded) return sink.end(false);
+    this.#sink = sink;
+    this.#beat();
+    this.#expireLater();
+    this.#wanted.forEach((wanted, at) => {
+      const subscription = new Subscription(this, at);
+      if (at < this.service.limits.subscriptions) {
+        this.#subscriptions.push(subscription);
+      }
+      void subscription.start(wanted);
+    });
+  }
+
+  write(update: Update): void {
+    const text = `data: ${jsonText(update)}\n\n`;
+    if (text.length > lineCharsMax) {
+      throw new RangeError(
+        `Cannot send a view of ${text.length} characters: the limit is ${lineCharsMax}`,
+      );
+    }
+    this.#write(text);
+  }
+
+  drained(): void {
+    if (this.isReady) return;
+    this.isReady = true;
+    this.service.clock.clearTimeout(this.#stall);
+    const all = this.#subscriptions, first = ++this.#turn;
+    for (let at = 0; at < all.length && this.isReady; at++) {
+      all[(first + at) % all.length]!.flush();
+    }
+  }
+
+  end(): void {
+    if (this.#hasEnded) return;
+    this.#hasEnded = true;
+    for (const timer of [this.#keepAlive, this.#expiry, this.#stall]) {
+      this.service.clock.clearTimeout(timer);
+    }
+    for (const subscription of this.#subscriptions) subscription.stop();
+    this.#sink?.end(!this.isReady);
+    this.#ended();
+  }
+
+  #write(text: string): void {
+    if (this.#hasEnded || this.#sink!.write(text) || !this.isReady) return;
+    const { clock, limits } = this.service;
+    this.isReady = false;
+    this.#stall = clock.setTimeout(() => this.end(), limits.stallMs);
+  }
+
+  #beat(): void {
+    this.#keepAlive = this.service.clock.setTimeout(
+      () => this.#beat(),
+      KEEP_ALIVE_MS,
+    );
+    if (this.isReady) this.#write(": alive\n\n");
+  }
+
+  #expireLater(): void {
+    const { clock, limits } = this.service;
+    clock.clearTimeout(this.#expiry);
+    this.#expiry = clock.setTimeout(
+      () => void this.#reauthorize(),
+      limits.reauthorizeMs,
+    );
+  }
+
+  async #reauthorize(): Promise<void> {
+    const { session, service: { clock, report } } = this;
+    this.#expiry = clock.setTimeout(() => this.end(), IDENTIFY_MS_MAX);
+    try {
+      session.caller = await session.identify();
+    } catch (error) {
+      if (!(error instanceof Refusal)) report(error);
+      this.end();
+    }
+    if (this.#hasEnded) return;
+    this.#expireLater();
+    for (const subscription of this.#subscriptions) subscription.expire();
+  }
+}

@@ -1,0 +1,164 @@
+/**
+ * One actor in a stream. It has no queue: a client that is behind gets the latest snapshot, and the events that the actor
+ * still has.
+ *
+ * @module
+ */
+import type { Observation } from "../processes/typed/observation.ts";
+import type { Position, Update, Wanted } from "../protocol/served.ts";
+import { Access, type Service, type Session } from "./access.ts";
+import type { Follower } from "./feeds.ts";
+import { Refusal, refusalOf } from "./refusal.ts";
+
+export interface Outlet {
+  readonly service: Service;
+  readonly session: Session;
+  /** Whether the client has read enough of what was written. */
+  readonly isReady: boolean;
+  write(update: Update): void;
+  end(): void;
+}
+
+const reading = { operation: "read" } as const;
+
+export class Subscription implements Follower {
+  readonly #outlet: Outlet;
+  readonly #at: number;
+  #access!: Access;
+  #listens = false;
+  #cursor: Position | undefined;
+  #latest: Observation | undefined;
+  #sent: Observation | undefined;
+  /** The one state for which the permission holds, if `authorize` has read it. */
+  #allowed: Observation | "all" | "none" = "none";
+  #isExpired = false;
+  #isAuthorizing = false;
+  #isStopped = false;
+  #unfollow: (() => void) | undefined;
+
+  constructor(outlet: Outlet, at: number) {
+    this.#outlet = outlet;
+    this.#at = at;
+  }
+
+  async start(wanted: Wanted): Promise<void> {
+    const { service, session } = this.#outlet;
+    const { feeds, limits } = service;
+    try {
+      if (this.#at >= limits.subscriptions) {
+        throw new Refusal(
+          "invalid",
+          `A client can subscribe to ${limits.subscriptions} actors at most`,
+        );
+      }
+      const { handle, spec } = this.#access = new Access(
+        service,
+        session,
+        wanted,
+      );
+      let read: Promise<Observation> | undefined;
+      if (
+        !await this.#access.authorize(
+          reading,
+          () => read ??= feeds.read(handle, "snapshots"),
+        )
+      ) {
+        throw new Refusal("forbidden");
+      }
+      this.#allowed = await read ?? "all";
+      if (this.#isStopped) return;
+      this.#listens = wanted.listens === true &&
+        spec.view.emitted !== undefined;
+      this.#cursor = wanted.cursor;
+      const interest = this.#listens ? "events" : "snapshots";
+      const first =
+        await (read && !this.#listens ? read : feeds.read(handle, interest));
+      this.next(first);
+      if (!this.#isStopped && !first.isLast) {
+        this.#unfollow = feeds.follow(handle, interest, first, this);
+      }
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  next(seen: Observation): void {
+    if (!seen.isAfter(this.#latest)) return;
+    this.#latest = seen;
+    this.flush();
+  }
+
+  /** Sends nothing more until `authorize` has agreed again. */
+  expire(): void {
+    this.#isExpired = true;
+    this.flush();
+  }
+
+  flush(): void {
+    const seen = this.#latest;
+    if (
+      !seen || this.#isStopped || this.#isAuthorizing || !this.#outlet.isReady
+    ) return;
+    if (
+      this.#isExpired || (this.#allowed !== "all" && this.#allowed !== seen)
+    ) void this.#authorize(seen);
+    else this.#send(seen);
+  }
+
+  fail(error: unknown): void {
+    if (this.#isStopped) return;
+    this.stop();
+    const { failure } = refusalOf(error, this.#outlet.service.report);
+    this.#outlet.write({ at: this.#at, failure });
+  }
+
+  stop(): void {
+    this.#isStopped = true;
+    this.#unfollow?.();
+  }
+
+  async #authorize(seen: Observation): Promise<void> {
+    this.#isAuthorizing = true;
+    this.#isExpired = false;
+    this.#allowed = "all";
+    try {
+      // The credentials may only be old. The client comes back with its current ones, and gets the refusal then.
+      if (!await this.#access.authorize(reading, () => this.#allowed = seen)) {
+        return this.#outlet.end();
+      }
+    } catch (error) {
+      return this.fail(error);
+    }
+    this.#isAuthorizing = false;
+    // Even if there is a newer state, or an actor that changes faster than `authorize` runs would never be shown.
+    if (!this.#isStopped && this.#outlet.isReady) this.#send(seen);
+    this.flush();
+  }
+
+  #send(seen: Observation): void {
+    if (seen === this.#sent) return;
+    this.#sent = seen;
+    try {
+      const { version, snapshot } = this.#access.shown(seen);
+      const update = { at: this.#at, version, snapshot };
+      this.#outlet.write(
+        this.#listens ? { ...update, ...this.#news(seen) } : update,
+      );
+      if (seen.isLast) this.stop();
+    } catch (error) {
+      this.fail(error);
+    }
+  }
+
+  #news(seen: Observation): Partial<Update> {
+    const news = seen.newsAfter(this.#cursor);
+    if (!news) return { hasGap: true };
+    const hasGap = news.hasGap && this.#cursor !== undefined;
+    this.#cursor = news.cursor;
+    return {
+      cursor: news.cursor,
+      hasGap,
+      events: this.#access.emitted(news.events),
+    };
+  }
+}
