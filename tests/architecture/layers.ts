@@ -130,6 +130,12 @@ export const layers: Readonly<Record<string, Layer>> = {
       "xstate",
     ],
   },
+  "serve": {
+    ours: ["http", "durable", "processes", "ports", "api", "protocol", "wire"],
+    packages: ["node:http", "valibot", "xstate"],
+  },
+  // Runs in browsers. tests/browser/expenses_test.ts limits its size.
+  "client": { ours: ["ports", "protocol", "wire"], packages: [] },
   "node.ts": {
     ours: [
       "http",
