@@ -12,9 +12,10 @@ import type {
   SnapshotFrom,
 } from "xstate";
 
-/** In the interface of a cluster's actors: one actor for each key. */
-export interface ByKey<Logic> {
+/** In the interface of a cluster's actors: one actor for each key. `Fields` are those of its `index`. */
+export interface ByKey<Logic, Fields = unknown> {
   readonly byKey: Logic;
+  readonly fields?: Fields;
 }
 
 /** The entries of durable actors; all entries that are `any`. */

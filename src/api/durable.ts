@@ -11,7 +11,13 @@ import type {
   InputFrom,
   StateValue,
 } from "xstate";
-import type { Answer, OutputIn, WithoutReply, Written } from "./actor_types.ts";
+import type {
+  Answer,
+  OutputIn,
+  StatementType,
+  WithoutReply,
+  Written,
+} from "./actor_types.ts";
 import type {
   Actor,
   AnyEmitted,
@@ -19,6 +25,8 @@ import type {
   StandardSchema,
 } from "./actors.ts";
 import type { ErlangShapes } from "./erlang_shapes.ts";
+import type { RunStatement } from "../ports/store.ts";
+import type { FieldValue } from "./durable_lists.ts";
 import type { WorkPolicies } from "./durable_work.ts";
 
 /** How to ask a durable actor. The default of `timeoutMs` is 10,000. */
@@ -28,6 +36,34 @@ export interface DurableAskOptions extends AskOptions {
    * to its last 256 requests with an id.
    */
   readonly id?: string;
+}
+
+/** When a schedule occurs. */
+export interface Recurrence {
+  /** Minute, hour, day of the month, month and day of the week; optionally with the second before them. */
+  readonly cron: string;
+  /** Such as `Europe/Berlin`; UTC by default. */
+  readonly zone?: string;
+}
+
+/** A schedule of an actor. */
+export interface Schedule<Event> extends Required<Recurrence> {
+  readonly name: string;
+  readonly event: Event;
+  /** In ms since the Unix epoch. */
+  readonly nextAtMs: number;
+}
+
+/** Options for `enqueue`. */
+export interface EnqueueOptions {
+  /**
+   * An open transaction on the PostgreSQL database of the store: a client of `pg`, anything else with such a `query`, or a
+   * function that runs a statement in it.
+   */
+  readonly transaction?:
+    | { query(text: string, values: string[]): PromiseLike<unknown> }
+    | RunStatement
+    | undefined;
 }
 
 /** What `create` resolves to. */
@@ -67,6 +103,28 @@ export interface DurableActor<
     event: Written<Event, Type>,
     options?: DurableAskOptions,
   ): Promise<Answer<Event, Type, State>>;
+  /**
+   * Stores an event, which the actor processes later, and with a `transaction` only if that commits. Needs a node with the
+   * store. If the actor refuses or ignores the event, its node publishes `message_dropped`.
+   */
+  enqueue<Type extends StatementType<Event>>(
+    event: Written<Event, Type>,
+    options?: EnqueueOptions,
+  ): Promise<void>;
+  /**
+   * Sends the actor an event at each occurrence, once for the cluster. Replaces the schedule with this name; declaring the
+   * same again changes nothing. Missed occurrences become one event.
+   */
+  schedule<Type extends StatementType<Event>>(
+    name: string,
+    when: Recurrence,
+    event: Written<Event, Type>,
+    options?: AskOptions,
+  ): Promise<void>;
+  /** Resolves to its schedules, the next one first. */
+  schedules(options?: AskOptions): Promise<readonly Schedule<Event>[]>;
+  /** Cancels a schedule. Resolves to whether it existed. */
+  unschedule(name: string, options?: AskOptions): Promise<boolean>;
   /** Lets an actor continue that failed too often and was parked. Resolves to its snapshot. */
   retry(options?: AskOptions): Promise<State>;
   /**
@@ -119,6 +177,15 @@ export interface HostOptions<
   readonly requireCreate?: boolean;
   /** Attempts, timeouts and limits for work, by its name in `setup({ actors })`. */
   readonly work?: WorkPolicies<Machine>;
+  /** Fields for `node.list`, each computed from the snapshot. Give a field a new name when you change what it means. */
+  readonly index?: Readonly<
+    Record<string, Field<ReturnType<Machine["transition"]>>["read"]>
+  >;
+}
+
+/** A method, so that the options for one machine are also options for any machine. */
+interface Field<Snapshot> {
+  read(snapshot: Snapshot): FieldValue | undefined;
 }
 
 /** Options for `host`; `input` or `requireCreate` is required if the machine's input is. */

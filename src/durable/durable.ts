@@ -4,7 +4,13 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { HostOptions } from "../api/durable.ts";
+import { ActorError } from "../api/actor_error.ts";
+import type { EnqueueOptions, HostOptions } from "../api/durable.ts";
+import type {
+  ActorFilter,
+  ActorPage,
+  ListOptions,
+} from "../api/durable_lists.ts";
 import type { NodeNotification } from "../api/events.ts";
 import type { AnyRef } from "../otp/mod.ts";
 import type { DurableStore } from "../ports/store.ts";
@@ -20,12 +26,14 @@ import {
   type DurableHandles,
   reportDrop,
 } from "./client/handle.ts";
+import { enqueue } from "./client/enqueue.ts";
 import { Mailer } from "./client/mail.ts";
 import { Router } from "./client/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
 import { type HostedType, hostedType } from "./machine/hosted_type.ts";
+import { decodeEvent, partsOf } from "./record/message.ts";
 import { Replica } from "./replica.ts";
 import { NodeStore } from "./store/node_store.ts";
 import { durableChild } from "./tree.ts";
@@ -85,6 +93,7 @@ export class NodeDurable {
     this.#handles = {
       router,
       mailer: new Mailer(clock, router),
+      enqueue: (...given) => this.#enqueue(...given),
       references: handles.references,
       nowMs: () => clock.nowMs(),
       // A restarted node numbers its messages from the start.
@@ -173,6 +182,46 @@ export class NodeDurable {
       );
     this.#links.host(name, type.version, erlang);
     this.#replica.add(name, type);
+  }
+
+  async list(type: string, options: ListOptions = {}): Promise<ActorPage> {
+    return await this.#withStore("list durable actors").lists.list(
+      type,
+      options,
+    );
+  }
+
+  async count(type: string, filter: ActorFilter = {}): Promise<number> {
+    return await this.#withStore("count durable actors").lists.count(
+      type,
+      filter,
+    );
+  }
+
+  async #enqueue(
+    to: string,
+    event: string,
+    options: EnqueueOptions,
+  ): Promise<void> {
+    const replica = this.#withStore("enqueue");
+    decodeEvent(
+      event,
+      this.#handles.references,
+      replica.host.types.get(partsOf(to)[0])?.accepts,
+    );
+    await enqueue(replica.access.store, to, event, options);
+    // The hint that inboxes have new events.
+    await replica.receive({ to, from: "", messages: [] });
+  }
+
+  #withStore(purpose: string): Replica {
+    if (this.#replica?.isClosed) {
+      throw new ActorError("This node was stopped", "stopped");
+    }
+    if (this.#replica) return this.#replica;
+    throw new TypeError(
+      `Cannot ${purpose} without a store. Pass one to startNode: { durable: { store } }`,
+    );
   }
 
   /**

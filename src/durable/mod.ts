@@ -22,8 +22,16 @@
  *
  * @module
  */
-export type { Creation, HostOptions, StoredState } from "../api/durable.ts";
+export type {
+  Creation,
+  EnqueueOptions,
+  HostOptions,
+  Recurrence,
+  Schedule,
+  StoredState,
+} from "../api/durable.ts";
 export { effectId } from "./machine/effect_id.ts";
+export { now } from "./machine/now.ts";
 export { MemoryStore } from "./store/memory_store.ts";
 export { type PostgresPool } from "./store/postgres_pool.ts";
 export {
@@ -36,3 +44,4 @@ export type * from "../ports/coordination.ts";
 export type { StoreNotification } from "../api/durable_events.ts";
 export type * from "../ports/queues.ts";
 export type * from "../api/durable_work.ts";
+export type * from "../api/durable_lists.ts";

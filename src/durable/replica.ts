@@ -5,7 +5,7 @@
  */
 import type { StoreNotification } from "../api/durable_events.ts";
 import type { WorkQueues } from "../ports/queues.ts";
-import type { DurableStore } from "../ports/store.ts";
+import type { DurableStore, Searches } from "../ports/store.ts";
 import { Lease, RENEW_MS } from "./client/lease.ts";
 import type { Links } from "./client/links.ts";
 import type { Mailer } from "./client/mail.ts";
@@ -16,6 +16,9 @@ import { Duty } from "./duty.ts";
 import type { NodeServices } from "./host/activation_host.ts";
 import { DurableHost } from "./host/host.ts";
 import { Poller } from "./host/poller.ts";
+import { Indexer } from "./lists/indexer.ts";
+import { Lists } from "./lists/lists.ts";
+import { Lull } from "./lull.ts";
 import type { HostedType } from "./machine/hosted_type.ts";
 import type { Batch, Outcome } from "./record/message.ts";
 import { storeReason, type Use } from "./store/health.ts";
@@ -28,7 +31,7 @@ const POLL_MS = 300, SCAN_MS = 1_000, CLEAN_MS = 60_000;
 /** The same for a store without coordination, where a poll reads the states of all watched and working actors. */
 const RELOAD_MS = 4_000;
 
-/** The same for a node that has the store to itself, and learns when that ends. Simulated days pass faster then. */
+/** The same for a node that has the store to itself, and learns when that ends. */
 const ALONE_MS = 30_000;
 
 /** Time after which a poll or a search counts as failed, in ms, and the same for cleaning. */
@@ -53,12 +56,18 @@ export class Replica implements Local {
   readonly lease: Lease;
   readonly relay: Relay;
   readonly host: DurableHost;
+  readonly lists: Lists;
   readonly duties: Readonly<
-    Record<"lease" | "poller" | "scanner" | "cleaner" | "dispatcher", Duty>
+    Record<
+      "lease" | "poller" | "scanner" | "cleaner" | "dispatcher" | "indexer",
+      Duty
+    >
   >;
   readonly #parts: ReplicaParts;
   readonly #watchers: Watchers;
   readonly #dispatcher: Dispatcher;
+  readonly #indexer: Indexer;
+  readonly #lull: Lull | undefined;
   readonly #closed = new AbortController();
   #isOpen = false;
 
@@ -100,6 +109,7 @@ export class Replica implements Local {
         ) => [name, version]),
         isTaking: this.host.isTaking,
         limited: this.#dispatcher.limited,
+        indexed: this.#indexer.declared,
       }),
       lost: () => {
         this.host.abandon();
@@ -143,6 +153,19 @@ export class Replica implements Local {
       host,
       hurry: dispatch,
     });
+    const indexer = this.#indexer = new Indexer({
+      store: store as Searches & WorkQueues,
+      lease,
+      host,
+    });
+    this.lists = new Lists({
+      store,
+      types: host.types,
+      lease,
+      indexer,
+      mailer,
+    });
+    this.#lull = this.#newLull();
     const pollMs = access.isCoordinated ? POLL_MS : RELOAD_MS;
     this.duties = {
       // A renewal that hangs must be given up before the other processes end their wait after an outage.
@@ -159,11 +182,15 @@ export class Replica implements Local {
       scanner: this.#duty(
         "scanner",
         READ_MS_MAX,
-        () => host.scan(this.#pace(SCAN_MS)),
+        () => this.#scan(),
       ),
       dispatcher: this.#chore(
         "Cannot start work that waits for a limit",
         () => this.#dispatcher.dispatch(this.#pace(POLL_MS)),
+      ),
+      indexer: this.#chore(
+        "Cannot fill in the index",
+        () => indexer.continue(),
       ),
       cleaner: new Duty({
         clock,
@@ -179,6 +206,7 @@ export class Replica implements Local {
 
   add(name: string, type: HostedType): void {
     this.host.add(name, type);
+    this.#indexer.add(name, Object.keys(type.index ?? {}));
     if (this.access.isCoordinated && this.#parts.store.findQueues) {
       this.#dispatcher.add(name, type.work);
     }
@@ -224,6 +252,15 @@ export class Replica implements Local {
         message: `Cannot give up the lease: ${storeReason(error)}`,
       })
     );
+  }
+
+  get isClosed(): boolean {
+    return this.#closed.signal.aborted;
+  }
+
+  /** Whether it has the store to itself, and learns when that ends. */
+  get #isAlone(): boolean {
+    return this.#parts.store.watchWriters !== undefined && this.lease.isAlone;
   }
 
   get #isActive(): boolean {
@@ -284,6 +321,28 @@ export class Replica implements Local {
     return this.access.isCoordinated ? this.#pace(RENEW_MS) : ALONE_MS;
   }
 
+  #newLull(): Lull | undefined {
+    const { clock } = this.#parts.services;
+    if (!clock.plain?.watchJumps) return undefined;
+    const { access, host: { types } } = this;
+    const wake = (): void =>
+      Object.values(this.duties).forEach((duty) => duty.wake());
+    const lull = new Lull({ clock, access, types, wake });
+    access.onWrite = () => lull.end();
+    this.#closed.signal.addEventListener(
+      "abort",
+      clock.plain.watchJumps(() => lull.end()),
+    );
+    return lull;
+  }
+
+  async #scan(): Promise<number> {
+    const pauseMs = await this.host.scan(this.#isAlone ? ALONE_MS : SCAN_MS);
+    if (pauseMs < ALONE_MS || !this.#isAlone) return pauseMs;
+    await this.#lull?.begin();
+    return this.#pace(SCAN_MS);
+  }
+
   async #clean(): Promise<number> {
     if (this.#isActive && this.host.isTaking) {
       await this.access.coordination.removeExpired(
@@ -291,12 +350,12 @@ export class Replica implements Local {
       );
       await this.host.deleteDone();
     }
-    return CLEAN_MS;
+    return Math.max(CLEAN_MS, this.#pace(CLEAN_MS));
   }
 
   #pace(intervalMs: number): number {
-    return this.#parts.store.watchWriters && this.lease.isAlone
-      ? ALONE_MS
+    return this.#isAlone
+      ? Math.max(ALONE_MS, this.#lull?.leftMs ?? 0)
       : intervalMs;
   }
 
@@ -317,12 +376,14 @@ export class Replica implements Local {
   }
 
   #review(): void {
+    this.#lull?.end();
     this.host.review();
     this.relay.review();
     this.#parts.mailer.retryNow();
     this.duties.scanner.wake();
     this.duties.poller.wake();
     this.duties.dispatcher.wake();
+    this.duties.indexer.wake();
   }
 
   #warn(what: string, error: unknown): void {

@@ -1,13 +1,14 @@
 /**
  * Builds the subtree of a node with a store.
  *
- *     durable      one_for_one
- *     ├── store    whether the store works
- *     ├── lease    renews this process's lease, and revokes those that have run out
- *     ├── poller   fetches messages and changes
- *     ├── scanner  wakes actors that are due
+ *     durable         one_for_one
+ *     ├── store       whether the store works
+ *     ├── lease       renews this process's lease, and revokes those that have run out
+ *     ├── poller      fetches messages and changes
+ *     ├── scanner     wakes actors that are due
  *     ├── dispatcher  starts work that waits for limits
- *     └── cleaner  deletes old actors and receipts
+ *     ├── indexer     fills new fields in for existing actors
+ *     └── cleaner     deletes old actors and receipts
  *
  * @module
  */

@@ -164,6 +164,7 @@ function measuredClock(clock: Clock, { lag }: NodeCounters): Clock {
   return {
     nowMs: () => clock.nowMs(),
     wallMs: (atMs) => clock.wallMs(atMs),
+    ...(clock.watchJumps && { watchJumps: clock.watchJumps.bind(clock) }),
     isAdvancing: () => clock.isAdvancing?.() ?? false,
     setTimeout(fire, delayMs) {
       const dueAtMs = clock.nowMs() + delayMs;

@@ -8,6 +8,7 @@
  *
  * While timers wait, the clock is read at least once a second. If two readings are much further apart, the program was
  * paused between them. Without timers nothing has a time limit, so the program sleeps until something happens.
+ * A simulated clock announces its pauses, and is read only then.
  *
  * @module
  */
@@ -49,7 +50,7 @@ export class AwakeClock implements Clock {
   #datedAtMs: number;
   /** Number of timers that have not fired. */
   #waiting = 0;
-  /** Whether `readUntil` was called, and its promise has not settled. */
+  /** Whether `readUntil` was called, its promise has not settled, and the clock doesn't announce pauses. */
   #mayRead = false;
   /** The timer of the next reading; undefined while no timers wait. */
   #reading: unknown;
@@ -64,8 +65,14 @@ export class AwakeClock implements Clock {
 
   /** Notices pauses until `ended` settles. */
   readUntil(ended: Promise<unknown>): void {
-    this.#mayRead = true;
+    const unwatch = this.#clock.watchJumps?.(() => {
+      if (this.#reading !== undefined || this.#waiting === 0) return;
+      this.nowMs();
+      this.#reading = this.#clock.setTimeout(this.#read, readEveryMs);
+    });
+    this.#mayRead = !unwatch;
     const stop = () => {
+      unwatch?.();
       this.#mayRead = false;
       this.#clock.clearTimeout(this.#reading);
       this.#reading = undefined;
@@ -128,7 +135,7 @@ export class AwakeClock implements Clock {
   readonly #read = () => {
     // Follows other readings, so that one wake-up serves both.
     const leftMs = this.#readAtMs + readEveryMs - this.#clock.nowMs();
-    if (leftMs > 1) return this.#readLater(leftMs);
+    if (leftMs > 1 && this.#mayRead) return this.#readLater(leftMs);
     this.nowMs();
     this.#reading = undefined;
     if (this.#waiting > 0) this.#readLater(readEveryMs);

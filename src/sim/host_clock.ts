@@ -17,11 +17,8 @@ interface HostTimer {
 
 /** The clock of a host. `nowMs` starts at 0, which exposes programs that use it as a date. */
 export class HostClock implements Clock {
-  /**
-   * Difference between the host's date and the simulation's, in ms; -3,600,000 is an hour slow. Can be changed at any
-   * time.
-   */
-  aheadMs = 0;
+  #aheadMs = 0;
+  readonly #listeners = new Set<() => void>();
   readonly #clock: VirtualClock;
   readonly #startMs: number;
   readonly #slept: (isAsleep: boolean) => void;
@@ -33,6 +30,24 @@ export class HostClock implements Clock {
     this.#clock = clock;
     this.#startMs = clock.nowMs();
     this.#slept = slept;
+  }
+
+  /**
+   * Difference between the host's date and the simulation's, in ms; -3,600,000 is an hour slow. Can be changed at any
+   * time.
+   */
+  get aheadMs(): number {
+    return this.#aheadMs;
+  }
+
+  set aheadMs(ms: number) {
+    this.#aheadMs = ms;
+    for (const listener of this.#listeners) listener();
+  }
+
+  watchJumps(listener: () => void): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
   }
 
   nowMs(): number {
@@ -70,6 +85,7 @@ export class HostClock implements Clock {
   /** Puts the host to sleep, like closing a laptop: no timers fire, and the interface is down. */
   sleep(): void {
     this.#missed ??= new Set();
+    for (const listener of this.#listeners) listener();
     this.#slept(true);
   }
 

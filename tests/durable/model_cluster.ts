@@ -15,6 +15,7 @@ import {
   mortalClock,
   mortalStore,
   TestNode,
+  type TypeOptions,
   withoutCoordination,
 } from "./world.ts";
 
@@ -46,6 +47,7 @@ export class ModelCluster {
   readonly wrong: string[] = [];
   readonly weather: Weather;
   readonly #mutation: Mutation;
+  readonly #options: () => TypeOptions;
   readonly #machineFor: (process: Process) => AnyStateMachine;
   readonly #processes = new Map<string, Process>();
   /** The nodes that each node believes to be connected. */
@@ -64,7 +66,9 @@ export class ModelCluster {
     weather: Weather,
     mutation: Mutation,
     machineFor: (process: Process) => AnyStateMachine,
+    options: () => TypeOptions = () => ({}),
   ) {
+    this.#options = options;
     this.#state = seed;
     this.weather = weather;
     this.#mutation = mutation;
@@ -128,7 +132,8 @@ export class ModelCluster {
     for (const name of names) this.#start(name);
     for (let round = 0, idle = 0; round < 90; round++) {
       await this.clock.advanceAsync(2_000);
-      const isIdle = (await this.store.due(Infinity, 1)).length === 0 &&
+      const isIdle = (await this.store.findQueues()).length === 0 &&
+        (await this.store.due(Infinity, 1)).length === 0 &&
         this.nodes.every(({ host, mailer }) =>
           host.loaded.length === 0 && mailer.isIdle
         );
@@ -170,6 +175,7 @@ export class ModelCluster {
       clock: this.#clockOf(process),
       store: this.weather === "plain" ? withoutCoordination(store) : store,
       machines: [this.#machineFor(process)],
+      options: this.#options(),
       peers: () =>
         (this.#isCalm && this.weather === "plain"
           ? names

@@ -68,7 +68,7 @@ export interface View {
   readonly output: unknown;
 }
 
-type TypeOptions = Omit<HostedType, "machine" | "version">;
+export type TypeOptions = Omit<HostedType, "machine" | "version">;
 
 export interface NodeOptions {
   readonly name: string;
@@ -170,6 +170,11 @@ export class TestNode {
 
   retry(to: string): Promise<unknown> {
     return this.#send(to, { control: "retry" });
+  }
+
+  /** Resolves to the answer to any message. */
+  call(to: string, content: DistributiveOmit<Message, "n">): Promise<unknown> {
+    return this.#send(to, content);
   }
 
   delete(to: string): Promise<unknown> {

@@ -9,6 +9,7 @@ import process from "node:process";
 import { Hono } from "hono";
 import { ActorError } from "rookery";
 import * as v from "valibot";
+import { decide } from "./decide.ts";
 import { node } from "./node.ts";
 
 const claim = v.object({
@@ -19,6 +20,11 @@ const claim = v.object({
 });
 
 const app = new Hono().basePath("/expenses");
+app.get("/", async (c) => {
+  const { manager = "", after } = c.req.query();
+  const where = { manager };
+  return c.json(await node.list("expense", { state: "waiting", where, after }));
+});
 app.put("/:key", async (c) => {
   const { existed } = await node.actor("expense", c.req.param("key")).create(
     v.parse(claim, await c.req.json()),
@@ -27,7 +33,7 @@ app.put("/:key", async (c) => {
 });
 app.post("/:key/:type", async (c) => {
   const type = v.parse(v.picklist(["approve", "reject"]), c.req.param("type"));
-  await node.actor("expense", c.req.param("key")).ask({ type });
+  await decide(c.req.param("key"), type);
   return c.body(null, 202);
 });
 app.get("/:key/result", async (c) => {

@@ -11,6 +11,9 @@ import type {
   Creation,
   DurableActor,
   DurableAskOptions,
+  EnqueueOptions,
+  Recurrence,
+  Schedule,
 } from "../../api/durable.ts";
 import {
   checkType,
@@ -41,11 +44,14 @@ import {
 import type { Mailer, MailFailure } from "./mail.ts";
 import type { Router } from "./router.ts";
 import { REPEAT_MS_MAX } from "../record/receipts.ts";
+import type { StoredSchedule } from "../record/record.ts";
+import { declared } from "../record/schedules.ts";
 import { storeReason } from "../store/health.ts";
 import {
   type Message,
   type Observed,
   type Outcome,
+  type ScheduleMessage,
   type SentEvent,
   valueOf,
 } from "../record/message.ts";
@@ -66,6 +72,11 @@ const BUSY_MS = 1_000;
 export interface DurableHandles {
   readonly mailer: Mailer;
   readonly router: Router;
+  readonly enqueue: (
+    to: string,
+    event: string,
+    options: EnqueueOptions,
+  ) => Promise<void>;
   /** Why the store of this node fails, if it does. */
   readonly storeError: () => unknown;
   readonly references: References;
@@ -155,6 +166,58 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       timeoutMs,
     });
     return last.output;
+  }
+
+  async enqueue(
+    event: EventObject,
+    options: EnqueueOptions = {},
+  ): Promise<void> {
+    await this.#handles.enqueue(this.name, this.#textOf(event), options);
+  }
+
+  async schedule(
+    name: string,
+    when: Recurrence,
+    event: EventObject,
+    options?: AskOptions,
+  ): Promise<void> {
+    await this.#schedules("schedule", {
+      set: declared(name, when, this.#textOf(event)),
+    }, options);
+  }
+
+  async schedules(options?: AskOptions): Promise<readonly Schedule<any>[]> {
+    const all: StoredSchedule[] = await this.#schedules(
+      "schedules",
+      {},
+      options,
+    );
+    return all.map((each) => ({
+      ...each,
+      event: decodeValue(each.event, this.#handles.references),
+    }));
+  }
+
+  unschedule(name: string, options?: AskOptions): Promise<boolean> {
+    return this.#schedules("unschedule", { remove: String(name) }, options);
+  }
+
+  async #schedules(
+    method: string,
+    change: Pick<ScheduleMessage, "set" | "remove">,
+    options?: AskOptions,
+  ): Promise<any> {
+    const message = {
+      n: this.#handles.next(),
+      control: "schedules",
+      ...change,
+    } as const;
+    return this.#replyOf(await this.#call(message, method, options), method);
+  }
+
+  #textOf(event: EventObject): string {
+    checkType(event);
+    return encodeValue(event, { references: this.#handles.references });
   }
 
   async snapshot(options?: AskOptions): Promise<any> {

@@ -29,6 +29,7 @@ import {
   type MayStart,
 } from "../machine/held_actor.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
+import { onClock } from "../machine/now.ts";
 import { stateText } from "../machine/machine_nodes.ts";
 import {
   decodeEvent,
@@ -37,7 +38,9 @@ import {
   type Observed,
   type Outcome,
   partsOf,
+  type ScheduleMessage,
   type SentEvent,
+  STRICT,
 } from "../record/message.ts";
 import {
   failure,
@@ -62,8 +65,20 @@ import {
 import { Outgoings } from "../record/outgoing.ts";
 import { moveOut } from "../record/receipts.ts";
 import type { Commit } from "../../ports/coordination.ts";
-import type { Append, Step, StoredActor } from "../../ports/store.ts";
+import type {
+  Append,
+  Step,
+  StoredActor,
+  StoredStatus,
+} from "../../ports/store.ts";
 import { changed, fitState } from "../machine/stored_fit.ts";
+import { changedTerms } from "../lists/terms.ts";
+import {
+  nextOccurrenceMs,
+  removeSchedule,
+  setSchedule,
+  takeOccurrences,
+} from "../record/schedules.ts";
 import { Tickets } from "../work/tickets.ts";
 
 /** A new state, and the rows that are written with it. */
@@ -268,7 +283,13 @@ export class LoadedActor {
   get nextDueAtMs(): number {
     if (!this.exists) return Infinity;
     const isDue = this.#isRetried || (this.#isBehind && !this.#agenda.isParked);
-    return isDue ? this.#host.wallMs() : this.#agenda.nextDueAtMs;
+    return isDue
+      ? this.#host.wallMs()
+      : Math.min(this.#agenda.nextDueAtMs, this.#nextOccurrenceMs);
+  }
+
+  get #nextOccurrenceMs(): number {
+    return this.isParked ? Infinity : nextOccurrenceMs(this.#books);
   }
 
   /** Whether `retry` was called, here or on the store. */
@@ -285,7 +306,20 @@ export class LoadedActor {
     this.isChanged = true;
     // Each is stored alone, so that a failure is blamed on its cause.
     if (this.#isBehind || this.#isRetried) return this.#catchUp();
+    if (this.#nextOccurrenceMs < this.#agenda.nextDueAtMs) {
+      return this.#sendOccurrences();
+    }
     this.#agenda.continue((event) => this.#record(event));
+  }
+
+  /** It sends them to itself, so that they fare like any other event. */
+  #sendOccurrences(): void {
+    const mark = this.#host.sharesStore && this.outbox.length === 0
+      ? STRICT
+      : "";
+    for (const event of takeOccurrences(this.#books, this.#host.wallMs())) {
+      this.#outgoings.add(this.#books, this.#id, mark + event);
+    }
   }
 
   /** Applies a call of `retry`, and starts what was added to the machine. */
@@ -351,6 +385,14 @@ export class LoadedActor {
     const { failures } = this.#books;
     if ("control" in message) {
       if (message.control === "create") return this.#create(batch, message);
+      if (message.control === "schedules") {
+        return this.#schedule(batch, message);
+      }
+      if (message.control === "index") {
+        this.isChanged ||= this.exists &&
+          this.#changedTerms({ ...this.#books }, []) !== undefined;
+        return { outcome: { type: "done" } };
+      }
       if (message.control === "delete") return this.#delete(batch, message.n);
       if (message.control === "retry" && failures) {
         const retryAtMs = this.#host.wallMs();
@@ -394,7 +436,8 @@ export class LoadedActor {
     this.#held.send(event);
     if (request) request.isOver = true;
     if (request?.outcome.type === "done") {
-      const isIgnored = this.#held.snapshot === before && !before.can(event);
+      const isIgnored = this.#held.snapshot === before &&
+        !onClock(this.#host, () => before.can(event));
       request.outcome = this.view();
       if (isIgnored) request.outcome = failure("unhandled", references);
     }
@@ -458,6 +501,51 @@ export class LoadedActor {
     };
   }
 
+  #schedule(batch: Sent, { n, set, remove }: ScheduleMessage): Slot {
+    const { references } = this.#host;
+    if (!set && remove === undefined) {
+      return {
+        outcome: this.#isMissing
+          ? this.view()
+          : this.#reply(this.#books.schedules ?? []),
+      };
+    }
+    const known = repeated(this.#books, batch.from, n, undefined);
+    if (known) {
+      return { outcome: known === "processed" ? this.#reply(false) : known };
+    }
+    if (this.#isMissing) return this.#turnDown(batch, n, this.view());
+    if (set && this.#status === "done") {
+      return this.#turnDown(batch, n, failure("completed", references));
+    }
+    if (set) decodeEvent(set.event, references, this.#type.accepts);
+    const changes = set
+      ? setSchedule(this.#books, set, this.#host.wallMs())
+      : removeSchedule(this.#books, remove!);
+    const outcome = this.#reply(changes);
+    if (!changes) return this.#turnDown(batch, n, outcome);
+    remember(this.#books, batch, { n }, outcome);
+    this.#former = undefined;
+    this.isChanged = true;
+    return { outcome };
+  }
+
+  get #status(): StoredStatus {
+    const { status } = this.#held.snapshot as AnyMachineSnapshot;
+    return this.isParked ? "parked" : status === "active" ? "active" : "done";
+  }
+
+  #changedTerms(books: Bookkeeping, setbacks: Setback[]): Commit["terms"] {
+    const snapshot = this.#held.snapshot as AnyMachineSnapshot;
+    return changedTerms(
+      books,
+      this.#type.index,
+      snapshot,
+      this.#status,
+      setbacks,
+    );
+  }
+
   #reply(answer: unknown): Outcome {
     const { references } = this.#host;
     return {
@@ -508,7 +596,12 @@ export class LoadedActor {
     }
     const machine = this.#machineText();
     this.#books.emitted &&= trimmed(this.#books.emitted, this.#host.wallMs());
-    const { status, value, context } = this.#held
+    const status = this.#status;
+    if (status === "done" && this.#books.schedules) {
+      delete this.#books.schedules;
+    }
+    const terms = this.#changedTerms(this.#books, this.setbacks);
+    const { value, context } = this.#held
       .snapshot as AnyMachineSnapshot;
     const tickets = this.tickets?.write(
       this.#books,
@@ -516,7 +609,6 @@ export class LoadedActor {
       context,
     );
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
-    const { isParked } = this;
     const receipts = sharesStore &&
       moveOut(this.#books, {
         machineLength: machine.length,
@@ -530,13 +622,18 @@ export class LoadedActor {
       ...row,
       state: encodeRecord(text, this.#books, stateBytesMax),
       dueAtMs: dueAtMs < Infinity ? dueAtMs : null,
-      status: isParked ? "parked" : status === "active" ? "active" : "done",
+      status,
       value: stateText(value),
       steps: this.#steps.splice(0),
     };
     return {
       append,
-      messages: { sent: this.#outgoings.take(), ...receipts, ...tickets },
+      messages: {
+        sent: this.#outgoings.take(),
+        ...receipts,
+        ...tickets,
+        terms,
+      },
     };
   }
 
@@ -572,7 +669,7 @@ export class LoadedActor {
     const { emitted } = this.#former ?? this.#books;
     const possible = this.#isMissing || this.isParked
       ? []
-      : possibleIn(this.#held.snapshot);
+      : onClock(this.#host, () => possibleIn(this.#held.snapshot));
     const outcome: Outcome = this.#isMissing ? { type: "done" } : this.view();
     return {
       ...outcome,

@@ -12,6 +12,7 @@ import {
   isRead,
   type Message,
   type Outcome,
+  STRICT,
 } from "../record/message.ts";
 import type { Slot } from "../record/replies.ts";
 
@@ -75,8 +76,10 @@ export type Item = Received | Fetched | { readonly input: Input } | {
   readonly confirmed: number;
 };
 
-export function letterOf(letter: InboxEntry): Item {
-  const message = { n: 0, event: letter.body, isRequest: false };
+export function letterOf(entry: InboxEntry): Item {
+  const isRequest = entry.body.startsWith(STRICT);
+  const letter = isRequest ? { ...entry, body: entry.body.slice(1) } : entry;
+  const message = { n: 0, event: letter.body, isRequest };
   return { letter, message, batch: { from: "", first: 0 }, slot: undefined };
 }
 

@@ -14,6 +14,17 @@ import type { AnyEvent } from "../machine/xstate_internals.ts";
 /** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
 export type SentEvent = AnyEvent | string;
 
+/** Starts the text of an event in an inbox if it must be reported that the machine ignores it. */
+export const STRICT = "!";
+
+/** Lists the schedules, removes one, or sets one. `event` is text written by `encodeValue`. */
+export interface ScheduleMessage {
+  readonly n: number;
+  readonly control: "schedules";
+  readonly remove?: string;
+  readonly set?: Readonly<Record<"name" | "cron" | "zone" | "event", string>>;
+}
+
 /** A message to a durable actor. */
 export type Message =
   /** An event. `isRequest` if its sender waits for an answer. */
@@ -29,6 +40,9 @@ export type Message =
   | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
   /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
   | { readonly n: number; readonly control: "create"; readonly input: string }
+  | ScheduleMessage
+  /** Brings its entries in the index of fields up to date. */
+  | { readonly n: number; readonly control: "index" }
   /** Asks for the snapshot with its details. */
   | {
     readonly n: number;

@@ -41,6 +41,8 @@ export class StoreAccess {
   readonly head: (id: string) => Promise<Head | undefined>;
   /** Leaves the inbox of an actor out of the polls for a while. */
   readonly postpone: (id: string) => Promise<void>;
+  /** Called after each write of appends. */
+  onWrite: (() => void) | undefined;
   readonly #adapter: ByConnections | undefined;
   readonly #receipt: (
     key: readonly [string, string],
@@ -171,6 +173,7 @@ export class StoreAccess {
       throw error;
     } finally {
       underWay.delete(batch);
+      this.onWrite?.();
     }
   }
 }

@@ -1,0 +1,62 @@
+/**
+ * Computes an actor's entries in the index of fields.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot } from "xstate";
+import type { HostOptions } from "../../api/durable.ts";
+import type { Terms } from "../../ports/coordination.ts";
+import type { StoredStatus } from "../../ports/store.ts";
+import type { Setback } from "../machine/agenda.ts";
+import { digest } from "../record/receipts.ts";
+import type { Bookkeeping } from "../record/record.ts";
+import { shown, termOf } from "../record/term.ts";
+
+/** The term of a field that can't be computed. No value has it. */
+const FAILED = "?";
+
+/**
+ * Returns the terms if the index has others, or another state, and notes them in `books`. A field that fails doesn't stop the
+ * actor, but is added to `setbacks`.
+ */
+export function changedTerms(
+  books: Bookkeeping,
+  index: HostOptions["index"],
+  snapshot: AnyMachineSnapshot,
+  status: StoredStatus,
+  setbacks: Setback[],
+): Terms | undefined {
+  if (!index) {
+    if (books.indexed === undefined) return undefined;
+    delete books.indexed;
+    return {};
+  }
+  const terms: Record<string, string> = {}, failed: Setback[] = [];
+  for (const [field, read] of Object.entries(index)) {
+    try {
+      terms[field] = fieldTerm(read(snapshot) ?? null, "its value");
+    } catch (cause) {
+      terms[field] = FAILED;
+      failed.push({
+        type: "action",
+        error: new Error(`Cannot compute index.${field}`, { cause }),
+      });
+    }
+  }
+  const indexed = digest(JSON.stringify([terms, status, snapshot.value]));
+  if (indexed === books.indexed) return undefined;
+  books.indexed = indexed;
+  setbacks.push(...failed);
+  return terms;
+}
+
+/** @throws {TypeError} If no field can have this value. */
+export function fieldTerm(value: unknown, place: string): string {
+  const term = termOf(value);
+  if (term !== undefined) return term;
+  throw new TypeError(
+    `${place} must be a string, a number, a boolean or null, not ${
+      shown(value)
+    }`,
+  );
+}

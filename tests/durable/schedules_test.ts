@@ -1,0 +1,193 @@
+import assert from "node:assert/strict";
+import type { Node } from "rookery";
+import { type DurableStore, now } from "rookery/durable";
+import { assign, createMachine, fromPromise } from "xstate";
+import { Replicas } from "./replicas.ts";
+import { intercepted, withoutCoordination } from "./world.ts";
+
+const HOUR = 3_600_000, DAY = 24 * HOUR;
+const run = { type: "run" };
+
+const report = createMachine({
+  context: { runs: [] as string[] },
+  initial: "open",
+  on: {
+    run: {
+      actions: assign({
+        runs: (
+          { context },
+        ) => [...context.runs, new Date(now()).toISOString().slice(5, 16)],
+      }),
+    },
+    fail: {
+      actions: assign(() => {
+        throw new Error("broken");
+      }),
+    },
+    close: ".closed",
+  },
+  states: { open: {}, closed: { type: "final" } },
+});
+
+class Reports extends Replicas {
+  async host(store?: DurableStore): Promise<Node> {
+    const node = await this.start(store);
+    node.host("report", report, { deleteDoneAfterMs: 3 * DAY });
+    return node;
+  }
+
+  declare(node: Node, cron: string, event = run): Promise<void> {
+    return this.sim.settle(
+      node.actor("report", "all").schedule(event.type, {
+        cron,
+        zone: "Europe/Berlin",
+      }, event),
+    );
+  }
+
+  /** In UTC. */
+  async runs(node: Node, afterMs: number): Promise<readonly string[]> {
+    await this.sim.advanceAsync(afterMs);
+    return (await this.sim.settle(node.actor("report", "all").snapshot()))
+      .context.runs;
+  }
+}
+
+for (const isPlain of [false, true]) {
+  Deno.test(`a schedule that every replica declares occurs once (plain store: ${isPlain})`, async () => {
+    await using all = new Reports();
+    const store = isPlain ? withoutCoordination(all.store) : all.store;
+    const a = await all.host(store), b = await all.host(store);
+    for (const node of [a, b]) await all.declare(node, "* * * * *");
+    assert.equal((await all.store.load("report/all"))?.seq, 1);
+    await all.sim.advanceAsync(119_000);
+    all.kill(a);
+    assert.deepEqual(await all.runs(b, 20_000), ["01-01T00:01", "01-01T00:02"]);
+    const actor = b.actor("report", "all");
+    assert.deepEqual(await all.sim.settle(actor.schedules()), [
+      {
+        name: "run",
+        cron: "* * * * *",
+        zone: "Europe/Berlin",
+        event: run,
+        nextAtMs: Date.UTC(2025, 0, 1, 0, 3),
+      },
+    ]);
+    assert.deepEqual(
+      await all.sim.settle(
+        Promise.all([actor.unschedule("run"), actor.unschedule("run")]),
+      ),
+      [true, false],
+    );
+    assert.equal((await all.runs(b, 60_000)).length, 2);
+  });
+}
+
+Deno.test("missed occurrences become one, and daylight saving neither drops nor doubles a day", async () => {
+  await using all = new Reports();
+  let node = await all.host();
+  const runs = [];
+  for (const start of ["2025-03-29T12:00Z", "2025-10-25T12:00Z"]) {
+    await all.declare(node, "30 2 * * *");
+    await all.sim.settle(node.stop());
+    all.sim.clock.advanceTo(Date.parse(start));
+    node = await all.host();
+    await all.declare(node, "30 2 * * *");
+    runs.push((await all.runs(node, 2 * DAY)).slice(runs.length * 3));
+  }
+  assert.deepEqual(runs, [["03-29T12:00", "03-30T01:00", "03-31T00:30"], [
+    "10-25T12:00",
+    "10-26T00:30",
+    "10-27T01:30",
+  ]]);
+});
+
+Deno.test("a schedule outlasts refused events, and ends with its actor", async () => {
+  await using all = new Reports();
+  const node = await all.host(), actor = node.actor("report", "all");
+  await all.declare(node, "0 * * * *", { type: "fail" });
+  await all.declare(node, "30 * * * *", { type: "unknown" });
+  await all.sim.advanceAsync(2.1 * HOUR);
+  assert.deepEqual(
+    all.reported("message_dropped").map((text) => JSON.parse(text).reason),
+    ["unhandled", "broken", "unhandled", "broken"],
+  );
+  await all.sim.settle(actor.delete());
+  assert.deepEqual(await all.sim.settle(actor.schedules()), []);
+  await all.declare(node, "0 * * * *");
+  await all.sim.settle(actor.ask({ type: "close" }));
+  await assert.rejects(all.declare(node, "0 * * * *"), { code: "exit" });
+  await all.sim.advanceAsync(3 * DAY + 61_000);
+  assert.equal(await node.count("report"), 0);
+});
+
+Deno.test("an invalid schedule is refused, and creates nothing", async () => {
+  await using all = new Reports();
+  const node = await all.host();
+  const cron = "* * * * *";
+  for (
+    const when of [
+      cron,
+      { cron: "61 * * * *" },
+      { cron: "0 0 30 2 *" },
+      { cron: "2030-01-01T00:00" },
+      { cron, zone: "Mars" },
+      { cron, timezone: "UTC" },
+    ]
+  ) {
+    await assert.rejects(
+      all.sim.settle(
+        node.actor("report", "all").schedule("x", when as never, run),
+      ),
+      /TypeError: Invalid schedule "x": /,
+    );
+  }
+  assert.equal(await node.count("report"), 0);
+});
+
+Deno.test("an idle month takes few timers and calls of the store, and a jump of the clock is still noticed", async () => {
+  await using all = new Reports();
+  let steps = 0;
+  const node = await all.host(
+    intercepted(all.store, (call) => (steps++, call())),
+  );
+  await all.declare(node, "0 12 1 * *");
+  await all.sim.clock.runUntilAsync(() => ++steps > 3_000, 32 * DAY);
+  assert.deepEqual(await all.runs(node, 0), ["01-01T11:00", "02-01T11:00"]);
+  const { clock } = all.sim.host("10.0.0.1");
+  const seq = async () => (await all.store.load("report/all"))!.seq;
+  const sleep = () => {
+    clock.sleep();
+    all.sim.advance(30 * DAY);
+    clock.wake();
+  };
+  for (const jump of [() => clock.aheadMs = 30 * DAY, sleep]) {
+    await all.sim.advanceAsync(HOUR);
+    const before = await seq();
+    jump();
+    await all.sim.advanceAsync(31_000);
+    assert.ok(await seq() > before);
+  }
+});
+
+Deno.test("guards, work and spawned actors read the simulated clock", async () => {
+  await using all = new Replicas();
+  const node = await all.start(), seen: number[] = [];
+  const src = fromPromise(({ self }) =>
+    Promise.resolve().then(() => seen.push(now(self)))
+  );
+  const machine = createMachine({
+    invoke: { src },
+    on: { check: { guard: () => !seen.push(now()), actions: () => {} } },
+  });
+  node.host("durable", machine);
+  await all.sim.advanceAsync(DAY);
+  const atMs = all.sim.clock.wallMs();
+  node.spawn("spawned", machine);
+  await assert.rejects(
+    all.sim.settle(node.actor("durable", "1").ask({ type: "check" })),
+    { code: "unhandled" },
+  );
+  assert.deepEqual(seen, [atMs, atMs, atMs, atMs]);
+  assert.notEqual(now(), atMs);
+});
