@@ -10,7 +10,7 @@
  *     ├── topologies      one_for_one
  *     │   └── <topology>  rest_for_one: peers → socket → beacon
  *     ├── http            REST and the inspector
- *     └── durable         one_for_one, with a store: store, lease, poller, scanner, cleaner
+ *     └── durable         one_for_one, with a store: store, lease, poller, scanner, dispatcher, indexer, cleaner
  *
  * @module
  */
@@ -325,6 +325,14 @@ export class RunningNode implements Node {
 
   host(...given: Parameters<NodeDurable["host"]>): void {
     this.#durable!.host(...given);
+  }
+
+  list(type: string, options?: object): ReturnType<Node["list"]> {
+    return this.#durable!.list(type, options);
+  }
+
+  count(type: string, filter?: object): Promise<number> {
+    return this.#durable!.count(type, filter);
   }
 
   group(name: string): ReturnType<Node["group"]> {

@@ -23,6 +23,7 @@ import type {
   StateOf,
 } from "./actor_types.ts";
 import type { DurableActor, HostArguments } from "./durable.ts";
+import type { ActorFilter, ActorPage, ListOptions } from "./durable_lists.ts";
 import type { Encodable, Pid, Term } from "../wire/etf/mod.ts";
 import type { Actors as ErlangActors } from "./erlang.ts";
 import type { HttpHandle } from "./http.ts";
@@ -92,6 +93,16 @@ export interface Node<Actors extends object = AnyActors>
     machine: Machine,
     ...options: HostArguments<Machine>
   ): void;
+  /** Reads a page of the durable actors of a type from this node's store. */
+  list<N extends keyof DurableEntries<Actors> & string>(
+    type: N,
+    options?: ListOptions<Actors[N]>,
+  ): Promise<ActorPage>;
+  /** Counts the durable actors that `list` would find. */
+  count<N extends keyof DurableEntries<Actors> & string>(
+    type: N,
+    filter?: ActorFilter<Actors[N]>,
+  ): Promise<number>;
   /** The actors that were spawned with that name among their `groups`. */
   group<N extends keyof Actors & string>(
     name: N,

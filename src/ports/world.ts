@@ -50,6 +50,11 @@ export interface Clock {
   readonly plain?: Clock;
   /** For a simulated clock: whether it is being advanced. Many timers may fire before its time changes. */
   isAdvancing?(): boolean;
+  /**
+   * For a simulated clock: calls `listener` whenever the host falls asleep or its date is set, so that nobody has to keep
+   * reading the clock to notice. Returns a function that stops this.
+   */
+  watchJumps?(listener: () => void): () => void;
 }
 
 /** A source of random numbers and bytes. */

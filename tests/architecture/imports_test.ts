@@ -93,6 +93,8 @@ Deno.test("a program loads nothing at the start that few nodes use", () => {
   assert.deepEqual(
     loaded.filter((path) => !path.includes(".ts")),
     [
+      // A step of a machine can't wait for an import.
+      "croner",
       "node:buffer",
       "node:crypto",
       "node:dgram",

@@ -244,6 +244,11 @@ export const exceptions: Readonly<
     packages: ["node:process", "pg"],
     because: "it is the only file that uses the driver of PostgreSQL",
   },
+  "src/durable/record/schedules.ts": {
+    ours: [],
+    packages: ["croner"],
+    because: "it parses cron patterns, and knows time zones",
+  },
   "src/durable/record/receipts.ts": {
     ours: [],
     packages: ["node:crypto"],

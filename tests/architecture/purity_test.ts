@@ -35,6 +35,7 @@ const ioAllowed: Readonly<Record<string, string>> = {
   "src/client/transport.ts": "it runs in a browser",
   "docs/tour/": "it runs in a browser",
   "src/durable/machine/effect_id.ts": "an actor outside a node has no World",
+  "src/durable/machine/now.ts": "an actor outside a node has no World",
   "src/inspector/reported/report.ts": "other programs report in real time",
   "src/inspector/server/assets.ts": "a digest is a pure function of bytes",
   "src/otp/system.ts": "the clocks of XState can't tell the time",

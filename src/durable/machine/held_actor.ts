@@ -11,6 +11,7 @@ import { effectIds } from "./effect_id.ts";
 import { Family, numberOf, placeOf } from "./family.ts";
 import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
 import { type Addition, markSettled } from "./machine_changes.ts";
+import { clocks, useClock } from "./now.ts";
 import { type Input, Run, runs } from "./run.ts";
 import type { StoredChild, StoredMachine } from "./stored_machine.ts";
 import { type Timer, Timers } from "./timers.ts";
@@ -232,10 +233,13 @@ export class HeldActor {
   /** Performs the effects of the steps so far, in their order. Call it once the state is stored. */
   release(mayStart: MayStart): void {
     for (const effect of this.#effects.splice(0)) {
+      const outer = useClock(this.#host);
       try {
         effect(mayStart);
       } catch (error) {
         this.#host.report(error);
+      } finally {
+        useClock(outer);
       }
     }
   }
@@ -269,11 +273,13 @@ export class HeldActor {
 
   #step(begin: () => void): void {
     this.#phase = "stepping";
+    const outer = useClock(this.#host);
     try {
       begin();
       if (this.#hasEnded) this.#tidy();
     } finally {
       this.#phase = "idle";
+      useClock(outer);
     }
     if (this.#refusal) throw this.#refusal.error;
     const { status, error } = this.#family.root._snapshot;
@@ -299,6 +305,7 @@ export class HeldActor {
   #hookSystem(system: System): void {
     const { scheduler, _relay: relay, _sendInspectionEvent: inspect } = system;
     const family = this.#family, host = this.#host;
+    clocks.set(system, host);
     // Copying the others for `inspect` takes time in each step.
     system._sendInspectionEvent = (event) => {
       if (event.type === "@xstate.actor") inspect(event);

@@ -1,0 +1,67 @@
+/**
+ * Puts an event into the inbox of an actor, perhaps within a transaction of the program.
+ *
+ * @module
+ */
+import type { EnqueueOptions } from "../../api/durable.ts";
+import type { DurableStore, RunStatement } from "../../ports/store.ts";
+import { STRICT } from "../record/message.ts";
+
+/** Characters of an event. A node reads many at once. */
+const LENGTH_MAX = 1_000_000;
+
+/** @throws {TypeError | RangeError} If the store or the options don't allow it. Nothing is stored then. */
+export async function enqueue(
+  store: DurableStore,
+  to: string,
+  event: string,
+  options: EnqueueOptions,
+): Promise<void> {
+  const { transaction, ...unknown } = options;
+  // Otherwise a client in the wrong place would go unnoticed, and the event would outlive a rollback.
+  if (
+    Object.getPrototypeOf(options) !== Object.prototype &&
+      !("transaction" in options) || Object.keys(unknown).length > 0
+  ) {
+    throw new TypeError(
+      "Invalid options for enqueue: pass { transaction: client }, or nothing",
+    );
+  }
+  if (event.length > LENGTH_MAX) {
+    throw new RangeError(
+      `Cannot enqueue an event with ${event.length} characters: the limit is ${LENGTH_MAX}`,
+    );
+  }
+  const text = STRICT + event;
+  const letter = { to, body: await store.sealText?.(text) ?? text };
+  if (transaction === undefined) {
+    if (store.addLetter) return await store.addLetter(letter);
+    throw new TypeError("Cannot enqueue: this store has no inboxes. Use ask");
+  }
+  if (store.addLetterWithin) {
+    return await store.addLetterWithin(letter, runnerOf(transaction));
+  }
+  throw new TypeError(
+    "Cannot enqueue within a transaction: only the PostgreSQL store can do that. Call ask with an id after your commit",
+  );
+}
+
+function runnerOf(transaction: EnqueueOptions["transaction"]): RunStatement {
+  if ("totalCount" in Object(transaction)) {
+    throw new TypeError(
+      "Invalid transaction: it is a pool. Pass the client on which you ran BEGIN",
+    );
+  }
+  // The transactions of some libraries are functions with methods, and take other arguments.
+  const run = typeof transaction === "function"
+    ? Object.keys(transaction).length === 0 && transaction
+    : typeof transaction?.query === "function" &&
+      transaction.query.bind(transaction);
+  return (text, values) => {
+    const done = run ? run(text, values) : undefined;
+    if (typeof done?.then === "function") return done;
+    throw new TypeError(
+      "Invalid transaction: pass a client of pg, or a function (text, values) that runs the statement and returns its promise",
+    );
+  };
+}

@@ -1,0 +1,42 @@
+/**
+ * The time for machines, which tests can simulate.
+ *
+ * @module
+ */
+
+interface WallClock {
+  wallMs(): number;
+}
+
+/** By the system of a durable actor. */
+export const clocks: WeakMap<object, WallClock> = new WeakMap();
+
+let current: WallClock | undefined;
+
+/** Sets the clock for `now()`, and returns the one before. */
+export function useClock(clock: WallClock | undefined): WallClock | undefined {
+  const before = current;
+  current = clock;
+  return before;
+}
+
+export function onClock<Result>(clock: WallClock, run: () => Result): Result {
+  const outer = useClock(clock);
+  try {
+    return run();
+  } finally {
+    useClock(outer);
+  }
+}
+
+/**
+ * Returns the time in ms since the Unix epoch, by the clock of the node, which a test may simulate.
+ *
+ * The guards, actions and delays of a durable actor need no argument. In invoked work, after an `await`, and in spawned
+ * actors, pass `self`. Outside a node, it is the system's time.
+ */
+export function now(self?: { readonly system: object }): number {
+  const system: { _clock?: Partial<WallClock> } | undefined = self?.system;
+  const clock = system ? clocks.get(system) ?? system._clock : current;
+  return Math.floor(clock?.wallMs?.() ?? Date.now());
+}
