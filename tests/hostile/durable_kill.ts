@@ -24,7 +24,7 @@ export async function killNodes(
 ): Promise<Result> {
   const start = () => actors.host(host);
   const nodes = await Promise.all([start(), start(), start()]);
-  return await actors.check(host, seconds, async () => {
+  const result = await actors.check(host, seconds, async () => {
     const endMs = performance.now() + seconds * 1_000;
     for (let count = 1; performance.now() < endMs; count++) {
       await new Promise((resolve) => setTimeout(resolve, PAUSE_MS));
@@ -37,6 +37,8 @@ export async function killNodes(
       }
     }
   });
+  assert.ok(result.repeatedRuns > 0, "no work was interrupted");
+  return result;
 }
 
 export class Actors implements AsyncDisposable {
@@ -64,7 +66,7 @@ export class Actors implements AsyncDisposable {
     host: Host,
     seconds: number,
     fail: () => Promise<void>,
-  ): Promise<Result> {
+  ): Promise<Result & { readonly repeatedRuns: number }> {
     const caller = host.spawn(
       command("durable_kill_caller.ts", ["--allow-net"], `${seconds}`),
     );
@@ -79,18 +81,17 @@ export class Actors implements AsyncDisposable {
       errors: [],
     });
     assert.ok(acknowledged > 100, `${acknowledged} events`);
-    await this.#checkWork();
-    return result;
+    return { ...result, repeatedRuns: await this.#checkWork() };
   }
 
-  /** Interrupted work runs again, and only with the same id. */
-  async #checkWork(): Promise<void> {
+  /** Work runs again only with the same id. Returns how often it did. */
+  async #checkWork(): Promise<number> {
     const log = await Deno.readTextFile(`${this.#folder}/work`);
     const lines = log.trim().split("\n");
     const runs = new Set(lines);
-    assert.ok(runs.size < lines.length, "no work was interrupted");
     const work = [...runs].map((line) => JSON.parse(line).first);
     assert.equal(new Set(work).size, runs.size, "work got another id");
+    return lines.length - runs.size;
   }
 
   async [Symbol.asyncDispose](): Promise<void> {

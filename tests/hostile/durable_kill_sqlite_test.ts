@@ -16,15 +16,20 @@ Deno.test({
 
 Deno.test({
   name:
-    "durable actors continue elsewhere when a host vanishes, though it still reaches the store",
+    "no work repeats when a host loses its connections, but still reaches the store",
   ignore,
 }, async () => {
   await using lan = await segment(4);
   const [caller, ...hosts] = lan.hosts;
   await using actors = new Actors();
   await Promise.all(hosts.map((host) => actors.host(host)));
-  const { longestMs } = await actors.check(caller!, 10, async () => {
-    await hosts[0]!.interfaceDown();
-  });
+  const { longestMs, repeatedRuns } = await actors.check(
+    caller!,
+    10,
+    async () => {
+      await hosts[0]!.interfaceDown();
+    },
+  );
   assert.ok(longestMs > 2_000, "the host had no actors");
+  assert.equal(repeatedRuns, 0);
 });
