@@ -46,6 +46,14 @@ export class AllowedDifferences extends Outside {
     system._relay = (...given: unknown[]): void => step(() => relay(...given));
     const start = ref.start.bind(ref);
     ref.start = (): void => step(start);
+    const set = system._set;
+    system._set = (id: string, child: unknown): void => {
+      const holder = system.get(id);
+      if (holder !== child && isOrphan(holder)) {
+        this.lines.push("the systemId of an orphan may be free already");
+      }
+      set(id, child);
+    };
     // Of several timers with one id, the last can always be cancelled, and all end with their actor.
     const timers: { source: unknown; id: string; timer: object }[] = [];
     Object.assign(system.scheduler, {
@@ -83,4 +91,10 @@ export class AllowedDifferences extends Outside {
 
 export function isRunning(ref: any): boolean {
   return ref._processingStatus === 1;
+}
+
+function isOrphan(ref: any): boolean {
+  return ref !== undefined &&
+    (ref._processingStatus === 2 || ref._snapshot?.status === "error" ||
+      isOrphan(ref._parent));
 }

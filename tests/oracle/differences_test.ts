@@ -356,3 +356,13 @@ Deno.test("a machine that finishes in its first step runs its actions once", asy
   }
   assert.equal(runs, 1);
 });
+
+Deno.test("work starts and is cancelled if the first event leaves its state", async () => {
+  await using site = new Site();
+  const seen: string[] = [];
+  const src = fromCallback(() => (seen.push("start"), () => seen.push("stop")));
+  await site.begin(
+    job({ invoke: { src }, on: { go: "done" } }, {}, { initial: "busy" }),
+  );
+  assert.deepEqual(seen, ["start", "stop"]);
+});

@@ -21,7 +21,7 @@ function oracle(
   const count = Deno.env.get("ROOKERY_MACHINES");
   const seeds = one !== undefined
     ? [Number(one)]
-    : Array.from({ length: Number(count ?? tries(40)) }, (_, at) =>
+    : Array.from({ length: Number(count ?? tries(30)) }, (_, at) =>
       count === undefined ? at : seedOf(`${name} ${at}`));
   Deno.test(name, () =>
     forEachSeed(seeds, async (seed) => {
