@@ -494,7 +494,9 @@ export class Activation implements RowUser {
   /** Performs the effects of the stored state. Only its holder starts work and delivers its outbox. */
   #release(): void {
     const { report, phase } = this.#host;
-    const mayStart = this.isHeld && !this.isAbandoned && phase === "running";
+    // Work that the same append has started and cancelled needs no holder.
+    const mayStart = (this.isHeld || !this.#actor.isBusy) &&
+      !this.isAbandoned && phase === "running";
     this.#actor.release(
       (error) => report(this.#id, { type: "action", error }),
       mayStart,
