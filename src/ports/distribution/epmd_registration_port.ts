@@ -36,11 +36,12 @@ export function epmdRegistrationPort(
       const { world, epmdPort, epmdAddress } = spec;
       let bytes: Uint8Array = new Uint8Array(0);
       let isRegistered = false;
+      let wasOpen = false;
       const refuse = (reason: string) => up({ type: "epmd.refused", reason });
       let socket: TcpSocket;
       const register = (host: string): void => {
         socket = world.tcp.connect({ host, port: epmdPort }, {
-          opened: () => {},
+          opened: () => void (wasOpen = true),
           received(more) {
             // EPMD sends nothing after its answer.
             if (isRegistered) return;
@@ -56,13 +57,15 @@ export function epmdRegistrationPort(
           },
           drained: () => {},
           closed(failure) {
-            // The host may have no IPv4 at all.
-            const isMissing = failure?.code === "unreachable" ||
-              failure?.code === "address_unavailable";
-            if (isMissing && !isRegistered && host !== "::1") {
-              return register("::1");
-            }
-            const isAbsent = !isRegistered && failure?.code === "refused";
+            const code = isRegistered ? undefined : failure?.code;
+            const isMissing = code === "unreachable" ||
+              code === "address_unavailable";
+            // The host may have no IPv4 at all, which Bun reports as a refusal.
+            const triesIpv6 = isMissing ||
+              code === "refused" && epmdAddress.includes(":");
+            if (triesIpv6 && host !== "::1") return register("::1");
+            // Nor need it have IPv6.
+            const isAbsent = code === "refused" || host === "::1" && !wasOpen;
             if (isAbsent) up({ type: "epmd.absent" });
             else refuse(`epmd_${failure?.code ?? "closed"}`);
           },

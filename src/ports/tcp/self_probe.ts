@@ -52,7 +52,10 @@ export class SelfProbe implements Disposable {
     const own = this.#socket;
     const { remoteAddress, remotePort } = socket;
     // Other hosts never wait for the probe, which may take long if a firewall drops it.
-    if (!own || remoteAddress !== this.#host) return others();
+    // On Linux, a connection to 127.0.0.2 comes from 127.0.0.1.
+    const isHere = remoteAddress === this.#host ||
+      remoteAddress === "127.0.0.1";
+    if (!own || !isHere) return others();
     const next = () => {
       if (socket.destroyed) return;
       if (own.localPort !== remotePort) return others();
