@@ -1,6 +1,6 @@
 /**
  * A small cluster to explore, in one process and only on the loopback interface: three connected nodes, an overlay in which
- * they publish events, and some actors, one of which crashes now and then.
+ * they publish events, some actors, one of which crashes now and then, and durable orders, one of which is stuck.
  *
  * It uses free ports, so that several demos can run at once.
  *
@@ -13,6 +13,8 @@ import type { World } from "../ports/world.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { type DemoNodes, spawnActors } from "./cast.ts";
 import { joinOverlay } from "./overlay.ts";
+import { MemoryStore } from "../durable/store/memory_store.ts";
+import { openOrders } from "./orders.ts";
 
 interface DemoParts {
   readonly world: World;
@@ -66,6 +68,7 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
     try {
       await joinOverlay(nodes, parts.cookie);
       spawnActors(nodes, () => parts.world.random.next());
+      await openOrders(nodes[0]);
     } catch (error) {
       await stop();
       throw error;
@@ -109,7 +112,7 @@ async function connectedBy(
           epmd_port: epmdPort,
           connect: nodeNames.slice(0, index),
         },
-        ...(index === 0 && { http }),
+        ...(index === 0 && { http, durable: { store: new MemoryStore() } }),
       },
       world,
       (event) => {

@@ -80,7 +80,10 @@ export interface RestParts {
   readonly localToken: Pick<LocalToken, "matches">;
   /** Undefined if the inspector is disabled. */
   readonly inspector?: InspectorPages;
-  readonly meter: Pick<NodeMeter, "text" | "statistics" | "answered">;
+  readonly meter: Pick<
+    NodeMeter,
+    "refresh" | "text" | "statistics" | "answered"
+  >;
   readonly chart: (path: string) => ChartNode | "missing" | "chartless";
   readonly services: NodeServices;
 }

@@ -12,6 +12,7 @@ import { InspectorRoutes } from "./server/routes.ts";
 import { refusalOf } from "./server/same_origin.ts";
 import { TokenLogin } from "./server/token_login.ts";
 import { type Clock, completeClock } from "../compat/world.ts";
+import { durableRoots } from "./watch/durable_roots.ts";
 
 /** Options for {@linkcode inspectSystem}. */
 export interface InspectOptions {
@@ -26,7 +27,7 @@ export interface InspectOptions {
   readonly hosts?: readonly string[];
   /** Actions that viewers may perform; none by default. */
   readonly allow?: {
-    /** Restart children of a supervisor (`rookery/otp`). */
+    /** Restart children of a supervisor (`rookery/otp`), and retry or delete durable actors. */
     readonly restart?: boolean;
     /** Crash actors below a supervisor or in a pool, to test recovery. */
     readonly crash?: boolean;
@@ -90,8 +91,10 @@ export function inspectSystem(
     ? undefined
     : new TokenLogin(token, realRandom);
   const { restart = false, crash = false, send = false } = allow;
+  const durable = durableRoots.get(rootOf(actor));
   const hub = new Hub(actor, {
     clock,
+    ...durable && { durable },
     allow: { restart, crash, ...send && { send: () => true } },
   });
   const title = options.title ?? pathOf(rootOf(actor));

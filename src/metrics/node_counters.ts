@@ -6,10 +6,14 @@
 import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
 import { Counter, type Family, Histogram } from "./registry.ts";
+import type { DurableCounters } from "./durable_counters.ts";
 
 const perSecond = 1_000;
 
 export class NodeCounters {
+  readonly durable: DurableCounters;
+  /** Requests to spawned actors, by outcome. */
+  asks: Readonly<Record<string, number>> = {};
   readonly datagrams: Counter = new Counter({
     name: "rookery_datagrams_total",
     help: "Datagrams received and sent.",
@@ -77,6 +81,10 @@ export class NodeCounters {
     labels: ["reason"],
   });
 
+  constructor(durable: DurableCounters) {
+    this.durable = durable;
+  }
+
   get histograms(): readonly Histogram[] {
     return [this.#steps, this.lag, this.#dials, this.requests];
   }
@@ -87,6 +95,17 @@ export class NodeCounters {
       ...[this.#crashes, this.#restarts, this.#suspensions],
       ...[this.#strangers, this.#lost],
       ...this.histograms,
+      ...this.durable.families(),
+      {
+        name: "rookery_spawned_asks_total",
+        help: "Requests to spawned actors and groups.",
+        type: "counter",
+        labels: ["outcome"],
+        samples: Object.entries(this.asks).map(([outcome, value]) => ({
+          labels: [outcome],
+          value,
+        })),
+      },
     ];
   }
 
@@ -110,11 +129,11 @@ export class NodeCounters {
         return this.#sockets.add([`overlays/${overlay}/${socket}`, reason]);
       }
       case "actor_crashed":
-        return this.#crashes.add([withoutMember(event.actor)]);
+        return this.#crashes.add([this.#labelOf(event.actor)]);
       case "actor_restarted":
-        return this.#restarts.add([withoutMember(event.actor)]);
+        return this.#restarts.add([this.#labelOf(event.actor)]);
       case "actor_suspended":
-        return this.#suspensions.add([withoutMember(event.actor)]);
+        return this.#suspensions.add([this.#labelOf(event.actor)]);
       case "connect_node_ok":
         return this.#dials.observe(["ok"], event.durationMs / perSecond);
       case "connect_node_error":
@@ -127,6 +146,10 @@ export class NodeCounters {
       case "node_down":
         return this.#lost.add([event.reason]);
     }
+  }
+
+  #labelOf(path: string): string {
+    return withoutMember(this.durable.withoutKey(path));
   }
 
   stepped({ path, delay, durationMs }: TimerStep): void {

@@ -96,7 +96,7 @@ export function sampledFamilies(
   ];
 }
 
-function gauge(
+export function gauge(
   name: string,
   help: string,
   labels: readonly string[],

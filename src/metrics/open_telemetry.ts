@@ -2,7 +2,7 @@
  * Exports metrics and traces through OpenTelemetry. Deno sends them if `OTEL_DENO` is set, without further permissions.
  * Otherwise the API does nothing, and metrics are not even collected.
  *
- * Each gossip round and each connection attempt is a span. Everything else is a metric.
+ * Each gossip round and each connection attempt is a span. `tracer.ts` records those of actors.
  *
  * @module
  */
@@ -26,6 +26,8 @@ import {
   type Histogram,
   type Sample,
 } from "./registry.ts";
+
+export { tracer } from "./tracer.ts";
 
 const scope = "rookery";
 
@@ -62,11 +64,12 @@ export function traceStep(
  * function that stops it. If OpenTelemetry is off when this is called, it stays off and costs nothing.
  *
  * @param histograms Metrics of durations.
- * @param families All metrics, read at each collection.
+ * @param families All metrics, read at each collection, after `refresh`.
  */
 export function exportMetrics(
   histograms: readonly Histogram[],
   families: () => readonly Family[],
+  refresh: () => Promise<void>,
 ): () => void {
   const meter = metrics.getMeter(scope);
   if (meter === createNoopMeter()) return () => {};
@@ -76,7 +79,8 @@ export function exportMetrics(
     if (family.type === "histogram") continue;
     observables.set(family.name, observableOf(meter, family));
   }
-  const observe = (result: BatchObservableResult) => {
+  const observe = async (result: BatchObservableResult) => {
+    await refresh();
     for (const { name, labels, samples } of families()) {
       const observable = observables.get(name);
       if (!observable) continue;

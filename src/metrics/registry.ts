@@ -96,14 +96,21 @@ export class Histogram implements Family {
   }
 
   observe(labels: readonly string[], seconds: number): void {
+    this.series(labels)(seconds);
+  }
+
+  /** Returns `observe` for one series, which frequent callers can use without a lookup. */
+  series(labels: readonly string[]): (seconds: number) => void {
     const spread = cellOf(this.#spreads, labels, (own) => {
       const counts = new Array<number>(durationBounds.length + 1).fill(0);
       return { labels: own, value: 0, counts };
     });
-    const at = durationBounds.findIndex((bound) => seconds <= bound);
-    spread.counts[at < 0 ? durationBounds.length : at]!++;
-    spread.value += seconds;
-    this.observed?.(labels, seconds);
+    return (seconds) => {
+      const at = durationBounds.findIndex((bound) => seconds <= bound);
+      spread.counts[at < 0 ? durationBounds.length : at]!++;
+      spread.value += seconds;
+      this.observed?.(labels, seconds);
+    };
   }
 
   get samples(): Iterable<Sample> {

@@ -29,6 +29,11 @@ Deno.test({
       const share = box.width * box.height / (width * height);
       assert(share >= chartShare, `${share} at ${width} × ${height}`);
     }
+    await page.getByRole("button", { name: /^order.*1 stuck/ }).click();
+    await page.getByRole("row", {
+      name: /^17 paying.*The bank does not answer/,
+    }).waitFor();
+    await visit.screenshot("demo-orders");
   },
 });
 

@@ -61,7 +61,7 @@ Deno.test({
     const rows = page.getByRole("table", { name: "Actors" }).getByRole("row");
     await rows.nth(1).getByText("no bank").waitFor();
     await visit.screenshot("durable");
-    await page.getByRole("button", { name: "Retry order/1234" }).click();
+    await page.getByRole("button", { name: "Retry now: order/1234" }).click();
     await waitForNotification(page, "order/1234 continues");
     await shown.node.actor("order", "1234")
       .waitFor((state) => state.matches("paid"));

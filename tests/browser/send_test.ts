@@ -166,6 +166,7 @@ Deno.test({
       await send();
       await waitForNotification(visit.page, `Sent ${type} to order.`);
       assert.equal(answers, type === "price" ? 1 : 0);
+      await visit.page.keyboard.press("Escape");
     }
     const crashes = shown.events.filter(({ type }) => type === "actor_crashed");
     assert.deepEqual(crashes, []);

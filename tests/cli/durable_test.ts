@@ -98,11 +98,15 @@ Deno.test("durable counts and history show what happened", async () => {
     "order parked paying 2",
     "order done cancelled 1",
   ]);
-  const { out } = await store.run("history", "order/11", "--limit", "3");
+  const { out } = await store.run("history", "order/11");
   assert.equal(out[0], "Parked: no bank");
   assert.match(out[1]!, /^NUMBER +TIME +STATE +EVENT$/);
-  assert.match(out[2]!, /^3 +\S+Z +paying +\{"type":"PAY"\}$/);
-  assert.match(out[4]!, /^1 +\S+Z +open +\{"type":"xstate.init"\}$/);
+  assert.match(
+    out[2]!,
+    /^13 .*"rookery.parked","error":"no bank","attempt":10/,
+  );
+  assert.match(out[12]!, /^3 +\S+Z +paying +\{"type":"PAY"\}$/);
+  assert.match(out[14]!, /^1 +\S+Z +open +\{"type":"xstate.init"\}$/);
   const unknown = await store.run("history", "order/1");
   assert.deepEqual([unknown.code, unknown.err], [
     1,
@@ -121,7 +125,10 @@ Deno.test("durable retry lets parked actors continue, and delete deletes", async
   const all = await store.run("retry", "--all", "order", "--json");
   assert.deepEqual([all.code, all.out], [0, ['["order/12"]']]);
   const { out } = await store.run("list", "order", "--state", "paying");
-  assert.match(out[1]!, /^order\/11 +active +paying +\d+ \w+ ago +now$/);
+  assert.match(
+    out[1]!,
+    /^order\/11 +active +paying +\d+ \w+ ago +Waits for a node/,
+  );
 
   const deleted = await store.run("delete", "order/11", "order/12");
   assert.deepEqual([deleted.code, deleted.out], [0, ["2 of 2 actors"]]);
@@ -187,4 +194,24 @@ Deno.test("a missing store is an error, and no file is created", async () => {
     () => Promise.reject(new Error("unexpected request")),
   );
   assert.deepEqual([code, err], [2, "error: There is no file /nowhere/a.db"]);
+});
+
+Deno.test("durable why says what an actor waits for, and with a module whether it fits", async () => {
+  await using store = await storeFile();
+  assert.deepEqual((await store.run("why", "order/10")).out, [
+    "Waits for an event",
+  ]);
+  assert.deepEqual((await store.run("why", "order/11")).out, [
+    'Parked until you retry it, after attempt 10 of "paying" failed: no bank',
+  ]);
+  const module = `${store.file}.ts`;
+  await Deno.writeTextFile(
+    module,
+    `import { createMachine } from "xstate";
+export const order = createMachine({ initial: "new", states: { new: {} } });`,
+  );
+  const { out } = await store.run("why", "order/10", module, "--json");
+  assert.equal(JSON.parse(out.join("")).for, "version");
+  assert.equal((await store.run("why", "order/99")).code, 1);
+  assert.equal((await store.run("why", "order")).code, 2);
 });

@@ -20,7 +20,8 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/src\/overlays\/overlay\.ts$/,
     `export class RunningOverlay { constructor() { throw new Error("The tour has no overlays"); } }`,
   ],
-  [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
+  [/\/metrics\/open_telemetry\.ts$/, `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`],
+[/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
 export function forBrowsers(resolveDir: string): Plugin {

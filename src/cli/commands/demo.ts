@@ -81,6 +81,9 @@ function* hints(
   yield "Three connected nodes are running:";
   yield "";
   yield `  ${north.name}  counter, lights, oven (crashes now and then), station`;
+  yield `  ${
+    " ".repeat(north.name.length)
+  }  durable orders (order 17 is stuck)`;
   yield `  ${south.name}  ping (plays ball with pong), station`;
   yield `  ${west.name}   pong, station`;
   yield "";

@@ -51,6 +51,15 @@ export function addDurable(
       const { counts } = await import("../durable/list.ts");
       setExitCode(await counts(type, options));
     });
+  add("why", "Say what an actor waits for", "why order/42 --store orders.db")
+    .argument("<id>", "type and key, such as order/42")
+    .argument("[file]", "module with its machine, to check that it fits")
+    .action(
+      async (id: string, file: string | undefined, options: StoreOptions) => {
+        const { why } = await import("../durable/why.ts");
+        setExitCode(await why(id, file, options));
+      },
+    );
   add(
     "history",
     "Print the latest events of an actor, the last one first",
@@ -63,7 +72,11 @@ export function addDurable(
       const { history } = await import("../durable/history.ts");
       setExitCode(await history(id, options));
     });
-  add("retry", "Let parked actors continue", "retry order/42 --store orders.db")
+  add(
+    "retry",
+    "Retry failing or parked actors now",
+    "retry order/42 --store orders.db",
+  )
     .argument("[ids...]", "types and keys, such as order/42")
     .option("--all <type>", "all parked actors of this type")
     .action(async (ids: readonly string[], options: RetryOptions) => {

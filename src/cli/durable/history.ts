@@ -10,6 +10,7 @@ import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
 import { printLines } from "./text.ts";
+import { waitingOf } from "../../durable/operate/waiting.ts";
 
 const limitDefault = 20;
 
@@ -36,7 +37,13 @@ export async function history(
       return storeCodes.ok;
     }
     const reason = parkedReason(stored);
-    if (reason !== undefined) console.log(printable(`Parked: ${reason}`));
+    console.log(
+      printable(
+        reason === undefined
+          ? waitingOf(id, stored, Date.now()).text
+          : `Parked: ${reason}`,
+      ),
+    );
     const rows = steps.map(({ number, atMs, value, event }) => [
       ...[number, new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z")],
       ...[value, event],

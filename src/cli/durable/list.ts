@@ -12,6 +12,9 @@ import { UsageError } from "../options/secret.ts";
 import { tableLines } from "../table.ts";
 import { storeCodes, useStore } from "./store.ts";
 import { printLines, timeText } from "./text.ts";
+import type { Waiting } from "../../api/durable_waiting.ts";
+import { waitingOf } from "../../durable/operate/waiting.ts";
+import { waitingJson } from "../../http/bodies/waiting_json.ts";
 
 const statuses: readonly string[] = ["active", "done", "parked"];
 
@@ -46,7 +49,10 @@ export async function list(
       const nowMs = Date.now();
       const rows = actors.map(({ id, value, changedAtMs, ...actor }) => [
         ...[id, actor.status, value, timeText(changedAtMs, nowMs)],
-        actor.reason ?? nextText(actor.dueAtMs, nowMs),
+        actor.reason ??
+          (["nothing", "event"].includes(actor.waiting.for)
+            ? ""
+            : actor.waiting.text),
       ]);
       printLines(tableLines(columns, rows));
       if (actors.length === limit && limit > 0) {
@@ -57,20 +63,19 @@ export async function list(
   });
 }
 
-type Actor = Listed & { readonly reason?: string };
+type Actor = Listed & {
+  readonly reason: string | undefined;
+  readonly waiting: Waiting;
+};
 
-/** Adds to a parked actor why it failed. */
+/** Adds what an actor waits for, and why it is parked. */
 async function withReason(store: DurableStore, actor: Listed): Promise<Actor> {
-  if (actor.status !== "parked") return actor;
   const stored = await store.load(actor.id);
-  const reason = stored && parkedReason(stored);
-  return reason === undefined ? actor : { ...actor, reason };
-}
-
-/** When a node must continue the actor. */
-function nextText(dueAtMs: number | null, nowMs: number): string {
-  if (dueAtMs === null) return "";
-  return dueAtMs <= nowMs ? "now" : timeText(dueAtMs, nowMs);
+  return {
+    ...actor,
+    reason: stored && parkedReason(stored),
+    waiting: waitingOf(actor.id, stored, Date.now()),
+  };
 }
 
 function jsonOf({ id, status, value, reason, ...actor }: Actor) {
@@ -81,6 +86,7 @@ function jsonOf({ id, status, value, reason, ...actor }: Actor) {
     changed_at_ms: actor.changedAtMs,
     due_at_ms: actor.dueAtMs,
     node: actor.writer,
+    waiting: waitingJson(actor.waiting),
     ...(reason !== undefined && { reason }),
   };
 }

@@ -28,14 +28,14 @@ export class Outbox {
   /** Sends those of the stored events that it hasn't sent yet. */
   post(outbox: readonly Outgoing[]): void {
     const { mailer, refused } = this.#services;
-    for (const { n, to, event } of outbox) {
+    for (const { n, to, event, trace } of outbox) {
       if (n <= this.#posted) continue;
       this.#posted = n;
       const cancels = this.#cancels ??= new Map();
       const cancel = mailer.send({
         from: this.#from,
         to,
-        message: { n, event, isRequest: false },
+        message: { n, event, isRequest: false, ...(trace && { trace }) },
         timeoutMs: Infinity,
         done: (outcome) => {
           cancels.delete(n);

@@ -6,6 +6,7 @@
 import type { Letter } from "../../ports/coordination.ts";
 import { partsOf } from "./message.ts";
 import { addOutgoing, type Bookkeeping } from "./record.ts";
+import { withTrace } from "../operate/traced_letter.ts";
 
 /** Events for inboxes in one append, and their characters. They make one transaction. */
 const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
@@ -29,7 +30,7 @@ export class Outgoings {
     if (!this.#usesInbox(books, partsOf(to)[0])) {
       return addOutgoing(books, to, body);
     }
-    const count = (this.#letters ??= []).push({ to, body });
+    const count = (this.#letters ??= []).push({ to, body: withTrace(body) });
     this.#length += body.length;
     if (count <= LETTERS_MAX && this.#length <= LENGTH_MAX) return;
     throw new RangeError(

@@ -1,11 +1,12 @@
 /**
- * Lets parked actors continue without a running node.
+ * Lets failing and parked actors continue without a running node.
  *
  * @module
  */
 import { stateText } from "../machine/machine_nodes.ts";
 import type { Bookkeeping } from "./record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
+import { TRYING } from "./failures.ts";
 
 interface Parsed {
   readonly machine?: { readonly snapshot: { readonly value: string } };
@@ -20,14 +21,16 @@ export function parkedReason(
   return failures?.retryAtMs === null ? failures.reason : undefined;
 }
 
-/** Returns what makes a parked actor due at once; undefined if it isn't parked. */
+/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. */
 export function retryOf(
   id: string,
   stored: StoredActor,
   wallMs: number,
 ): Append | undefined {
-  if (parkedReason(stored) === undefined) return undefined;
   const { machine, bookkeeping } = JSON.parse(stored.state) as Parsed;
+  if (
+    !bookkeeping.failures?.count || bookkeeping.failures.retryAtMs === TRYING
+  ) return undefined;
   const failures = { ...bookkeeping.failures, count: 0, retryAtMs: wallMs };
   const state = { machine, bookkeeping: { ...bookkeeping, failures } };
   return {

@@ -68,7 +68,8 @@ export const operationRoutes: readonly Route[] = [
     answers: {
       200: { description: "The metrics.", mediaType: expositionType },
     },
-    handle({ parts }) {
+    async handle({ parts }) {
+      await parts.meter.refresh();
       const headers = { "content-type": expositionType };
       return new Response(parts.meter.text(), { headers });
     },

@@ -53,7 +53,7 @@ function inlineOf(action: BuiltIn): ChartAction {
       isInline: true,
     };
   }
-  return { name: noNames.has(name) ? "a function" : name, isInline: true };
+  return { name: noNames.has(name) ? "unnamed action" : name, isInline: true };
 }
 
 /** Parameters of an XState action, if they are known before it runs. */

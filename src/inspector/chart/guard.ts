@@ -65,7 +65,7 @@ export function guardText(guard: ChartGuard): string {
         ? guard.name
         : `${guard.name}(${guard.params})`;
     case "inline":
-      return "a function";
+      return "unnamed guard";
     case "in":
       return `in ${guard.state}`;
     case "not":

@@ -80,7 +80,10 @@ export function triggerText(trigger: ChartTrigger): string {
   }
 }
 
-function childText(actor: string): string {
+/** An `invoke` without an id gets one such as `0.order.paying`. It is shown with the name of its state. */
+export function childText(actor: string): string {
+  const [, index, state] = /^(\d+)\.(?:.*\.)?([^.\d][^.]*)$/.exec(actor) ?? [];
+  if (state) return index === "0" ? state : `${state} ${Number(index) + 1}`;
   return actor === "*" ? "any child" : actor;
 }
 

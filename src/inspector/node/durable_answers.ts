@@ -9,7 +9,11 @@ import {
   decodeRecord,
   type StoredRecord,
 } from "../../durable/record/record.ts";
-import { parkedReason } from "../../durable/record/retry.ts";
+import {
+  countFailing,
+  findOldest,
+  listStuck,
+} from "../../durable/operate/census.ts";
 import type { DurableStore, Listed, StoredActor } from "../../ports/store.ts";
 import { fitState, snapshotOf } from "../../durable/machine/stored_fit.ts";
 import type { Logic } from "../../otp/mod.ts";
@@ -31,9 +35,13 @@ import { payloadOf } from "../watch/payload.ts";
 import { previewOf } from "../watch/preview.ts";
 import type { NoPreview, Preview, SentEvent } from "../watch/source.ts";
 import { eventSchema } from "./event_schema.ts";
+import type { Waiting } from "../../api/durable_waiting.ts";
 
 /** Steps shown of an actor. */
 const stepsMax = 200;
+
+/** How long the rest waits for the context, in ms. */
+const contextMs = 3_000;
 
 /** What a node knows of its durable actors. */
 export interface DurableNode {
@@ -41,9 +49,14 @@ export interface DurableNode {
   /** The types that it hosts. */
   readonly types: ReadonlyMap<string, HostedType>;
   readonly references: References;
+  waiting(id: string): Promise<Waiting>;
   actor(type: string, key: string): {
-    snapshot(): Promise<{ readonly context: unknown }>;
-    ask(event: SentEvent): Promise<unknown>;
+    snapshot(
+      options: { readonly timeoutMs: number },
+    ): Promise<{ readonly context: unknown }>;
+    answer(
+      event: SentEvent,
+    ): Promise<{ readonly value: unknown; readonly isReply: boolean }>;
     retry(): Promise<unknown>;
     delete(): Promise<void>;
   };
@@ -77,20 +90,38 @@ async function answer(
       return await Promise.all([...types].map(async ([name, { machine }]) => ({
         name,
         ...chartIn(machine, chartOf),
-        counts: await store.counts(name),
+        counts: await countsOf(store, name),
       })));
+    case "oldest":
+      return await findOldest(store, request.type);
     case "list": {
-      const { what: _, ...query } = request;
-      const listed = await store.list({ ...query, limit: durablePage });
-      return await Promise.all(listed.map((actor) => shownOf(store, actor)));
+      const { what: _, orFailing, values, ...wanted } = request;
+      // A store without searches takes one state at a time.
+      const filters = values && !store.countMatches
+        ? values.map((value) => ({ value }))
+        : [values && { values }];
+      const pages = await Promise.all(filters.map((filter) => {
+        const query = { ...wanted, ...filter, limit: durablePage };
+        return orFailing ? listStuck(store, query) : store.list(query);
+      }));
+      const listed = pages.flat();
+      if (pages.length > 1) listed.sort((a, b) => a.id < b.id ? -1 : 1);
+      return await Promise.all(
+        listed.slice(0, durablePage).map(async (actor) =>
+          shownOf(actor, await waitingOf(node, actor.id))
+        ),
+      );
     }
     case "actor":
       return await detailOf(node, request.id, chartOf);
     case "preview":
       return await preview(node, request.id, request.event).catch(refusal);
     case "send":
-      return await node.actor(...partsOf(request.id)).ask(request.event)
-        .then(() => null, refusal);
+      return await node.actor(...partsOf(request.id)).answer(request.event)
+        .then(
+          ({ value, isReply }) => isReply ? { reply: jsonOf(value) } : null,
+          refusal,
+        );
     case "retry":
     case "delete": {
       const [type, key] = partsOf(request.id);
@@ -128,12 +159,33 @@ function chartIn(
   return chart === undefined ? {} : { chart };
 }
 
-async function shownOf(
+async function countsOf(
   store: DurableStore,
-  { id, status, value, changedAtMs, dueAtMs }: Listed,
-): Promise<DurableActor> {
-  const stored = status === "parked" ? await store.load(id) : undefined;
-  const reason = stored && parkedReason(stored);
+  type: string,
+): Promise<readonly object[]> {
+  const counts = await store.counts(type);
+  if (await countFailing(store, type) === 0) return counts;
+  return await Promise.all(
+    counts.map(async (group) =>
+      group.status === "active"
+        ? { ...group, failing: await countFailing(store, type, group.value) }
+        : group
+    ),
+  );
+}
+
+function waitingOf(
+  node: DurableNode,
+  id: string,
+): Promise<Waiting> | undefined {
+  return node.types.has(partsOf(id)[0]) ? node.waiting(id) : undefined;
+}
+
+function shownOf(
+  { id, status, value, changedAtMs, dueAtMs }: Omit<Listed, "seq" | "writer">,
+  waiting: Waiting | undefined,
+): DurableActor {
+  const reason = waiting && "error" in waiting ? waiting.error : undefined;
   return {
     id,
     // Lists don't contain deleted actors.
@@ -142,22 +194,34 @@ async function shownOf(
     changedAtMs,
     ...(dueAtMs !== null && { dueAtMs }),
     ...(reason !== undefined && { reason }),
+    ...(waiting && { waiting }),
   };
 }
 
 async function detailOf(
-  { store, types, actor }: DurableNode,
+  node: DurableNode,
   id: string,
   chartOf: ChartOf,
 ): Promise<DurableDetail | null> {
   const [type, key] = partsOf(id);
+  const { store, types, actor } = node;
+  const waiting = await waitingOf(node, id);
+  if (waiting?.for === "store") {
+    const unknown = {
+      id,
+      status: "active",
+      value: "",
+      changedAtMs: 0,
+      dueAtMs: null,
+    } as const;
+    return { ...shownOf(unknown, waiting), timers: [], steps: [] };
+  }
   const found = await store.list({ type, keyPrefix: key, limit: 1 });
   const listed = found.find((each) => each.id === id);
   if (!listed) return null;
-  const [shown, loaded, stored, history] = await Promise.all([
-    shownOf(store, listed),
+  const [loaded, stored, history] = await Promise.all([
     // A changed machine may not fit the stored state.
-    actor(type, key).snapshot().then(
+    actor(type, key).snapshot({ timeoutMs: contextMs }).then(
       ({ context }) => ({ context: jsonOf(context) }),
       (error) => ({ reason: reasonOf(error) }),
     ),
@@ -166,8 +230,8 @@ async function detailOf(
   ]);
   return {
     ...chartIn(types.get(type)?.machine, chartOf),
+    ...shownOf(listed, waiting),
     ...loaded,
-    ...shown,
     timers: stored ? timersIn(stored) : [],
     steps: history.map(({ number, atMs, event, value }) => ({
       number,

@@ -29,13 +29,7 @@ interface Described {
 /** Without `accepts`, every event is valid and none has a form. */
 export function eventSchema(accepts: StandardSchema | undefined): EventSchema {
   return {
-    accept(event) {
-      const accepted = accepts ? validated(event, accepts) : { ...event };
-      if ("reply" in accepted) return accepted;
-      // The event may be a request, whose handler would crash without it.
-      const value = (answer: unknown) => void Promise.allSettled([answer]);
-      return Object.defineProperty(accepted, "reply", { value });
-    },
+    accept: (event) => accepts ? validated(event, accepts) : { ...event },
     fields(type) {
       const [found, another] = variantsOf(accepts ? describe(accepts) : {})
         .filter(({ properties }) =>

@@ -191,7 +191,10 @@ function valueOf(reply: InspectorReply): unknown {
 
 function outcomeOf(value: unknown): ActionOutcome {
   const { ok, code, reason } = (value ?? {}) as Partial<Refusal>;
-  if (ok as unknown === true) return { ok: true };
+  if (ok as unknown === true) {
+    const { reply } = value as Exclude<ActionOutcome, Refusal>;
+    return { ok: true, ...(reply !== undefined && { reply }) };
+  }
   const isRefusal = typeof reason === "string" && codes.has(code ?? "");
   if (isRefusal) return { ok: false, code: code!, reason };
   return { ok: false, code: "unsupported", reason: "The node gave no reason" };

@@ -61,7 +61,7 @@ export async function askForAction(
   action: ActorAction,
 ): Promise<ActionOutcome> {
   const answer = await post(addressOf("actions", node), action);
-  if (answer instanceof Response) return { ok: true };
+  if (answer instanceof Response) return await answer.json() as ActionOutcome;
   const code = answer.status === 403
     ? "forbidden"
     : answer.status === 404

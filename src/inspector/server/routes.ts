@@ -219,7 +219,7 @@ async function act(
     return problem(403, `You are not allowed to ${verb} actors`);
   }
   const outcome = await source.act(asked);
-  if (outcome.ok) return json({ ok: true });
+  if (outcome.ok) return json(outcome);
   return problem(statuses[outcome.code], outcome.reason);
 }
 

@@ -23,6 +23,7 @@ import type {
   EventSchema,
   SentEvent,
 } from "./source.ts";
+import type { ViewerRequest } from "./viewer_request.ts";
 
 /** The allowed actions; none by default. */
 export interface ActorActions {
@@ -47,6 +48,7 @@ export function actOn(
   asked: ActorAction,
   allow: ActorActions,
   schemaOf?: (ref: AnyRef) => EventSchema,
+  request?: ViewerRequest,
 ): ActionOutcome {
   const { action, id } = asked;
   if (!allow[action]) {
@@ -61,7 +63,7 @@ export function actOn(
   if (!ref) return refused("missing", "This actor doesn't exist any more");
   switch (asked.action) {
     case "send":
-      return send(ref, asked.event, allow.send!, schemaOf?.(ref));
+      return send(ref, asked.event, allow.send!, schemaOf?.(ref), request);
     case "restart":
       return restart(ref);
     case "crash":
@@ -82,6 +84,7 @@ function send(
   event: SentEvent,
   isAllowed: (path: string) => boolean,
   schema: EventSchema | undefined,
+  request: ViewerRequest | undefined,
 ): ActionOutcome {
   if (!isAllowed(pathOf(ref))) {
     return refused("unsupported", "Only actors of the program accept events");
@@ -99,7 +102,7 @@ function send(
     { path: pathOf(ref), type: "event_sent", event: type },
     ref,
   );
-  ref.send(event);
+  ref.send(request?.attachedTo(event) ?? event);
   return { ok: true };
 }
 

@@ -9,11 +9,17 @@ import type { ActorTimer, Json, SentEvent } from "./frame.ts";
 export type DurableRequest =
   /** All types that the node hosts. Returns {@linkcode DurableType}s. */
   | { readonly what: "types" }
+  /** Returns {@linkcode DurableOldest}. */
+  | { readonly what: "oldest"; readonly type: string }
   /** Actors of a type, ordered by key. Returns {@linkcode DurableActor}s. */
   | {
     readonly what: "list";
     readonly type: string;
     readonly status?: DurableStatus | undefined;
+    /** With the status `parked`: also actors whose attempts fail. */
+    readonly orFailing?: boolean | undefined;
+    /** Exactly one of these state values. */
+    readonly values?: readonly string[] | undefined;
     /** This state or one within it. */
     readonly value?: string | undefined;
     /** Beginning of the key. */
@@ -23,13 +29,13 @@ export type DurableRequest =
   }
   /** An actor with its latest steps. Returns {@linkcode DurableDetail}, or null. */
   | { readonly what: "actor"; readonly id: string }
-  /** `preview` returns what an event would do. `send` returns null once it is stored. Both return `{ reason }` on failure. */
+  /** `preview` returns what an event would do. `send` returns `{ reply }` or null once it is stored. Both return `{ reason }` on failure. */
   | {
     readonly what: "preview" | "send";
     readonly id: string;
     readonly event: SentEvent;
   }
-  /** Lets a parked actor continue, or deletes an actor. Returns null. */
+  /** Lets a failing or parked actor continue, or deletes an actor. Returns null. */
   | { readonly what: "retry" | "delete"; readonly id: string };
 
 export type DurableStatus = "active" | "done" | "parked";
@@ -43,7 +49,19 @@ export interface DurableType {
     /** State value, such as `open.paying`. */
     readonly value: string;
     readonly count: number;
+    /** How many of the active ones have attempts that fail. */
+    readonly failing?: number;
   }[];
+}
+
+/** For each state value, the unfinished actor that hasn't changed for the longest time. */
+export interface DurableOldest {
+  readonly actors: readonly Pick<
+    DurableActor,
+    "id" | "value" | "changedAtMs"
+  >[];
+  /** False if there are too many actors to look at all. */
+  readonly isComplete: boolean;
 }
 
 export interface DurableActor {
@@ -55,8 +73,10 @@ export interface DurableActor {
   readonly changedAtMs: number;
   /** When its next timer fires; 0 while it works. */
   readonly dueAtMs?: number;
-  /** Why it is parked, or why it can't be loaded. */
+  /** Why it fails, or why it can't be loaded. */
   readonly reason?: string;
+  /** As `waiting()` of its handle returns it. Nodes of earlier releases don't know it. */
+  readonly waiting?: { readonly for: string; readonly text: string };
 }
 
 export interface DurableDetail extends DurableActor {

@@ -39,6 +39,7 @@ import type {
 import { Watch } from "./watch.ts";
 import { WatchedActor } from "./watched_actor.ts";
 import { EventLog } from "../../compat/event_log.ts";
+import { ViewerRequest } from "./viewer_request.ts";
 
 /** Interval between frames, in ms. People perceive it as immediate. */
 export const flushMs = 100;
@@ -133,9 +134,14 @@ export class Hub implements InspectorSource {
     return this.#charts.get(key);
   }
 
-  act(action: ActorAction): ActionOutcome {
-    const { allow = {}, schemaOf } = this.#options;
-    return actOn(this.#root, action, allow, schemaOf);
+  /** Returns a promise only for an event that the actor takes as a request. */
+  act(action: Exclude<ActorAction, { action: "send" }>): ActionOutcome;
+  act(action: ActorAction): ActionOutcome | Promise<ActionOutcome>;
+  act(action: ActorAction): ActionOutcome | Promise<ActionOutcome> {
+    const { allow = {}, schemaOf, clock } = this.#options;
+    const request = new ViewerRequest();
+    const outcome = actOn(this.#root, action, allow, schemaOf, request);
+    return request.isTaken ? request.outcome(clock) : outcome;
   }
 
   overview(): Overview {

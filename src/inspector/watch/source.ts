@@ -107,7 +107,8 @@ export interface NoPreview extends Pick<Preview, "fields"> {
 }
 
 export type ActionOutcome =
-  | { readonly ok: true }
+  /** `reply` is the answer of an actor to a request. */
+  | { readonly ok: true; readonly reply?: Json }
   | {
     readonly ok: false;
     /**

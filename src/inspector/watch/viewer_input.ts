@@ -41,11 +41,14 @@ const preview = v.object({ id, event });
 
 const durableRequest = v.variant("what", [
   v.object({ what: v.literal("types") }),
+  v.object({ what: v.literal("oldest"), type: id }),
   v.object({
     what: v.literal("list"),
     type: id,
     status: v.optional(v.picklist(["active", "done", "parked"])),
+    orFailing: v.optional(v.boolean()),
     value: v.optional(id),
+    values: v.optional(v.array(id)),
     keyPrefix: v.optional(id),
     after: v.optional(id),
   }),

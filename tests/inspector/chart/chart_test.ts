@@ -192,14 +192,14 @@ Deno.test("inline actions and guards are marked as such", () => {
       ["spawnChild", "…", true],
       ["stopChild", "c", true],
       ["cancel", "t", true],
-      ["a function", undefined, true],
+      ["unnamed action", undefined, true],
       ["named", undefined, true],
     ],
   );
   assert.deepEqual(invokes, [{ id: "job" }]);
   assert.deepEqual(
     transitions.map(({ guard }) => guardText(guard!)),
-    ["a function", "a function and in #inline"],
+    ["unnamed guard", "unnamed guard and in #inline"],
   );
 });
 

@@ -14,6 +14,7 @@ import type {
   Preview,
 } from "../../../src/inspector/watch/source.ts";
 import { bank, openShop } from "../../support/orders.ts";
+import type { DurableHandle } from "../../../src/durable/client/handle.ts";
 
 /** Asks the node of a shop as a viewer does. */
 function viewerOf(
@@ -24,7 +25,8 @@ function viewerOf(
     store,
     types: new Map([["order", hostedType("order", machine, options)]]),
     references: { write: () => undefined, read: () => ({}) },
-    actor: (_, key) => orderOf(key),
+    actor: (_, key) => orderOf(key) as unknown as DurableHandle,
+    waiting: (id) => orderOf(id.slice("order/".length)).waiting(),
   }));
   return <Answer>(request: DurableRequest) =>
     sim.settle(answer(request, () => "a chart")) as unknown as Promise<Answer>;

@@ -211,7 +211,7 @@ Deno.test("viewers may send events only to actors of the program, and only if th
   assert.equal(at.at("oven").getSnapshot().context.celsius, 25);
   const entry = lifecycle(at.at("oven")).recent().at(-1)!;
   assert.equal(entry.type === "event_sent" && entry.event, "heat");
-  const refused = send("bell");
+  const refused = await send("bell");
   assert.deepEqual([refused.ok, "code" in refused && refused.code], [
     false,
     "unsupported",

@@ -11,6 +11,7 @@ import { type ChartTrigger, triggerText } from "../../chart/trigger.ts";
 import { delayText } from "../words/durations.ts";
 import { textStart } from "../words/short_text.ts";
 import type { GlyphName } from "./glyphs.ts";
+import { childText } from "../../chart/trigger.ts";
 
 /** Longer texts are cut. */
 const charsMax = { trigger: 34, note: 36 } as const;
@@ -112,16 +113,12 @@ function shortTrigger(
       return { glyph: "timer", text };
     }
     case "actor_done":
-      return { glyph: "done", text: `${childOf(trigger)} done` };
+      return { glyph: "done", text: `${childText(trigger.actor)} done` };
     case "actor_error":
-      return { glyph: "failed", text: `${childOf(trigger)} failed` };
+      return { glyph: "failed", text: `${childText(trigger.actor)} failed` };
     case "actor_snapshot":
-      return { glyph: "always", text: `${childOf(trigger)} changed` };
+      return { glyph: "always", text: `${childText(trigger.actor)} changed` };
   }
-}
-
-function childOf({ actor }: { readonly actor: string }): string {
-  return actor === "*" ? "any child" : actor;
 }
 
 function transitionRow(node: ChartNode, one: ChartTransition): Line {

@@ -16,7 +16,7 @@ import { playhead, record, recording } from "../timeline/playhead.ts";
 import { valueShown } from "../timeline/steps.ts";
 import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
-import { keyOf, NextTimer, Reason } from "./durable_row.tsx";
+import { isTroubled, keyOf, WaitsFor } from "./durable_row.tsx";
 import { storedActorOf } from "./stored_actor.ts";
 import { useUpdates } from "./updates.ts";
 
@@ -40,9 +40,14 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
     if (durableId.peek() !== id) return;
     problem.value = detail ? undefined : "This actor doesn't exist.";
     actor.value = detail;
+if (detail?.waiting?.for === "store") {
+// What was read before stays.
+problem.value = "Its state appears once the store works again.";
+return;
+}
     stored.value = detail && storedActorOf(detail, chart);
     if (!detail) return;
-    const { changedAtMs } = detail;
+    const changedAtMs = detail.steps[0]?.atMs ?? detail.changedAtMs;
     // Only what happened before the last frame counts as the past.
     if (changedAtMs >= (recording.peek().toMs ?? Infinity)) {
       record({ atMs: changedAtMs + 1 });
@@ -65,7 +70,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
             </span>
             {keyOf(id)}
           </h2>
-          {actor.value && <State actor={actor.value} />}
+          {actor.value && actor.value.waiting?.for !== "store" && <State actor={actor.value} />}
         </div>
         <div class="actions">
           {actor.value && (
@@ -77,6 +82,9 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
           )}
         </div>
       </header>
+{actor.value && playhead.value === undefined && (
+<p class={`durable-waiting ${isTroubled(actor.value) ? "stuck" : ""}`}><WaitsFor actor={actor.value} /></p>
+)}
       {stored.value
         ? <ChartView />
         : <div class="empty">{problem.value ?? "Loading…"}</div>}
@@ -85,25 +93,14 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
 }
 
 function State({ actor }: { readonly actor: DurableActor }): JSX.Element {
-  const { status, value, changedAtMs, reason } = actor;
+  const { status, value, changedAtMs } = actor;
   const isPast = playhead.value !== undefined;
   const shown = isPast ? stateText(valueShown.value ?? "") : value;
-  const tone = reason === undefined ? "plain" : "troubled";
+  const tone = isTroubled(actor) ? "troubled" : "plain";
   return (
     <p>
       <span class={`actor-state state-${tone}`}>{shown || status}</span>
-      {!isPast && (
-        <>
-          <span>changed {agoText(nowSlow.value - changedAtMs)}</span>
-          {reason === undefined
-            ? (
-              <span>
-                <NextTimer {...actor} />
-              </span>
-            )
-            : <Reason text={reason} />}
-        </>
-      )}
+{!isPast && <span>changed {agoText(nowSlow.value - changedAtMs)}</span>}
     </p>
   );
 }

@@ -21,7 +21,8 @@ interface ChangeProps {
 export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   const isAsking = useSignal(false);
   if (!about.value?.viewer.may.restart || link.value !== "live") return null;
-  const { id, status } = actor;
+  const { id, status, waiting } = actor;
+if (waiting?.for === "store") return null;
   const change = async (what: "retry" | "delete") => {
     isAsking.value = false;
     const done = await askForDurable(node.peek(), { what, id });
@@ -32,15 +33,15 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   };
   return (
     <>
-      {status === "parked" && (
+      {(status === "parked" || waiting?.for === "retry") && (
         <button
           type="button"
-          aria-label={`Retry ${id}`}
+          aria-label={`Retry now: ${id}`}
           onClick={() => change("retry")}
         >
           <Icon name="restart" />
-          Retry
-        </button>
+Retry now
+</button>
       )}
       <button
         type="button"

@@ -18,7 +18,8 @@ import { useUpdates } from "./updates.ts";
 interface Query {
   readonly type: string;
   readonly isStuck?: boolean;
-  readonly value?: string;
+  readonly value?: string | undefined;
+readonly values?: readonly string[] | undefined;
   readonly keyPrefix?: string;
 }
 
@@ -29,10 +30,11 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
   const problem = useSignal<string | undefined>(undefined);
   const table = useRef<HTMLDivElement>(null);
   const focused = useSignal<string | undefined>(undefined);
-  const rows = [
+  const stuckIds = new Set(stuck.value.actors.map(({ id }) => id));
+const rows = [
     ...stuck.value.actors,
     ...stuck.value.isComplete
-      ? others.value.actors.filter(({ status }) => status !== "parked")
+      ? others.value.actors.filter(({ id, status }) => status !== "parked" && !stuckIds.has(id))
       : [],
   ];
   const isComplete = stuck.value.isComplete && others.value.isComplete;
@@ -42,7 +44,7 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
       what: "list",
       ...wanted,
       after,
-      ...(into === stuck && { status: "parked" }),
+      ...(into === stuck && { status: "parked", orFailing: true }),
     });
     problem.value = "answer" in found ? undefined : found.reason;
     if ("answer" in found) {
@@ -57,7 +59,7 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
   const update = useUpdates(async () => {
     const top = table.current?.querySelector(".durable-row");
     const first = rows[indexOf(top)];
-    const isAtStuck = first?.status === "parked";
+    const isAtStuck = first !== undefined && stuckIds.has(first.id);
     await load(stuck, isAtStuck ? idBefore(stuck.peek(), first) : undefined);
     if (isStuck) return;
     await load(others, isAtStuck ? undefined : idBefore(others.peek(), first));
@@ -92,7 +94,7 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
         onKeyDown={onKeyDown}
       >
         <div class="durable-columns" role="row" aria-rowindex={1}>
-          {["Key", "State", "Changed", "Next timer", "Actions"].map((name) => (
+          {["Key", "State", "Changed", "Next", "Actions"].map((name) => (
             <span key={name} role="columnheader">{name}</span>
           ))}
         </div>

@@ -19,10 +19,10 @@ export function DurableRow(props: {
   readonly onChange: () => void;
 }): JSX.Element {
   const { actor, index, style, onFocus, onChange } = props;
-  const { id, status, value, changedAtMs, reason } = actor;
+  const { id, status, value, changedAtMs } = actor;
   return (
     <div
-      class={`durable-row ${status === "parked" ? "stuck" : ""}`}
+      class={`durable-row ${isTroubled(actor) ? "stuck" : ""}`}
       role="row"
       aria-rowindex={index + 2}
       style={style}
@@ -39,11 +39,7 @@ export function DurableRow(props: {
       </span>
       <span role="cell" title={value}>{value || status}</span>
       <span role="cell">{agoText(nowSlow.value - changedAtMs)}</span>
-      <span role="cell" title={reason}>
-        {status === "parked"
-          ? <Reason text={reason} />
-          : <NextTimer {...actor} />}
-      </span>
+      <span role="cell" title={waitingText(actor)}><WaitsFor actor={actor} /></span>
       <span role="cell">
         <Changes actor={actor} onChange={onChange} />
       </span>
@@ -51,22 +47,29 @@ export function DurableRow(props: {
   );
 }
 
-export function Reason(
-  { text = "" }: { readonly text: string | undefined },
-): JSX.Element {
-  return (
-    <span class="durable-reason">
-      <ToneMark tone="troubled" />
-      <span class="unseen">Stuck:</span>
-      <span>{text}</span>
-    </span>
-  );
+export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
+return status === "parked" || reason !== undefined || waiting?.for === "node";
 }
 
-export function NextTimer({ dueAtMs, status }: DurableActor): JSX.Element {
-  if (dueAtMs === undefined) return <>{status === "done" && "done"}</>;
-  const leftMs = dueAtMs - nowSlow.value;
-  return <>{leftMs > 0 ? `in ${durationText(leftMs)}` : "working"}</>;
+export function WaitsFor({ actor }: { readonly actor: DurableActor }): JSX.Element {
+if (!isTroubled(actor)) return <span>{waitingText(actor)}</span>;
+return (
+<span class="durable-reason">
+<ToneMark tone="troubled" />
+<span class="unseen">Stuck:</span>
+<span>{waitingText(actor)}</span>
+</span>
+);
+}
+
+/** Nodes of earlier releases send no sentence. */
+function waitingText({ waiting, reason, dueAtMs, status }: DurableActor): string {
+if (waiting && reason !== undefined && !("error" in waiting)) return `${waiting.text}. ${reason}`;
+const text = waiting?.text ?? reason;
+if (text !== undefined) return text;
+if (dueAtMs === undefined) return status === "done" ? "Is done" : "Waits for an event";
+const leftMs = dueAtMs - nowSlow.value;
+return leftMs > 0 ? `Continues in ${durationText(leftMs)}` : "Works";
 }
 
 /** The key in an id such as `order/42`. */

@@ -8,6 +8,7 @@ import type { DurableType } from "../../watch/durable.ts";
 import { link, moment, node } from "../model.ts";
 import { ownSupervisor } from "../own_actors.ts";
 import { askForDurable } from "../requests.ts";
+import { stuckIn } from "./piles.ts";
 
 const latest = signal<
   { readonly node: string | undefined; readonly types: readonly DurableType[] }
@@ -34,12 +35,9 @@ export async function loadTypes(): Promise<void> {
   if ("answer" in found) latest.value = { node: asked, types: found.answer };
 }
 
-/** The number of actors, and of those that are parked. */
+/** The number of actors, and of those that are failing or parked. */
 export function totalsOf(
   { counts }: DurableType,
 ): { readonly all: number; readonly stuck: number } {
-  const sum = (some: DurableType["counts"]) =>
-    some.reduce((total, { count }) => total + count, 0);
-  const stuck = sum(counts.filter(({ status }) => status === "parked"));
-  return { all: sum(counts), stuck };
+return { all: counts.reduce((sum, { count }) => sum + count, 0), stuck: counts.reduce((sum, group) => sum + stuckIn(group), 0) };
 }

@@ -6,18 +6,24 @@
 import { type Signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import type { DurableType } from "../../watch/durable.ts";
+import type { DurableOldest, DurableType } from "../../watch/durable.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
-import { countOf, countText } from "../words/durations.ts";
+import { agoText, countOf, countText } from "../words/durations.ts";
 import { DurableList } from "./durable_list.tsx";
 import { isNarrow } from "./narrow.ts";
 import { TypeChart } from "./type_chart.tsx";
-import { durableTypes, totalsOf } from "./type_state.ts";
+import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
+import { pilesOf } from "./piles.ts";
+import { RetryAll } from "./retry_all.tsx";
+import { useUpdates } from "./updates.ts";
+import { node, selectDurable } from "../model.ts";
+import { askForDurable } from "../requests.ts";
+import { nowSlow } from "../shell/ticks.ts";
 
 /** The chosen state. */
 interface Choice {
   readonly isStuck?: boolean;
-  readonly value?: string;
+  readonly values?: readonly string[];
 }
 
 /** States that are listed at first, those with most actors. */
@@ -34,7 +40,14 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
     const timer = setTimeout(() => keyPrefix.value = typed.value, typingMs);
     return () => clearTimeout(timer);
   }, [typed.value]);
-  const type = durableTypes.value?.find((one) => one.name === name);
+  const oldest = useSignal<DurableOldest | undefined>(undefined);
+const retries = useSignal(0);
+useUpdates(async () => {
+const found = await askForDurable<DurableOldest | null>(node.peek(), { what: "oldest", type: name });
+// The list says why the store fails.
+oldest.value = "answer" in found ? found.answer ?? undefined : undefined;
+}, retries.value);
+const type = durableTypes.value?.find((one) => one.name === name);
   if (!type) {
     return (
       <div class="empty">
@@ -43,9 +56,11 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
     );
   }
   const { all, stuck } = totalsOf(type);
-  const query = {
-    type: name,
-    ...choice.value,
+  const { values } = choice.value;
+const chosen = pilesOf(type, oldest.value, (value) => [values?.includes(value) ?? true]).get(true);
+// Nodes of earlier releases know only `value`.
+const scope = { type: name, values, value: values?.length === 1 ? values[0] : undefined };
+const query = { ...scope, ...choice.value,
     ...(keyPrefix.value !== "" && { keyPrefix: keyPrefix.value }),
   };
   return (
@@ -58,10 +73,16 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
             {stuck > 0 && (
               <span class="tally look">{countText(stuck)} stuck</span>
             )}
-          </p>
-        </div>
-      </header>
-      {!isNarrow.value && <TypeChart type={type} />}
+          {chosen?.oldest && (
+<span>
+{oldest.value!.isComplete ? "oldest" : "oldest found"}{values && " in this state"}:{" "}
+<button type="button" class="link mono" onClick={() => selectDurable(chosen.oldest!.id)}>{chosen.oldest.id}</button>, changed {agoText(nowSlow.value - chosen.oldest.changedAtMs)}
+</span>
+)}
+</p></div>
+<RetryAll scope={scope} count={typed.value === "" ? chosen?.stuck ?? 0 : 0} onEnd={() => { retries.value++; void loadTypes(); }} />
+</header>
+      {!isNarrow.value && <TypeChart type={type} oldest={oldest.value} choose={(values, isStuck) => choice.value = { values, isStuck }} />}
       <label class="durable-search">
         <Icon name="search" />
         <input
@@ -74,7 +95,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
         />
       </label>
       <States type={type} choice={choice} />
-      <DurableList key={JSON.stringify(query)} query={query} />
+      <DurableList key={JSON.stringify([query, retries.value])} query={query} />
     </section>
   );
 }
@@ -87,13 +108,13 @@ function States(
 ): JSX.Element {
   const isOpen = useSignal(false);
   const { all, stuck } = totalsOf(type);
-  const values = statesOf(type);
-  const { isStuck = false, value } = choice.value;
+  const values = [...pilesOf(type, undefined, (value) => value === "" ? [] : [value])].sort((a, b) => b[1].count - a[1].count);
+  const { isStuck = false, values: chosen } = choice.value;
   return (
     <div class="durable-states" role="group" aria-label="State">
       <button
         type="button"
-        aria-pressed={!isStuck && value === undefined}
+        aria-pressed={!isStuck && chosen === undefined}
         onClick={() => choice.value = {}}
       >
         All <small>{countText(all)}</small>
@@ -109,15 +130,15 @@ function States(
         </button>
       )}
       {values.slice(0, isOpen.value ? undefined : statesMax).map((
-        [state, count],
+        [state, { count, stuck }],
       ) => (
         <button
           type="button"
           key={state}
-          aria-pressed={state === value}
-          onClick={() => choice.value = { value: state }}
+          aria-pressed={chosen?.includes(state) ?? false}
+          onClick={() => choice.value = { values: [state] }}
         >
-          {state} <small>{countText(count)}</small>
+          {state} <small>{countText(count)}{stuck > 0 && `, ${countText(stuck)} stuck`}</small>
         </button>
       ))}
       {values.length > statesMax && !isOpen.value && (
@@ -133,11 +154,3 @@ function States(
   );
 }
 
-/** The states with their numbers of actors, the largest first. */
-function statesOf({ counts }: DurableType): readonly [string, number][] {
-  const totals = new Map<string, number>();
-  for (const { value, count } of counts) {
-    if (value !== "") totals.set(value, (totals.get(value) ?? 0) + count);
-  }
-  return [...totals].sort((a, b) => b[1] - a[1]);
-}

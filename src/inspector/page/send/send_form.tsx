@@ -39,7 +39,8 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   const fields = useSignal(fieldsOf(parsePayload(text.value) ?? {}));
   const hasFields = fields.value.length > 0;
   const isJson = useSignal(false);
-  const isSending = useSignal(false);
+  const answer = useSignal<string | undefined>(undefined);
+const isSending = useSignal(false);
   const values = parsePayload(text.value);
   const event = useComputed((): SentEvent | undefined => {
     const payload = parsePayload(text.value);
@@ -78,11 +79,13 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
     const { id, name } = selectedRow.peek()!;
     const sent = event.value!;
     isSending.value = true;
-    const problem = await sendEvent(id, sent);
+    answer.value = undefined;
+const { reason: problem, reply } = await sendEvent(id, sent);
     isSending.value = false;
     if (problem !== undefined) return announce(problem, { isBad: true });
     announce(`Sent ${sent.type} to ${name}.`);
-    if (form.current) close();
+    if (reply !== undefined) answer.value = JSON.stringify(reply, null, 2);
+else if (form.current) close();
   };
   return (
     <form
@@ -165,7 +168,10 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
         <p class="send-problem" role="alert">This is not a JSON object.</p>
       )}
       <PreviewPart type={type.value} preview={preview} />
-      <div class="send-buttons">
+      {answer.value !== undefined && (
+<section class="send-answer" aria-label="Answer" role="status"><h3>Answer</h3><pre class="mono" tabIndex={0}>{answer.value}</pre></section>
+)}
+<div class="send-buttons">
         <button
           type="submit"
           class="main"
@@ -173,7 +179,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
         >
           Send
         </button>
-        <button type="button" class="quiet" onClick={close}>Cancel</button>
+        <button type="button" class="quiet" onClick={close}>{answer.value === undefined ? "Cancel" : "Close"}</button>
       </div>
     </form>
   );

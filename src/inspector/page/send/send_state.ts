@@ -94,20 +94,19 @@ export async function previewEvent(
   return "answer" in found ? found.answer : found;
 }
 
-/** Sends an event to the selected actor, which has this id. Returns the reason if that fails. */
+/** Sends an event to the selected actor, which has this id.  */
 export async function sendEvent(
   id: string,
   event: SentEvent,
-): Promise<string | undefined> {
+): Promise<{ readonly reason?: string; readonly reply?: Json }> {
   if (!stored.peek()) {
-    const outcome = await act({ action: "send", id, event });
-    return outcome.ok ? undefined : outcome.reason;
+    return await act({ action: "send", id, event });
   }
   const request = { what: "send", id, event } as const;
-  const found = await askForDurable<{ reason: string } | null>(
+  const found = await askForDurable<{ reason: string } | { reply: Json } | null>(
     node.peek(),
     request,
   );
   sentToStored.value++;
-  return ("answer" in found ? found.answer : found)?.reason;
+  return ("answer" in found ? found.answer : found) ?? {};
 }

@@ -4,18 +4,26 @@
  * @module
  */
 import { delayText } from "./durations.ts";
+import { childText } from "../../chart/trigger.ts";
 
 const own: readonly (readonly [string, (rest: string) => string])[] = [
   ["xstate.after.", afterText],
-  ["xstate.done.actor.", (actor) => `done of ${actor}`],
-  ["xstate.error.actor.", (actor) => `crash of ${actor}`],
-  ["xstate.snapshot.", (actor) => `snapshot of ${actor}`],
+  ["xstate.done.actor.", (actor) => `done of ${childText(actor)}`],
+  ["xstate.error.actor.", (actor) => `crash of ${childText(actor)}`],
+  ["xstate.snapshot.", (actor) => `snapshot of ${childText(actor)}`],
   ["xstate.done.state.", () => "done"],
-  ["xstate.init", () => "start"],
+  ["xstate.promise.resolve", () => "work done"],
+["xstate.promise.reject", () => "work failed"],
+["rookery.failed", () => "attempt failed"],
+["rookery.parked", () => "parked"],
+["rookery.retried", () => "retried by hand"],
+["rookery.recovered", () => "recovered"],
+["rookery.changed", () => "machine changed"],
+["xstate.init", () => "start"],
   ["xstate.stop", () => "stop"],
 ];
 
-/** Whether XState itself sends such events. */
+/** Whether XState or Rookery itself sends such events. */
 export function isOwnEvent(type: string): boolean {
   return own.some(([prefix]) => type.startsWith(prefix));
 }

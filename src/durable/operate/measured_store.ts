@@ -1,0 +1,47 @@
+/**
+ * Measures the calls of a store.
+ *
+ * @module
+ */
+import type { DurableCounters } from "../../metrics/durable_counters.ts";
+import type { DurableStore } from "../../ports/store.ts";
+
+type Method = (...given: unknown[]) => unknown;
+
+/** They don't use the store's connections. */
+const unmeasured: ReadonlySet<string> = new Set([
+  "sealText",
+  "unsealText",
+  "watchWriters",
+  "addLetterWithin",
+]);
+
+/** Returns a store with the same methods. Their names are the label `operation`. */
+export function measuredStore(
+  store: DurableStore,
+  counters: DurableCounters,
+): DurableStore {
+  const methods = store as unknown as Record<string, Method>;
+  const measured = (name: string): Method => {
+    if (unmeasured.has(name)) return (...given) => methods[name]!(...given);
+    const record = counters.storeCalls(name);
+    return (...given) => {
+      const startMs = counters.nowMs();
+      const result = methods[name]!(...given);
+      Promise.resolve(result).then(
+        () => record(startMs, false),
+        () => record(startMs, true),
+      );
+      return result;
+    };
+  };
+  const known = new Map<string, Method>();
+  return new Proxy({} as DurableStore, {
+    get(_, name: string): unknown {
+      const member = methods[name];
+      if (typeof member !== "function") return member;
+      if (!known.has(name)) known.set(name, measured(name));
+      return known.get(name);
+    },
+  });
+}

@@ -1,0 +1,202 @@
+/**
+ * Reads from a stored state what its actor waits for. It runs nothing, so it also works for actors that can't be loaded.
+ *
+ * @module
+ */
+import type { Waiting, WaitingReason } from "../../api/durable_waiting.ts";
+import { delayNameOf } from "../../otp/timer_steps.ts";
+import type { StoredActor } from "../../ports/store.ts";
+import { possibleIn } from "../../protocol/messaging/possible.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import type { References } from "../../wire/values/encode.ts";
+import { upgraded } from "../machine/first_format.ts";
+import type { HostedType } from "../machine/hosted_type.ts";
+import { onClock } from "../machine/now.ts";
+import { fitState, snapshotOf } from "../machine/stored_fit.ts";
+import {
+  childrenIn,
+  hasEnded,
+  type StoredMachine,
+} from "../machine/stored_machine.ts";
+import { NEVER_MS } from "../machine/timers.ts";
+import { nextAttemptMs, TRYING } from "../record/failures.ts";
+import {
+  type Bookkeeping,
+  decodeRecord,
+  type StoredRecord,
+} from "../record/record.ts";
+import { withText } from "./waiting_text.ts";
+
+/** Time after which a running node would have continued an actor that is due, in ms. */
+const OVERDUE_MS = 10_000;
+
+/** What only a program with the actor's machine knows. */
+export interface Hosting {
+  readonly type: HostedType;
+  readonly references: References;
+  /** Whether another process has the version of a state for which `fitState` threw this. */
+  fitsElsewhere?(error: unknown): boolean;
+}
+
+export function waitingOf(
+  id: string,
+  stored: StoredActor | undefined,
+  wallMs: number,
+  hosting?: Hosting,
+): Waiting {
+  return withText(reasonIn(id, stored, wallMs, hosting), wallMs);
+}
+
+/** The name of work or of a timer, without what XState adds to inline ones. */
+export function shownName(name: string): string {
+  const delay = delayNameOf(name);
+  if (delay !== undefined) {
+    return /^[\d.]+$/.test(delay) ? `after ${delay} ms` : delay;
+  }
+  return name.replace(/^xstate\.invoke\.\d+\.([^.]*\.)?/, "");
+}
+
+function reasonIn(
+  id: string,
+  stored: StoredActor | undefined,
+  wallMs: number,
+  hosting: Hosting | undefined,
+): WaitingReason {
+  const record: StoredRecord | undefined = stored && JSON.parse(stored.state);
+  if (!stored || !record?.machine) return { for: "nothing", exists: false };
+  const books = record.bookkeeping, { version, outbox: [unconfirmed] } = books;
+  const machine = record.machine.running
+    ? upgraded(id, record.machine)
+    : record.machine;
+  const sending = unconfirmed &&
+    { for: "recipient", to: unconfirmed.to } as const;
+  if (machine.snapshot.status !== "active") {
+    return sending ?? { for: "nothing", exists: true };
+  }
+  let events: readonly string[] = [];
+  try {
+    if (hosting) events = eventsOf(id, stored, wallMs, hosting);
+  } catch (error) {
+    if (!hosting!.fitsElsewhere?.(error)) {
+      return { for: "version", version, error: misfitText(error) };
+    }
+  }
+  const { dueAtMs } = stored;
+  if (dueAtMs && dueAtMs < wallMs - OVERDUE_MS) {
+    return { for: "node", atMs: dueAtMs };
+  }
+  return failureIn(machine, books) ?? limitIn(books) ??
+    workIn(machine, books, stored, wallMs) ?? sending ??
+    timerIn(machine, books, events) ?? { for: "event", events };
+}
+
+/** @throws If the state doesn't fit. */
+function eventsOf(
+  id: string,
+  { state }: StoredActor,
+  wallMs: number,
+  { type, references }: Hosting,
+): readonly string[] {
+  const { machine, bookkeeping } = decodeRecord(state, references);
+  const snapshot = snapshotOf(
+    id,
+    type,
+    fitState(id, type, machine!, bookkeeping.version),
+  );
+  return onClock({ wallMs: () => wallMs }, () => possibleIn(snapshot))
+    .flatMap(([type, isPossible]) => isPossible ? [type] : []);
+}
+
+function misfitText(error: unknown): string {
+  const [, ...listed] = error instanceof Error
+    ? error.message.split("\n- ")
+    : [];
+  return reasonOf(listed.length > 0 ? listed.join("; ") : error);
+}
+
+function failureIn(
+  machine: StoredMachine,
+  { failures }: Bookkeeping,
+): WaitingReason | undefined {
+  if (!failures?.count || failures.retryAtMs === TRYING) return undefined;
+  const own = Object.values(machine.failures ?? {}).findLast(({ retryAtMs }) =>
+    retryAtMs === failures.retryAtMs
+  );
+  // The first format doesn't say what has failed.
+  const name = shownName(
+    own?.name ?? workOf(machine)[0]?.name ?? machine.timers[0]?.event.type ??
+      "",
+  );
+  const failed = { name, attempt: failures.count, error: failures.reason };
+  if (failures.retryAtMs === null) return { for: "operator", ...failed };
+  return {
+    for: "retry",
+    ...failed,
+    atMs: nextAttemptMs(failures),
+    ...(own?.attempts !== undefined && { attempts: own.attempts }),
+  };
+}
+
+function limitIn({ tickets = {} }: Bookkeeping): WaitingReason | undefined {
+  const ticket = Object.values(tickets).find(({ lease }) =>
+    lease === undefined
+  );
+  return ticket &&
+    {
+      for: "limit",
+      name: ticket.name,
+      sinceMs: Math.floor(ticket.order / 1_000),
+    };
+}
+
+function workIn(
+  machine: StoredMachine,
+  { started = {}, recoveries }: Bookkeeping,
+  stored: StoredActor,
+  wallMs: number,
+): WaitingReason | undefined {
+  const failuresOf = (id: string): number => machine.failures?.[id]?.count ?? 0;
+  // The latest, because work that runs all the time is rarely what holds an actor up.
+  const [work] = workOf(machine).toSorted((a, b) =>
+    failuresOf(b.id) - failuresOf(a.id) ||
+    (started[b.id] ?? 0) - (started[a.id] ?? 0)
+  );
+  if (!work) return undefined;
+  const sinceMs = started[work.id], count = failuresOf(work.id);
+  if (stored.head?.holder === null || stored.dueAtMs !== 0) {
+    return { for: "node", atMs: recoveries?.resumeAtMs || (sinceMs ?? wallMs) };
+  }
+  return {
+    for: "work",
+    name: shownName(work.name),
+    node: stored.writer,
+    attempt: count + 1,
+    ...(sinceMs !== undefined && { sinceMs }),
+    ...(count > 0 && { error: machine.failures![work.id]!.reason }),
+  };
+}
+
+function workOf(
+  { snapshot }: StoredMachine,
+): readonly { readonly id: string; readonly name: string }[] {
+  return [...childrenIn(snapshot)].flatMap(([, child]) =>
+    child.effectId === undefined || hasEnded(child)
+      ? []
+      : [{ id: child.effectId, name: child.src }]
+  );
+}
+
+function timerIn(
+  { timers }: StoredMachine,
+  { schedules = [] }: Bookkeeping,
+  events: readonly string[],
+): WaitingReason | undefined {
+  const [next] = [
+    ...timers.map(({ event: { type }, dueAtMs }) => ({
+      name: delayNameOf(type) ?? type,
+      atMs: dueAtMs,
+    })),
+    ...schedules.map(({ name, nextAtMs }) => ({ name, atMs: nextAtMs })),
+  ].filter(({ atMs }) => atMs < NEVER_MS).sort((a, b) => a.atMs - b.atMs);
+  return next && { for: "timer", ...next, events };
+}

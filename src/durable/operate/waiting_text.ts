@@ -1,0 +1,93 @@
+/**
+ * Says in one sentence what a durable actor waits for.
+ *
+ * @module
+ */
+import type { Waiting, WaitingReason } from "../../api/durable_waiting.ts";
+
+/** Types of events that a sentence names. */
+const EVENTS_MAX = 5;
+
+const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;
+
+export function withText(reason: WaitingReason, wallMs: number): Waiting {
+  return { ...reason, text: textOf(reason, wallMs) };
+}
+
+function textOf(reason: WaitingReason, wallMs: number): string {
+  const when = (atMs: number): string =>
+    atMs > wallMs ? `in ${lengthText(atMs - wallMs)}` : "now";
+  const ago = (atMs: number): string => `${lengthText(wallMs - atMs)} ago`;
+  switch (reason.for) {
+    case "event":
+      return `Waits for ${eventsText(reason.events)}`;
+    case "timer": {
+      const { name, atMs, events } = reason;
+      const or = events.length > 0 ? `, or for ${eventsText(events)}` : "";
+      // A delay without a name is known by its length.
+      return `Waits for ${
+        /^[\d.]+$/.test(name) ? "a timer that" : `the timer "${name}", which`
+      } fires ${when(atMs)}${or}`;
+    }
+    case "work": {
+      const { name, node, sinceMs, attempt, error } = reason;
+      const place = sinceMs === undefined
+        ? `runs on ${node}`
+        : `started on ${node} ${ago(sinceMs)}`;
+      return `Waits for "${name}", which ${place}${
+        error === undefined
+          ? ""
+          : `, after attempt ${attempt - 1} failed: ${error}`
+      }`;
+    }
+    case "retry": {
+      const { name, atMs, attempt, attempts, error } = reason;
+      return `Retries "${name}" ${when(atMs)}, after attempt ${attempt}${
+        attempts ? ` of ${attempts}` : ""
+      } failed: ${error}`;
+    }
+    case "operator":
+      return `Parked until you retry it, after attempt ${reason.attempt} of "${reason.name}" failed: ${reason.error}`;
+    case "limit":
+      return `Waits for the limit of "${reason.name}", whose queue it joined ${
+        ago(reason.sinceMs)
+      }`;
+    case "version":
+      return `Waits for a machine that fits its stored version ${reason.version}: ${reason.error}`;
+    case "store":
+      return `Waits for the store, which fails: ${reason.error}`;
+    case "node":
+      if (reason.atMs === wallMs) return "Waits for a node to continue it";
+      return reason.atMs > wallMs
+        ? `Starts its work again ${
+          when(reason.atMs)
+        }, after its process died several times`
+        : `Waits for a node with a machine that fits, and was due ${
+          ago(reason.atMs)
+        }`;
+    case "recipient":
+      return `Waits for ${reason.to} to take its event`;
+    case "nothing":
+      return `Waits for nothing, since it ${
+        reason.exists ? "is done" : "doesn't exist"
+      }`;
+  }
+}
+
+function eventsText(events: readonly string[]): string {
+  const names = events.slice(0, EVENTS_MAX).map((type) => `"${type}"`);
+  if (events.length > EVENTS_MAX) {
+    names.push(`${events.length - EVENTS_MAX} more`);
+  }
+  const last = names.pop();
+  if (last === undefined) return "an event";
+  return `the event ${
+    names.length > 0 ? `${names.join(", ")} or ` : ""
+  }${last}`;
+}
+
+function lengthText(ms: number): string {
+  const [unit, unitMs] = units.find(([, unitMs]) => ms >= 1.5 * unitMs) ??
+    ["s", 1_000];
+  return `${Math.max(1, Math.round(ms / unitMs))} ${unit}`;
+}

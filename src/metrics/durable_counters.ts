@@ -1,0 +1,182 @@
+/**
+ * The metrics of durable actors. Labels have types and the names of work, never keys.
+ *
+ * @module
+ */
+import type { Clock } from "../ports/world.ts";
+import { gauge } from "./node_samples.ts";
+import {
+  Counter,
+  type Family,
+  Histogram,
+  type Sample,
+  seriesMax,
+} from "./registry.ts";
+
+/** How long the counts from the store are used again, and how long a request waits for new ones, in ms. */
+const FRESH_MS = 5_000, WAIT_MS = 2_000;
+
+/** What the store has of a type. */
+export interface TypeCensus {
+  readonly type: string;
+  readonly failing: number;
+  readonly parked: number;
+  /** Work that waits for a limit, by its name. */
+  readonly waiting: ReadonlyMap<string, number>;
+}
+
+/** A node with a store. */
+export interface DurableSource {
+  hosts(type: string): boolean;
+  isStoreUp(): boolean;
+  /** The number of runs on this node, for each hosted type. */
+  running(): ReadonlyMap<string, number>;
+  census(): Promise<readonly TypeCensus[]>;
+}
+
+export class DurableCounters {
+  source: DurableSource | undefined;
+  readonly lateness: Histogram = new Histogram({
+    name: "rookery_timer_lateness_seconds",
+    help: "Time by which timers of durable actors fired too late.",
+    labels: ["type"],
+  });
+  readonly repeats: Counter = new Counter({
+    name: "rookery_work_repeats_total",
+    help:
+      "Times that a durable actor had to repeat work or a timer, after a failure or a recovery.",
+    labels: ["type", "cause"],
+  });
+  readonly #asks = new Histogram({
+    name: "rookery_ask_seconds",
+    help: "Duration of requests to durable actors, as their callers see it.",
+    labels: ["type", "outcome"],
+  });
+  readonly #store = new Histogram({
+    name: "rookery_store_seconds",
+    help: "Duration of calls of the store.",
+    labels: ["operation"],
+  });
+  readonly #storeErrors = new Counter({
+    name: "rookery_store_errors_total",
+    help: "Calls of the store that failed.",
+    labels: ["operation"],
+  });
+  readonly #clock: Clock;
+  /** The series of successful requests, by type. */
+  readonly #answered = new Map<string, (seconds: number) => void>();
+  #census: readonly TypeCensus[] = [];
+  #countedAtMs = -Infinity;
+  #counting: Promise<void> | undefined;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  get histograms(): readonly Histogram[] {
+    return [this.#asks, this.#store, this.lateness];
+  }
+
+  nowMs(): number {
+    return this.#clock.nowMs();
+  }
+
+  /** A request has ended, with the code of its `failure` or without one. */
+  asked(type: string, startMs: number, failure: string | undefined): void {
+    const seconds = (this.nowMs() - startMs) / 1_000;
+    const known = failure === undefined && this.#answered.get(type);
+    if (known) return known(seconds);
+    const observe = this.#asks.series([type, failure ?? "ok"]);
+    if (failure === undefined && this.#answered.size < seriesMax) {
+      this.#answered.set(type, observe);
+    }
+    observe(seconds);
+  }
+
+  /** Returns a function that records a call which has just ended. */
+  storeCalls(operation: string): (startMs: number, hasFailed: boolean) => void {
+    let observe: ((seconds: number) => void) | undefined;
+    const errors = this.#storeErrors.cell([operation]);
+    return (startMs, hasFailed) => {
+      (observe ??= this.#store.series([operation]))(
+        (this.nowMs() - startMs) / 1_000,
+      );
+      if (hasFailed) errors.value++;
+    };
+  }
+
+  /** Removes the key from the path of a durable actor. */
+  withoutKey(path: string): string {
+    const [branch, type = ""] = path.split("/", 2);
+    return branch === "actors" && this.source?.hosts(type)
+      ? `actors/${type}`
+      : path;
+  }
+
+  /** Reads the counts from the store. If that is slow or fails, the earlier ones stay, so that their alerts do. */
+  async refresh(): Promise<void> {
+    if (
+      !this.source?.isStoreUp() || this.nowMs() - this.#countedAtMs < FRESH_MS
+    ) return;
+    this.#counting ??= this.source.census().then(
+      (census) => void (this.#census = census),
+      () => this.#storeErrors.add(["census"]),
+    ).finally(() => {
+      this.#countedAtMs = this.nowMs();
+      this.#counting = undefined;
+    });
+    const late = Promise.withResolvers<void>();
+    const timer = this.#clock.setTimeout(late.resolve, WAIT_MS);
+    await Promise.race([this.#counting, late.promise]);
+    this.#clock.clearTimeout(timer);
+  }
+
+  families(): readonly Family[] {
+    const { source } = this;
+    const counted = (field: "failing" | "parked"): readonly Sample[] =>
+      this.#census.map((each) => ({ labels: [each.type], value: each[field] }));
+    return [
+      ...this.histograms,
+      this.#storeErrors,
+      this.repeats,
+      gauge(
+        "rookery_store_up",
+        "Whether the store works for this node.",
+        [],
+        source ? [{ labels: [], value: Number(source.isStoreUp()) }] : [],
+      ),
+      gauge(
+        "rookery_work_running",
+        "Work of durable actors that runs on this node.",
+        ["type"],
+        Array.from(
+          source?.running() ?? [],
+          ([type, value]) => ({ labels: [type], value }),
+        ),
+      ),
+      gauge(
+        "rookery_work_waiting",
+        "Work in the store that waits for a limit.",
+        ["type", "work"],
+        this.#census.flatMap(({ type, waiting }) =>
+          Array.from(
+            waiting,
+            ([work, value]) => ({ labels: [type, work], value }),
+          )
+        ),
+      ),
+      gauge(
+        "rookery_durable_failing",
+        "Actors in the store whose work or timer has failed and is tried again.",
+        ["type"],
+        counted("failing"),
+      ),
+      gauge(
+        "rookery_durable_parked",
+        "Actors in the store that wait for an operator.",
+        ["type"],
+        counted("parked"),
+      ),
+    ];
+  }
+}

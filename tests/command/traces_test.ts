@@ -1,0 +1,197 @@
+import assert from "node:assert/strict";
+import { context, SpanStatusCode, trace } from "@opentelemetry/api";
+import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
+import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
+import { startNode } from "rookery";
+import { MemoryStore } from "rookery/durable";
+import { createMachine, fromPromise, sendTo, setup } from "xstate";
+import { Replicas } from "../durable/replicas.ts";
+import {
+  clusterSettings,
+  root,
+  startInspectedNode,
+} from "../support/browser/nodes.ts";
+import { hostOrders } from "../support/stuck_orders.ts";
+
+const spans: ReadableSpan[] = [];
+context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
+trace.setGlobalTracerProvider(
+  new TracerProvider({
+    spanProcessors: [{
+      onStart: (span) => void spans.push(span),
+      onEnd: () => {},
+      forceFlush: () => Promise.resolve(),
+      shutdown: () => Promise.resolve(),
+    }],
+  }),
+);
+const tracer = trace.getTracer("test");
+
+function spanWith(id: string | undefined): ReadableSpan | undefined {
+  return spans.find((span) => span.spanContext().spanId === id);
+}
+
+/** The names from the root of its trace on. `~` stands for a link. */
+function pathOf(span: ReadableSpan): string {
+  const parent = spanWith(span.parentSpanContext?.spanId),
+    cause = spanWith(span.links[0]?.context.spanId);
+  return parent
+    ? `${pathOf(parent)} > ${span.name}`
+    : cause
+    ? `${pathOf(cause)} ~ ${span.name}`
+    : span.name;
+}
+
+Deno.test("one trace follows an HTTP request to another node, its append, its work and other actors", async () => {
+  spans.length = 0;
+  const settings = clusterSettings();
+  await using web = await startInspectedNode(settings);
+  await using host = await startNode({
+    ...settings,
+    name: "host@127.0.0.1",
+    topologies: {},
+    durable: { store: new MemoryStore() },
+  });
+  await host.connect(web.node.name);
+  web.node.spawn(
+    "bank",
+    createMachine({
+      on: { book: { actions: () => tracer.startSpan("booking").end() } },
+    }),
+  );
+  host.host(
+    "mail",
+    createMachine({
+      initial: "idle",
+      states: {
+        idle: { on: { post: "sent" } },
+        sent: {
+          type: "final",
+          entry: () => tracer.startSpan("action").end(),
+        },
+      },
+    }),
+  );
+  const charge = fromPromise(async () => {
+    await new Promise((resolve) => setTimeout(resolve));
+    await host.actor("bank").ask({ type: "book", card: "secret" });
+  });
+  host.host(
+    "order",
+    setup({ actors: { charge } }).createMachine({
+      context: ({ input }) => ({ key: String(input) }),
+      initial: "open",
+      states: {
+        open: { on: { pay: "paying" } },
+        paying: { invoke: { src: "charge", onDone: "paid" } },
+        paid: {
+          entry: sendTo(({ context }) => host.actor("mail", context.key).ref, {
+            type: "post",
+            text: "secret",
+          }),
+        },
+      },
+    }),
+    { input: (key) => key },
+  );
+  const traceIds = ["a", "b", "c"].map((digit) => digit.repeat(32));
+  await Promise.all(traceIds.map(async (id, at) => {
+    const response = await fetch(
+      `${web.address}v1/actors/order/ask?key=${at}`,
+      {
+        method: "POST",
+        headers: {
+          authorization: `Basic ${btoa(`${root.username}:${root.password}`)}`,
+          "content-type": "application/json",
+          // The last one isn't sampled.
+          traceparent: `00-${id}-${"1".repeat(16)}-0${Number(at < 2)}`,
+          tracestate: "vendor=1",
+        },
+        body: JSON.stringify({ type: "pay", card: "secret" }),
+      },
+    );
+    assert.equal(response.status, 200, await response.text());
+    await host.actor("mail", `${at}`).result({ timeoutMs: 30_000 });
+  }));
+  const step = "ask order > process order",
+    work = `${step} > work charge`,
+    mail = `${work} > process order > process mail`;
+  const expected = [
+    "ask order",
+    step,
+    `${step} > append order`,
+    work,
+    `${work} > ask`,
+    `${work} > ask > process`,
+    `${work} > ask > process > booking`,
+    `${work} > process order`,
+    `${work} > process order > append order`,
+    mail,
+    `${mail} > action`,
+    `${mail} > append mail`,
+  ];
+  const own = spans.filter(({ name }) => name !== "connect");
+  assert.deepEqual(
+    traceIds.map((id) =>
+      own.filter((span) => span.spanContext().traceId === id).map(pathOf).sort()
+    ),
+    [expected, expected, []],
+  );
+  assert.equal(own.length, 2 * expected.length);
+  assert(
+    own.every((span) =>
+      span.ended && span.spanContext().traceState?.get("vendor") === "1"
+    ),
+  );
+  assert.doesNotMatch(
+    JSON.stringify(own.map(({ attributes, events }) => [attributes, events])),
+    /secret/,
+  );
+});
+
+Deno.test("on another node, timers and recoveries link to their cause, and attempts stay in its trace", async () => {
+  spans.length = 0;
+  await using replicas = new Replicas();
+  const { sim } = replicas,
+    first = await replicas.start(),
+    second = await replicas.start();
+  const egg = createMachine({
+    initial: "raw",
+    states: { raw: { after: { 20_000: "hard" } }, hard: {} },
+  });
+  hostOrders(first);
+  first.host("egg", egg);
+  await sim.settle(
+    tracer.startActiveSpan(
+      "boil",
+      () => first.actor("egg", "1").create(undefined),
+    ),
+  );
+  await sim.settle(
+    tracer.startActiveSpan(
+      "pay",
+      () => first.actor("order", "1").enqueue({ type: "pay" }),
+    ),
+  );
+  tracer.startActiveSpan(
+    "print",
+    () => first.actor("order", "2").send({ type: "print" }),
+  );
+  await sim.advanceAsync(5_000);
+  replicas.kill(first);
+  hostOrders(second);
+  second.host("egg", egg);
+  await sim.advanceAsync(3_600_000);
+  replicas.kill(second);
+  const later = spans.filter(({ name, attributes }) =>
+    attributes["rookery.node"] === second.name && /^(timer|work)/.test(name)
+  );
+  assert.deepEqual(later.map(pathOf).sort(), [
+    "boil > ask egg > process egg ~ timer egg",
+    "pay > process order > work charge",
+    "print > process order ~ recover order > work print",
+  ]);
+  assert.deepEqual(later.find(({ name }) => name === "work charge")!.status, {
+    code: SpanStatusCode.ERROR,
+  });
+});
