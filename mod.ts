@@ -37,7 +37,13 @@ import type { World } from "./src/ports/world.ts";
 import type { NodeSettings } from "./src/protocol/settings/node.ts";
 import { completeWorld, type PartialWorld } from "./src/compat/world.ts";
 
-export type { ActorView, Node, NodeView, PeerView } from "./src/api/node.ts";
+export type {
+  ActorView,
+  Health,
+  Node,
+  NodeView,
+  PeerView,
+} from "./src/api/node.ts";
 export type {
   Actor,
   AnyActors,

@@ -68,6 +68,7 @@ import {
 } from "./protocol/settings/node.ts";
 import { addressWaitMs, startMsMax, Startup } from "./protocol/startup.ts";
 import { uuidOf } from "./protocol/uuid.ts";
+import { offerDurable } from "./inspector/node/embedded.ts";
 
 export type { Node, NodeView, PeerView };
 
@@ -109,6 +110,7 @@ export async function runNode(
   signal?.addEventListener("abort", stop);
   try {
     await node.start();
+    if (node.meter.loading) await node.meter.loading;
     await node.overlays.addAll(settings.overlays ?? {}, {
       waits: resolved.wait_for_network && !services.compat,
     });
@@ -218,6 +220,7 @@ export class RunningNode implements Node {
         flipDebug: (topology) => this.topologies.flipDebug(topology),
       })
       : undefined;
+    offerDurable(this.#tree.root, () => this.#durable?.inspected);
     this.#http = nodeHttp({
       node: this,
       settings: settings.http,
@@ -283,6 +286,12 @@ export class RunningNode implements Node {
 
   nodes(): readonly NodeView[] {
     return this.#processes.distribution?.nodes() ?? [];
+  }
+
+  health(): ReturnType<Node["health"]> {
+    const blockers = new Set(this.#http.readiness.blockers);
+    if (this.root.getSnapshot().status !== "active") blockers.add("node");
+    return { isReady: blockers.size === 0, blockers: [...blockers] };
   }
 
   tree(): ReturnType<Node["tree"]> {
@@ -403,11 +412,14 @@ export class RunningNode implements Node {
       if (known === undefined || this.#name !== "") return;
       this.#name = known.node;
       this.#processes.start(known.node);
+      this.meter.counters.asks =
+        this.#processes.actors.access.handles.messaging.asks;
       this.#durable = new NodeDurable({
         ...this.#parts,
         running: this.#processes.actors,
         root: this.#tree.root,
         dropped: this.#processes.dropped,
+        counters: this.meter.counters.durable,
         connect: (node) => this.#processes.connect(node),
         publish: (notification) => this.#publish(notification),
       });

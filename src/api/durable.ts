@@ -28,6 +28,7 @@ import type { ErlangShapes } from "./erlang_shapes.ts";
 import type { RunStatement } from "../ports/store.ts";
 import type { FieldValue } from "./durable_lists.ts";
 import type { WorkPolicies } from "./durable_work.ts";
+import type { Waiting } from "./durable_waiting.ts";
 
 /** How to ask a durable actor. The default of `timeoutMs` is 10,000. */
 export interface DurableAskOptions extends AskOptions {
@@ -125,7 +126,9 @@ export interface DurableActor<
   schedules(options?: AskOptions): Promise<readonly Schedule<Event>[]>;
   /** Cancels a schedule. Resolves to whether it existed. */
   unschedule(name: string, options?: AskOptions): Promise<boolean>;
-  /** Lets an actor continue that failed too often and was parked. Resolves to its snapshot. */
+  /** Finds out what the actor waits for, without creating or running it. */
+  waiting(options?: AskOptions): Promise<Waiting>;
+  /** Repeats what has failed at once, also if the actor is parked, and counts its attempts anew. Resolves to its snapshot. */
   retry(options?: AskOptions): Promise<State>;
   /**
    * Deletes the actor with its history and replies, also while it runs. Its work stops, and its timers never fire. A later

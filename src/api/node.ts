@@ -190,6 +190,8 @@ export interface Node<Actors extends object = AnyActors>
   reconfigureHttp(settings?: HttpSettings): Promise<void>;
   /** The root of all actors of the node, for `inspectSystem` (`rookery/inspector`). */
   readonly root: AnyRef;
+  /** What `/readyz` knows, for a probe on your own server. */
+  health(): Health;
   /** All running actors, parents before their children. */
   tree(): Iterable<ActorView>;
   /** Restarts an actor without charging its supervisor's restart budget. */
@@ -272,4 +274,11 @@ export interface ActorView {
     /** The error, with the chain of causes. */
     readonly reason: string;
   };
+}
+
+/** Whether a node can do its work. */
+export interface Health {
+  readonly isReady: boolean;
+  /** What isn't ready: `node` once it stops, `durable/store`, and the paths of actors that lack a socket or an address. */
+  readonly blockers: readonly string[];
 }

@@ -132,8 +132,10 @@ function stateOf(event: NodeEvent): State | undefined {
       return [event.actor, `crashed: ${event.reason}`];
     case "actor_suspended":
       return [
-        `restarts of ${event.actor}`,
-        `paused for ${event.restartInMs / 1_000} s: it ${event.reason}`,
+        `next attempt of ${event.actor}`,
+        `in ${
+          event.restartInMs / 1_000
+        } s, after this failure: ${event.reason}`,
       ];
     case "message_dropped":
       // Normal in Erlang: processes often send to one that has just exited.

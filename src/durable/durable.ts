@@ -33,10 +33,15 @@ import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
 import { type HostedType, hostedType } from "./machine/hosted_type.ts";
-import { decodeEvent, partsOf } from "./record/message.ts";
+import { decodeEvent, partsOf, typeIn } from "./record/message.ts";
 import { Replica } from "./replica.ts";
 import { NodeStore } from "./store/node_store.ts";
 import { durableChild } from "./tree.ts";
+import type { Waiting } from "../api/durable_waiting.ts";
+import type { DurableCounters } from "../metrics/durable_counters.ts";
+import { outsideTraces } from "../protocol/tracing.ts";
+import { takeCensus } from "./operate/census.ts";
+import { measuredStore } from "./operate/measured_store.ts";
 
 /** Longest id, which databases can index. */
 const ID_CHARS_MAX = 512;
@@ -47,6 +52,7 @@ const CLOSE_MS = 1_000;
 export interface DurableParts {
   readonly running: RunningActors;
   readonly root: AnyRef;
+  readonly counters: DurableCounters;
   readonly world: Pick<World, "clock" | "random">;
   readonly settings: Pick<
     ResolvedSettings,
@@ -63,6 +69,7 @@ export interface Inspected {
   readonly types: ReadonlyMap<string, HostedType>;
   readonly references: References;
   actor(type: string, key: string): DurableHandle;
+  waiting(id: string): Promise<Waiting>;
 }
 
 export class NodeDurable {
@@ -93,6 +100,7 @@ export class NodeDurable {
     this.#handles = {
       router,
       mailer: new Mailer(clock, router),
+      counters: parts.counters,
       enqueue: (...given) => this.#enqueue(...given),
       references: handles.references,
       nowMs: () => clock.nowMs(),
@@ -123,13 +131,21 @@ export class NodeDurable {
     );
     if (this.#closed) return;
     const replica = this.#replica = this.#newReplica(store, durable);
-    const { health } = replica.access;
+    const { host, access } = replica, { health } = access;
+    this.#parts.counters.source = {
+      hosts: (type) => host.types.has(type),
+      isStoreUp: () => health.isKnown && !health.isFailing,
+      running: () => host.running(),
+      census: () => takeCensus(access.store, host.types),
+    };
     const known = new Promise<void>((resolve) => health.listen(resolve));
     if (!wait_for_network) {
       await Promise.race([store.open(), this.#stopping.promise]);
     }
     if (this.#closed) return;
-    root.send({ type: "child.start", spec: durableChild(replica) });
+    outsideTraces(() =>
+      root.send({ type: "child.start", spec: durableChild(replica) })
+    );
     await Promise.race([known, this.#stopping.promise]);
   }
 
@@ -141,6 +157,7 @@ export class NodeDurable {
       types: this.#replica.host.types,
       references: this.#handles.references,
       actor: (type, key) => this.actor(type, key),
+      waiting: (id) => this.#replica!.host.waiting(id),
     };
   }
 
@@ -181,7 +198,10 @@ export class NodeDurable {
         this.#parts.dropped,
       );
     this.#links.host(name, type.version, erlang);
-    this.#replica.add(name, type);
+    outsideTraces(() => this.#replica!.add(name, type));
+    for (const cause of ["failure", "recovery"]) {
+      this.#parts.counters.repeats.add([name, cause], 0);
+    }
   }
 
   async list(type: string, options: ListOptions = {}): Promise<ActorPage> {
@@ -211,7 +231,7 @@ export class NodeDurable {
     );
     await enqueue(replica.access.store, to, event, options);
     // The hint that inboxes have new events.
-    await replica.receive({ to, from: "", messages: [] });
+    await outsideTraces(() => replica.receive({ to, from: "", messages: [] }));
   }
 
   #withStore(purpose: string): Replica {
@@ -270,11 +290,11 @@ export class NodeDurable {
     store: NodeStore,
     settings: NonNullable<ResolvedSettings["durable"]>,
   ): Replica {
-    const { world: { clock, random }, publish } = this.#parts;
+    const { world: { clock, random }, publish, counters } = this.#parts;
     const { router, mailer, references } = this.#handles;
     return new Replica({
       process: this.#process,
-      store: store.store,
+      store: measuredStore(store.store, counters),
       open: () => store.open(),
       leaseMs: settings.lease_ms,
       links: this.#links,
@@ -294,17 +314,14 @@ export class NodeDurable {
         },
         refused: (to, event, outcome) =>
           reportDrop(to, typeIn(event), outcome, this.#handles),
-        report: (...given) => publish(eventOf(...given)),
+        counters,
+        report: (id, problem) => {
+          if (problem.type === "retry") {
+            counters.repeats.add([partsOf(id)[0], "failure"]);
+          }
+          publish(eventOf(id, problem));
+        },
       },
     });
-  }
-}
-
-/** The type of an event, from its text. */
-function typeIn(event: string): string {
-  try {
-    return String(JSON.parse(event).type);
-  } catch {
-    return "an unreadable event";
   }
 }

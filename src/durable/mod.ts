@@ -44,4 +44,5 @@ export type * from "../ports/coordination.ts";
 export type { StoreNotification } from "../api/durable_events.ts";
 export type * from "../ports/queues.ts";
 export type * from "../api/durable_work.ts";
+export type * from "../api/durable_waiting.ts";
 export type * from "../api/durable_lists.ts";

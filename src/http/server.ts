@@ -191,7 +191,13 @@ export function nodeHttp(
   const readiness = new Readiness(events, parts.ambient, announces);
   const make = (settings: ResolvedHttp) =>
     new RunningHttp({ ...parts, settings, readiness });
-  return new NodeHttp({ settings, make, root: parts.root, reported });
+  return new NodeHttp({
+    settings,
+    make,
+    root: parts.root,
+    reported,
+    readiness,
+  });
 }
 
 function certificateOf({ tls }: ResolvedHttp): HttpCertificate | undefined {
@@ -200,6 +206,7 @@ function certificateOf({ tls }: ResolvedHttp): HttpCertificate | undefined {
 }
 
 interface NodeHttpParts {
+  readonly readiness: Readiness;
   /** Undefined if the node starts without a server. */
   readonly settings: ResolvedHttp | undefined;
   /** Creates a server that doesn't listen yet. */
@@ -221,6 +228,10 @@ export class NodeHttp {
   constructor(parts: NodeHttpParts) {
     this.#parts = parts;
     this.#running = parts.settings && parts.make(parts.settings);
+  }
+
+  get readiness(): Readiness {
+    return this.#parts.readiness;
   }
 
   get handle(): RunningHttp | undefined {

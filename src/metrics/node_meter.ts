@@ -21,6 +21,8 @@ import {
   statisticsWindows,
 } from "./statistics.ts";
 import { withEarlierMetrics } from "../compat/metrics.ts";
+import { DurableCounters } from "./durable_counters.ts";
+import { tracing } from "../protocol/tracing.ts";
 
 /** A completed HTTP request. */
 interface AnsweredRequest {
@@ -40,20 +42,22 @@ const overlayPattern = /^overlays\/([^/]+)\//;
 export class NodeMeter {
   /** The node's world, with a clock and ports that are measured. */
   readonly world: World;
-  readonly counters: NodeCounters = new NodeCounters();
+  readonly counters: NodeCounters;
   readonly #clock: Clock;
   readonly #compat: boolean;
   readonly #overlays = new Map<string, OverlayStatistics>();
   #sampled: () => readonly Family[] = () => [];
   #stopExport = () => {};
   #hasEnded = false;
-  #loading: Promise<void> | undefined;
+  /** Set if the program uses OpenTelemetry. */
+  loading: Promise<void> | undefined;
   /** Undefined if OpenTelemetry was off when the node started. */
   #telemetry: typeof import("./open_telemetry.ts") | undefined;
 
   constructor(world: World, compat = false) {
     this.#compat = compat;
     this.#clock = world.clock;
+    this.counters = new NodeCounters(new DurableCounters(world.clock));
     const clock = measuredClock(world.clock, this.counters);
     this.world = { ...world, clock, tally: this.#tally() };
   }
@@ -71,12 +75,17 @@ export class NodeMeter {
       () => this.#clock.nowMs(),
       (step) => this.#stepped(step),
     );
-    this.#loading = this.#loadTelemetry();
+    if (exporters in globalThis) this.loading = this.#loadTelemetry();
     const stop = () => {
       this.#hasEnded = true;
       this.#stopExport();
     };
     closed.then(stop, stop);
+  }
+
+  /** Updates the metrics that come from the store. */
+  refresh(): Promise<void> {
+    return this.counters.durable.refresh();
   }
 
   /** All metrics in Prometheus's text format, whose content type is `expositionType`. */
@@ -136,17 +145,20 @@ export class NodeMeter {
   }
 
   async #startExport(): Promise<void> {
-    await this.#loading;
+    await this.loading;
     if (!this.#telemetry || this.#hasEnded) return;
-    const { histograms } = this.counters;
+    const { histograms, durable } = this.counters;
     const families = () => this.families();
-    this.#stopExport = this.#telemetry.exportMetrics(histograms, families);
+    this.#stopExport = this.#telemetry.exportMetrics(
+      [...histograms, ...durable.histograms],
+      families,
+      () => this.refresh(),
+    );
   }
 
   async #loadTelemetry(): Promise<void> {
-    if (exporters in globalThis) {
-      this.#telemetry = await import("./open_telemetry.ts");
-    }
+    this.#telemetry = await import("./open_telemetry.ts");
+    tracing.tracer = this.#telemetry.tracer;
   }
 
   #stepped(step: TimerStep): void {

@@ -64,6 +64,8 @@ export interface WorkQueues {
   writeLedger(name: string, version: number, text: string): Promise<boolean>;
   /** Includes the ledger that has the name of the queue. */
   readQueue(queue: string, wallMs: number): Promise<QueueState>;
+  /** The number of tickets that wait. */
+  countWaiting(queue: string): Promise<number>;
   /** The queues in which tickets wait. */
   findQueues(): Promise<readonly string[]>;
   /** In the order of the keys, which are ASCII. */

@@ -58,6 +58,8 @@ export interface Step {
   readonly event: string;
   /** State value after it. */
   readonly value: string;
+  /** In an append: it is no event, but a failed attempt or the like, and leaves `changedAtMs` as it is. */
+  readonly isNote?: true;
 }
 
 /** An actor that needs attention. */

@@ -69,6 +69,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   "durable": {
     ours: [
       "processes",
+      "metrics",
       "actors",
       "api",
       "otp",
@@ -158,7 +159,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     packages: [],
   },
   "demo": {
-    ours: ["node.ts", "api", "protocol", "wire"],
+    ours: ["node.ts", "durable", "api", "protocol", "wire"],
     packages: ["xstate"],
   },
   // The cluster of the documentation's front page.

@@ -48,7 +48,9 @@ export async function check(
   });
 }
 
-async function typesOf(file: string): Promise<ReturnType<typeof typesIn>> {
+export async function typesOf(
+  file: string,
+): Promise<ReturnType<typeof typesIn>> {
   try {
     return typesIn(await import(pathToFileURL(resolve(file)).href));
   } catch (error) {

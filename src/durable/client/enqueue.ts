@@ -6,6 +6,7 @@
 import type { EnqueueOptions } from "../../api/durable.ts";
 import type { DurableStore, RunStatement } from "../../ports/store.ts";
 import { STRICT } from "../record/message.ts";
+import { withTrace } from "../operate/traced_letter.ts";
 
 /** Characters of an event. A node reads many at once. */
 const LENGTH_MAX = 1_000_000;
@@ -32,7 +33,7 @@ export async function enqueue(
       `Cannot enqueue an event with ${event.length} characters: the limit is ${LENGTH_MAX}`,
     );
   }
-  const text = STRICT + event;
+  const text = withTrace(STRICT + event);
   const letter = { to, body: await store.sealText?.(text) ?? text };
   if (transaction === undefined) {
     if (store.addLetter) return await store.addLetter(letter);

@@ -55,6 +55,9 @@ import {
   type SentEvent,
   valueOf,
 } from "../record/message.ts";
+import type { Waiting } from "../../api/durable_waiting.ts";
+import type { DurableCounters } from "../../metrics/durable_counters.ts";
+import { tracing } from "../../protocol/tracing.ts";
 
 /** Default time limit, in ms. It covers the time in which a vanished node is noticed. */
 const ASK_MS = 10_000;
@@ -72,6 +75,7 @@ const BUSY_MS = 1_000;
 export interface DurableHandles {
   readonly mailer: Mailer;
   readonly router: Router;
+  readonly counters?: DurableCounters;
   readonly enqueue: (
     to: string,
     event: string,
@@ -113,6 +117,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
   send(event: EventObject): boolean {
     const { mailer, references, sender, next } = this.#handles;
     let isFree = true;
+    const trace = tracing.tracer?.current();
     mailer.send({
       from: sender,
       to: this.name,
@@ -120,6 +125,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         n: next(),
         event: sentEvent(event, references),
         isRequest: false,
+        ...(trace && { trace }),
       },
       timeoutMs: ASK_MS,
       done: (outcome) => {
@@ -222,6 +228,14 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
 
   async snapshot(options?: AskOptions): Promise<any> {
     return (await this.#latest(options)).snapshot;
+  }
+
+  async waiting(options?: AskOptions): Promise<Waiting> {
+    const message = { n: this.#handles.next(), control: "waiting" } as const;
+    return this.#replyOf(
+      await this.#call(message, "waiting", options),
+      "waiting",
+    );
   }
 
   async retry(options?: AskOptions): Promise<any> {
@@ -379,19 +393,39 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     }
     signal?.throwIfAborted();
     const { mailer, sender } = this.#handles;
+    const { type, key } = this.target;
+    const isAsk = "event" in message || message.control === "create";
+    const counters = isAsk ? this.#handles.counters : undefined;
+    const tracer = isAsk ? tracing.tracer : undefined;
+    const startMs = counters?.nowMs() ?? 0;
+    const span = tracer?.start(`ask ${type}`, {
+      kind: "CLIENT",
+      parent: tracer.current(),
+      attributes: { type, key, event: subject },
+    });
     let cancel = () => {};
     const abort = () => {
+      counters?.asked(type, startMs, "aborted");
+      span?.end("aborted");
       cancel();
       reject(signal!.reason);
     };
     signal?.addEventListener("abort", abort, { once: true });
     cancel = mailer.send({
-      from: sender,
+      // The question why an actor is stuck must not wait behind the messages that are.
+      from: !isAsk && message.control === "waiting" ? "" : sender,
       to: this.name,
-      message,
+      message: span?.trace ? { ...message, trace: span.trace } : message,
       timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),
       done: (outcome, cause) => {
         signal?.removeEventListener("abort", abort);
+        const failure = typeof outcome === "string"
+          ? outcome
+          : outcome.type === "failure"
+          ? outcome.code
+          : undefined;
+        counters?.asked(type, startMs, failure);
+        span?.end(failure);
         try {
           if (typeof outcome === "string" || outcome.type === "failure") {
             throw this.#errorOf(

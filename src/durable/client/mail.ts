@@ -11,6 +11,7 @@ import { ATTEMPT_MS, type Router } from "./router.ts";
 import { Turns } from "./turns.ts";
 import { isTooLarge } from "../../protocol/distribution/too_large.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
+import { outsideTraces } from "../../protocol/tracing.ts";
 
 /** Messages of one sender that wait for one actor. */
 const WAITING_MAX = 1_024;
@@ -143,7 +144,7 @@ export class Mailer {
         attempt: undefined,
       };
       this.#lanes.set(key, lane);
-      void this.#run(key, lane);
+      void outsideTraces(() => this.#run(key, lane));
     }
     this.#sweepLater();
     return cancel;

@@ -9,7 +9,12 @@
  */
 import type { Address } from "../client/links.ts";
 import type { Run } from "../machine/run.ts";
-import { type Batch, type Outcome, TryAgain } from "../record/message.ts";
+import {
+  type Batch,
+  type Outcome,
+  partsOf,
+  TryAgain,
+} from "../record/message.ts";
 import { failure } from "../record/replies.ts";
 import { DataRefused } from "../store/append_rows.ts";
 import { type Committed, INBOX_PAGE } from "../store/store_access.ts";
@@ -29,6 +34,9 @@ import {
   Queue,
   wantedBy,
 } from "./queue.ts";
+import { tracing } from "../../protocol/tracing.ts";
+import { ActorSpans } from "../operate/actor_spans.ts";
+import { recoveryNote } from "../operate/notes.ts";
 
 /** Lost races in a row after which messages go to the process that keeps winning. */
 const CONFLICTS_MAX = 2;
@@ -61,6 +69,7 @@ export class Activation implements RowUser {
   readonly #row: ActorRow;
   readonly #claim: Claim;
   readonly #outbox: Outbox;
+  readonly #spans: ActorSpans | undefined;
   #actor!: LoadedActor;
   #permits: Permits | undefined;
   #running = new Map<string, Run>();
@@ -75,6 +84,8 @@ export class Activation implements RowUser {
   /** Whether the previous turn was for timers, so that the next one is for messages. */
   #wasDue = false;
   #conflicts = 0;
+  /** Whether the next append is the first since its work was interrupted. */
+  #isRecovery = false;
   /** Why the next append parks it. */
   #verdict: Error | undefined;
   /** Calls of `tidy` until it leaves the memory. Only callers keep it there. */
@@ -91,6 +102,8 @@ export class Activation implements RowUser {
     this.#host = host;
     this.#row = new ActorRow(id, host, this);
     this.#claim = new Claim(host);
+    this.#spans = tracing.tracer &&
+      new ActorSpans(tracing.tracer, id, host.node);
     this.#outbox = new Outbox(
       id,
       host,
@@ -100,6 +113,17 @@ export class Activation implements RowUser {
 
   get isHeld(): boolean {
     return this.#claim.isHeld;
+  }
+
+  /** The number of pieces of work that run. */
+  get runs(): number {
+    return [...this.#running.values()].filter(({ isActive }) => isActive)
+      .length;
+  }
+
+  /** Why the store fails for it, if it does. */
+  get storeError(): unknown {
+    return this.#row.failure?.cause;
   }
 
   /** Whether a promise runs, or its result is not stored yet. */
@@ -340,7 +364,11 @@ export class Activation implements RowUser {
   ): Step | undefined {
     try {
       if (isDue) this.#actor.continue();
-      for (const item of items) this.#processItem(item);
+      for (const item of items) {
+        if (!this.#spans) this.#processItem(item);
+        else {this.#spans.process(this.#actor, item, () =>
+            this.#processItem(item));}
+      }
       return { next: this.#next(items) };
     } catch (error) {
       this.#restore();
@@ -384,7 +412,13 @@ export class Activation implements RowUser {
     if (!claims) actor.tickets?.withdraw();
     else if (isPermitted) actor.isChanged = true;
     if (!actor.isChanged && !consumed) return undefined;
-    const { append, messages } = actor.toAppend();
+    this.#isRecovery = !this.isHeld && actor.books.started !== undefined;
+    if (this.#isRecovery) {
+      const { writer } = this.#row.stored!;
+      actor.note(recoveryNote(writer, this.#host.node));
+      this.#spans?.recover(actor, writer);
+    }
+    const { append, messages } = actor.toAppend(claims);
     const { lease, stamp } = this.#host;
     const keepsState = append.state === this.#row.stored?.state || undefined;
     const commit = {
@@ -410,13 +444,18 @@ export class Activation implements RowUser {
     const items = this.#taken;
     const hasCaller = items.some(isAsked);
     let isAccepted: boolean;
+    this.#spans?.appending();
     try {
       isAccepted = await this.#row.append(next, hasCaller, hasCaller);
     } catch (error) {
       if (error instanceof DataRefused) return this.#refuse(error);
       throw error;
     }
+    this.#spans?.end(isAccepted ? undefined : "conflict");
     if (!isAccepted) return this.#rejected(next);
+    if (this.#isRecovery) {
+      this.#host.counters?.repeats.add([partsOf(this.#id)[0], "recovery"]);
+    }
     const { report, sent, watchers } = this.#host;
     this.#conflicts = 0;
     if (next.commit.claims && this.#row.holder === undefined) this.abandon();
@@ -479,6 +518,7 @@ export class Activation implements RowUser {
   }
 
   #answer(): void {
+    this.#spans?.end();
     this.#permits?.settle(this.#running);
     for (const item of this.#taken) {
       if (isAsked(item)) item.batch.settle(item.at, item.slot!.outcome);
@@ -516,6 +556,7 @@ export class Activation implements RowUser {
   }
 
   #restore(): void {
+    this.#spans?.end("undone");
     const host = this.#host;
     const running = this.#running;
     const { stored } = this.#row;
@@ -528,8 +569,20 @@ export class Activation implements RowUser {
       wallMs: () => host.clock.wallMs(),
       durableIdOf: host.durableIdOf,
       nextOrder: host.nextOrder,
-      starting: (run, name) =>
-        limitTime(run, name, host.typeOf(this.#id).work, host.clock),
+      starting: (run, name) => {
+        this.#spans?.work(this.#actor, run, name);
+        limitTime(run, name, host.typeOf(this.#id).work, host.clock);
+      },
+      firing: (key, name, lateMs, step) => {
+        if (lateMs !== undefined) {
+          host.counters?.lateness.observe(
+            [partsOf(this.#id)[0]],
+            lateMs / 1_000,
+          );
+        }
+        if (this.#spans) this.#spans.fire(this.#actor, key, name, step);
+        else step();
+      },
       input: (input) => {
         if (running !== this.#running) return true;
         if (!this.hasEnded) this.#add({ input });
@@ -571,6 +624,7 @@ export class Activation implements RowUser {
 
   #end(error?: unknown): void {
     this.hasEnded = true;
+    this.#spans?.end("abandoned");
     this.#stopWork();
     this.#outbox.cancel();
     this.#permits?.fail(error ?? new TryAgain("The actor has left the memory"));

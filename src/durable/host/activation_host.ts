@@ -13,6 +13,8 @@ import type { HostedType } from "../machine/hosted_type.ts";
 import type { Input, Run } from "../machine/run.ts";
 import type { Outcome } from "../record/message.ts";
 import type { StoreAccess } from "../store/store_access.ts";
+import type { DurableCounters } from "../../metrics/durable_counters.ts";
+import type { Firing } from "../machine/agenda.ts";
 
 /** What a node does for its durable actors. */
 export interface NodeServices {
@@ -24,6 +26,7 @@ export interface NodeServices {
   readonly access: StoreAccess;
   readonly mailer: Mailer;
   readonly watchers: Watchers;
+  readonly counters?: DurableCounters;
   durableIdOf(target: object): string | undefined;
   /** The recipient has refused an event from another actor, given as its text. */
   refused(to: string, event: string, outcome: Outcome | MailFailure): void;
@@ -82,6 +85,7 @@ export interface LoadedActorHost {
   /** The id of a durable actor, if `target` is a reference to one. */
   durableIdOf(target: object): string | undefined;
   nextOrder?(): number;
+  readonly firing?: Firing;
   /** Gets each run of the work with this name before it starts. */
   starting?(run: Run, name: string): void;
   /** Running effects, by id. */

@@ -23,6 +23,9 @@ import { failure } from "../record/replies.ts";
 import { Activation, Elsewhere } from "./activation.ts";
 import type { ActivationHost, NodeServices } from "./activation_host.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
+import type { Waiting } from "../../api/durable_waiting.ts";
+import { explain } from "../operate/explain.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
 
 /** Time until the next attempt to load an actor that can't be restored, in ms. */
 const BROKEN_MS = 60_000;
@@ -156,6 +159,10 @@ export class DurableHost {
     if (!this.#types.has(partsOf(to)[0])) {
       throw new TryAgain("This node doesn't host the type");
     }
+    if ("control" in first && first.control === "waiting") {
+      const value = encodeValue(await this.waiting(to));
+      return batch.messages.map(() => ({ type: "reply", value }));
+    }
     if (
       (health.fails("append") || health.fails("lease")) &&
       !batch.messages.every(isRead)
@@ -184,6 +191,25 @@ export class DurableHost {
       const outcome = failure("error", references, error);
       return batch.messages.map(() => outcome);
     }
+  }
+
+  /** What an actor of a hosted type waits for. */
+  waiting(id: string): Promise<Waiting> {
+    return explain(id, this.#services, {
+      type: this.#activationHost.typeOf(id),
+      references: this.#services.references,
+      fitsElsewhere: (error) => this.#fitting(id, error) !== undefined,
+    }, this.#activations.get(id)?.storeError);
+  }
+
+  /** The number of pieces of work that run here, by type. */
+  running(): ReadonlyMap<string, number> {
+    const counts = new Map(this.#types.keys().map((type) => [type, 0]));
+    for (const [id, { runs }] of this.#activations) {
+      const [type] = partsOf(id);
+      if (runs > 0) counts.set(type, counts.get(type)! + runs);
+    }
+    return counts;
   }
 
   /** Resolves to the snapshot after `seq`, or to `done`. */

@@ -80,6 +80,8 @@ import {
   takeOccurrences,
 } from "../record/schedules.ts";
 import { Tickets } from "../work/tickets.ts";
+import { failureNote, noteStarts } from "../operate/notes.ts";
+import { keyOf } from "../machine/timers.ts";
 
 /** A new state, and the rows that are written with it. */
 export interface Written {
@@ -232,6 +234,8 @@ export class LoadedActor {
       random,
       admits,
       policies: this.#type.work,
+      firing: this.#host.firing,
+      counted: (failures) => this.note(failureNote(failures)),
     };
   }
 
@@ -268,6 +272,13 @@ export class LoadedActor {
   /** Whether work runs or should run. */
   get isWorking(): boolean {
     return this.exists && this.#agenda.isBusy;
+  }
+
+  /** The effect ids of its work, and the keys of its timers. */
+  get pending(): readonly string[] {
+    return this.exists
+      ? [...this.#held.work.keys(), ...Array.from(this.#held.timers, keyOf)]
+      : [];
   }
 
   get outbox(): readonly Outgoing[] {
@@ -326,6 +337,7 @@ export class LoadedActor {
   #catchUp(): void {
     if (this.#isRetried) {
       this.#agenda.retry();
+      this.note({ type: "rookery.retried" });
       delete this.#books.failures;
     }
     if (!this.#isBehind) return;
@@ -543,6 +555,7 @@ export class LoadedActor {
       snapshot,
       this.#status,
       setbacks,
+      this.#agenda.isFailing,
     );
   }
 
@@ -583,11 +596,11 @@ export class LoadedActor {
   }
 
   /**
-   * Returns the new state for the store.
+   * Returns the new state for the store. With `claims`, its work runs here afterwards.
    *
    * @throws {TypeError | RangeError} If it can't be stored.
    */
-  toAppend(): Written {
+  toAppend(claims = false): Written {
     const { stateBytesMax, node, sharesStore } = this.#host;
     const row = { id: this.#id, seq: this.#seq, writer: node };
     if (this.#former) {
@@ -608,6 +621,17 @@ export class LoadedActor {
       this.#agenda.ready,
       context,
     );
+    if (claims || this.#books.started) {
+      const runs = this.#agenda.ready.filter(([id, work]) =>
+        claims && this.#agenda.mayStart(id, work)
+      );
+      noteStarts(
+        this.#books,
+        runs.map(([id]) => id),
+        this.#host.running,
+        this.#host.wallMs,
+      );
+    }
     const dueAtMs = this.isBusy ? 0 : this.nextDueAtMs;
     const receipts = sharesStore &&
       moveOut(this.#books, {
@@ -692,6 +716,13 @@ export class LoadedActor {
     return {
       outcome: this.observed(repeated(books, from, n, undefined) !== undefined),
     };
+  }
+
+  /** Adds to the history what the machine hasn't seen. */
+  note(note: AnyEvent | undefined): void {
+    if (!note || !this.exists) return;
+    this.#record(note);
+    this.#steps.push({ ...this.#steps.pop()!, isNote: true });
   }
 
   /** Adds an event to the history. */

@@ -15,6 +15,7 @@ import {
   STRICT,
 } from "../record/message.ts";
 import type { Slot } from "../record/replies.ts";
+import { splitTrace } from "../operate/traced_letter.ts";
 
 /** Messages that wait for one actor. Further ones must be sent again. */
 const WAITING_MAX = 4_096;
@@ -77,9 +78,10 @@ export type Item = Received | Fetched | { readonly input: Input } | {
 };
 
 export function letterOf(entry: InboxEntry): Item {
-  const isRequest = entry.body.startsWith(STRICT);
-  const letter = isRequest ? { ...entry, body: entry.body.slice(1) } : entry;
-  const message = { n: 0, event: letter.body, isRequest };
+  const { body, trace } = splitTrace(entry.body);
+  const isRequest = body.startsWith(STRICT);
+  const letter = { ...entry, body: isRequest ? body.slice(1) : body };
+  const message = { n: 0, event: letter.body, isRequest, trace };
   return { letter, message, batch: { from: "", first: 0 }, slot: undefined };
 }
 

@@ -154,7 +154,11 @@ class Tally {
   }
 }
 
-const references: References = { write: () => undefined, read: () => ({}) };
+/** For states that are read without a node. */
+export const unlinked: References = {
+  write: () => undefined,
+  read: () => ({}),
+};
 
 function changesOf(
   id: string,
@@ -164,7 +168,7 @@ function changesOf(
   const none = { misfits: [], additions: [], doubts: [] };
   const host: LoadedActorHost = {
     node: "",
-    references,
+    references: unlinked,
     stateBytesMax: Infinity,
     wallMs: () => 0,
     random: { next: () => 0, bytes: (count) => new Uint8Array(count) },

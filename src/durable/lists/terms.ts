@@ -15,6 +15,9 @@ import { shown, termOf } from "../record/term.ts";
 /** The term of a field that can't be computed. No value has it. */
 const FAILED = "?";
 
+/** An actor also has these while its attempts fail. */
+export const failingTerms: Terms = { "rookery.failing": "true" };
+
 /**
  * Returns the terms if the index has others, or another state, and notes them in `books`. A field that fails doesn't stop the
  * actor, but is added to `setbacks`.
@@ -25,14 +28,16 @@ export function changedTerms(
   snapshot: AnyMachineSnapshot,
   status: StoredStatus,
   setbacks: Setback[],
+  isFailing: boolean,
 ): Terms | undefined {
-  if (!index) {
+  if (!index && !isFailing) {
     if (books.indexed === undefined) return undefined;
     delete books.indexed;
     return {};
   }
-  const terms: Record<string, string> = {}, failed: Setback[] = [];
-  for (const [field, read] of Object.entries(index)) {
+  const terms: Record<string, string> = { ...(isFailing && failingTerms) },
+    failed: Setback[] = [];
+  for (const [field, read] of Object.entries(index ?? {})) {
     try {
       terms[field] = fieldTerm(read(snapshot) ?? null, "its value");
     } catch (cause) {

@@ -19,7 +19,7 @@ import { pauseAfter, type Policies, policyOf } from "../work/policy.ts";
 import { numberOf, placeOf } from "./family.ts";
 import type { HeldActor, Work } from "./held_actor.ts";
 import { isStorageError, type Limits, textOf } from "./machine_text.ts";
-import type { Input, Run } from "./run.ts";
+import { type Input, isPromiseLogic, type Run } from "./run.ts";
 import { keyOf } from "./timers.ts";
 import type { AnyEvent } from "./xstate_internals.ts";
 
@@ -30,7 +30,18 @@ interface AgendaHost extends Limits {
   readonly policies: Policies | undefined;
   /** Whether no limit holds the work back. */
   admits(effectId: string, name: string): boolean;
+  /** An attempt has failed. */
+  counted?(failures: OwnFailures): void;
+  readonly firing?: Firing | undefined;
 }
+
+/** Calls `step`, which delivers a timer or a stored output. Only the first attempt of a timer has `lateMs`. */
+export type Firing = (
+  key: string,
+  name: string,
+  lateMs: number | undefined,
+  step: () => void,
+) => void;
 
 /** A failure, and what follows from it. After `action`, there is nothing to try again. */
 export interface Setback {
@@ -86,6 +97,16 @@ export class Agenda {
 
   get isParked(): boolean {
     return this.summary?.retryAtMs === null;
+  }
+
+  /** Whether something has failed and not succeeded since. A callback that runs again may never say that it has. */
+  get isFailing(): boolean {
+    return this.#failures.size > 0 &&
+      this.#failures.entries().some(([key, { count, retryAtMs }]) => {
+        const work = this.#held.work.get(key);
+        return count > 0 &&
+          (retryAtMs !== TRYING || !work || isPromiseLogic(work.logic));
+      });
   }
 
   /** Whether work runs or should run. A parked actor lets its promises finish, so that they need not run again. */
@@ -147,19 +168,29 @@ export class Agenda {
     }
     const next = this.#nextDelivery();
     if (!next || next.atMs > nowMs) return;
+    const firing: Firing = this.#host.firing ??
+      ((_key, _name, _lateMs, step) => step());
     if (next.output !== undefined) {
       const output = decodeValue(next.output, this.#host.references);
       const event = { type: "xstate.promise.resolve", data: output };
       const to = numberOf(held.work.get(next.key)!.ref);
-      held.deliver({
-        to,
-        event,
-        change: { status: "done", output, input: undefined },
-      });
+      const change = { status: "done", output, input: undefined };
+      firing(
+        next.key,
+        next.name,
+        undefined,
+        () => held.deliver({ to, event, change }),
+      );
       return onStep(event);
     }
     for (const timer of held.timers.due(nowMs)) {
-      if (held.fire(timer)) onStep(timer.event);
+      const key = keyOf(timer);
+      const lateMs = this.#failures.has(key)
+        ? undefined
+        : nowMs - timer.dueAtMs;
+      firing(key, timer.event.type, lateMs, () => {
+        if (held.fire(timer)) onStep(timer.event);
+      });
       if (this.#failures.has(next.key)) break;
     }
   }
@@ -182,6 +213,7 @@ export class Agenda {
     const retryInMs = pauseAfter(policy, count, error, random);
     if (retryInMs === undefined) return undefined;
     this.#held.stopRunLater(key);
+    const isNew = this.#isTried(key);
     this.#failures.set(key, {
       name: work!.name,
       count,
@@ -189,6 +221,7 @@ export class Agenda {
       retryAtMs: this.#host.wallMs() + retryInMs,
       ...(attempts < Infinity && { attempts }),
     });
+    if (isNew) this.#host.counted?.(this.#failures.get(key)!);
     return { type: "retry", error, retryInMs };
   }
 
@@ -293,6 +326,7 @@ export class Agenda {
       name,
       ...(output !== undefined && { output }),
     });
+    this.#host.counted?.(this.#failures.get(key)!);
     return retryAtMs === null
       ? { type: "parked", error }
       : { type: "retry", error, retryInMs: retryAtMs - nowMs };

@@ -28,6 +28,7 @@ import {
   stepWith,
   type System,
 } from "./xstate_internals.ts";
+import { inCurrentTrace } from "../../protocol/tracing.ts";
 
 export type { Input };
 
@@ -299,7 +300,7 @@ export class HeldActor {
   }
 
   #later(effect: (mayStart: MayStart) => void): void {
-    if (this.#phase !== "restoring") this.#effects.push(effect);
+    if (this.#phase !== "restoring") this.#effects.push(inCurrentTrace(effect));
   }
 
   #hookSystem(system: System): void {

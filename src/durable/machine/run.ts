@@ -33,6 +33,13 @@ interface RunHost {
   report(error: unknown): void;
 }
 
+interface RunObserver {
+  /** Calls the code of the work. */
+  around(task: () => void): void;
+  /** May be called again when failed work is cleaned up. */
+  ended(last: Snapshot): void;
+}
+
 /** Runs by their `self`. */
 export const runs = new WeakMap<object, Run>();
 
@@ -50,6 +57,7 @@ export class Run {
   #snapshot: Snapshot;
   /** The first one is under way. */
   readonly #tasks: (() => void)[] = [];
+  observer: RunObserver | undefined;
   #isStopped = false;
   #clearLimit: (() => void) | undefined;
 
@@ -113,13 +121,17 @@ export class Run {
     this.#isStopped = true;
     this.#clearLimit?.();
     this.#snapshot = { ...snapshot, status: "stopped" };
+    this.observer?.ended(this.#snapshot);
     this.#do(() => this.#logic.transition(snapshot, stop, this.#scope));
   }
 
   #change(event: AnyEvent, change: Snapshot): void {
     if (change === this.#snapshot) return;
     this.#snapshot = change;
-    if (!this.isActive) this.#clearLimit?.();
+    if (!this.isActive) {
+      this.#clearLimit?.();
+      this.observer?.ended(change);
+    }
     this.#host.input({ to: this.number, event, run: this, change });
   }
 
@@ -128,7 +140,8 @@ export class Run {
     if (this.#tasks.push(task) > 1) return;
     for (const next of this.#tasks) {
       try {
-        next();
+        if (this.observer) this.observer.around(next);
+        else next();
       } catch (error) {
         this.#fail(error, !isStart || next !== task);
       }
@@ -149,7 +162,7 @@ export class Run {
 const promiseLogics = new WeakMap<Logic, boolean>();
 
 /** XState doesn't mark the kinds of logic, but only that of a promise is done after this event. */
-function isPromiseLogic(logic: Logic): boolean {
+export function isPromiseLogic(logic: Logic): boolean {
   if (typeof logic.config !== "function") return false;
   if (!promiseLogics.has(logic)) {
     try {

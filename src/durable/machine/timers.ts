@@ -7,7 +7,7 @@ import { type Family, numberOf } from "./family.ts";
 import type { AnyEvent, Ref } from "./xstate_internals.ts";
 
 /** The last time that a `Date` and every store can hold. A timer for this time never fires. */
-const NEVER_MS = 8.64e15;
+export const NEVER_MS = 8.64e15;
 
 export interface Timer {
   readonly id: string;

@@ -49,6 +49,8 @@ export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
     failures: _,
     recoveries: _recoveries,
     tickets: _tickets,
+    started: _started,
+    causes: _causes,
     schedules: _schedules,
     indexed: _indexed,
     ...kept

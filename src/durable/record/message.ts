@@ -25,8 +25,10 @@ export interface ScheduleMessage {
   readonly set?: Readonly<Record<"name" | "cron" | "zone" | "event", string>>;
 }
 
-/** A message to a durable actor. */
-export type Message =
+/** A message to a durable actor. `trace` is the span that sent it. */
+export type Message = Content & { readonly trace?: string | undefined };
+
+type Content =
   /** An event. `isRequest` if its sender waits for an answer. */
   | {
     /** Number of the message. It grows with each message of a sender, so that the actor recognises duplicates. */
@@ -43,6 +45,8 @@ export type Message =
   | ScheduleMessage
   /** Brings its entries in the index of fields up to date. */
   | { readonly n: number; readonly control: "index" }
+  /** Asks what the actor waits for. Its batch has no other kind of message. */
+  | { readonly n: number; readonly control: "waiting" }
   /** Asks for the snapshot with its details. */
   | {
     readonly n: number;
@@ -163,4 +167,13 @@ export function decodeEvent(
     return accepts ? validated(event, accepts) : event;
   }
   throw new TypeError(`Invalid event ${JSON.stringify(event?.type)}`);
+}
+
+/** The type of an event, also from its text. */
+export function typeIn(event: SentEvent): string {
+  try {
+    return String((typeof event === "string" ? JSON.parse(event) : event).type);
+  } catch {
+    return "an unreadable event";
+  }
 }

@@ -15,6 +15,7 @@ import type { Failures } from "./failures.ts";
 import type { StoredMachine } from "../machine/stored_machine.ts";
 import type { Outcome, SentEvent } from "./message.ts";
 import type { AnyEvent } from "../machine/xstate_internals.ts";
+import { tracing } from "../../protocol/tracing.ts";
 
 /** The answers that are kept for requests with an id. */
 export const ANSWERS_MAX = 256;
@@ -47,6 +48,7 @@ export interface Outgoing {
   readonly n: number;
   readonly to: string;
   readonly event: string;
+  readonly trace?: string;
 }
 
 /** Everything but the machine's own state. */
@@ -70,6 +72,10 @@ export interface Bookkeeping {
   /** Types to whose inboxes it has sent. It goes on doing that, so that its events keep their order. */
   inboxTypes?: readonly string[];
   recoveries?: Recoveries;
+  /** When the work started that runs, by effect id. */
+  started?: Readonly<Record<string, number>> | undefined;
+  /** Only with traces: the spans that caused its work and timers, by effect id or by the key of a timer. */
+  causes?: Readonly<Record<string, string>> | undefined;
   /** Work that waits for a limit or runs under one, by effect id. */
   tickets?: Readonly<Record<string, StoredTicket>>;
   schedules?: readonly StoredSchedule[];
@@ -293,7 +299,8 @@ export function addOutgoing(
     );
   }
   const n = ++bookkeeping.lastSent;
-  bookkeeping.outbox = [...outbox, { n, to, event }];
+  const trace = tracing.tracer?.current();
+  bookkeeping.outbox = [...outbox, { n, to, event, ...(trace && { trace }) }];
 }
 
 /** Returns whether the outbox contained the message. */

@@ -29,6 +29,7 @@ type Leases = ReadonlySet<string>;
 export function rowOf(append: Append, leases: Leases): AppendRow {
   const { id, seq, state, status, value, writer, steps } = append;
   const commit = commitOf(append, leases);
+  const last = steps.findLast(({ isNote }) => !isNote);
   return {
     id,
     seq,
@@ -37,7 +38,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     value,
     writer,
     due: dueOf(append.dueAtMs),
-    changed: steps.length > 0 ? Math.floor(steps.at(-1)!.atMs) : null,
+    changed: last ? Math.floor(last.atMs) : null,
     count: steps.length,
     steps: JSON.stringify(
       steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),

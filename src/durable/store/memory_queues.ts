@@ -59,6 +59,11 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
     });
   }
 
+  countWaiting(queue: string): Promise<number> {
+    const keys = [...this.#waiting.get(queue)?.values() ?? []];
+    return Promise.resolve(keys.reduce((sum, { length }) => sum + length, 0));
+  }
+
   findQueues(): Promise<readonly string[]> {
     return Promise.resolve([...this.#waiting.keys()]);
   }

@@ -78,7 +78,8 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
       value,
       writer,
       dueAtMs: dueOf(dueAtMs),
-      changedAtMs: steps.at(-1)?.atMs ?? before?.changedAtMs ?? Date.now(),
+      changedAtMs: steps.findLast(({ isNote }) => !isNote)?.atMs ??
+        before?.changedAtMs ?? Date.now(),
       steps: (before?.steps ?? 0) + steps.length,
       history: status === "deleted" ? [] : history,
       terms: status === "deleted" ? undefined : commit?.terms ?? before?.terms,
@@ -178,7 +179,10 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
     const { history = [], steps = 0 } = this.#rows.get(id) ?? {};
     const first = steps - history.length + 1;
     return Promise.resolve(
-      history.map((step, at) => ({ ...step, number: first + at }))
+      history.map(({ isNote: _, ...step }, at) => ({
+        ...step,
+        number: first + at,
+      }))
         .slice(Math.max(0, history.length - this.#history))
         .filter(({ number }) => number < before).reverse().slice(0, limit),
     );

@@ -70,6 +70,13 @@ export class SqlQueues extends SqlLists implements WorkQueues {
     };
   }
 
+  async countWaiting(queue: string): Promise<number> {
+    const [row] = await this.#run(
+      sql`SELECT count(*) AS n FROM durable_ticket WHERE queue = ${queue} AND lease IS NULL`,
+    );
+    return Number(row!.n);
+  }
+
   async findQueues(): Promise<readonly string[]> {
     const rows = await this.#run(sql`WITH RECURSIVE seen (queue) AS (
         SELECT (SELECT queue FROM durable_ticket WHERE lease IS NULL ORDER BY queue LIMIT 1)

@@ -16,6 +16,8 @@ import { Problem } from "../bodies/problem.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";
 import type { RestHost } from "../host.ts";
 import { type Call, type Route, route } from "../route.ts";
+import { waitingJson } from "../bodies/waiting_json.ts";
+import { tracing } from "../../protocol/tracing.ts";
 
 const event = v.pipe(
   v.looseObject({ type: v.string() }),
@@ -105,6 +107,38 @@ export const askRoutes: readonly Route[] = [
     find(host, name, key) {
       if (key === null) return host.group(name);
       throw new Problem(422, "A group has no key");
+    },
+  }),
+  route({
+    method: "GET",
+    path: "/v1/actors/:name/waiting",
+    operation: "actor_waiting",
+    summary: "Says what a durable actor waits for.",
+    tag: "v1",
+    scope: "read",
+    query: keyed.query,
+    answers: {
+      200: {
+        description:
+          "The kind of reason, a sentence, and the fields of that kind.",
+        schema: v.looseObject({ for: v.string(), text: v.string() }),
+      },
+    },
+    refusals: {
+      404: "No node hosts the type.",
+      422: "The key is missing, or a parameter is invalid.",
+      503: "The node is busy or stopping.",
+      504: "No node answered in time.",
+    },
+    async handle(call) {
+      const key = call.query.get("key");
+      if (key === null) throw new Problem(422, "Name the actor with ?key=");
+      const waiting = await refusing(
+        call,
+        () =>
+          call.host.actor(call.params["name"]!, key).waiting(optionsOf(call)),
+      );
+      return { status: 200, body: waitingJson(waiting) };
     },
   }),
 ];
@@ -201,11 +235,17 @@ function optionsOf(
 }
 
 async function refusing<Value>(
-  { query }: Call,
+  { query, request: { headers } }: Call,
   work: () => Value | Promise<Value>,
 ): Promise<Value> {
   try {
-    return await work();
+    const { tracer } = tracing;
+    // The HTTP server has a span only if the program has instrumented it.
+    if (!tracer || tracer.current()) return await work();
+    return await tracer.within(
+      `${headers.get("traceparent")} ${headers.get("tracestate") ?? ""}`,
+      work,
+    );
   } catch (error) {
     if (error instanceof Problem) throw error;
     // Unlike a spawned actor, a durable one doesn't restart.

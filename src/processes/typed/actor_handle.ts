@@ -28,6 +28,7 @@ import {
   ObservableHandle,
 } from "./observable_handle.ts";
 import { Observation } from "./observation.ts";
+import { tracing } from "../../protocol/tracing.ts";
 
 /** Default time limit of a request, in ms. */
 export const ASK_MS = 5_000;
@@ -81,7 +82,11 @@ export class ActorHandle extends ObservableHandle<Target>
   send(event: EventObject): boolean {
     const { messaging } = this.#handles;
     const text = eventText(event, this.#handles.references);
-    return messaging.send(this.target, event.type, text);
+    return messaging.send(
+      this.target,
+      event.type,
+      traced(text, tracing.tracer?.current()),
+    );
   }
 
   ask(event: EventObject, options?: AskOptions): Promise<any> {
@@ -203,14 +208,29 @@ export class ActorHandle extends ObservableHandle<Target>
     }
     signal?.throwIfAborted();
     const { messaging, unreachable } = this.#handles;
+    // Durable actors count and trace each message of a delivery.
+    const isAsk = subject === Subject.EVENT &&
+      (name !== "deliver" || this.asksForWork);
+    const tracer = isAsk ? tracing.tracer : undefined;
+    const span = tracer?.start("ask", {
+      kind: "CLIENT",
+      parent: tracer.current(),
+      attributes: { actor: this.name, event: name },
+    });
     const request: OutgoingRequest = {
       subject,
-      content,
+      content: span ? traced(String(content), span.trace) : content,
       deadlineMs: messaging.deadline(timeoutMs),
       isWork: subject === Subject.EVENT && this.asksForWork,
       node: undefined,
       settle: (outcome) => {
         signal?.removeEventListener("abort", abort);
+        const { asks } = messaging;
+        if (isAsk) {
+          if (outcome.ok) asks.ok++;
+          else asks[outcome.code] = (asks[outcome.code] ?? 0) + 1;
+          span?.end(outcome.ok ? undefined : outcome.code);
+        }
         if (outcome.ok) return resolve(outcome, request.node);
         const { node } = request;
         const attempt = {
@@ -227,12 +247,18 @@ export class ActorHandle extends ObservableHandle<Target>
     // A local actor may answer at once.
     let giveUp = () => {};
     const abort = () => {
+      span?.end("aborted");
       giveUp();
       reject(signal!.reason);
     };
     signal?.addEventListener("abort", abort, { once: true });
     giveUp = messaging.request(this.target, request);
   }
+}
+
+/** Adds a further element to a message. */
+function traced(event: string, trace: string | undefined): string {
+  return trace === undefined ? event : `${event},${JSON.stringify(trace)}`;
 }
 
 /** The content of a request for a snapshot. */

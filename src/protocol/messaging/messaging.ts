@@ -30,6 +30,8 @@ interface Pause {
 }
 
 export class Messaging {
+  /** The number of requests that this node has made, by outcome. */
+  readonly asks: Record<string, number> & { ok: number } = { ok: 0 };
   readonly #host: MessagingHost;
   readonly #peerHost: PeerHost;
   readonly #peers = new Map<string, Peer>();

@@ -10,6 +10,8 @@
  *     [4, id, code, error]        there will be no reply
  *     [5, id]                     the caller no longer waits
  *
+ * After an event, its sender may add a trace, as `tracing.ts` describes it.
+ *
  * To its request for a snapshot, a subscriber adds `true`, and a listener the number of the last emitted event that it has.
  * The reply then ends with the details of `observers.ts`.
  *
@@ -33,6 +35,7 @@ import {
   Subject,
 } from "./outcome.ts";
 import { isSendableType, type Message, type Recipient } from "./recipient.ts";
+import { tracing } from "../tracing.ts";
 
 /** Limit of unanswered requests, in each direction. */
 export const REQUESTS_MAX = 65_536;
@@ -116,7 +119,7 @@ export class Peer {
     // everything else.
     switch (message[0]) {
       case 0:
-        return this.#receiveEvent(message[1], message[2], isMarked);
+        return this.#receiveEvent(message[1], message[2], isMarked, message[3]);
       case 1:
       case 2:
         return this.#receiveRequest(message, isMarked);
@@ -170,7 +173,12 @@ export class Peer {
     this.#send(`[5,${id}]`, "request");
   }
 
-  #receiveEvent(to: unknown, event: unknown, isMarked: boolean): void {
+  #receiveEvent(
+    to: unknown,
+    event: unknown,
+    isMarked: boolean,
+    trace: unknown,
+  ): void {
     const target = this.#targetOf(to);
     const type = (event as Message | null)?.type;
     const recipient = this.#host.find(target);
@@ -185,7 +193,26 @@ export class Peer {
       const why = error instanceof Error ? error.message : String(error);
       return this.#host.dropped(target, type, "invalid", why);
     }
-    recipient.deliver(accepted);
+    this.#deliver(recipient, accepted, trace, "CONSUMER");
+  }
+
+  #deliver(
+    recipient: Recipient,
+    event: Message,
+    parent: unknown,
+    kind: "CONSUMER" | "SERVER",
+  ): void {
+    const { tracer } = tracing;
+    if (!tracer) return recipient.deliver(event);
+    const attributes = { event: event.type, node: this.#host.node };
+    const span = parent === undefined
+      ? undefined
+      : tracer.start("process", { kind, parent, attributes });
+    try {
+      tracer.within(span, () => recipient.deliver(event));
+    } finally {
+      span?.end();
+    }
   }
 
   #receiveRequest(message: readonly unknown[], isMarked: boolean): void {
@@ -216,7 +243,12 @@ export class Peer {
     const { requestTypes } = recipient;
     const isKnown = requestTypes.has(event.type);
     if (isKnown) request.attachTo(event);
-    recipient.deliver(isKnown ? event : request.watched(event));
+    this.#deliver(
+      recipient,
+      isKnown ? event : request.watched(event),
+      message[4],
+      "SERVER",
+    );
     if (!request.isTaken) {
       this.#host.later(() => this.#settleSilent(request, before, event));
     } else if (!isKnown && requestTypes.size < REQUEST_TYPES_MAX) {
