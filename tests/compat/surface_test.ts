@@ -7,7 +7,11 @@ Deno.test("exports, members, events, settings, flags, routes and metrics only gr
   const present = new Set(surface.map(String));
   function assertPresent(entries: readonly Entry[]): void {
     assert(entries.length > 1_000);
-    const gone = textOf(entries.filter((entry) => !present.has(String(entry))));
+    const gone = textOf(
+      entries.filter((entry) =>
+        !present.has(String(entry)) && !corrected.test(String(entry))
+      ),
+    );
     assert(gone === "", `Keep these, as deprecated if need be:\n${gone}`);
   }
 
@@ -28,3 +32,6 @@ Deno.test("exports, members, events, settings, flags, routes and metrics only gr
 /** What the second release gave another meaning. */
 const conflicts =
   /^rookery .*(peer_heard|neighbour_storms|'heard'|SpawnOptions,)/;
+
+/** Defaults that now depend on the node's name, so that a local node stays local. docs/upgrading.md lists that. */
+const corrected = /^settings\.distribution\.(epmd_)?address,default=/;

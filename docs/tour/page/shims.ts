@@ -14,14 +14,17 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   ],
   [
     /\/durable\/store\/open_store\.ts$/,
-    `export function openStore() { throw new Error("Browsers have no such store"); }`,
+    `export function storeOf() { throw new Error("Browsers have no such store"); }`,
   ],
   [
     /\/src\/overlays\/overlay\.ts$/,
     `export class RunningOverlay { constructor() { throw new Error("The tour has no overlays"); } }`,
   ],
-  [/\/metrics\/open_telemetry\.ts$/, `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`],
-[/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
+  [
+    /\/metrics\/open_telemetry\.ts$/,
+    `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`,
+  ],
+  [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
 export function forBrowsers(resolveDir: string): Plugin {
