@@ -129,7 +129,16 @@ Deno.test("a machine may finish in its first step", async () => {
   assert.deepEqual(world.crashes(), []);
 });
 
-Deno.test("xstate.route and toPromise work for spawned and durable actors", async () => {
+/** The oldest supported XState has none. */
+const hasRoutes = setup({}).createMachine({
+  initial: "a",
+  states: { a: { id: "a", route: {} } },
+}).root.transitions.has("xstate.route");
+
+Deno.test({
+  name: "xstate.route and toPromise work for spawned and durable actors",
+  ignore: !hasRoutes,
+}, async () => {
   await using world = await lone();
   const { node, sim } = world;
   const routed = setup({ types: { events: {} as { type: "go" } } })
