@@ -4,6 +4,7 @@ import type { DurableStore } from "../../src/ports/store.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import type { Commit, Head } from "../../src/ports/coordination.ts";
 import { violationsOf } from "./model.ts";
+import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 scenario("durable actors lose nothing and do nothing twice", async (seed) => {
@@ -30,6 +31,69 @@ for (const [rule, mutation] of Object.entries(mutations())) {
     }
     assert.fail(`${SEEDS_MAX} seeds passed`);
   });
+}
+
+scenario(
+  "an application's attempts, limits, schedules and fields hold",
+  async (seed) => {
+    assert.deepEqual(await applicationViolationsOf(seed), []);
+  },
+  { count: 12 },
+);
+
+for (
+  const [rule, [noticed, mutation]] of Object.entries(applicationMutations())
+) {
+  Deno.test(`the application's model notices that ${rule}`, async () => {
+    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
+      if (noticed.test(`${await applicationViolationsOf(seed, mutation)}`)) {
+        return;
+      }
+    }
+    assert.fail(`${SEEDS_MAX} seeds passed`);
+  });
+}
+
+function applicationMutations(): Readonly<Record<string, [RegExp, Mutation]>> {
+  const reading = (change: object): Mutation => (store) =>
+    changed(store, {
+      readQueue: async (...given) => ({
+        ...await store.readQueue(...given),
+        ...change,
+      }),
+    });
+  return {
+    "running work isn't counted": [/at once/, reading({ running: new Map() })],
+    "starts are forgotten": [/too often/, reading({ text: null })],
+    "every write of a ledger wins": [
+      /too /,
+      (store) =>
+        changed(store, {
+          writeLedger: async (name, _, text) =>
+            store.writeLedger(
+              name,
+              (await store.readLedger(name)).version,
+              text,
+            ),
+        }),
+    ],
+    "attempts get new ids": [
+      /different ids/,
+      mutations()["work gets a new id after a crash"]!,
+    ],
+    "the creator is forgotten": [
+      /wrong answer/,
+      mutations()["answers are forgotten"]!,
+    ],
+    "occurrences get lost": [/occurrences/, committing({ sent: undefined })],
+    "new fields aren't filled in": [
+      /index/,
+      (store) =>
+        changed(store, {
+          findUnindexed: () => Promise.resolve({ ids: [], last: undefined }),
+        }),
+    ],
+  };
 }
 
 function mutations(): Readonly<Record<string, Mutation>> {

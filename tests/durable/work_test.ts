@@ -296,6 +296,23 @@ Deno.test("waiting work is neither held nor read, and cancelling, deleting or dy
   assert.equal(new Set(all.attempts.map(({ id }) => id)).size, 4);
 });
 
+Deno.test("limited work that keeps killing its process is parked, and the queue goes on", async () => {
+  await using all = new Jobs();
+  let node = await all.host({ concurrency: 1 });
+  await all.create(node, [{ key: "poison", ms: 9_000 }, { key: "other" }]);
+  for (let runs = 1; runs <= 7; runs++) {
+    const hasStarted = () =>
+      all.keys.filter((key) => key === "poison").length === runs;
+    assert.ok(
+      await all.sim.clock.runUntilAsync(hasStarted, 60_000),
+      `run ${runs}`,
+    );
+    all.kill(node);
+    node = await all.host({ concurrency: 1 });
+  }
+  assert.deepEqual(await all.counts(10_000), { parked: 1, finished: 1 });
+});
+
 Deno.test("deployments can add a limit to running work, and remove it from waiting work", async () => {
   await using all = new Jobs();
   const first = await all.host();
