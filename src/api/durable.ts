@@ -186,8 +186,9 @@ export interface HostOptions<
   >;
 }
 
-/** A method, so that the options for one machine are also options for any machine. */
-interface Field<Snapshot> {
+/** A field of an `index`. */
+export interface Field<Snapshot> {
+  // A method, so that the options for one machine are also options for any machine.
   read(snapshot: Snapshot): FieldValue | undefined;
 }
 

@@ -44,11 +44,13 @@ export interface ListedActor {
   readonly changedAtMs: number;
 }
 
-type FieldsOf<Entry> = Entry extends
+/** The fields that `ByKey` declares, or else any. */
+export type FieldsOf<Entry> = Entry extends
   { readonly fields?: infer Fields extends object } ? Partial<Fields>
   : Readonly<Record<string, FieldValue>>;
 
-type PathsIn<Value> = string extends Value ? string
+/** The states in a state value, each with its parents. */
+export type PathsIn<Value> = string extends Value ? string
   : Value extends string ? Value
   : {
     [Key in keyof Value & string]-?:

@@ -43,11 +43,13 @@ export type WorkPolicies<Machine extends AnyStateMachine> = {
   >;
 };
 
-type WorkOf<Machine extends AnyStateMachine> = WorkIn<
+/** The names and inputs of the work of a machine. */
+export type WorkOf<Machine extends AnyStateMachine> = WorkIn<
   NonNullable<Parameters<Machine["provide"]>[0]["actors"]>
 >;
 
-type WorkIn<Actors> = string extends keyof Actors
+/** The same for its `setup({ actors })`. */
+export type WorkIn<Actors> = string extends keyof Actors
   ? { src: string; input: unknown }
   : {
     [Name in keyof Actors & string]: NonNullable<Actors[Name]> extends

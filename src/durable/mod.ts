@@ -25,6 +25,7 @@
 export type {
   Creation,
   EnqueueOptions,
+  Field,
   HostOptions,
   Recurrence,
   Schedule,
