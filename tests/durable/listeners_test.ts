@@ -1,4 +1,7 @@
 import assert from "node:assert/strict";
+import { useSelector } from "@xstate/react";
+import { createElement } from "react";
+import { renderToString } from "react-dom/server";
 import type { Actor, ByKey } from "rookery";
 import { createActor, createMachine, fromCallback } from "xstate";
 import {
@@ -165,6 +168,9 @@ Deno.test("getSnapshot has the subscribers' latest snapshot, which knows the pos
     assert.equal(actor.getSnapshot(), actor.getSnapshot());
     assert.ok(actor.getSnapshot()!.possibleEvents.includes("deposit"));
     assert.deepEqual(actor.getSnapshot(), answer);
+    const Balance = (): number | undefined =>
+      useSelector(actor, (snapshot) => snapshot?.context.cents);
+    assert.equal(renderToString(createElement(Balance)), "1");
   }
 });
 
