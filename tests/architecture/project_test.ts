@@ -75,9 +75,8 @@ Deno.test("the changelog has a section for this version", () => {
 
 /** XState's types, and types that only derive others from actor logic. Editors show the resulting type. */
 const known = new Set(
-  ["actors", "actor_types", "durable", "reply"].map((name) =>
-    `src/api/${name}.ts`
-  )
+  ["actors", "actor_types", "durable", "durable_lists", "durable_work", "reply"]
+    .map((name) => `src/api/${name}.ts`)
     .concat("src/client/types.ts", "src/serve/types.ts")
     .flatMap((path) => {
       const text = Deno.readTextFileSync(new URL(path, root));
