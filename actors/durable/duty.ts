@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { assign, fromCallback, fromPromise, setup } from "xstate";
+import { assign, fromCallback, sendTo, setup } from "xstate";
 
 /** How a round ended. */
 export interface Round {
@@ -20,52 +20,47 @@ interface Context extends Round {
   readonly isWoken: boolean;
 }
 
-/** Provide `round`, and `wakes`, which sends `duty.wake`. */
+type DutyEvent =
+  | { readonly type: "duty.wake" }
+  | { readonly type: "round.ended"; readonly round: Round };
+
+/** Provide `rounds`, which does a round for each event that it gets, and sends the events of this machine. */
 export const dutyMachine = setup({
   types: {
     context: {} as Context,
-    events: {} as { readonly type: "duty.wake" },
+    events: {} as DutyEvent,
     tags: {} as "healthy" | "troubled",
   },
-  actors: {
-    round: fromPromise<Round>(() =>
-      Promise.reject(new Error("Provide the actor `round` of the duty machine"))
-    ),
-    wakes: fromCallback(() => {}),
-  },
+  actors: { rounds: fromCallback(() => {}) },
   delays: { pause: ({ context }) => context.pauseMs },
   guards: {
     isWoken: ({ context }) => context.isWoken,
-    hasFailed: (_, { reason }: Round) => reason !== undefined,
+    hasFailed: ({ event }) =>
+      "round" in event && event.round.reason !== undefined,
   },
   actions: {
     rememberWake: assign({ isWoken: true }),
     forgetWake: assign({ isWoken: false }),
-    planNext: assign((_, round: Round) => round),
+    planNext: assign(({ event }) => "round" in event ? event.round : {}),
+    startRound: sendTo("rounds", { type: "round.start" }),
   },
 }).createMachine({
   id: "duty",
   context: { pauseMs: 0, isWoken: false, reason: undefined },
-  invoke: { src: "wakes", id: "wakes" },
+  invoke: { src: "rounds", id: "rounds" },
   initial: "working",
   states: {
     working: {
       description: "Waits for the store.",
       tags: "healthy",
-      entry: "forgetWake",
-      invoke: {
-        src: "round",
-        id: "round",
-        onDone: [{
-          guard: { type: "hasFailed", params: ({ event }) => event.output },
-          target: "failing",
-          actions: { type: "planNext", params: ({ event }) => event.output },
-        }, {
-          target: "resting",
-          actions: { type: "planNext", params: ({ event }) => event.output },
-        }],
+      entry: ["forgetWake", "startRound"],
+      on: {
+        "round.ended": [
+          { guard: "hasFailed", target: "failing", actions: "planNext" },
+          { target: "resting", actions: "planNext" },
+        ],
+        "duty.wake": { actions: "rememberWake" },
       },
-      on: { "duty.wake": { actions: "rememberWake" } },
     },
     resting: {
       description:

@@ -58,6 +58,7 @@ export class Duty {
       return { pauseMs: retryMs, reason: storeReason(error) };
     } finally {
       end();
+      signal.removeEventListener("abort", end);
     }
   }
 }

@@ -12,8 +12,8 @@
  *
  * @module
  */
-import { fromCallback, fromPromise } from "xstate";
-import { dutyMachine, type Round } from "../../actors/durable/duty.ts";
+import { fromCallback } from "xstate";
+import { dutyMachine } from "../../actors/durable/duty.ts";
 import { storeMachine } from "../../actors/durable/store.ts";
 import { type ChildSpec, supervisor } from "../otp/mod.ts";
 import type { Duty } from "./duty.ts";
@@ -46,15 +46,16 @@ function storeChild(known: StoreHealth): ChildSpec {
 }
 
 function dutyChild(id: string, duty: Duty): ChildSpec {
-  const round = fromPromise<Round>(({ signal }) => duty.run(signal));
-  const wakes = fromCallback(({ sendBack }) => {
+  const rounds = fromCallback(({ receive, sendBack }) => {
+    const stopped = new AbortController();
     const wake = duty.wake = (): void => sendBack({ type: "duty.wake" });
+    receive(async () =>
+      sendBack({ type: "round.ended", round: await duty.run(stopped.signal) })
+    );
     return () => {
+      stopped.abort();
       if (duty.wake === wake) duty.wake = () => {};
     };
   });
-  return {
-    id,
-    logic: dutyMachine.provide({ actors: { round, wakes } }),
-  };
+  return { id, logic: dutyMachine.provide({ actors: { rounds } }) };
 }

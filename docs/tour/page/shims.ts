@@ -24,6 +24,10 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/metrics\/open_telemetry\.ts$/,
     `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`,
   ],
+  [
+    /\/croner\/dist\//,
+    `export class Cron { constructor() { throw new Error("The tour has no schedules"); } }`,
+  ],
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
