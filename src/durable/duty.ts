@@ -14,7 +14,7 @@ export interface DutyParts {
   readonly clock: Clock;
   /** Time between a failure and the next round, in ms. */
   readonly retryMs: number;
-  /** Time after which a round counts as failed, in ms. */
+  /** Time after which a round counts as failed, in ms. May be infinite. */
   readonly limitMs: number;
   /** Does a round, and returns the time until the next one, in ms. */
   work(): Promise<number>;
@@ -40,10 +40,12 @@ export class Duty {
         new Error(`The store did not answer within ${limitMs / 1_000} s`),
       );
     let isOver = false;
-    let timer = clock.setTimeout(() =>
-      queueMicrotask(() => {
-        if (!isOver) timer = clock.setTimeout(giveUp, GRACE_MS);
-      }), limitMs);
+    let timer = limitMs === Infinity
+      ? undefined
+      : clock.setTimeout(() =>
+        queueMicrotask(() => {
+          if (!isOver) timer = clock.setTimeout(giveUp, GRACE_MS);
+        }), limitMs);
     const end = (): void => {
       isOver = true;
       clock.clearTimeout(timer);

@@ -3,7 +3,8 @@
  *
  * No clocks are compared. A lease is revoked once this process has watched it stay the same for as long as it lasts, and only
  * time in which its own renewals succeeded promptly counts. So after a start, a stall or an outage of the store, every
- * other process gets a whole lease to return.
+ * other process gets a whole lease to return. If it stays silent, further slow renewals count like prompt ones, or
+ * a slow store would keep a dead process's lease for ever.
  *
  * @module
  */
@@ -42,6 +43,8 @@ interface Peer extends About {
   readonly stored: StoredLease;
   /** Since when it is known to be silent. */
   sinceMs: number;
+  /** Whether its silence was counted anew after a slow renewal. */
+  wasExcused: boolean;
   isStale: boolean;
   wasConnected: boolean;
   isProbed: boolean;
@@ -113,6 +116,11 @@ export class Lease {
     return this.#peers.get(lease)?.isStale === false;
   }
 
+  /** Whether another process has this lease, and has stopped renewing it. */
+  isStale(lease: string): boolean {
+    return this.#peers.get(lease)?.isStale === true;
+  }
+
   /** Whether another process on this store has hosted the type. */
   isShared(type: string): boolean {
     return this.#sharedTypes.has(type);
@@ -156,7 +164,8 @@ export class Lease {
     this.#isHeld = true;
     this.#renewedAtMs = startMs;
     const isPrompt = this.#clock.nowMs() - beforeMs <= PROMPT_MS;
-    this.#see(all.filter((lease) => lease.id !== id), isPrompt);
+    if (!isPrompt) this.#excuse(Math.max(0, startMs - beforeMs - RENEW_MS));
+    this.#see(all.filter((lease) => lease.id !== id));
     for (const peer of this.#peers.values()) {
       this.#judge(peer, startMs - peer.sinceMs);
     }
@@ -186,20 +195,29 @@ export class Lease {
     this.#parts.hurry();
   }
 
-  #see(others: readonly StoredLease[], isPrompt: boolean): void {
+  /** Takes a delay of this process out of the others' silence. It is infinite after a failure. */
+  #excuse(delayMs: number): void {
+    const nowMs = this.#clock.nowMs();
+    for (const peer of this.#peers.values()) {
+      peer.sinceMs = peer.wasExcused
+        ? Math.min(nowMs, peer.sinceMs + delayMs)
+        : nowMs;
+      peer.wasExcused = true;
+    }
+  }
+
+  #see(others: readonly StoredLease[]): void {
     const nowMs = this.#clock.nowMs();
     this.#peers = new Map(others.map((stored) => {
       const known = this.#peers.get(stored.id);
-      if (known?.stored.renewals === stored.renewals) {
-        if (!isPrompt) known.sinceMs = nowMs;
-        return [stored.id, known];
-      }
+      if (known?.stored.renewals === stored.renewals) return [stored.id, known];
       const about: About = JSON.parse(stored.about);
       for (const [type] of about.types) this.#sharedTypes.add(type);
       return [stored.id, {
         ...about,
         stored,
         sinceMs: nowMs,
+        wasExcused: false,
         isStale: false,
         // Its last renewal may be seen after its connection has closed.
         wasConnected: known?.wasConnected ?? false,

@@ -7,7 +7,7 @@
 import type { Clock } from "../../ports/world.ts";
 import type { Message, Outcome } from "../record/message.ts";
 import { Pauses } from "./pauses.ts";
-import { ATTEMPT_MS, type Router } from "./router.ts";
+import { ATTEMPT_MS, ATTEMPT_MS_MAX, type Router } from "./router.ts";
 import { Turns } from "./turns.ts";
 import { isTooLarge } from "../../protocol/distribution/too_large.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
@@ -36,6 +36,9 @@ const OVERTAKEN_MS = 200, TURN_MS_MAX = 3_000;
 
 /** The part of its time that a message may expect to wait for a turn. */
 const WAIT_SHARE = 0.5;
+
+/** Actors with waiting messages from which on an overloaded node also refuses events for which nobody waits. */
+const LANES_MAX = 100_000;
 
 /** Why a message has no outcome. */
 export type MailFailure = "timeout" | "busy" | "noproc" | "closed";
@@ -66,12 +69,18 @@ interface Lane {
   /** Lower than `BATCH_MAX` after a batch or its answer was too large for a node. */
   batchMax?: number;
   waiting: Waiting[];
+  /** Since when it waits for a turn, if it does. */
+  queuedSinceMs: number | undefined;
   /** When its turn began; undefined without one. */
   turnSinceMs: number | undefined;
   /** The attempt to send the first of them. */
   attempt:
     | { readonly untilMs: number; readonly giveUp: () => void }
     | undefined;
+}
+
+function isAwaited({ message }: Mail): boolean {
+  return !("event" in message) || message.isRequest;
 }
 
 export class Mailer {
@@ -131,7 +140,8 @@ export class Mailer {
     const isFull = mail.timeoutMs < Infinity &&
       (lane
         ? lane.waiting.length >= WAITING_MAX
-        : this.#turns.waitMs > mail.timeoutMs * WAIT_SHARE);
+        : this.#turns.waitMs > mail.timeoutMs * WAIT_SHARE &&
+          (isAwaited(mail) || this.#lanes.size >= LANES_MAX));
     if (this.#isClosed || isFull) {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
       return cancel;
@@ -140,6 +150,7 @@ export class Mailer {
     else {
       const lane = {
         waiting: [waiting],
+        queuedSinceMs: undefined,
         turnSinceMs: undefined,
         attempt: undefined,
       };
@@ -201,12 +212,32 @@ export class Mailer {
       const { timeoutMs, to } = waiting.mail;
       waiting.untilMs ??= nowMs + timeoutMs;
       if (waiting.untilMs > nowMs) continue;
+      if (
+        lane.queuedSinceMs !== undefined && this.#mayQueue(waiting.mail, nowMs)
+      ) continue;
       const isHosted = waiting.wasSent ||
         this.#router.entryOf(to) !== undefined;
       this.#settle(waiting, isHosted ? "timeout" : "noproc");
     }
     if (lane.waiting.some(({ isSettled }) => isSettled)) {
       lane.waiting = lane.waiting.filter(({ isSettled }) => !isSettled);
+    }
+  }
+
+  /** Whether the wait for a turn costs a message none of its time: nobody waits for it, and other messages get through. */
+  #mayQueue(mail: Mail, nowMs: number): boolean {
+    return !isAwaited(mail) && this.#answeredSinceMs + mail.timeoutMs > nowMs;
+  }
+
+  async #queue(lane: Lane, turn: Promise<void>): Promise<void> {
+    const sinceMs = lane.queuedSinceMs = this.#clock.nowMs();
+    await turn;
+    lane.queuedSinceMs = undefined;
+    const nowMs = this.#clock.nowMs();
+    for (const waiting of lane.waiting) {
+      const { untilMs, mail } = waiting;
+      if (untilMs === undefined || !this.#mayQueue(mail, nowMs)) continue;
+      waiting.untilMs = nowMs + Math.min(untilMs - sinceMs, mail.timeoutMs);
     }
   }
 
@@ -220,21 +251,28 @@ export class Mailer {
   async #run(key: string, lane: Lane): Promise<void> {
     // Messages that are sent at the same time go together.
     await Promise.resolve();
-    let pauseMs = 0;
+    let pauseMs = 0, attemptMs = ATTEMPT_MS;
     while (
       !this.#isClosed && lane.waiting.some(({ isSettled }) => !isSettled)
     ) {
       if (pauseMs > 0) await this.#pauses.start(pauseMs).over;
       const turn = this.#turns.take();
-      if (turn) await turn;
+      if (turn) await this.#queue(lane, turn);
       const nowMs = this.#clock.nowMs();
       lane.turnSinceMs = nowMs;
       this.#expire(lane, nowMs);
       if (lane.waiting.length === 0) break;
       const batch = lane.waiting.slice(0, lane.batchMax ?? BATCH_MAX);
-      const outcomes = await this.#attempt(lane, batch, nowMs + ATTEMPT_MS);
+      const untilMs = Math.max(
+        nowMs + ATTEMPT_MS,
+        Math.min(nowMs + attemptMs, batch[0]!.untilMs!),
+      );
+      const outcomes = await this.#attempt(lane, batch, untilMs);
       this.#endTurn(lane);
       if (!outcomes) {
+        if (this.#clock.nowMs() >= untilMs) {
+          attemptMs = Math.min(attemptMs * 2, ATTEMPT_MS_MAX);
+        }
         pauseMs = Math.min(
           Math.max(RETRY_MS, pauseMs * 2),
           batch[0]!.mail.timeoutMs < Infinity ? RETRY_MS_MAX : OUTBOX_MS_MAX,
@@ -242,6 +280,7 @@ export class Mailer {
         continue;
       }
       pauseMs = 0;
+      attemptMs = ATTEMPT_MS;
       this.#answeredSinceMs = Math.max(this.#answeredSinceMs, nowMs);
       lane.batchMax &&= Math.min(lane.batchMax + 1, BATCH_MAX);
       batch.forEach((waiting, at) => {

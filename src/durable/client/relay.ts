@@ -49,6 +49,7 @@ export class Relay {
   ): Promise<readonly Outcome[]> {
     const { clock, lease, expect } = this.#parts;
     if (this.#isClosed) throw new TryAgain("The node is stopping");
+    if (lease.isStale(to)) throw new TryAgain("The other process is silent");
     const number = ++this.#last;
     const call = { to, ...Promise.withResolvers<readonly Outcome[]>() };
     this.#calls.set(number, call);
