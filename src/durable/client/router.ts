@@ -9,8 +9,8 @@ import { type Address, type Links, processOf } from "./links.ts";
 import { ownerOf } from "./placement.ts";
 import type { Relay } from "./relay.ts";
 
-/** How long an attempt to deliver messages may take, in ms. */
-export const ATTEMPT_MS = 5_000;
+/** How long an attempt to deliver messages may take, in ms, and how far that grows for a slow store. */
+export const ATTEMPT_MS = 5_000, ATTEMPT_MS_MAX = 20_000;
 
 /** What a node with a store adds. */
 export interface Local {
@@ -56,7 +56,7 @@ export class Router {
   deliver(to: Address, batch: Batch): Promise<readonly Outcome[]> {
     const node = this.connected(to);
     if (node === undefined) {
-      return this.#local()!.relay.deliver(to, batch, ATTEMPT_MS);
+      return this.#local()!.relay.deliver(to, batch, ATTEMPT_MS_MAX);
     }
     if (node === this.#links.node) return this.#local()!.receive(batch);
     return this.#links.deliver(node, batch, ATTEMPT_MS);

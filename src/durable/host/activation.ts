@@ -189,9 +189,17 @@ export class Activation implements RowUser {
       : undefined;
   }
 
-  /** Ends it if nobody has called it for a while. */
+  /** Whether no state after this one is stored, and the next one will be stored here. */
+  isHeldAt(seq: number): boolean {
+    return this.isHeld && this.#row.seq === seq;
+  }
+
+  /** Ends it if nobody has called it for a while. Wakes it if the date has run ahead of its timer. */
   tidy(): void {
-    if (--this.#credit <= 0 && !this.isHeld) this.#resting?.wake();
+    const isIdle = --this.#credit <= 0 && !this.isHeld;
+    if (isIdle || this.#isPast(this.#resting?.untilMs ?? Infinity)) {
+      this.#resting?.wake();
+    }
   }
 
   /** Resolves once it holds nothing any more. The host must be draining. */
@@ -266,7 +274,8 @@ export class Activation implements RowUser {
 
   get #isNeeded(): boolean {
     return this.isHeld ||
-      this.#credit > 0 && this.#actor.exists && this.#host.phase === "running";
+      (this.#credit > 0 || this.#claim.isWaiting) && this.#actor.exists &&
+        this.#host.phase === "running";
   }
 
   #isPast(atMs: number): boolean {
@@ -394,7 +403,12 @@ export class Activation implements RowUser {
       if (isParked && !this.#actor.isParked) this.#hasMail = true;
     } else if ("input" in item) {
       this.#actor.receiveInput(item.input);
-      if (item.input.run?.isPromise && item.input.change) {
+      const { run, change } = item.input;
+      // Work that still runs beside it may be what ends the process.
+      if (
+        run?.isPromise && change &&
+        !this.#running.values().some(({ isActive }) => isActive)
+      ) {
         this.#claim.forgive(this.#actor);
       }
     } else this.#actor.confirmed(item.confirmed);
@@ -443,6 +457,7 @@ export class Activation implements RowUser {
   async #store(next: Committed, problem: Problem | undefined): Promise<void> {
     const items = this.#taken;
     const hasCaller = items.some(isAsked);
+    const { access } = this.#host, { failedWrites } = access;
     let isAccepted: boolean;
     this.#spans?.appending();
     try {
@@ -452,7 +467,9 @@ export class Activation implements RowUser {
       throw error;
     }
     this.#spans?.end(isAccepted ? undefined : "conflict");
-    if (!isAccepted) return this.#rejected(next);
+    if (!isAccepted) {
+      return this.#rejected(next, access.failedWrites > failedWrites);
+    }
     if (this.#isRecovery) {
       this.#host.counters?.repeats.add([partsOf(this.#id)[0], "recovery"]);
     }
@@ -494,15 +511,18 @@ export class Activation implements RowUser {
     item.batch.settle(item.at, failure("error", this.#host.references, error));
   }
 
-  #rejected({ seq }: Committed): void {
+  #rejected({ seq }: Committed, mayBeRepeated: boolean): void {
     const { stored, holder } = this.#row;
     if (this.#row.seq === seq && holder === undefined) {
       this.#host.doubtLease();
+      this.#queue.putBack(this.#taken);
       throw new TryAgain("The store has refused the claim");
     }
-    // It may have been accepted and replaced since. Only messages are recognised if they are processed again.
-    if (holder !== this.#host.lease) {
-      this.#taken = this.#taken.filter((item) => "message" in item);
+    // It may have been accepted and replaced since. Inputs aren't recognised if they are processed again.
+    if (
+      mayBeRepeated && this.#row.seq > seq + 1 && holder !== this.#host.lease
+    ) {
+      this.#taken = this.#taken.filter((item) => !("input" in item));
     }
     this.#startAgain();
     if (++this.#conflicts < CONFLICTS_MAX || this.isHeld) return;
@@ -629,6 +649,12 @@ export class Activation implements RowUser {
     this.#outbox.cancel();
     this.#permits?.fail(error ?? new TryAgain("The actor has left the memory"));
     this.#claim.set(undefined);
+    for (const { input } of this.#queue.remove((item) => "input" in item)) {
+      this.#actor.sendOn(
+        input,
+        (error) => this.#host.report(this.#id, { type: "action", error }),
+      );
+    }
     if (error !== undefined) void this.#host.watchers.check(this.#id);
     for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
       if (isAsked(item)) {

@@ -64,8 +64,11 @@ export class DurableHost {
   readonly #types = new Map<string, HostedType>();
   readonly #activations = new Map<string, Activation>();
   readonly #runs = new Set<Promise<void>>();
-  /** Actors that can't be restored, with the time of the next attempt. */
-  readonly #broken = new Map<string, number>();
+  /** Actors that can't be restored, with the time of the next attempt, and the version that would fit. */
+  readonly #broken = new Map<
+    string,
+    { readonly untilMs: number; readonly version?: string | undefined }
+  >();
   /** Connected nodes that are being told to poll. */
   readonly #hinted = new Set<string>();
   readonly #activationHost: ActivationHost;
@@ -227,7 +230,7 @@ export class DurableHost {
     const newer = activation?.viewAfter(seq);
     if (newer) return Promise.resolve(newer);
     const outcome = watchers.wait(id, seq, waitMs, signal);
-    if (!activation?.isHeld) void watchers.check(id);
+    if (!activation?.isHeldAt(seq)) void watchers.check(id);
     return outcome;
   }
 
@@ -248,12 +251,16 @@ export class DurableHost {
   /** The inbox of an actor has events. Returns whether this process takes care of them. */
   hasMail(id: string): boolean {
     const activation = this.#activations.get(id);
-    if (activation && (this.isTaking || activation.hasPromise)) {
+    if (
+      activation?.hasEnded === false && (this.isTaking || activation.hasPromise)
+    ) {
       void activation.wake(true);
     } else if (!this.#isOwner(id)) return false;
     else if (this.#isBroken(id)) {
       const { access, report, clock } = this.#services;
-      if (this.#broken.get(id)! <= clock.nowMs() + FAILED_MS) return true;
+      if (this.#broken.get(id)!.untilMs <= clock.nowMs() + FAILED_MS) {
+        return true;
+      }
       access.postpone(id).catch((error) =>
         report(id, { type: "store", error })
       );
@@ -360,15 +367,23 @@ export class DurableHost {
   }
 
   #isBroken(id: string): boolean {
-    const untilMs = this.#broken.get(id);
-    return untilMs !== undefined && untilMs > this.#services.clock.nowMs();
+    const broken = this.#broken.get(id);
+    return broken !== undefined &&
+      broken.untilMs > this.#services.clock.nowMs() &&
+      (broken.version === undefined ||
+        this.#ownerOf(id, broken.version) === undefined);
   }
 
   /** Returns a process with the version of an actor that doesn't fit this node's machine. */
   #fitting(id: string, error: unknown): Address | undefined {
+    const version = this.#otherVersion(id, error);
+    return version === undefined ? undefined : this.#ownerOf(id, version);
+  }
+
+  #otherVersion(id: string, error: unknown): string | undefined {
     const isOther = error instanceof Misfit &&
       error.version !== this.#activationHost.typeOf(id).version;
-    return isOther ? this.#ownerOf(id, error.version) : undefined;
+    return isOther ? error.version : undefined;
   }
 
   /** Lets the recipients of stored events know. That only saves time: polls find them too. */
@@ -412,7 +427,9 @@ export class DurableHost {
     } catch (error) {
       if (!(error instanceof TryAgain)) this.#failed(id, error);
       else if (error.cause !== undefined && this.isTaking) {
-        this.#broken.set(id, this.#services.clock.nowMs() + FAILED_MS);
+        this.#broken.set(id, {
+          untilMs: this.#services.clock.nowMs() + FAILED_MS,
+        });
       }
     }
     if (this.#activations.get(id) === activation) this.#activations.delete(id);
@@ -424,7 +441,10 @@ export class DurableHost {
     const { clock, report } = this.#services;
     const other = this.#fitting(id, error);
     if (other === undefined) {
-      this.#broken.set(id, clock.nowMs() + BROKEN_MS);
+      this.#broken.set(id, {
+        untilMs: clock.nowMs() + BROKEN_MS,
+        version: this.#otherVersion(id, error),
+      });
       return report(id, { type: "unreadable", error });
     }
     const messages = [{ n: 0, control: "snapshot" }] as const;

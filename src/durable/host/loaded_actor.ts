@@ -148,7 +148,8 @@ export class LoadedActor {
       newEffectId: () => uuidOf(host.random.bytes(16)),
       created: (self: object) =>
         rememberHandle(self, this.#reference().handle as never),
-      input: (input: Input) => host.input(input) || this.#arrivedLate(input),
+      input: (input: Input) =>
+        host.input(input) || this.sendOn(input, this.#onError),
       emitted: (event: object) => {
         const books = this.#books;
         books.emitted &&= withEvent(
@@ -362,16 +363,19 @@ export class LoadedActor {
   }
 
   /** A custom action may send or fail after the actor has left the memory. */
-  #arrivedLate({ to, event, run, change }: Input): void {
+  sendOn(
+    { to, event, run, change }: Input,
+    onError: (error: unknown) => void,
+  ): void {
     if (run) return;
-    if (change) return this.#onError(change.error);
+    if (change) return onError(change.error);
     try {
       if (to === 0) return this.#reference().send(event);
       throw new Error(
         `Cannot send "${event.type}" to a child so late. Use sendTo with a delay, or invoke the work`,
       );
     } catch (error) {
-      this.#onError(error);
+      onError(error);
     }
   }
 

@@ -43,6 +43,8 @@ export class StoreAccess {
   readonly postpone: (id: string) => Promise<void>;
   /** Called after each write of appends. */
   onWrite: (() => void) | undefined;
+  /** Counts the writes whose outcome is unknown. */
+  failedWrites = 0;
   readonly #adapter: ByConnections | undefined;
   readonly #receipt: (
     key: readonly [string, string],
@@ -169,6 +171,7 @@ export class StoreAccess {
       if (this.health.fails("append")) this.health.succeeded("append");
       return accepted;
     } catch (error) {
+      this.failedWrites++;
       if (batch.length === 0) this.health.failed("append", error);
       throw error;
     } finally {
