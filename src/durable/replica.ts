@@ -195,7 +195,7 @@ export class Replica implements Local {
       cleaner: new Duty({
         clock,
         retryMs: CLEAN_MS,
-        limitMs: CLEAN_MS_MAX,
+        limitMs: this.#limit(CLEAN_MS_MAX),
         work: () => this.#clean(),
         succeeded: () => {},
         failed: (error) => this.#warn("Cannot delete old data", error),
@@ -267,13 +267,19 @@ export class Replica implements Local {
     return this.#isOpen && !this.#closed.signal.aborted;
   }
 
+  /** A simulated clock runs ahead of a store that isn't in memory, so its time says nothing about that. */
+  #limit(ms: number): number {
+    const { services: { clock }, store } = this.#parts;
+    return clock.plain?.watchJumps && !store.watchWriters ? Infinity : ms;
+  }
+
   #duty(use: Use, limitMs: number, work: () => Promise<number>): Duty {
     const { health } = this.access;
     const isLease = use === "lease";
     return new Duty({
       clock: this.#parts.services.clock,
       retryMs: RENEW_MS,
-      limitMs,
+      limitMs: this.#limit(limitMs),
       work: () =>
         isLease || this.#isActive ? work() : Promise.resolve(ALONE_MS),
       succeeded: () => {
@@ -296,7 +302,7 @@ export class Replica implements Local {
     return new Duty({
       clock: this.#parts.services.clock,
       retryMs: RENEW_MS,
-      limitMs: READ_MS_MAX,
+      limitMs: this.#limit(READ_MS_MAX),
       work: () => this.#isActive ? work() : Promise.resolve(ALONE_MS),
       succeeded: () => void (isFailing = false),
       failed: (error) => {

@@ -55,6 +55,11 @@ export class Claim {
     return this.#lease !== undefined;
   }
 
+  /** Whether its work waits for places. */
+  get isWaiting(): boolean {
+    return this.#notBeforeMs > this.#host.clock.wallMs();
+  }
+
   /** The store names this lease as the holder, or none of this process. */
   set(lease: string | undefined): void {
     if (lease === undefined) this.#endTrial();

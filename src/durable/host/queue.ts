@@ -34,7 +34,8 @@ export class OpenBatch {
   #waiting: number;
 
   constructor({ from, messages, isRepeated = false }: Batch) {
-    this.isRepeated = isRepeated;
+    // If the answer gets lost, a message that was turned down must not pass for processed since a later one was.
+    this.isRepeated = isRepeated || messages.findLastIndex(isControl) > 0;
     this.from = from;
     this.first = messages[0]?.n ?? 0;
     this.#waiting = messages.length;
@@ -54,6 +55,11 @@ export class OpenBatch {
   fail(error: unknown): void {
     this.#done.reject(error);
   }
+}
+
+/** Whether a message may change an actor that takes no events. */
+function isControl(message: Message): boolean {
+  return "control" in message && !isRead(message);
 }
 
 /** A message that waits for its outcome. */
