@@ -374,9 +374,9 @@ export class Activation implements RowUser {
     try {
       if (isDue) this.#actor.continue();
       for (const item of items) {
-        if (!this.#spans) this.#processItem(item);
-        else {this.#spans.process(this.#actor, item, () =>
-            this.#processItem(item));}
+        const step = (): void => this.#processItem(item);
+        if (this.#spans) this.#spans.process(this.#actor, item, step);
+        else step();
       }
       return { next: this.#next(items) };
     } catch (error) {
@@ -470,6 +470,8 @@ export class Activation implements RowUser {
     if (!isAccepted) {
       return this.#rejected(next, access.failedWrites > failedWrites);
     }
+    const { breaks } = this.#host;
+    while (breaks.current) await breaks.current;
     if (this.#isRecovery) {
       this.#host.counters?.repeats.add([partsOf(this.#id)[0], "recovery"]);
     }
@@ -494,7 +496,7 @@ export class Activation implements RowUser {
       this.#forgetWork();
       this.#restore();
     }
-    this.#release();
+    breaks.count(() => this.#release());
     if (next.commit.sent) sent(next.commit.sent);
     watchers.stored(this.#id, this.#row.seq, () => this.#actor.observed());
     if (movesQueue) this.#host.dispatch();

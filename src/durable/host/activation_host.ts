@@ -15,6 +15,7 @@ import type { Outcome } from "../record/message.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
 import type { Firing } from "../machine/agenda.ts";
+import type { Breaks } from "./breaks.ts";
 
 /** What a node does for its durable actors. */
 export interface NodeServices {
@@ -43,6 +44,7 @@ export interface ActivationHost extends NodeServices {
   readonly trials: { places: number };
   /** They end when the store works again. */
   readonly pauses: Pauses;
+  readonly breaks: Breaks;
   /** Returns a new stamp for an append: the lease, a space and a number. */
   stamp(): string;
   /** The store has refused a claim, so the lease may have been revoked. */

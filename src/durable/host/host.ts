@@ -22,6 +22,7 @@ import {
 import { failure } from "../record/replies.ts";
 import { Activation, Elsewhere } from "./activation.ts";
 import type { ActivationHost, NodeServices } from "./activation_host.ts";
+import { Breaks } from "./breaks.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { explain } from "../operate/explain.ts";
@@ -85,6 +86,7 @@ export class DurableHost {
     this.#activationHost = {
       ...services,
       pauses: new Pauses(clock),
+      breaks: new Breaks(clock),
       trials: { places: 0 },
       get phase() {
         return phase();
