@@ -82,8 +82,8 @@ export class DurableCounters {
   }
 
   /** A request has ended, with the code of its `failure` or without one. */
-  asked(type: string, startMs: number, failure: string | undefined): void {
-    const seconds = (this.nowMs() - startMs) / 1_000;
+  asked(type: string, tookMs: number, failure: string | undefined): void {
+    const seconds = tookMs / 1_000;
     const known = failure === undefined && this.#answered.get(type);
     if (known) return known(seconds);
     const observe = this.#asks.series([type, failure ?? "ok"]);

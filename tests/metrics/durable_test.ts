@@ -83,6 +83,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
   );
   assert.match(text, /store_errors_total\{operation="append"\} [1-9]/);
   assert.match(text, /store_seconds_count\{operation="load"\} [1-9]/);
+  assert.match(text, /ask_seconds_sum\{type="order",outcome="timeout"\} 10\b/);
   assert.doesNotMatch(text, /customer/);
 });
 

@@ -18,6 +18,9 @@ import type { Run } from "../machine/run.ts";
 import { partsOf, typeIn } from "../record/message.ts";
 import { shownName } from "./waiting.ts";
 
+/** With so many timers and pieces of work, further ones get no cause, since each step would have to compare them all. */
+const PENDING_MAX = 256;
+
 export class ActorSpans {
   readonly #tracer: Tracer;
   readonly #attributes: Readonly<Record<"type" | "key" | "node", string>>;
@@ -125,7 +128,7 @@ export class ActorSpans {
     step: () => void,
   ): void {
     const span = this.#start(verb, options);
-    const before = new Set(actor.pending);
+    const before = new Set(actor.pending().take(PENDING_MAX));
     try {
       this.#tracer.within(span, step);
     } catch (error) {
@@ -133,9 +136,10 @@ export class ActorSpans {
       throw error;
     }
     this.#open.push(span);
+    if (before.size === PENDING_MAX) return;
     const { books } = actor;
     let causes: Record<string, string> | undefined;
-    for (const key of actor.pending) {
+    for (const key of actor.pending()) {
       const cause = before.has(key) ? books.causes?.[key] : span.trace;
       if (cause !== undefined) (causes ??= {})[key] = cause;
     }

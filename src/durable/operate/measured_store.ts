@@ -35,13 +35,17 @@ export function measuredStore(
       return result;
     };
   };
-  const known = new Map<string, Method>();
-  return new Proxy({} as DurableStore, {
-    get(_, name: string): unknown {
-      const member = methods[name];
-      if (typeof member !== "function") return member;
-      if (!known.has(name)) known.set(name, measured(name));
-      return known.get(name);
-    },
-  });
+  // Only the first use of a method reaches the proxy, which is slow.
+  return Object.create(
+    new Proxy({}, {
+      get(_, name: string, receiver: object): unknown {
+        const member = methods[name];
+        const value = typeof member === "function" ? measured(name) : member;
+        if (value !== member || unmeasured.has(name)) {
+          Object.defineProperty(receiver, name, { value });
+        }
+        return value;
+      },
+    }),
+  );
 }

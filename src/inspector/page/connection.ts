@@ -134,7 +134,7 @@ function showWaiting(): void {
   const texts = waiting.splice(0);
   if (texts.length === 0) return;
   const frames = texts.map((text) => JSON.parse(text) as Frame);
-frames.forEach(upgradeFacts);
+  frames.forEach(upgradeFacts);
   batch(() => {
     receive(frames);
     frames.forEach((frame, at) => record(frame, texts[at]!.length));

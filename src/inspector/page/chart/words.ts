@@ -7,7 +7,11 @@
 import type { ChartAction } from "../../chart/action.ts";
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
 import { guardText } from "../../chart/guard.ts";
-import { type ChartTrigger, childText, triggerText } from "../../chart/trigger.ts";
+import {
+  type ChartTrigger,
+  childText,
+  triggerText,
+} from "../../chart/trigger.ts";
 import { delayText } from "../words/durations.ts";
 import { textStart } from "../words/short_text.ts";
 import type { GlyphName } from "./glyphs.ts";

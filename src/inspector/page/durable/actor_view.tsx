@@ -40,11 +40,11 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
     if (durableId.peek() !== id) return;
     problem.value = detail ? undefined : "This actor doesn't exist.";
     actor.value = detail;
-if (detail?.waiting?.for === "store") {
-// What was read before stays.
-problem.value = "Its state appears once the store works again.";
-return;
-}
+    if (detail?.waiting?.for === "store") {
+      // What was read before stays.
+      problem.value = "Its state appears once the store works again.";
+      return;
+    }
     stored.value = detail && storedActorOf(detail, chart);
     if (!detail) return;
     const changedAtMs = detail.steps[0]?.atMs ?? detail.changedAtMs;
@@ -70,7 +70,9 @@ return;
             </span>
             {keyOf(id)}
           </h2>
-          {actor.value && actor.value.waiting?.for !== "store" && <State actor={actor.value} />}
+          {actor.value && actor.value.waiting?.for !== "store" && (
+            <State actor={actor.value} />
+          )}
         </div>
         <div class="actions">
           {actor.value && (
@@ -82,9 +84,11 @@ return;
           )}
         </div>
       </header>
-{actor.value && playhead.value === undefined && (
-<p class={`durable-waiting ${isTroubled(actor.value) ? "stuck" : ""}`}><WaitsFor actor={actor.value} /></p>
-)}
+      {actor.value && playhead.value === undefined && (
+        <p class={`durable-waiting ${isTroubled(actor.value) ? "stuck" : ""}`}>
+          <WaitsFor actor={actor.value} />
+        </p>
+      )}
       {stored.value
         ? <ChartView />
         : <div class="empty">{problem.value ?? "Loading…"}</div>}
@@ -100,7 +104,7 @@ function State({ actor }: { readonly actor: DurableActor }): JSX.Element {
   return (
     <p>
       <span class={`actor-state state-${tone}`}>{shown || status}</span>
-{!isPast && <span>changed {agoText(nowSlow.value - changedAtMs)}</span>}
+      {!isPast && <span>changed {agoText(nowSlow.value - changedAtMs)}</span>}
     </p>
   );
 }

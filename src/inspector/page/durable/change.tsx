@@ -22,7 +22,7 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   const isAsking = useSignal(false);
   if (!about.value?.viewer.may.restart || link.value !== "live") return null;
   const { id, status, waiting } = actor;
-if (waiting?.for === "store") return null;
+  if (waiting?.for === "store") return null;
   const change = async (what: "retry" | "delete") => {
     isAsking.value = false;
     const done = await askForDurable(node.peek(), { what, id });
@@ -40,8 +40,8 @@ if (waiting?.for === "store") return null;
           onClick={() => change("retry")}
         >
           <Icon name="restart" />
-Retry now
-</button>
+          Retry now
+        </button>
       )}
       <button
         type="button"

@@ -19,7 +19,7 @@ interface Query {
   readonly type: string;
   readonly isStuck?: boolean;
   readonly value?: string | undefined;
-readonly values?: readonly string[] | undefined;
+  readonly values?: readonly string[] | undefined;
   readonly keyPrefix?: string;
 }
 
@@ -31,10 +31,12 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
   const table = useRef<HTMLDivElement>(null);
   const focused = useSignal<string | undefined>(undefined);
   const stuckIds = new Set(stuck.value.actors.map(({ id }) => id));
-const rows = [
+  const rows = [
     ...stuck.value.actors,
     ...stuck.value.isComplete
-      ? others.value.actors.filter(({ id, status }) => status !== "parked" && !stuckIds.has(id))
+      ? others.value.actors.filter(({ id, status }) =>
+        status !== "parked" && !stuckIds.has(id)
+      )
       : [],
   ];
   const isComplete = stuck.value.isComplete && others.value.isComplete;

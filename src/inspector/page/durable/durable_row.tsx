@@ -10,6 +10,7 @@ import { ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
 import { agoText, durationText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
+import { isNarrow } from "./narrow.ts";
 
 export function DurableRow(props: {
   readonly actor: DurableActor;
@@ -39,7 +40,9 @@ export function DurableRow(props: {
       </span>
       <span role="cell" title={value}>{value || status}</span>
       <span role="cell">{agoText(nowSlow.value - changedAtMs)}</span>
-      <span role="cell" title={waitingText(actor)}><WaitsFor actor={actor} /></span>
+      <span role="cell" title={waitingText(actor)}>
+        <WaitsFor actor={actor} isBrief={isNarrow.value} />
+      </span>
       <span role="cell">
         <Changes actor={actor} onChange={onChange} />
       </span>
@@ -48,28 +51,43 @@ export function DurableRow(props: {
 }
 
 export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
-return status === "parked" || reason !== undefined || waiting?.for === "node";
+  return status === "parked" || reason !== undefined || waiting?.for === "node";
 }
 
-export function WaitsFor({ actor }: { readonly actor: DurableActor }): JSX.Element {
-if (!isTroubled(actor)) return <span>{waitingText(actor)}</span>;
-return (
-<span class="durable-reason">
-<ToneMark tone="troubled" />
-<span class="unseen">Stuck:</span>
-<span>{waitingText(actor)}</span>
-</span>
-);
+export function WaitsFor(
+  { actor, isBrief }: {
+    readonly actor: DurableActor;
+    readonly isBrief?: boolean;
+  },
+): JSX.Element {
+  const text = isBrief ? briefText(actor) : waitingText(actor);
+  if (!isTroubled(actor)) return <span>{text}</span>;
+  return (
+    <span class="durable-reason">
+      <ToneMark tone="troubled" />
+      <span class="unseen">Stuck:</span>
+      <span>{text}</span>
+    </span>
+  );
 }
 
-/** Nodes of earlier releases send no sentence. */
-function waitingText({ waiting, reason, dueAtMs, status }: DurableActor): string {
-if (waiting && reason !== undefined && !("error" in waiting)) return `${waiting.text}. ${reason}`;
-const text = waiting?.text ?? reason;
-if (text !== undefined) return text;
-if (dueAtMs === undefined) return status === "done" ? "Is done" : "Waits for an event";
-const leftMs = dueAtMs - nowSlow.value;
-return leftMs > 0 ? `Continues in ${durationText(leftMs)}` : "Works";
+function waitingText(actor: DurableActor): string {
+  const { waiting, reason } = actor;
+  // Nodes of earlier releases send no sentence.
+  if (!waiting) return briefText(actor);
+  return reason === undefined || "error" in waiting
+    ? waiting.text
+    : `${waiting.text}. ${reason}`;
+}
+
+function briefText({ waiting, reason, dueAtMs, status }: DurableActor): string {
+  if (reason !== undefined) return reason;
+  if (waiting?.for === "limit" || waiting?.for === "node") {
+    return `Waits for a ${waiting.for}`;
+  }
+  if (dueAtMs === undefined) return status === "done" ? "Done" : "Idle";
+  const leftMs = dueAtMs - nowSlow.value;
+  return leftMs > 0 ? `Timer in ${durationText(leftMs)}` : "Works";
 }
 
 /** The key in an id such as `order/42`. */

@@ -14,23 +14,32 @@ export interface Pile {
   oldest?: DurableOldest["actors"][number];
 }
 
-export function stuckIn({ status, count, failing = 0 }: DurableType["counts"][number]): number {
+export function stuckIn(
+  { status, count, failing = 0 }: DurableType["counts"][number],
+): number {
   return status === "parked" ? count : failing;
 }
 
 /** Adds the actors of each state value to all of its places. */
-export function pilesOf<Place>({ counts }: DurableType, oldest: DurableOldest | undefined, placesOf: (value: string) => Iterable<Place>): ReadonlyMap<Place, Pile> {
+export function pilesOf<Place>(
+  { counts }: DurableType,
+  oldest: DurableOldest | undefined,
+  placesOf: (value: string) => Iterable<Place>,
+): ReadonlyMap<Place, Pile> {
   const piles = new Map<Place, Pile>();
   const oldestIn = new Map(oldest?.actors.map((actor) => [actor.value, actor]));
   for (const group of counts) {
     const actor = oldestIn.get(group.value);
     for (const place of placesOf(group.value)) {
-      const pile: Pile = piles.get(place) ?? { values: new Set(), count: 0, stuck: 0 };
+      const pile: Pile = piles.get(place) ??
+        { values: new Set(), count: 0, stuck: 0 };
       piles.set(place, pile);
       pile.values.add(group.value);
       pile.count += group.count;
       pile.stuck += stuckIn(group);
-      if (actor && actor.changedAtMs < (pile.oldest?.changedAtMs ?? Infinity)) pile.oldest = actor;
+      if (actor && actor.changedAtMs < (pile.oldest?.changedAtMs ?? Infinity)) {
+        pile.oldest = actor;
+      }
     }
   }
   return piles;

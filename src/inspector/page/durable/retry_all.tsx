@@ -29,7 +29,13 @@ interface Progress {
   readonly problem?: string;
 }
 
-export function RetryAll({ scope, count, onEnd }: { readonly scope: Scope; readonly count: number; readonly onEnd: () => void }): JSX.Element | null {
+export function RetryAll(
+  { scope, count, onEnd }: {
+    readonly scope: Scope;
+    readonly count: number;
+    readonly onEnd: () => void;
+  },
+): JSX.Element | null {
   const phase = useSignal<"idle" | "asking" | "running">("idle");
   const progress = useSignal<Progress | undefined>(undefined);
   const isStopped = useRef(false);
@@ -49,16 +55,25 @@ export function RetryAll({ scope, count, onEnd }: { readonly scope: Scope; reado
   const shown = progress.value;
   return (
     <div class="actions durable-retries">
-      <span role="status" aria-busy={phase.value === "running"}>{shown && progressText(shown)}</span>
+      <span role="status" aria-busy={phase.value === "running"}>
+        {shown && progressText(shown)}
+      </span>
       {phase.value === "running"
         ? (
           <>
-            <progress aria-label="Retries" max={shown?.total} value={shown && shown.retried + shown.refused} />
+            <progress
+              aria-label="Retries"
+              max={shown?.total}
+              value={shown && shown.retried + shown.refused}
+            />
             <button type="button" onClick={stop}>Stop</button>
           </>
         )
         : count > 1 && (
-          <button type="button" onClick={() => phase.value = "asking"}>
+          <button
+            type="button"
+            onClick={() => phase.value = "asking"}
+          >
             <Icon name="restart" />
             Retry {countText(count)} now
           </button>
@@ -78,26 +93,46 @@ export function RetryAll({ scope, count, onEnd }: { readonly scope: Scope; reado
 }
 
 function progressText({ total, retried, refused, problem }: Progress): string {
-  const done = `Retried ${countText(retried)} of ${countText(Math.max(total, retried + refused))}`;
-  return `${done}${refused > 0 ? `, ${countText(refused)} refused` : ""}${problem ? `. ${problem}` : ""}`;
+  const done = `Retried ${countText(retried)} of ${
+    countText(Math.max(total, retried + refused))
+  }`;
+  return `${done}${refused > 0 ? `, ${countText(refused)} refused` : ""}${
+    problem ? `. ${problem}` : ""
+  }`;
 }
 
 /** Goes by key, so that an actor that fails again is retried only once. */
-async function* retries(scope: Scope, total: number): AsyncGenerator<Progress, void> {
+async function* retries(
+  scope: Scope,
+  total: number,
+): AsyncGenerator<Progress, void> {
   const asked = node.peek();
-  let progress: Progress = { total, retried: 0, refused: 0 }, after: string | undefined;
+  let progress: Progress = { total, retried: 0, refused: 0 },
+    after: string | undefined;
   yield progress;
   do {
-    const page = await askForDurable<DurableActor[]>(asked, { what: "list", ...scope, status: "parked", orFailing: true, after });
+    const page = await askForDurable<DurableActor[]>(asked, {
+      what: "list",
+      ...scope,
+      status: "parked",
+      orFailing: true,
+      after,
+    });
     if (!("answer" in page)) return yield { ...progress, problem: page.reason };
     after = page.answer[durablePage - 1]?.id;
     while (page.answer.length > 0) {
-      await Promise.all(page.answer.splice(0, atOnce).map(async ({ id }) => {
-        const done = await askForDurable(asked, { what: "retry", id });
-        progress = "answer" in done
-          ? { ...progress, retried: progress.retried + 1 }
-          : { ...progress, refused: progress.refused + 1, problem: `${id}: ${done.reason}` };
-      }));
+      await Promise.all(
+        page.answer.splice(0, atOnce).map(async ({ id }) => {
+          const done = await askForDurable(asked, { what: "retry", id });
+          progress = "answer" in done
+            ? { ...progress, retried: progress.retried + 1 }
+            : {
+              ...progress,
+              refused: progress.refused + 1,
+              problem: `${id}: ${done.reason}`,
+            };
+        }),
+      );
       yield progress;
     }
   } while (after !== undefined);

@@ -34,7 +34,11 @@ export function storedActorOf(
     // The store doesn't have its transitions.
     fired: [],
   }));
-  const frame = { atMs: actor.steps[0]?.atMs ?? actor.changedAtMs, all: [row], steps };
+  const frame = {
+    atMs: actor.steps[0]?.atMs ?? actor.changedAtMs,
+    all: [row],
+    steps,
+  };
   return {
     row,
     detail: context === undefined

@@ -28,14 +28,14 @@ const unlit: Lit = {
 };
 
 interface TypeChartProps {
-readonly type: DurableType;
-readonly oldest: DurableOldest | undefined;
-/** Lists the actors with these state values. */
-readonly choose: (values: readonly string[], isStuck: boolean) => void;
+  readonly type: DurableType;
+  readonly oldest: DurableOldest | undefined;
+  /** Lists the actors with these state values. */
+  readonly choose: (values: readonly string[], isStuck: boolean) => void;
 }
 
 export function TypeChart(props: TypeChartProps): JSX.Element | null {
-const { type } = props;
+  const { type } = props;
   const chart = useChart(type.chart);
   // Its place is reserved, so that the list doesn't move when the chart is drawn.
   return type.counts.some(({ value }) => value !== "")
@@ -48,14 +48,20 @@ const { type } = props;
 }
 
 function CountedChart(
-  { type, oldest, choose, chart }: TypeChartProps & { readonly chart: ChartNode },
+  { type, oldest, choose, chart }: TypeChartProps & {
+    readonly chart: ChartNode;
+  },
 ): JSX.Element | null {
   const tree = useMemo(() => new StateTree(chart), [chart]);
   const folded = useMemo(() => foldedFirst(tree, none), [tree]);
   const { drawing } = useDrawing(chart, { direction: "RIGHT", folded });
   if (!drawing) return null;
   const { width, height, states } = drawing;
-  const piles = pilesOf(type, oldest, (value) => activeStates(chart, stateValueOf(chart, value)));
+  const piles = pilesOf(
+    type,
+    oldest,
+    (value) => activeStates(chart, stateValueOf(chart, value)),
+  );
   return (
     <svg
       class="drawing"
@@ -68,43 +74,82 @@ function CountedChart(
         <Count
           key={state.node.id}
           state={state}
-          pile={piles.get(state.node)} choose={choose}
+          pile={piles.get(state.node)}
+          choose={choose}
         />
       ))}
     </svg>
   );
 }
 
-function Count({ state: { x, y, width, height }, pile, choose }: Pick<TypeChartProps, "choose"> & { readonly state: DrawnState; readonly pile: Pile | undefined }): JSX.Element | null {
-if (!pile) return null;
-const { count, stuck, oldest } = pile;
-const values = [...pile.values], all = countText(count), right = x + width + 8;
-return (
-<g class="durable-pile">
-<g onClick={() => choose(values, false)}>
-<rect x={x} y={y} width={width} height={height} rx={9} class="durable-place" />
-<Badge kind="all" text={all} right={right} y={y} />
-{oldest && <Badge kind="oldest" text={`oldest ${durationText(nowSlow.value - oldest.changedAtMs)}`} right={right} y={y + height + 3} />}
-</g>
-{stuck > 0 && (
-<g onClick={() => choose(values, true)}>
-<Badge kind="stuck" text={`${countText(stuck)} stuck`} right={right - widthOf(all) - 3} y={y} />
-</g>
-)}
-</g>
-);
+function Count(
+  { state: { x, y, width, height }, pile, choose }:
+    & Pick<TypeChartProps, "choose">
+    & { readonly state: DrawnState; readonly pile: Pile | undefined },
+): JSX.Element | null {
+  if (!pile) return null;
+  const { count, stuck, oldest } = pile;
+  const values = [...pile.values],
+    all = countText(count),
+    right = x + width + 8;
+  return (
+    <g class="durable-pile">
+      <g onClick={() => choose(values, false)}>
+        <rect
+          x={x}
+          y={y}
+          width={width}
+          height={height}
+          rx={9}
+          class="durable-place"
+        />
+        <Badge kind="all" text={all} right={right} y={y} />
+        {oldest && (
+          <Badge
+            kind="oldest"
+            text={`oldest ${durationText(nowSlow.value - oldest.changedAtMs)}`}
+            right={right}
+            y={y + height + 3}
+          />
+        )}
+      </g>
+      {stuck > 0 && (
+        <g onClick={() => choose(values, true)}>
+          <Badge
+            kind="stuck"
+            text={`${countText(stuck)} stuck`}
+            right={right - widthOf(all) - 3}
+            y={y}
+          />
+        </g>
+      )}
+    </g>
+  );
 }
 
-function Badge({ kind, text, right, y }: { readonly kind: "all" | "stuck" | "oldest"; readonly text: string; readonly right: number; readonly y: number }): JSX.Element {
-const widthPx = widthOf(text);
-return (
-<g class={`durable-count ${kind}`}>
-<rect x={right - widthPx} y={y - 9} width={widthPx} height={17} rx={8.5} />
-<text x={right - widthPx / 2} y={y + 3.5}>{text}</text>
-</g>
-);
+function Badge(
+  { kind, text, right, y }: {
+    readonly kind: "all" | "stuck" | "oldest";
+    readonly text: string;
+    readonly right: number;
+    readonly y: number;
+  },
+): JSX.Element {
+  const widthPx = widthOf(text);
+  return (
+    <g class={`durable-count ${kind}`}>
+      <rect
+        x={right - widthPx}
+        y={y - 9}
+        width={widthPx}
+        height={17}
+        rx={8.5}
+      />
+      <text x={right - widthPx / 2} y={y + 3.5}>{text}</text>
+    </g>
+  );
 }
 
 function widthOf(text: string): number {
-return 12 + 6.7 * text.length;
+  return 12 + 6.7 * text.length;
 }

@@ -39,5 +39,8 @@ export async function loadTypes(): Promise<void> {
 export function totalsOf(
   { counts }: DurableType,
 ): { readonly all: number; readonly stuck: number } {
-return { all: counts.reduce((sum, { count }) => sum + count, 0), stuck: counts.reduce((sum, group) => sum + stuckIn(group), 0) };
+  return {
+    all: counts.reduce((sum, { count }) => sum + count, 0),
+    stuck: counts.reduce((sum, group) => sum + stuckIn(group), 0),
+  };
 }

@@ -41,13 +41,16 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
     return () => clearTimeout(timer);
   }, [typed.value]);
   const oldest = useSignal<DurableOldest | undefined>(undefined);
-const retries = useSignal(0);
-useUpdates(async () => {
-const found = await askForDurable<DurableOldest | null>(node.peek(), { what: "oldest", type: name });
-// The list says why the store fails.
-oldest.value = "answer" in found ? found.answer ?? undefined : undefined;
-}, retries.value);
-const type = durableTypes.value?.find((one) => one.name === name);
+  const retries = useSignal(0);
+  useUpdates(async () => {
+    const found = await askForDurable<DurableOldest | null>(node.peek(), {
+      what: "oldest",
+      type: name,
+    });
+    // The list says why the store fails.
+    oldest.value = "answer" in found ? found.answer ?? undefined : undefined;
+  }, retries.value);
+  const type = durableTypes.value?.find((one) => one.name === name);
   if (!type) {
     return (
       <div class="empty">
@@ -57,10 +60,20 @@ const type = durableTypes.value?.find((one) => one.name === name);
   }
   const { all, stuck } = totalsOf(type);
   const { values } = choice.value;
-const chosen = pilesOf(type, oldest.value, (value) => [values?.includes(value) ?? true]).get(true);
-// Nodes of earlier releases know only `value`.
-const scope = { type: name, values, value: values?.length === 1 ? values[0] : undefined };
-const query = { ...scope, ...choice.value,
+  const chosen = pilesOf(
+    type,
+    oldest.value,
+    (value) => [values?.includes(value) ?? true],
+  ).get(true);
+  // Nodes of earlier releases know only `value`.
+  const scope = {
+    type: name,
+    values,
+    value: values?.length === 1 ? values[0] : undefined,
+  };
+  const query = {
+    ...scope,
+    ...choice.value,
     ...(keyPrefix.value !== "" && { keyPrefix: keyPrefix.value }),
   };
   return (
@@ -73,16 +86,38 @@ const query = { ...scope, ...choice.value,
             {stuck > 0 && (
               <span class="tally look">{countText(stuck)} stuck</span>
             )}
-          {chosen?.oldest && (
-<span>
-{oldest.value!.isComplete ? "oldest" : "oldest found"}{values && " in this state"}:{" "}
-<button type="button" class="link mono" onClick={() => selectDurable(chosen.oldest!.id)}>{chosen.oldest.id}</button>, changed {agoText(nowSlow.value - chosen.oldest.changedAtMs)}
-</span>
-)}
-</p></div>
-<RetryAll scope={scope} count={typed.value === "" ? chosen?.stuck ?? 0 : 0} onEnd={() => { retries.value++; void loadTypes(); }} />
-</header>
-      {!isNarrow.value && <TypeChart type={type} oldest={oldest.value} choose={(values, isStuck) => choice.value = { values, isStuck }} />}
+            {chosen?.oldest && (
+              <span>
+                {oldest.value!.isComplete ? "oldest" : "oldest found"}
+                {values && " in this state"}:{" "}
+                <button
+                  type="button"
+                  class="link mono"
+                  onClick={() => selectDurable(chosen.oldest!.id)}
+                >
+                  {chosen.oldest.id}
+                </button>, changed{" "}
+                {agoText(nowSlow.value - chosen.oldest.changedAtMs)}
+              </span>
+            )}
+          </p>
+        </div>
+        <RetryAll
+          scope={scope}
+          count={typed.value === "" ? chosen?.stuck ?? 0 : 0}
+          onEnd={() => {
+            retries.value++;
+            void loadTypes();
+          }}
+        />
+      </header>
+      {!isNarrow.value && (
+        <TypeChart
+          type={type}
+          oldest={oldest.value}
+          choose={(values, isStuck) => choice.value = { values, isStuck }}
+        />
+      )}
       <label class="durable-search">
         <Icon name="search" />
         <input
@@ -108,7 +143,9 @@ function States(
 ): JSX.Element {
   const isOpen = useSignal(false);
   const { all, stuck } = totalsOf(type);
-  const values = [...pilesOf(type, undefined, (value) => value === "" ? [] : [value])].sort((a, b) => b[1].count - a[1].count);
+  const values = [
+    ...pilesOf(type, undefined, (value) => value === "" ? [] : [value]),
+  ].sort((a, b) => b[1].count - a[1].count);
   const { isStuck = false, values: chosen } = choice.value;
   return (
     <div class="durable-states" role="group" aria-label="State">
@@ -138,7 +175,11 @@ function States(
           aria-pressed={chosen?.includes(state) ?? false}
           onClick={() => choice.value = { values: [state] }}
         >
-          {state} <small>{countText(count)}{stuck > 0 && `, ${countText(stuck)} stuck`}</small>
+          {state}{" "}
+          <small>
+            {countText(count)}
+            {stuck > 0 && `, ${countText(stuck)} stuck`}
+          </small>
         </button>
       ))}
       {values.length > statesMax && !isOpen.value && (
@@ -153,4 +194,3 @@ function States(
     </div>
   );
 }
-

@@ -40,7 +40,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
   const hasFields = fields.value.length > 0;
   const isJson = useSignal(false);
   const answer = useSignal<string | undefined>(undefined);
-const isSending = useSignal(false);
+  const isSending = useSignal(false);
   const values = parsePayload(text.value);
   const event = useComputed((): SentEvent | undefined => {
     const payload = parsePayload(text.value);
@@ -80,12 +80,12 @@ const isSending = useSignal(false);
     const sent = event.value!;
     isSending.value = true;
     answer.value = undefined;
-const { reason: problem, reply } = await sendEvent(id, sent);
+    const { reason: problem, reply } = await sendEvent(id, sent);
     isSending.value = false;
     if (problem !== undefined) return announce(problem, { isBad: true });
     announce(`Sent ${sent.type} to ${name}.`);
     if (reply !== undefined) answer.value = JSON.stringify(reply, null, 2);
-else if (form.current) close();
+    else if (form.current) close();
   };
   return (
     <form
@@ -169,9 +169,12 @@ else if (form.current) close();
       )}
       <PreviewPart type={type.value} preview={preview} />
       {answer.value !== undefined && (
-<section class="send-answer" aria-label="Answer" role="status"><h3>Answer</h3><pre class="mono" tabIndex={0}>{answer.value}</pre></section>
-)}
-<div class="send-buttons">
+        <section class="send-answer" aria-label="Answer" role="status">
+          <h3>Answer</h3>
+          <pre class="mono" tabIndex={0}>{answer.value}</pre>
+        </section>
+      )}
+      <div class="send-buttons">
         <button
           type="submit"
           class="main"
@@ -179,7 +182,9 @@ else if (form.current) close();
         >
           Send
         </button>
-        <button type="button" class="quiet" onClick={close}>{answer.value === undefined ? "Cancel" : "Close"}</button>
+        <button type="button" class="quiet" onClick={close}>
+          {answer.value === undefined ? "Cancel" : "Close"}
+        </button>
       </div>
     </form>
   );

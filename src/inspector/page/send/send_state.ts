@@ -103,7 +103,9 @@ export async function sendEvent(
     return await act({ action: "send", id, event });
   }
   const request = { what: "send", id, event } as const;
-  const found = await askForDurable<{ reason: string } | { reply: Json } | null>(
+  const found = await askForDurable<
+    { reason: string } | { reply: Json } | null
+  >(
     node.peek(),
     request,
   );
