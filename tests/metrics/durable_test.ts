@@ -167,7 +167,9 @@ Deno.test({
         const order = shown.node.actor("order", reason),
           signal = AbortSignal.timeout(30_000);
         await order.ask({ type });
-        while ((await order.waiting({ signal })).for !== reason);
+        while ((await order.waiting({ signal })).for !== reason) {
+          await new Promise((resolve) => setTimeout(resolve, 10));
+        }
       }
       assert.match(
         await get("v1/actors/order/waiting?key=retry"),

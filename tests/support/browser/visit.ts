@@ -100,7 +100,8 @@ export class Visit implements AsyncDisposable {
   /** Closes the page, and fails the test if anything unexpected went wrong. */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.#context.close();
-    assert.deepEqual(this.#errors, [], "the console has errors");
+    // A page may fail in each frame, and the memory for a diff grows with the square of its lines.
+    assert.deepEqual(this.#errors.slice(0, 10), [], "the console has errors");
     const elsewhere = this.requests.filter((url) => !this.#isOwn(url));
     assert.deepEqual(elsewhere, [], "the page sent requests to other origins");
     for (const given of this.#documents) assert.equal(given, this.#policy);
