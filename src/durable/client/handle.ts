@@ -41,7 +41,7 @@ import {
   encodeValue,
   type References,
 } from "../../wire/values/encode.ts";
-import type { Mailer, MailFailure } from "./mail.ts";
+import type { Mail, Mailer, MailFailure } from "./mail.ts";
 import type { Router } from "./router.ts";
 import { REPEAT_MS_MAX } from "../record/receipts.ts";
 import type { StoredSchedule } from "../record/record.ts";
@@ -108,6 +108,8 @@ interface Versioned {
 export class DurableHandle extends ObservableHandle<DurableTarget>
   implements DurableActor<any, any> {
   readonly #handles: DurableHandles;
+  readonly #timed: Mail["timed"] = (tookMs, outcome) =>
+    this.#handles.counters?.asked(this.target.type, tookMs, failureOf(outcome));
 
   constructor(type: string, key: string, handles: DurableHandles) {
     super(`${type}/${key}`, { type, key }, handles, ASK_MS);
@@ -395,9 +397,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     const { mailer, sender } = this.#handles;
     const { type, key } = this.target;
     const isAsk = "event" in message || message.control === "create";
-    const counters = isAsk ? this.#handles.counters : undefined;
     const tracer = isAsk ? tracing.tracer : undefined;
-    const startMs = counters?.nowMs() ?? 0;
     const span = tracer?.start(`ask ${type}`, {
       kind: "CLIENT",
       parent: tracer.current(),
@@ -405,7 +405,6 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     });
     let cancel = () => {};
     const abort = () => {
-      counters?.asked(type, startMs, "aborted");
       span?.end("aborted");
       cancel();
       reject(signal!.reason);
@@ -417,15 +416,10 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       to: this.name,
       message: span?.trace ? { ...message, trace: span.trace } : message,
       timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),
+      timed: isAsk ? this.#timed : undefined,
       done: (outcome, cause) => {
         signal?.removeEventListener("abort", abort);
-        const failure = typeof outcome === "string"
-          ? outcome
-          : outcome.type === "failure"
-          ? outcome.code
-          : undefined;
-        counters?.asked(type, startMs, failure);
-        span?.end(failure);
+        span?.end(failureOf(outcome));
         try {
           if (typeof outcome === "string" || outcome.type === "failure") {
             throw this.#errorOf(
@@ -500,6 +494,14 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       unreachable,
     });
   }
+}
+
+/** The code for metrics and spans; undefined for a success. */
+function failureOf(
+  outcome: Outcome | MailFailure | undefined,
+): string | undefined {
+  if (typeof outcome !== "object") return outcome ?? "aborted";
+  return outcome.type === "failure" ? outcome.code : undefined;
 }
 
 /** Returns an event as it is now, since the sender may change it before it is delivered. */

@@ -51,12 +51,18 @@ export interface Mail {
   readonly timeoutMs: number;
   /** Receives the outcome, once. `cause` is why the store failed in an earlier attempt. */
   readonly done: (outcome: Outcome | MailFailure, cause?: unknown) => void;
+  /** Receives how long it took, before `done`. The outcome is undefined if the sender stopped waiting. */
+  readonly timed?:
+    | ((tookMs: number, outcome: Outcome | MailFailure | undefined) => void)
+    | undefined;
 }
 
 interface Waiting {
   readonly mail: Mail;
   /** Set when its lane is next looked at, because reading the clock for each message takes time. */
   untilMs: number | undefined;
+  /** When it was sent. Messages that begin a lane together share one reading of the clock. */
+  sinceMs: number | undefined;
   isSettled: boolean;
   /** Whether it may have reached the actor. */
   wasSent: boolean;
@@ -71,6 +77,7 @@ interface Lane {
   waiting: Waiting[];
   /** Since when it waits for a turn, if it does. */
   queuedSinceMs: number | undefined;
+  hasBegun: boolean;
   /** When its turn began; undefined without one. */
   turnSinceMs: number | undefined;
   /** The attempt to send the first of them. */
@@ -130,6 +137,7 @@ export class Mailer {
     const waiting: Waiting = {
       mail,
       untilMs: undefined,
+      sinceMs: undefined,
       isSettled: false,
       wasSent: false,
     };
@@ -146,11 +154,13 @@ export class Mailer {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
       return cancel;
     }
+    if (lane?.hasBegun && mail.timed) waiting.sinceMs = this.#clock.nowMs();
     if (lane) lane.waiting.push(waiting);
     else {
       const lane = {
         waiting: [waiting],
         queuedSinceMs: undefined,
+        hasBegun: false,
         turnSinceMs: undefined,
         attempt: undefined,
       };
@@ -175,9 +185,18 @@ export class Mailer {
     }
   }
 
-  #settle(waiting: Waiting, outcome?: Outcome | MailFailure): void {
+  #settle(
+    waiting: Waiting,
+    outcome?: Outcome | MailFailure,
+    atMs?: number,
+  ): void {
     if (waiting.isSettled) return;
     waiting.isSettled = true;
+    const { mail: { timed }, sinceMs } = waiting;
+    timed?.(
+      sinceMs === undefined ? 0 : (atMs ?? this.#clock.nowMs()) - sinceMs,
+      outcome,
+    );
     if (outcome !== undefined) waiting.mail.done(outcome, waiting.cause);
     waiting.onSettled?.();
   }
@@ -210,6 +229,7 @@ export class Mailer {
   #expire(lane: Lane, nowMs: number): void {
     for (const waiting of lane.waiting) {
       const { timeoutMs, to } = waiting.mail;
+      waiting.sinceMs ??= nowMs;
       waiting.untilMs ??= nowMs + timeoutMs;
       if (waiting.untilMs > nowMs) continue;
       if (
@@ -251,13 +271,18 @@ export class Mailer {
   async #run(key: string, lane: Lane): Promise<void> {
     // Messages that are sent at the same time go together.
     await Promise.resolve();
+    lane.hasBegun = true;
     let pauseMs = 0, attemptMs = ATTEMPT_MS;
     while (
       !this.#isClosed && lane.waiting.some(({ isSettled }) => !isSettled)
     ) {
       if (pauseMs > 0) await this.#pauses.start(pauseMs).over;
       const turn = this.#turns.take();
-      if (turn) await this.#queue(lane, turn);
+      if (turn) {
+        const sinceMs = this.#clock.nowMs();
+        for (const waiting of lane.waiting) waiting.sinceMs ??= sinceMs;
+        await this.#queue(lane, turn);
+      }
       const nowMs = this.#clock.nowMs();
       lane.turnSinceMs = nowMs;
       this.#expire(lane, nowMs);
@@ -283,13 +308,14 @@ export class Mailer {
       attemptMs = ATTEMPT_MS;
       this.#answeredSinceMs = Math.max(this.#answeredSinceMs, nowMs);
       lane.batchMax &&= Math.min(lane.batchMax + 1, BATCH_MAX);
+      const answeredAtMs = this.#clock.nowMs();
       batch.forEach((waiting, at) => {
         const outcome = outcomes[at]!;
         const isParked = outcome.type === "failure" &&
           outcome.code === "parked";
         const isKept = isParked && waiting.mail.timeoutMs === Infinity;
         if (isKept) pauseMs = PARKED_MS;
-        else this.#settle(waiting, outcome);
+        else this.#settle(waiting, outcome, answeredAtMs);
       });
     }
     this.#endTurn(lane);

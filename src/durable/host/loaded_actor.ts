@@ -276,10 +276,10 @@ export class LoadedActor {
   }
 
   /** The effect ids of its work, and the keys of its timers. */
-  get pending(): readonly string[] {
-    return this.exists
-      ? [...this.#held.work.keys(), ...Array.from(this.#held.timers, keyOf)]
-      : [];
+  *pending(): Generator<string, void> {
+    if (!this.exists) return;
+    yield* this.#held.work.keys();
+    for (const timer of this.#held.timers) yield keyOf(timer);
   }
 
   get outbox(): readonly Outgoing[] {
