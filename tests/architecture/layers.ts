@@ -306,7 +306,7 @@ export const exceptions: Readonly<
   },
   "docs/tour/page/shims.ts": {
     ours: [],
-    packages: ["esbuild"],
+    packages: ["esbuild", "node:path"],
     because: "it is a part of the build",
   },
   "docs/tour/page/shims/crypto.ts": {

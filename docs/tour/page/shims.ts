@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { join } from "node:path";
 import type { Plugin } from "esbuild";
 
 /** Files that the tour never uses, and what replaces them. */
@@ -12,14 +13,26 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/inspector\/bundles\/(page|elk)\.ts$/,
     `export const pageScript="",pageCommon="",pageViews="",pageHtml="",pageStyle="",pageIcon="",elkWorker="";`,
   ],
+  without("durable/store/open_store", "storeOf"),
+  without("durable/operate/actor_spans", "ActorSpans"),
+  without("overlays/overlay", "RunningOverlay"),
+  without("processes/cluster/lookups", "lookupIn"),
+  without("processes/erlang/erlang_process", "ErlangProcessHandle"),
+  without("processes/erlang/offered_functions", "offerFunctions"),
+  without("processes/erlang/pubsub", "PubSubAdapter", "pubsubOf"),
+  without("protocol/erlang/event_terms", "EventTerms"),
+  without("protocol/overlay/interface", "withInterface"),
+  without(
+    "protocol/overlay/settings",
+    "resolveOverlaySettings",
+    "RackMissingError",
+  ),
   [
-    /\/durable\/store\/open_store\.ts$/,
-    `export function storeOf() { throw new Error("Browsers have no such store"); }`,
+    /\/overlay\/settings_schema\.ts$/,
+    `import { never } from "valibot"; export const overlaySchema = never(), multicastSchema = never(), unicastSchema = never();`,
   ],
-  [
-    /\/src\/overlays\/overlay\.ts$/,
-    `export class RunningOverlay { constructor() { throw new Error("The tour has no overlays"); } }`,
-  ],
+  // The tour's own options are valid.
+  [/\/host\/option_problems\.ts$/, `export const optionProblems = () => [];`],
   [
     /\/metrics\/open_telemetry\.ts$/,
     `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`,
@@ -28,8 +41,20 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/croner\/dist\//,
     `export class Cron { constructor() { throw new Error("The tour has no schedules"); } }`,
   ],
+  [/\/api\/warnings\.ts$/, `export const warnings = () => () => {};`],
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
+
+/** Replaces the functions and classes of a file in `src` with ones that throw. */
+function without(
+  path: string,
+  ...names: readonly string[]
+): readonly [RegExp, string] {
+  const stubs = names.map((name) =>
+    `export function ${name}() { throw new Error("The tour lacks ${name}"); }`
+  );
+  return [new RegExp(`/src/${path}\\.ts$`), stubs.join("")];
+}
 
 export function forBrowsers(resolveDir: string): Plugin {
   return {
@@ -38,6 +63,14 @@ export function forBrowsers(resolveDir: string): Plugin {
       build.onResolve(
         { filter: /^node:(buffer|crypto|net|timers|zlib)$/ },
         ({ path }) => ({ path: `${resolveDir}shims/${path.slice(5)}.ts` }),
+      );
+      // Tables of codecs that the tour doesn't use can be left out.
+      build.onResolve(
+        { filter: /\/(thrift|gossiperl|overlay|erlang)\// },
+        ({ path, resolveDir }) => ({
+          path: join(resolveDir, path),
+          sideEffects: false,
+        }),
       );
       // All files use the packages of this folder, so that each exists once.
       build.onResolve(
