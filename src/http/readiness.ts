@@ -55,6 +55,7 @@ function update(
     case "announcement_refused":
       return void blockers.add(`topologies/${event.topology}/beacon`);
     case "topology_reconfigured":
+      if (!blockers.has(`topologies/${event.topology}/beacon`)) return;
       if (announces(event.topology)) return;
       return void blockers.delete(`topologies/${event.topology}/beacon`);
     case "topology_stopped":

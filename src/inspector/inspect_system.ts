@@ -27,8 +27,10 @@ export interface InspectOptions {
   readonly hosts?: readonly string[];
   /** Actions that viewers may perform; none by default. */
   readonly allow?: {
-    /** Restart children of a supervisor (`rookery/otp`), and retry or delete durable actors. */
+    /** Restart children of a supervisor (`rookery/otp`), and retry durable actors. */
     readonly restart?: boolean;
+    /** Delete durable actors. Needs `restart` too. */
+    readonly delete?: boolean;
     /** Crash actors below a supervisor or in a pool, to test recovery. */
     readonly crash?: boolean;
     /** Send events to actors. */
@@ -108,7 +110,13 @@ export function inspectSystem(
   });
   const viewer = {
     name: login ? "token holder" : "anyone",
-    may: { restart, crash, send, debug: false },
+    may: {
+      restart,
+      crash,
+      send,
+      debug: false,
+      ...durable && { delete: allow.delete === true },
+    },
   };
 
   async function respond(request: Request): Promise<Response> {

@@ -104,7 +104,7 @@ for (
     [
       "an invalid certificate",
       { tls: { cert: "wrong", key: "x" } },
-      "the certificate or its key is invalid. Check tls",
+      "the certificate or its key is invalid. Check tls. refused: certificate_refused",
     ],
   ] as const
 ) {

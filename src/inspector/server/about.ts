@@ -14,6 +14,8 @@ export interface About {
     readonly name: string;
     readonly may: {
       readonly restart: boolean;
+      /** Delete durable actors; the same as `restart` if it is missing. */
+      readonly delete?: boolean;
       readonly crash: boolean;
       /** Send events to actors of the program. */
       readonly send: boolean;

@@ -234,7 +234,9 @@ async function durable(
   if (!asked) return problem(400, "The request is invalid");
   if ("event" in asked && !may.send) return problem(403, sendForbidden);
   const isChange = asked.what === "retry" || asked.what === "delete";
-  if (isChange && !may.restart) {
+  if (
+    isChange && !may.restart || asked.what === "delete" && may.delete === false
+  ) {
     return problem(403, `You are not allowed to ${asked.what} actors`);
   }
   return json(await source.durable(asked));

@@ -43,15 +43,17 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
           Retry now
         </button>
       )}
-      <button
-        type="button"
-        class="quiet durable-delete"
-        title="Delete"
-        aria-label={`Delete ${id}`}
-        onClick={() => isAsking.value = true}
-      >
-        <Icon name="remove" />
-      </button>
+      {about.value.viewer.may.delete !== false && (
+        <button
+          type="button"
+          class="quiet durable-delete"
+          title="Delete"
+          aria-label={`Delete ${id}`}
+          onClick={() => isAsking.value = true}
+        >
+          <Icon name="remove" />
+        </button>
+      )}
       {isAsking.value && (
         <Confirmation
           title="Delete this actor?"
