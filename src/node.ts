@@ -5,7 +5,7 @@
  *     ├── overlays        one_for_one, children come and go at run time
  *     │   └── <overlay>   one_for_one: members, subscriptions, multicast, bridge (or unicast)
  *     ├── identity        the name of this node
- *     ├── distribution    rest_for_one: processes, and with a cookie → connections → listener → epmd → discovery → global → inspector
+ *     ├── distribution    rest_for_one: processes, and with a cookie → connections → listener → epmd → discovery → address → global → inspector
  *     ├── actors          one_for_one, yours, which come and go at run time
  *     ├── topologies      one_for_one
  *     │   └── <topology>  rest_for_one: peers → socket → beacon

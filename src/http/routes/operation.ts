@@ -43,7 +43,7 @@ export const operationRoutes: readonly Route[] = [
     path: "/readyz",
     operation: "readyz",
     summary:
-      "Readiness probe: succeeds once the node has started and all its sockets are open.",
+      "Readiness probe: succeeds while the node runs, has its sockets and its address, and its store works.",
     tag,
     scope: "public",
     answers: {
