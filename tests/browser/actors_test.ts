@@ -23,7 +23,10 @@ Deno.test({
     await using shown = await startInspectedDemo();
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
-    const paths = [...shown.node.tree()].map(({ path }) => path);
+    // A durable type has a view of its own, which durable_test.ts checks.
+    const paths = [...shown.node.tree()].map(({ path }) => path).filter((
+      path,
+    ) => path !== "actors/order");
     assert(paths.length > 30, "a node has many kinds of actors");
     let machines = 0;
     for (const path of paths) {

@@ -84,6 +84,8 @@ export class Activation implements RowUser {
   /** Whether the previous turn was for timers, so that the next one is for messages. */
   #wasDue = false;
   #conflicts = 0;
+  /** Whether the first attempt of an append is under way. */
+  #isAppending = false;
   /** Whether the next append is the first since its work was interrupted. */
   #isRecovery = false;
   /** Why the next append parks it. */
@@ -189,9 +191,9 @@ export class Activation implements RowUser {
       : undefined;
   }
 
-  /** Whether no state after this one is stored, and the next one will be stored here. */
-  isHeldAt(seq: number): boolean {
-    return this.isHeld && this.#row.seq === seq;
+  /** Whether a watcher of this state need not ask the store: a newer one is being stored here, or there is none. */
+  notifiesAfter(seq: number): boolean {
+    return this.isHeld && (this.#row.seq === seq || this.#isAppending);
   }
 
   /** Ends it if nobody has called it for a while. Wakes it if the date has run ahead of its timer. */
@@ -218,6 +220,8 @@ export class Activation implements RowUser {
   }
 
   stalled(error: TryAgain): void {
+    if (this.#isAppending) void this.#host.watchers.check(this.#id);
+    this.#isAppending = false;
     for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
       if (isAsked(item)) item.batch.fail(error);
     }
@@ -460,11 +464,14 @@ export class Activation implements RowUser {
     const { access } = this.#host, { failedWrites } = access;
     let isAccepted: boolean;
     this.#spans?.appending();
+    this.#isAppending = true;
     try {
-      isAccepted = await this.#row.append(next, hasCaller, hasCaller);
+      isAccepted = await this.#row.append(next, this.#credit > 0, hasCaller);
     } catch (error) {
       if (error instanceof DataRefused) return this.#refuse(error);
       throw error;
+    } finally {
+      this.#isAppending = false;
     }
     this.#spans?.end(isAccepted ? undefined : "conflict");
     if (!isAccepted) {
@@ -505,6 +512,7 @@ export class Activation implements RowUser {
 
   /** Finds the message whose effect the store doesn't take, and fails it alone. */
   #refuse(error: DataRefused): void {
+    void this.#host.watchers.check(this.#id);
     const [item, other] = this.#taken;
     this.#restore();
     if (other || !item || !isAsked(item)) {

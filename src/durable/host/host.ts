@@ -232,7 +232,7 @@ export class DurableHost {
     const newer = activation?.viewAfter(seq);
     if (newer) return Promise.resolve(newer);
     const outcome = watchers.wait(id, seq, waitMs, signal);
-    if (!activation?.isHeldAt(seq)) void watchers.check(id);
+    if (!activation?.notifiesAfter(seq)) void watchers.check(id);
     return outcome;
   }
 

@@ -43,7 +43,8 @@ export function noteStarts(
   running: ReadonlyMap<string, unknown>,
   wallMs: () => number,
 ): void {
-  const started: Record<string, number> = {};
+  // With a prototype, each new id would make V8 create a shape.
+  const started: Record<string, number> = Object.create(null);
   for (const id of ids) {
     started[id] = (running.has(id) ? books.started?.[id] : undefined) ??
       Math.floor(wallMs());

@@ -10,16 +10,21 @@ import { HELD } from "./sql.ts";
 
 /**
  * Each statement must see what was committed while the one before waited for a lock, whatever isolation is the default.
- * Plans are made while the tables may still be empty, and must use indexes all the same.
+ * Plans are made while the tables may still be empty, and must use indexes all the same. An assignment costs less than
+ * `PERFORM`.
  */
 const prelude = `
   IF current_setting('transaction_isolation') <> 'read committed' THEN
     COMMIT;
     SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
   END IF;
-  PERFORM set_config('search_path', place, true), set_config('rookery.schema', '3', true),
-    set_config('enable_seqscan', 'off', true), set_config('enable_bitmapscan', 'off', true), set_config('jit', 'off', true),
-    set_config('plan_cache_mode', 'force_generic_plan', true);`;
+  result = set_config('rookery.schema', '3', true) || set_config('enable_seqscan', 'off', true) ||
+    set_config('enable_bitmapscan', 'off', true) || set_config('jit', 'off', true) ||
+    set_config('plan_cache_mode', 'force_generic_plan', true);
+  IF quote_ident(current_schema()) IS DISTINCT FROM place THEN
+    result = set_config('search_path', place, true);
+  END IF;
+  result = NULL;`;
 
 /**
  * Takes rows of the type `AppendRow`, and returns the ids of those that it accepted. An empty batch fails if the tables
@@ -29,6 +34,7 @@ const append = `
   CREATE PROCEDURE durable_append(place text, batch json, leases text[], history bigint, at_once bigint, INOUT result text)
   LANGUAGE plpgsql AS $body$
   DECLARE a record; total bigint; valid text[]; accepted text[] = '{}'; author text; is_empty boolean = true;
+    step_ids text[]; step_totals bigint[]; step_texts text[];
   BEGIN ${prelude}
     IF leases <> '{}' THEN
       valid = ARRAY(SELECT id FROM durable_lease WHERE id = ANY (leases) FOR KEY SHARE);
@@ -55,8 +61,10 @@ const append = `
       CONTINUE WHEN NOT FOUND;
       accepted = accepted || a.id;
       author = a.lease;
-      IF a.count > 0 AND history > 0 THEN
-        INSERT INTO durable_history VALUES (a.id, total, a.steps);
+      IF a.count > 0 AND history > 0 AND a.status <> 'deleted' THEN
+        step_ids = step_ids || a.id;
+        step_totals = step_totals || total;
+        step_texts = step_texts || a.steps;
         IF total > history AND total % at_once < a.count THEN
           DELETE FROM durable_history WHERE id = a.id AND last <= total - history;
         END IF;
@@ -96,6 +104,7 @@ const append = `
       END IF;
     END LOOP;
     IF accepted <> '{}' THEN
+      INSERT INTO durable_history SELECT unnest(step_ids), unnest(step_totals), unnest(step_texts);
       INSERT INTO durable_change (lease, ids) VALUES (author, accepted);
     ELSIF is_empty THEN
       UPDATE durable_actor SET seq = seq WHERE false;
