@@ -44,8 +44,8 @@ export class RemoteActor implements Topic {
   readonly #watchers = new Set<Watcher>();
   #snapshot: Snapshot | undefined;
   #version: Position | undefined;
-  /** Of the previous start of a spawned actor, whose snapshots may still be under way. */
-  #formerEpoch: string | undefined;
+  /** The start of a spawned actor that the stream can't be behind. */
+  #streamEpoch: string | undefined;
   /** Whether the user may have changed, and with it the view of the same version. */
   #isDoubted = false;
   /** Whether something has arrived since the first watcher came. */
@@ -154,6 +154,7 @@ export class RemoteActor implements Topic {
   }
 
   wanted(): Wanted {
+    this.#streamEpoch = this.#version?.[0];
     return {
       ...this.#target,
       listens: this.#listeners > 0,
@@ -165,7 +166,12 @@ export class RemoteActor implements Topic {
     const { events = [], cursor, hasGap, snapshot } = update;
     this.#cursor = cursor ?? this.#cursor;
     this.#registered?.();
-    const isLast = this.#take(update as Shown) && snapshot &&
+    const [epoch] = update.version!;
+    const isInOrder = this.#isInOrder(epoch, this.#streamEpoch);
+    if (isInOrder) this.#streamEpoch = epoch;
+    // The stream and an answer have each brought another start. A new stream tells which is the later.
+    else if (epoch !== this.#streamEpoch) this.#connection.renew();
+    const isLast = isInOrder && this.#take(update as Shown) && snapshot &&
       snapshot.status !== "active";
     // The server has ended this subscription, so the stream can stay for the others.
     if (isLast) this.#connection.topics.delete(this);
@@ -191,6 +197,7 @@ export class RemoteActor implements Topic {
   ): Promise<Result> {
     const isDurable = this.#target.key !== undefined;
     const after = this.#queue;
+    const { login } = this.#transport, epoch = this.#version?.[0];
     const call = this.#transport.call({
       operation,
       body: { ...this.#target, ...fields },
@@ -208,6 +215,16 @@ export class RemoteActor implements Topic {
     if (this.#watchers.size > 0 && (this.error || operation === "create")) {
       this.#renew();
     }
+    if (
+      login !== this.#transport.login ||
+      !this.#isInOrder(result.version[0], epoch)
+    ) {
+      // It may be another user's, or older than what subscribers have, so only the caller gets it.
+      return {
+        ...result,
+        snapshot: result.snapshot && snapshotOf(result.snapshot),
+      };
+    }
     this.#take(result as Shown);
     this.#publish();
     return { ...result, snapshot: this.#snapshot };
@@ -217,18 +234,21 @@ export class RemoteActor implements Topic {
     this.#queue = Promise.allSettled([this.#queue, work]).then(() => {});
   }
 
+  /** Epochs can't be compared. Another one is surely later only if the current one was known before it was read. */
+  #isInOrder(epoch: string, knownBefore: string | undefined): boolean {
+    const current = this.#version?.[0];
+    return current === epoch || current === knownBefore;
+  }
+
   /** Keeps a snapshot unless a newer one is known. Returns false in that case. */
   #take({ version, snapshot }: Shown): boolean {
     const [epoch, number] = version,
       [knownEpoch, known = -1] = this.#version ?? [];
     if (
-      epoch === knownEpoch
-        ? number < known
-        : epoch && epoch === this.#formerEpoch
+      epoch === knownEpoch && number < known
     ) return false;
     const isSame = epoch === knownEpoch && number === known && this.#snapshot &&
       !this.#isDoubted;
-    if (epoch !== knownEpoch) this.#formerEpoch = knownEpoch;
     this.#version = version;
     this.#isDoubted = false;
     if (

@@ -18,6 +18,7 @@ const STABLE_MS = 15_000;
 
 /** An actor with subscribers or listeners. */
 export interface Topic {
+  /** Called for each new stream. */
   wanted(): Wanted;
   update(update: Update): void;
   fail(error: ClientError): void;

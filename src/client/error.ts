@@ -23,6 +23,25 @@ export class ClientError extends Error {
   }
 }
 
+const served: Readonly<Record<ServedErrorCode, true>> = {
+  invalid: true,
+  unauthenticated: true,
+  forbidden: true,
+  noproc: true,
+  unhandled: true,
+  exit: true,
+  parked: true,
+  refused: true,
+  internal: true,
+  unavailable: true,
+  timeout: true,
+};
+
+/** Gateways have problem documents too, with codes of their own. */
+export function isServed(code: string): code is ServedErrorCode {
+  return Object.hasOwn(served, code);
+}
+
 /** Whether another attempt may succeed. */
 export function isTransient({ code }: ClientError): boolean {
   return code === "unavailable" || code === "timeout";

@@ -61,6 +61,7 @@ export function connect<
       return actor as never;
     },
     reconnect(): void {
+      transport.login++;
       for (const actor of actors.values()) actor.deref()?.doubt();
       connection.renew();
     },

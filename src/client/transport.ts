@@ -6,7 +6,7 @@
 import { realClock } from "../ports/clock.ts";
 import type { Clock } from "../ports/world.ts";
 import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
-import { ClientError, clientErrorOf, isTransient } from "./error.ts";
+import { ClientError, clientErrorOf, isServed, isTransient } from "./error.ts";
 import type { ConnectOptions, WaitOptions } from "./types.ts";
 
 /** Default time limit, in ms. It covers a fail-over. */
@@ -32,7 +32,11 @@ export class Transport {
   readonly #base: string;
   readonly #options: ConnectOptions;
   readonly #waits = new Set<AbortController>();
+  /** Whether the URL has proved to be right. */
+  #wasReached = false;
   isClosed = false;
+  /** Grows whenever the user may have changed. */
+  login = 0;
 
   constructor(base: string, options: ConnectOptions) {
     this.clock = options.clock ?? realClock;
@@ -45,6 +49,7 @@ export class Transport {
     body: string,
     signal: AbortSignal,
     id?: string,
+    login?: number,
   ): Promise<Response> {
     const { headers: given, credentials, fetch: send = fetch } = this.#options;
     const headers = new Headers(
@@ -55,6 +60,13 @@ export class Transport {
       headers.set("idempotency-key", encodeURIComponent(id));
     }
     signal.throwIfAborted();
+    // An id applies to one user, so the actor would process the event again, as the next user's.
+    if (login !== undefined && login !== this.login) {
+      throw new ClientError(
+        "closed",
+        "The call began before reconnect(), perhaps for another user",
+      );
+    }
     const url = `${this.#base}/${operation}`;
     const response = await send(url, {
       method: "POST",
@@ -66,13 +78,15 @@ export class Transport {
     const { ok, status } = response,
       type = response.headers.get("content-type") ?? "";
     if (ok && type.includes(operation === "stream" ? "event-stream" : "json")) {
+      this.#wasReached = true;
       return response;
     }
     const text = await response.text();
     const { code, detail } = type.includes("problem+json") && JSON.parse(text);
-    // A proxy or other middleware may have answered.
+    // A proxy or other middleware may have answered, such as with 404 while it has no replica.
+    const isOutage = operation === "stream" && this.#wasReached;
     throw new ClientError(
-      code ?? codeOf(status),
+      isServed(code) ? code : codeOf(status, isOutage),
       detail ?? `Unexpected response from ${url}: ${status} ${type}`,
     );
   }
@@ -89,8 +103,9 @@ export class Transport {
       ),
     );
     const text = JSON.stringify({ ...body, timeoutMs }, refuseLoss);
+    const login = operation === "snapshot" ? undefined : this.login;
     const attempt = async (signal: AbortSignal): Promise<Result> =>
-      (await this.post(operation, text, signal, id)).json();
+      (await this.post(operation, text, signal, id, login)).json();
     let unanswered = 0, last: ClientError | undefined;
     try {
       return await this.within(options, async (signal) => {
@@ -196,12 +211,14 @@ function closed(): ClientError {
   return new ClientError("closed", "The client was closed");
 }
 
-function codeOf(status: number): ClientError["code"] {
+function codeOf(status: number, isOutage: boolean): ClientError["code"] {
   if (status >= 500 || status === 408 || status === 429) return "unavailable";
   return status === 401
     ? "unauthenticated"
     : status === 403
     ? "forbidden"
+    : isOutage
+    ? "unavailable"
     : "invalid";
 }
 

@@ -171,7 +171,10 @@ export interface Client<Contracts> {
     ...key: Extract<Contracts[Name], Contract>["key"]
   ): ClientActor<Extract<Contracts[Name], Contract>>;
   readonly connection: Observable<ConnectionState>;
-  /** Subscribes again with the current credentials. Call it when the user or the permissions have changed. */
+  /**
+   * Subscribes again with the current credentials. Call it when the user or the permissions have changed. An earlier
+   * `create`, `ask` or `send` that has yet to be sent or repeated fails with the code `closed`.
+   */
   reconnect(): void;
   /** Ends all subscriptions and calls. */
   close(): void;

@@ -120,12 +120,11 @@ export class Access {
     };
   }
 
-  emitted(events: readonly EventObject[]): readonly EventObject[] {
-    return events.flatMap((event) => {
-      const { type } = event;
-      const fields = own(this.spec.view.emitted, type)?.(event, this.viewer);
-      return fields === undefined ? [] : [{ ...this.#fields(fields), type }];
-    });
+  /** Undefined if the event stays on the server. */
+  emitted(event: EventObject): EventObject | undefined {
+    const { type } = event;
+    const fields = own(this.spec.view.emitted, type)?.(event, this.viewer);
+    return fields === undefined ? undefined : { ...this.#fields(fields), type };
   }
 
   /** Undefined if replies to this type stay on the server. */
@@ -144,7 +143,9 @@ export class Access {
 
   #fields(viewed: unknown): object {
     // Copying the fields would bypass a `toJSON` that hides some.
-    if (isRecord(viewed) && !("toJSON" in viewed)) return viewed;
+    if (
+      isRecord(viewed) && typeof Reflect.get(viewed, "toJSON") !== "function"
+    ) return viewed;
     throw new TypeError(
       `A view of ${this.handle.name} must return a plain object, and can't be async`,
     );

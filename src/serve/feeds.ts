@@ -59,6 +59,12 @@ export class Feeds {
     const feed = this.#feeds.get(id) ?? this.#open(id, source, interest);
     feed.followers.add(follower);
     if (feed.latest?.epoch === start.epoch) follower.next(feed.latest);
+    else if (feed.latest) {
+      // The actor has restarted. If it is the feed that is behind, that will catch up by itself.
+      this.read(source, interest).then(({ epoch }) => {
+        if (feed.latest?.epoch === epoch) follower.next(feed.latest);
+      }, (error) => follower.fail(error));
+    }
     return () => {
       feed.followers.delete(follower);
       if (feed.followers.size === 0) this.#close(id, feed);

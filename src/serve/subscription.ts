@@ -153,12 +153,18 @@ export class Subscription implements Follower {
   #news(seen: Observation): Partial<Update> {
     const news = seen.newsAfter(this.#cursor);
     if (!news) return { hasGap: true };
-    const hasGap = news.hasGap && this.#cursor !== undefined;
+    let hasGap = news.hasGap && this.#cursor !== undefined;
     this.#cursor = news.cursor;
-    return {
-      cursor: news.cursor,
-      hasGap,
-      events: this.#access.emitted(news.events),
-    };
+    const events = news.events.flatMap((event) => {
+      try {
+        return this.#access.emitted(event) ?? [];
+      } catch (error) {
+        // If the subscription failed, the client would come back for the same event.
+        this.#outlet.service.report(error);
+        hasGap = true;
+        return [];
+      }
+    });
+    return { cursor: news.cursor, hasGap, events };
   }
 }

@@ -50,20 +50,27 @@ export class ActorReference {
     const observer: Observer<State> = typeof given === "function"
       ? { next: given }
       : given;
+    let last: State | undefined;
     return this.handle.follow({
       next: (snapshot) => {
-        this.#last = snapshot.status === "active" ? undefined : snapshot;
+        last = snapshot;
         observer.next?.(snapshot);
       },
       error: (error) => observer.error?.(error),
       complete: () => {
-        if (this.#last?.status === "error") observer.error?.(this.#last.error);
-        else observer.complete?.();
+        if (last?.status === "error") return observer.error?.(last.error);
+        this.#last = last;
+        try {
+          observer.complete?.();
+        } finally {
+          // Another actor may get this name or key.
+          this.#last = undefined;
+        }
       },
     }, !observer.next);
   }
 
-  /** Assumes that the actor runs until a subscriber has seen its end, since asking it would take time. */
+  /** Assumes that the actor runs, since asking it would take time. Only `complete` of a subscriber sees its end. */
   getSnapshot(): unknown {
     return this.#last ??
       { status: "active", output: undefined, error: undefined };

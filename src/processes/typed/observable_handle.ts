@@ -149,11 +149,12 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
   }
 
   /** Returns a function that calls the program until the signal aborts. */
-  #notifier(signal: AbortSignal): (call: () => void) => void {
+  #notifier(signal: AbortSignal): (call: () => unknown) => void {
     return (call) => {
       if (signal.aborted) return;
       try {
-        call();
+        const result = call();
+        if (result instanceof Promise) result.catch(this.#parts.listenerFailed);
       } catch (thrown) {
         this.#parts.listenerFailed(thrown);
       }

@@ -36,7 +36,11 @@ export function check(
     readonly issues?: readonly Issue[];
   };
   if (result instanceof Promise) {
-    throw new TypeError("Cannot use an asynchronous schema");
+    // Zod returns a rejected promise if a transform throws, which would end the process.
+    result.catch(() => {});
+    throw new TypeError(
+      "Cannot use an asynchronous schema, or one that throws",
+    );
   }
   if (!result.issues) return { value: result.value };
   const problems = result.issues.map(({ message, path = [] }) => {

@@ -52,22 +52,33 @@ export function isPossible(possible: Possible, type: string): boolean {
 }
 
 function mayTake(snapshot: MachineSnapshot, type: string): boolean {
-  let needsPayload = false;
-  const stop = (): never => {
-    needsPayload = true;
-    throw unknownPayload;
+  let needsPayload = false, isOver = false;
+  const note = (key?: PropertyKey): void => {
+    needsPayload ||= key !== "type";
   };
   const event = new Proxy({ type }, {
-    get: (_, key) => key === "type" ? type : stop(),
-    has: (_, key) => key === "type" || stop(),
-    getOwnPropertyDescriptor: stop,
-    ownKeys: stop,
+    get(known, key): unknown {
+      note(key);
+      // A guard may pass the event to a logger, in whose promise or timer an error would end the process.
+      if (isOver || key in known || key === "toJSON") {
+        return Reflect.get(known, key);
+      }
+      throw unknownPayload;
+    },
+    has: (known, key) => (note(key), key in known),
+    getOwnPropertyDescriptor: (
+      known,
+      key,
+    ) => (note(key), Object.getOwnPropertyDescriptor(known, key)),
+    ownKeys: () => (note(), ["type"]),
   });
   try {
     return snapshot.can(event) || needsPayload;
   } catch {
     // Only the real event can tell. If a guard throws then too, its sender gets the error.
     return true;
+  } finally {
+    isOver = true;
   }
 }
 
