@@ -53,7 +53,7 @@ export interface Commit {
   readonly receiptsKept?: number | undefined;
   /** Tickets to add or replace. Deleting the actor removes all. */
   readonly tickets?: readonly Ticket[] | undefined;
-  /** Effect ids of the tickets to remove. */
+  /** Effect ids of the tickets to remove, before `tickets` are written. */
   readonly ticketsEnded?: readonly string[] | undefined;
   /** Replaces its entries in the index of fields, which also get the status and value of the append. */
   readonly terms?: Terms | undefined;

@@ -97,3 +97,14 @@ Deno.test("create uses its own input after a read, and knows its actor after a l
   assert.deepEqual([existed, snapshot.context.cents], [false, 5n]);
   assert.equal((await all.store.history("bill/1", { limit: 9 })).length, 1);
 });
+
+Deno.test("an event that is enqueued too early doesn't keep create from bringing the input", async () => {
+  await using all = new Replicas<Actors>();
+  const node = await all.start(), actor = node.actor("bill", "1");
+  // @ts-expect-error A mistyped key would start the machine without its input.
+  node.host("bill", bill, { index: {}, work: {} });
+  await actor.enqueue({ type: "pay" });
+  await all.sim.advanceAsync(1_000);
+  await all.sim.settle(actor.create({ cents: 1n }));
+  assert.equal(await all.sim.settle(actor.result()), 1n);
+});

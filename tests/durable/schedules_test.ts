@@ -102,6 +102,26 @@ Deno.test("missed occurrences become one, and daylight saving neither drops nor 
   ]]);
 });
 
+Deno.test("daylight saving neither drops nor doubles one of several times of a day, and intervals stay", async () => {
+  for (
+    const [cron, day, times] of [
+      ["30 2,14 * * *", "03-30", "01:00"],
+      ["30 2,14 * * *", "10-26", "00:30"],
+      ["15,45 2 * * *", "03-30", "01:00"],
+      ["30 1-3 * * *", "10-26", "00:30,02:30"],
+      ["30 * * * *", "03-30", "00:30,01:30,02:30"],
+      ["30 * * * *", "10-26", "00:30,01:30,02:30"],
+    ] as const
+  ) {
+    await using all = new Reports();
+    all.sim.clock.advanceTo(Date.parse(`2025-${day}T00:00Z`));
+    const node = await all.host();
+    await all.declare(node, cron);
+    const runs = await all.runs(node, 3 * HOUR);
+    assert.equal(runs.map((at) => at.slice(6)).join(), times);
+  }
+});
+
 Deno.test("a schedule outlasts refused events, and ends with its actor", async () => {
   await using all = new Reports();
   const node = await all.host(), actor = node.actor("report", "all");
@@ -190,4 +210,16 @@ Deno.test("guards, work and spawned actors read the simulated clock", async () =
   );
   assert.deepEqual(seen, [atMs, atMs, atMs, atMs]);
   assert.notEqual(now(), atMs);
+});
+
+Deno.test("an occurrence that a deletion overtakes doesn't bring the actor back", async () => {
+  await using all = new Reports();
+  const first = await all.host();
+  await all.declare(first, "0 * * * *");
+  await all.sim.settle(first.stop());
+  await all.sim.advanceAsync(2 * HOUR);
+  const node = await all.host();
+  await all.sim.settle(node.actor("report", "all").delete());
+  await all.sim.advanceAsync(2 * HOUR);
+  assert.equal(await node.count("report"), 0);
 });

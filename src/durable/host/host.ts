@@ -276,9 +276,14 @@ export class DurableHost {
   }
 
   /** Lets work start that waits for a limit. Resolves to whether it has. */
-  async permit(id: string, work: string, lease: string): Promise<boolean> {
+  async permit(
+    id: string,
+    work: string,
+    lease: string,
+    queue: string,
+  ): Promise<boolean> {
     return this.#phase === "running" &&
-      await this.#activate(id).permit(work, lease);
+      await this.#activate(id).permit(work, lease, queue);
   }
 
   /** Someone else may have changed an actor. */

@@ -36,11 +36,11 @@ import {
   isRead,
   type Message,
   type Observed,
+  OCCURRENCE,
   type Outcome,
   partsOf,
   type ScheduleMessage,
   type SentEvent,
-  STRICT,
 } from "../record/message.ts";
 import {
   failure,
@@ -194,6 +194,7 @@ export class LoadedActor {
         this.#books.failures,
       );
       this.#machine = { held, agenda };
+      if (this.tickets?.restore(held.work)) this.isChanged = true;
       this.changes = changes;
       this.#isBehind = changes.additions.length > 0;
       return;
@@ -326,8 +327,8 @@ export class LoadedActor {
 
   /** It sends them to itself, so that they fare like any other event. */
   #sendOccurrences(): void {
-    const mark = this.#host.sharesStore && this.outbox.length === 0
-      ? STRICT
+    const mark = this.#outgoings.usesInbox(this.#books, partsOf(this.#id)[0])
+      ? OCCURRENCE
       : "";
     for (const event of takeOccurrences(this.#books, this.#host.wallMs())) {
       this.#outgoings.add(this.#books, this.#id, mark + event);
@@ -432,7 +433,9 @@ export class LoadedActor {
       const answer = known === "processed" ? this.view() : known;
       return { outcome: isRequest ? answer : { type: "done" } };
     }
-    if (this.#isMissing) return this.#turnDown(batch, n, this.view());
+    if (this.#isMissing || message.isOccurrence && !this.exists) {
+      return this.#turnDown(batch, n, failure("noproc", references));
+    }
     const before = this.#held.snapshot as AnyMachineSnapshot;
     if (failures?.retryAtMs === null) {
       return this.#turnDown(
@@ -624,6 +627,7 @@ export class LoadedActor {
       this.#books,
       this.#agenda.ready,
       context,
+      this.setbacks,
     );
     if (claims || this.#books.started) {
       const runs = this.#agenda.ready.filter(([id, work]) =>
@@ -677,6 +681,11 @@ export class LoadedActor {
       starts && this.#agenda.mayStart(id, work);
     this.#held.release(mayStart);
     this.#held.resume(mayStart);
+    if (!this.isParked) return;
+    // Its callbacks have given up their places.
+    for (const [id, { name }] of this.#held.work) {
+      if (this.tickets?.admits(id, name) === false) this.#held.stopRun(id);
+    }
   }
 
   /** The store has accepted the latest state. */

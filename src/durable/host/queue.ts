@@ -11,6 +11,7 @@ import {
   type Batch,
   isRead,
   type Message,
+  OCCURRENCE,
   type Outcome,
   STRICT,
 } from "../record/message.ts";
@@ -85,9 +86,10 @@ export type Item = Received | Fetched | { readonly input: Input } | {
 
 export function letterOf(entry: InboxEntry): Item {
   const { body, trace } = splitTrace(entry.body);
-  const isRequest = body.startsWith(STRICT);
+  const isOccurrence = body.startsWith(OCCURRENCE);
+  const isRequest = isOccurrence || body.startsWith(STRICT);
   const letter = { ...entry, body: isRequest ? body.slice(1) : body };
-  const message = { n: 0, event: letter.body, isRequest, trace };
+  const message = { n: 0, event: letter.body, isRequest, isOccurrence, trace };
   return { letter, message, batch: { from: "", first: 0 }, slot: undefined };
 }
 

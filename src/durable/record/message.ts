@@ -17,6 +17,9 @@ export type SentEvent = AnyEvent | string;
 /** Starts the text of an event in an inbox if it must be reported that the machine ignores it. */
 export const STRICT = "!";
 
+/** The same for the event of a schedule. */
+export const OCCURRENCE = "*";
+
 /** Lists the schedules, removes one, or sets one. `event` is text written by `encodeValue`. */
 export interface ScheduleMessage {
   readonly n: number;
@@ -35,6 +38,8 @@ type Content =
     readonly n: number;
     readonly event: SentEvent;
     readonly isRequest: boolean;
+    /** Whether the actor's own schedule has sent it. It must not create the actor again after a deletion. */
+    readonly isOccurrence?: boolean;
     /** The caller's own id for the request. */
     readonly id?: string;
   }

@@ -27,7 +27,7 @@ export class Outgoings {
    * @throws {RangeError} If there are too many.
    */
   add(books: Bookkeeping, to: string, body: string): void {
-    if (!this.#usesInbox(books, partsOf(to)[0])) {
+    if (!this.usesInbox(books, partsOf(to)[0])) {
       return addOutgoing(books, to, body);
     }
     const count = (this.#letters ??= []).push({ to, body: withTrace(body) });
@@ -46,7 +46,8 @@ export class Outgoings {
     return letters;
   }
 
-  #usesInbox(books: Bookkeeping, type: string): boolean {
+  /** Decides whether events for the actors of a type go to their inboxes. */
+  usesInbox(books: Bookkeeping, type: string): boolean {
     if (!this.#sharesStore) return false;
     if (books.inboxTypes?.includes(type)) return true;
     const wouldOvertake = books.outbox.some(({ to }) =>

@@ -120,7 +120,8 @@ function occurrenceAfter(
   wallMs: number,
 ): number | undefined {
   try {
-    return new Cron(cron, { timezone: zone }).nextRun(new Date(wallMs))
+    return new Cron(cron, { timezone: zone, fixedTimeRule: "no-wildcard" })
+      .nextRun(new Date(wallMs))
       ?.getTime();
   } catch (error) {
     throw invalid(name, (error as Error).message.replace(/^Cron\w+: /, ""));

@@ -8,6 +8,7 @@ import type { Tickets } from "./tickets.ts";
 interface Permit extends PromiseWithResolvers<boolean> {
   readonly work: string;
   readonly lease: string;
+  readonly queue: string;
 }
 
 export class Permits {
@@ -20,8 +21,8 @@ export class Permits {
   }
 
   /** Resolves to whether the work has started. Once this has settled, the permit starts nothing any more. */
-  add(work: string, lease: string): Promise<boolean> {
-    const permit = { work, lease, ...Promise.withResolvers<boolean>() };
+  add(work: string, lease: string, queue: string): Promise<boolean> {
+    const permit = { work, lease, queue, ...Promise.withResolvers<boolean>() };
     this.#all.push(permit);
     return permit.promise;
   }
@@ -30,7 +31,7 @@ export class Permits {
   apply(tickets: Tickets | undefined, lease: string | undefined): boolean {
     this.#applied = this.#all.length;
     return this.#all.filter((permit) =>
-      permit.lease === lease && tickets?.admit(permit.work, lease)
+      permit.lease === lease && tickets?.admit(permit.work, lease, permit.queue)
     ).length > 0;
   }
 

@@ -5,6 +5,7 @@
  */
 import type { Commit } from "../../ports/coordination.ts";
 import type { Ticket } from "../../ports/queues.ts";
+import type { Setback } from "../machine/agenda.ts";
 import type { Work } from "../machine/held_actor.ts";
 import type { Bookkeeping, StoredTicket } from "../record/record.ts";
 import { shown, termOf } from "../record/term.ts";
@@ -21,6 +22,8 @@ export class Tickets {
   readonly #policies: Policies | undefined;
   readonly #host: TicketHost;
   readonly #tickets: Map<string, StoredTicket>;
+  /** Work whose step can't be refused any more. */
+  readonly #stored = new WeakSet<Work>();
   /** Whether work was stored as running, and doesn't run here. It waits again, with its former order. */
   readonly wasInterrupted: boolean = false;
 
@@ -41,16 +44,29 @@ export class Tickets {
     }
   }
 
+  /** Takes the work of the restored actor. Returns whether a deployment has renamed or removed some that has a ticket. */
+  restore(all: ReadonlyMap<string, Work>): boolean {
+    const { size } = this.#tickets;
+    for (const work of all.values()) this.#stored.add(work);
+    for (const [work, { name }] of this.#tickets) {
+      if (all.get(work)?.name !== name) this.#tickets.delete(work);
+    }
+    return this.#tickets.size < size;
+  }
+
   /** Whether no limit holds this work back. */
   admits(work: string, name: string): boolean {
     return !isLimited(policyOf(this.#policies, name)) ||
       this.#tickets.get(work)?.lease !== undefined;
   }
 
-  /** Lets work run after the next append. Returns whether it was waiting. */
-  admit(work: string, lease: string): boolean {
+  /** Lets work run after the next append. Returns whether it was waiting in this queue. */
+  admit(work: string, lease: string, queue: string): boolean {
     const ticket = this.#tickets.get(work);
-    if (!ticket || ticket.lease !== undefined) return false;
+    if (
+      !ticket || ticket.lease !== undefined ||
+      queue !== `${this.#type}/${ticket.name}`
+    ) return false;
     this.#tickets.set(work, { ...ticket, lease });
     return true;
   }
@@ -66,26 +82,36 @@ export class Tickets {
    * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `books` were
    * stored.
    *
-   * @throws If the key of new work can't be determined.
+   * @throws If the key of new work can't be determined. Stored work gets the key `null` then, and is added to `setbacks`.
    */
   write(
     books: Bookkeeping,
     ready: Iterable<readonly [string, Work]>,
     context: unknown,
+    setbacks: Setback[],
   ): Pick<Commit, "tickets" | "ticketsEnded"> {
     const before = books.tickets ?? {};
     const after: Record<string, StoredTicket> = {}, tickets: Ticket[] = [];
     for (const [work, about] of ready) {
       if (!isLimited(policyOf(this.#policies, about.name))) continue;
       const ticket = after[work] = this.#tickets.get(work) ??
-        this.#issue(about, context);
+        {
+          name: about.name,
+          key: this.#keyOf(about, context, setbacks),
+          order: before[work]?.order ?? this.#host.nextOrder?.() ?? 0,
+        };
       if (ticket === before[work]) continue;
+      this.#stored.add(about);
       this.#tickets.set(work, ticket);
       const { name, key, order, lease = null } = ticket;
       tickets.push({ work, queue: `${this.#type}/${name}`, key, order, lease });
     }
-    const ticketsEnded = Object.keys(before).filter((work) => !after[work]);
-    for (const work of ticketsEnded) this.#tickets.delete(work);
+    const ticketsEnded = Object.keys(before).filter((work) =>
+      after[work]?.name !== before[work]!.name
+    );
+    for (const work of ticketsEnded) {
+      if (!after[work]) this.#tickets.delete(work);
+    }
     if (this.#tickets.size > 0) books.tickets = after;
     else delete books.tickets;
     return {
@@ -94,19 +120,25 @@ export class Tickets {
     };
   }
 
-  #issue({ name, ref }: Work, context: unknown): StoredTicket {
-    const { perKey } = policyOf(this.#policies, name)!;
-    const value = perKey
-      ? perKey.key({ input: ref._snapshot.input, context })
-      : null;
-    const key = termOf(value);
-    if (key !== undefined) {
-      return { name, key, order: this.#host.nextOrder?.() ?? 0 };
+  #keyOf(work: Work, context: unknown, setbacks: Setback[]): string {
+    const { perKey } = policyOf(this.#policies, work.name)!;
+    const place = `work.${work.name}.perKey.key`;
+    try {
+      const value = perKey
+        ? perKey.key({ input: work.ref._snapshot.input, context })
+        : null;
+      const key = termOf(value);
+      if (key !== undefined) return key;
+      throw new TypeError(
+        `${place} must return a string or a number, not ${shown(value)}`,
+      );
+    } catch (cause) {
+      if (!this.#stored.has(work)) throw cause;
+      setbacks.push({
+        type: "action",
+        error: new Error(`Cannot compute ${place}`, { cause }),
+      });
+      return termOf(null)!;
     }
-    throw new TypeError(
-      `work.${name}.perKey.key must return a string or a number, not ${
-        shown(value)
-      }`,
-    );
   }
 }

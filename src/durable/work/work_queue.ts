@@ -34,7 +34,12 @@ export interface QueueParts {
     readonly isTaking: boolean;
     prepare(id: string): Promise<void>;
     /** Resolves to whether the work has started. */
-    permit(id: string, work: string, lease: string): Promise<boolean>;
+    permit(
+      id: string,
+      work: string,
+      lease: string,
+      queue: string,
+    ): Promise<boolean>;
   };
   /** Asks for the next round at once. */
   hurry(): void;
@@ -171,10 +176,10 @@ export class WorkQueue {
   }
 
   async #start(grant: Grant): Promise<void> {
-    const { host, hurry } = this.#parts;
+    const { host, hurry } = this.#parts, { id, work, lease } = grant;
     this.#results.set(keyOf(grant), "starting");
     await this.#prepared;
-    const result = await host.permit(grant.id, grant.work, grant.lease).then(
+    const result = await host.permit(id, work, lease, this.#name).then(
       (hasStarted): Result =>
         hasStarted ? "started" : host.isTaking ? UNREADY_MS : 0,
       // The host has reported it.
