@@ -173,10 +173,10 @@ export class Activation implements RowUser {
   }
 
   /** Lets work start that waits for a limit. Resolves to whether it has. */
-  permit(work: string, lease: string): Promise<boolean> {
+  permit(work: string, lease: string, queue: string): Promise<boolean> {
     if (this.#row.failure) return Promise.reject(this.#row.failure);
     void this.wake(false);
-    return (this.#permits ??= new Permits()).add(work, lease);
+    return (this.#permits ??= new Permits()).add(work, lease, queue);
   }
 
   /** Whether it continues by itself at this time. */
