@@ -63,8 +63,7 @@ export interface EnqueueOptions {
    */
   readonly transaction?:
     | { query(text: string, values: string[]): PromiseLike<unknown> }
-    | RunStatement
-    | undefined;
+    | RunStatement;
 }
 
 /** What `create` resolves to. */

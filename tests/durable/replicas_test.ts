@@ -216,3 +216,11 @@ Deno.test("an append whose answer got lost is recognised, so its actions run", a
   await fleet.sim.settle(node.actor("bell", "1").ask({ type: "ring" }));
   assert.deepEqual([isLost, actions], [true, 1]);
 });
+
+Deno.test("a transaction that is undefined enqueues nothing", async () => {
+  const { node } = await new Fleet().start();
+  const enqueued = node.actor("counter", "1").enqueue({ type: "add" }, {
+    transaction: undefined as never,
+  });
+  await assert.rejects(enqueued, /Invalid options for enqueue/);
+});

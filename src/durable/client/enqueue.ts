@@ -21,8 +21,10 @@ export async function enqueue(
   const { transaction, ...unknown } = options;
   // Otherwise a client in the wrong place would go unnoticed, and the event would outlive a rollback.
   if (
-    Object.getPrototypeOf(options) !== Object.prototype &&
-      !("transaction" in options) || Object.keys(unknown).length > 0
+    ("transaction" in options
+      ? transaction === undefined
+      : Object.getPrototypeOf(options) !== Object.prototype) ||
+    Object.keys(unknown).length > 0
   ) {
     throw new TypeError(
       "Invalid options for enqueue: pass { transaction: client }, or nothing",
