@@ -140,7 +140,7 @@ const scenarios = {
       await add(node, key);
       await new Promise((seen) => node.actor("counter", key).subscribe(seen));
     });
-    await sleep(10_000);
+    await sleep(40_000); // V8 first compacts the heap
     loads = 0;
     const before = process.cpuUsage();
     await sleep(20_000);
