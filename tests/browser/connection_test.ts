@@ -105,7 +105,7 @@ Deno.test({
     await using visit = await browser.visit(program.address);
     const { page } = visit;
     await selectActor(page, "lamp");
-    await rowOf(page, "radio").evaluate((row) => {
+    await rowOf(page, "radio").evaluate((row: { click(): void }) => {
       location.hash = "path=rooms/cellar";
       row.click();
     });

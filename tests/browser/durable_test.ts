@@ -82,9 +82,9 @@ Deno.test({
     await keys.getByText("1000").waitFor();
     assert.ok(await keys.count() < 60, "only rows in view are in the page");
     while (await keys.getByText("1299").count() === 0) {
-      await table.locator(".long-list").evaluate((list) =>
-        list.scrollTop = list.scrollHeight
-      );
+      await table.locator(".long-list").evaluate((
+        list: { scrollTop: number; scrollHeight: number },
+      ) => list.scrollTop = list.scrollHeight);
     }
     await page.getByRole("button", { name: "paying 1" }).click();
     await keys.getByText("1234").waitFor();

@@ -91,10 +91,12 @@ Deno.test({
   // Someone pastes another link into the same tab, while the old run changes.
   await Promise.all([
     visit.page.waitForEvent("load"),
-    visit.page.getByRole("button", { name: "10×" }).evaluate((button) => {
-      location.hash = "seed=12";
-      button.click();
-    }),
+    visit.page.getByRole("button", { name: "10×" }).evaluate(
+      (button: { click(): void }) => {
+        location.hash = "seed=12";
+        button.click();
+      },
+    ),
   ]);
   const pasted = await nextView(visit.page);
   assert.equal(pasted.seed, 12);
@@ -215,7 +217,9 @@ Deno.test({
     "[document.documentElement.scrollWidth, innerWidth]",
   ) as [number, number];
   assert.equal(widths[0], widths[1]);
-  const small = await page.locator(".tour button").evaluateAll((buttons) =>
+  const small = await page.locator(".tour button").evaluateAll((
+    buttons: { clientHeight: number; textContent: string }[],
+  ) =>
     buttons.filter((button) => button.clientHeight < 34)
       .map(({ textContent }) => textContent)
   );
