@@ -10,6 +10,32 @@ import { loneHost } from "../support/netns.ts";
 
 const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
+Deno.test("the printed cd enters the new folder, whatever its name is", async () => {
+  const cwd = await Deno.makeTempDir();
+  const output = async (program: string, ...args: string[]): Promise<string> =>
+    new TextDecoder().decode(
+      (await new Deno.Command(program, { args, cwd }).output()).stdout,
+    );
+  try {
+    for (const name of ["ada's $shop", "-p"]) {
+      const printed = await output(
+        Deno.execPath(),
+        "run",
+        "-A",
+        main,
+        "new",
+        "--",
+        name,
+      );
+      const [enter] = /^ {2}cd .+$/m.exec(printed)!;
+      const entered = await output("sh", "-c", `${enter} && basename "$PWD"`);
+      assert.equal(entered, `${name}\n`);
+    }
+  } finally {
+    await Deno.remove(cwd, { recursive: true });
+  }
+});
+
 Deno.test({
   name: "deno: a new project runs as its instructions say",
   ignore: needs("ip"),

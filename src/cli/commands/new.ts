@@ -53,17 +53,22 @@ export function writeProject(folder: string): void {
   const { start, then } = write(folder);
   const indented = (commands: readonly string[]) =>
     commands.map((command) => `  ${command}`);
-  const name = /^[\w./-]+$/.test(folder) ? folder : `'${folder}'`;
   const lines = [
     `Created a project in ${folder}. Now run:`,
     "",
-    ...indented([`cd ${name}`, ...start]),
+    ...indented([`cd ${shellWord(folder)}`, ...start]),
     "",
     "Then, in a second terminal in the same folder:",
     "",
     ...indented(then),
   ];
   console.log(lines.join("\n"));
+}
+
+/** A path as one word of a POSIX shell, which no command takes for an option. */
+function shellWord(path: string): string {
+  const word = path.replace(/^-/, "./-");
+  return /^[\w./-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`;
 }
 
 /** @throws {UsageError} If the folder has files already, or can't be written. */
