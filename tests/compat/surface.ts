@@ -87,6 +87,17 @@ function* exportsOf(root: URL): Generator<Entry> {
           depthMax,
         );
       }
+      if (
+        symbol.flags & (ts.SymbolFlags.Interface | ts.SymbolFlags.TypeAlias)
+      ) {
+        // What a program needs to implement the type. The first name keeps the line of a type that requires nothing.
+        yield [`${subject} requires`, "-"];
+        const type = checker.getDeclaredTypeOfSymbol(symbol);
+        for (const member of type.getProperties().filter(isPublic)) {
+          if (member.flags & ts.SymbolFlags.Optional) continue;
+          yield [`${subject} requires`, nameOf(member)];
+        }
+      }
     }
   }
 
@@ -107,7 +118,7 @@ function* exportsOf(root: URL): Generator<Entry> {
         : [subject];
       for (const owner of owners) {
         for (const member of variant.getProperties().filter(isPublic)) {
-          yield [owner, member.name.replace(/^__(@\w+)@\d+$/, "$1")];
+          yield [owner, nameOf(member)];
           if (member === tag) continue;
           const inner = checker.getTypeOfSymbol(member).getNonNullableType();
           yield* membersOf(
@@ -126,6 +137,11 @@ function* exportsOf(root: URL): Generator<Entry> {
         !declaration.getSourceFile().isDeclarationFile
       );
   }
+}
+
+/** The name of a member, without the number that TypeScript gives a symbol. */
+function nameOf({ name }: ts.Symbol): string {
+  return name.replace(/^__(@\w+)@\d+$/, "$1");
 }
 
 function literalsOf(type: ts.Type): string[] {

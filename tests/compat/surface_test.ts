@@ -26,8 +26,31 @@ Deno.test("exports, members, events, settings, flags, routes and metrics only gr
       );
       assertPresent(entries.filter((entry) => !conflicts.test(String(entry))));
     });
+
+    if (release === firstRelease) continue;
+    await t.step(`the types of ${release} require no more members`, () => {
+      const entries = entriesIn(fileOf(release, "surface.txt"))
+        .filter(([subject]) => subject.endsWith(" requires"));
+      assert(entries.length > 500);
+      const types = new Set(entries.map(([subject]) => subject));
+      const known = new Set(entries.map(String));
+      const added = textOf(
+        surface.filter((entry) =>
+          types.has(entry[0]) && !known.has(String(entry)) &&
+          !grown.test(entry[0])
+        ),
+      );
+      assert(
+        added === "",
+        `Programs implement these types. Make optional:\n${added}`,
+      );
+    });
   }
 });
+
+/** Types that require more members than a release did. docs/upgrading.md lists them. */
+const grown =
+  /^rookery (Node|(Spawned|Durable)?Actor|Member|(Peer|Member)View) /;
 
 /** What the second release gave another meaning. */
 const conflicts =
