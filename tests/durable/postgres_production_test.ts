@@ -257,6 +257,29 @@ test("one statement that gets no answer makes a store leave all its connections"
   assert.deepEqual(await store.append([appendOf("order/1")]), [true]);
 });
 
+test("the lease keeps a connection while other statements occupy all that the role may have", async () => {
+  const admin = await server.newDatabase();
+  await sql(
+    admin,
+    "CREATE ROLE few LOGIN CONNECTION LIMIT 3; GRANT ALL ON SCHEMA public TO few",
+  );
+  await using store = await openStore(
+    `${admin.replace("test@", "few@")}?host=${server.folder}`,
+  );
+  await store.takeLease!("a", "{}");
+  const blocker = new pg.Client(admin);
+  await blocker.connect();
+  await blocker.query("BEGIN; LOCK durable_history");
+  const reads = keys(8).map((id) => store.history(id, { limit: 1 }));
+  try {
+    await assert.rejects(Promise.race(reads), /too many connections/);
+    assert.equal((await store.renewLease!("a", "{}")).length, 1);
+  } finally {
+    await blocker.end();
+    await Promise.allSettled(reads);
+  }
+});
+
 test("a pool with one connection and no time limits serves the lease first, and recovers from a silent server", async () => {
   await using link = await TcpLink.to(server.port);
   await using stack = new AsyncDisposableStack();

@@ -89,14 +89,14 @@ export class PostgresServer implements AsyncDisposable {
     return copy;
   }
 
-  /** Offers TLS, and requires it and a password of all roles except `test`. */
+  /** Offers TLS, and requires it and a password of all roles except `test` over TCP. */
   async secure({ cert, key }: { cert: string; key: string }): Promise<void> {
     const files = {
       "server.crt": cert,
       "server.key": key,
       "postgresql.auto.conf": "ssl = on",
       "pg_hba.conf": [
-        "local all test trust",
+        "local all all trust",
         "host all,replication test 127.0.0.1/32 trust",
         "hostssl all all 127.0.0.1/32 scram-sha-256",
       ].join("\n"),

@@ -150,13 +150,15 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
     const source = this.#source, closings = this.#closings;
     if (typeof source === "string") {
       const { text, queryMs = QUERY_MS } = this.#url = parseUrl(source);
-      const pool = await OwnPool.create(text);
+      // A renewal must neither need a new connection from a full server, nor try the many idle ones of a vanished one.
+      const main = await OwnPool.create(text);
+      const lease = await OwnPool.create(text);
       if (closings !== this.#closings) return;
       this.#connection ??= {
-        main: new StatementQueue(pool, WIDTH),
-        lease: new StatementQueue(pool, LEASE_WIDTH),
+        main: new StatementQueue(main, WIDTH),
+        lease: new StatementQueue(lease, LEASE_WIDTH),
         queryMs,
-        release: () => pool.end(),
+        release: () => Promise.all([main.end(), lease.end()]),
       };
     } else if (typeof source?.query === "function") {
       const { max = WIDTH, query_timeout } = (source as PoolSettings).options ??
