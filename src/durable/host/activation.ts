@@ -32,6 +32,7 @@ import {
   letterOf,
   OpenBatch,
   Queue,
+  type Received,
   wantedBy,
 } from "./queue.ts";
 import { tracing } from "../../protocol/tracing.ts";
@@ -140,6 +141,7 @@ export class Activation implements RowUser {
    * @throws {Error} If the stored state can't be restored.
    */
   receive(given: Batch): Promise<readonly Outcome[]> {
+    this.#row.endBackOff();
     if (this.#row.failure) return Promise.reject(this.#row.failure);
     if (this.#queue.isFull) {
       return Promise.reject(new TryAgain("Too many messages wait"));
@@ -458,17 +460,19 @@ export class Activation implements RowUser {
     };
   }
 
-  async #store(next: Committed, problem: Problem | undefined): Promise<void> {
-    const items = this.#taken;
-    const hasCaller = items.some(isAsked);
+  async #store(
+    next: Committed,
+    problem: Problem | undefined,
+    isRefusal = false,
+  ): Promise<void> {
     const { access } = this.#host, { failedWrites } = access;
     let isAccepted: boolean;
     this.#spans?.appending();
     this.#isAppending = true;
     try {
-      isAccepted = await this.#row.append(next, this.#credit > 0, hasCaller);
+      isAccepted = await this.#row.append(next, this.#credit > 0);
     } catch (error) {
-      if (error instanceof DataRefused) return this.#refuse(error);
+      if (error instanceof DataRefused) return this.#refuse(error, isRefusal);
       throw error;
     } finally {
       this.#isAppending = false;
@@ -510,15 +514,45 @@ export class Activation implements RowUser {
     this.#answer();
   }
 
-  /** Finds the message whose effect the store doesn't take, and fails it alone. */
-  #refuse(error: DataRefused): void {
+  /** Finds the item whose effect the store doesn't take. A message fails alone, and anything else waits. */
+  async #refuse(error: DataRefused, isRefusal: boolean): Promise<void> {
     void this.#host.watchers.check(this.#id);
     const [item, other] = this.#taken;
     this.#restore();
-    if (other || !item || !isAsked(item)) {
-      return this.#queue.separate(this.#taken);
+    if (other) return this.#queue.separate(this.#taken);
+    if (!item || !isAsked(item)) return await this.#setAside(item, error);
+    const { batch, message, at } = item;
+    if (!isRefusal) {
+      // If its batch arrives again, it must not pass for processed. Its id stays free for another attempt.
+      item.slot = this.#actor.refuse(
+        { from: batch.from, first: batch.first, isRepeated: true },
+        { ...message, id: undefined },
+        error,
+      );
+      const next = this.#next([item]);
+      if (next) return await this.#store(next, undefined, true);
     }
-    item.batch.settle(item.at, failure("error", this.#host.references, error));
+    // Without a stored refusal, no later message of the batch may be processed, and no other delivery may be on its way.
+    const later = this.#queue.remove((each): each is Received =>
+      isAsked(each) && each.batch === batch
+    );
+    if (later.length > 0 || batch.isRepeated) {
+      batch.fail(new TryAgain("The store failed", { cause: error }));
+    } else batch.settle(at, failure("error", this.#host.references, error));
+  }
+
+  /** Nobody can be refused a timer, the result of work or an event from the inbox. It waits, and lets other kinds pass. */
+  async #setAside(item: Item | undefined, error: DataRefused): Promise<void> {
+    this.#taken = [];
+    // An earlier attempt with an unknown outcome may still get through.
+    this.#isDoubted = true;
+    if (item && "letter" in item) {
+      this.#queue.remove((each) => "letter" in each);
+      this.#hasMail = true;
+    } else if (item) this.#queue.defer(item);
+    this.#permits?.fail(new TryAgain("The store failed", { cause: error }));
+    this.#endTurn();
+    if (!this.#queue.hasAsked) await this.#row.backOff(error);
   }
 
   #rejected({ seq }: Committed, mayBeRepeated: boolean): void {
@@ -634,6 +668,7 @@ export class Activation implements RowUser {
   async #rest(): Promise<void> {
     const { clock } = this.#host;
     this.#endTurn();
+    this.#row.refusals = 0;
     const untilMs = this.#dueAtMs;
     const { promise, resolve: wake } = Promise.withResolvers<void>();
     this.#resting = { untilMs, wake };

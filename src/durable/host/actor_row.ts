@@ -5,6 +5,7 @@
  * @module
  */
 import type { InboxEntry, Receipt } from "../../ports/coordination.ts";
+import type { Pauses } from "../client/pauses.ts";
 import { TryAgain } from "../record/message.ts";
 import { isOutside, keyOf, takeIn, type Wanted } from "../record/receipts.ts";
 import type { Bookkeeping } from "../record/record.ts";
@@ -35,6 +36,9 @@ export class ActorRow {
   readonly #recalled = new Map<string, readonly [Wanted, Receipt]>();
   /** Set while a call waits for its next attempt. */
   failure: TryAgain | undefined;
+  /** Pauses of `backOff` since the actor last had nothing to do. */
+  refusals = 0;
+  #backOff: { end(): void } | undefined;
 
   constructor(id: string, host: ActivationHost, user: RowUser) {
     this.#id = id;
@@ -113,24 +117,20 @@ export class ActorRow {
    * Returns whether the store has accepted the append. If not, `stored` is what it has instead.
    *
    * @param isAsked Whether a caller waits for it.
-   * @throws {DataRefused} Only if `mayRefuse`, and only if nothing was written.
+   * @throws {DataRefused} Only if `mayRefuse`.
    */
   async append(
     next: Committed,
     isAsked: boolean,
-    mayRefuse: boolean,
+    mayRefuse = true,
   ): Promise<boolean> {
     const { access } = this.#host;
     const { seq, state, dueAtMs, writer, commit: { stamp, claims, lease } } =
       next;
     let holder = claims ? lease : null;
-    let attempts = 0;
-    const write = (): Promise<boolean> => {
-      attempts++;
-      return access.append(next, isAsked);
-    };
+    const write = (): Promise<boolean> => access.append(next, isAsked);
     const isFinal = (error: unknown): boolean =>
-      mayRefuse && attempts === 1 && error instanceof DataRefused;
+      mayRefuse && error instanceof DataRefused;
     if (!await this.#repeat(write, isFinal)) {
       const stored = await this.#repeat(
         () => access.load(this.#id),
@@ -149,6 +149,21 @@ export class ActorRow {
     this.#written = next;
     this.#recalled.clear();
     return true;
+  }
+
+  /** Waits after the store has refused a step for which no caller waits. */
+  async backOff(cause: DataRefused): Promise<void> {
+    if (this.refusals === 0) this.#report(cause);
+    this.failure = new TryAgain("The store failed", { cause });
+    await (this.#backOff = this.#pause(this.refusals++)).over;
+    this.endBackOff();
+  }
+
+  /** The store may well take another step. */
+  endBackOff(): void {
+    if (!this.#backOff) return;
+    this.#backOff.end();
+    this.#backOff = this.failure = undefined;
   }
 
   /** Ends the claim without a change of the state. */
@@ -191,13 +206,17 @@ export class ActorRow {
           cause,
         });
         this.#user.stalled(failure);
-        await this.#host.pauses.start(
-          Math.min(RETRY_MS * 2 ** attempt, RETRY_MS_MAX),
-        ).over;
+        await this.#pause(attempt).over;
         this.failure = undefined;
         if (this.#user.isAbandoned) throw failure;
       }
     }
+  }
+
+  #pause(attempt: number): ReturnType<Pauses["start"]> {
+    return this.#host.pauses.start(
+      Math.min(RETRY_MS * 2 ** attempt, RETRY_MS_MAX),
+    );
   }
 
   #report(error: unknown): void {

@@ -142,6 +142,10 @@ export class Queue {
     return this.#items.some((item) => "message" in item);
   }
 
+  get hasAsked(): boolean {
+    return this.#items.some(isAsked);
+  }
+
   get hasLetters(): boolean {
     return this.#items.some((item) => "letter" in item);
   }
@@ -178,6 +182,12 @@ export class Queue {
   separate(items: readonly Item[]): void {
     this.putBack(items);
     this.#singly = items.length;
+  }
+
+  /** Puts back an item that is no message. All messages go ahead of it, and the other items keep their order. */
+  defer(item: Item): void {
+    const messages = this.remove((each) => "message" in each);
+    this.#items = [...messages, item, ...this.#items];
   }
 
   /** Removes and returns the items of a kind. */

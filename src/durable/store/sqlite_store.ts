@@ -5,7 +5,7 @@
  */
 import { Worker } from "node:worker_threads";
 import type { Poll, Polled } from "../../ports/coordination.ts";
-import { rowOf } from "./append_rows.ts";
+import { DataRefused, rowOf } from "./append_rows.ts";
 import { appendToEarlier } from "./earlier_schema.ts";
 import { sealWarnings } from "./seal_warning.ts";
 import { migrations } from "./sqlite_schema.ts";
@@ -13,6 +13,7 @@ import { SqlCoordination } from "./sql_coordination.ts";
 import { dialect } from "./sqlite_statements.ts";
 import type {
   SqliteCalls,
+  SqliteError,
   SqliteRequest,
   SqliteResponse,
 } from "./sqlite_worker.ts";
@@ -31,6 +32,9 @@ interface Call extends PromiseWithResolvers<unknown> {
 
 /** Calls that the worker gets at once. */
 const sentMax = 1_024;
+
+/** The result codes for a value that is too big, and for a constraint or a trigger. */
+const refusals: readonly number[] = [18, 19];
 
 /** Settings of a {@link SqliteStore}. */
 export interface SqliteStoreOptions extends StoreOptions {
@@ -178,9 +182,10 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
     for (const { reject } of calls) reject(this.#explain(error));
   }
 
-  #explain(error: Pick<Error, "name" | "message">): Error {
+  #explain(error: SqliteError): Error {
     const advice = adviceFor(error), message = withoutPassword(error.message);
-    return new Error(
+    const isRefusal = refusals.includes((error.errcode ?? 0) & 0xff);
+    return new (isRefusal ? DataRefused : Error)(
       `Cannot use the SQLite file ${
         withoutPassword(String(this.#file))
       }: ${message}${advice === undefined ? "" : `. ${advice}`}`,

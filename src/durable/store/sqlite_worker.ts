@@ -26,7 +26,14 @@ export interface SqliteRequest {
 /** The worker posts one for each request, as JSON and in order. */
 export type SqliteResponse =
   | { readonly result?: unknown }
-  | { readonly error: { readonly name: string; readonly message: string } };
+  | { readonly error: SqliteError };
+
+export interface SqliteError {
+  readonly name: string;
+  readonly message: string;
+  /** SQLite's extended result code. */
+  readonly errcode?: number | undefined;
+}
 
 /**
  * How long SQLite itself waits while another process writes, in ms. After that it would pause for up to 100 ms between two
@@ -163,10 +170,10 @@ function call({ method, args }: SqliteRequest): SqliteResponse {
     try {
       return { result: run.apply(sqlite, [...args]) };
     } catch (error) {
-      const { name, message } = error as Error;
+      const { name, message, errcode } = error as SqliteError;
       const isWaiting = method !== "open" && performance.now() < untilMs &&
         message.includes("database is locked");
-      if (!isWaiting) return { error: { name, message } };
+      if (!isWaiting) return { error: { name, message, errcode } };
     }
   }
 }
