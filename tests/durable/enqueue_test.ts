@@ -57,19 +57,21 @@ Deno.test({
       (pool) => pool.end(),
     );
     const actor = node.actor("counter", "it's $1");
+    const connect = async () =>
+      stack.adopt(await pool.connect(), (client) => client.release());
+    const idle = await connect();
     const begin = async () => {
-      const transaction = stack.adopt(
-        await pool.connect(),
-        (client) => client.release(),
-      );
+      const transaction = await connect();
       await transaction.query("BEGIN");
       await actor.enqueue(add, { transaction });
       return transaction;
     };
     const countAfter = async (text: string) => {
+      await idle.query("BEGIN");
       await actor.enqueue({ type: "keep", text }, {
-        transaction: (...given) => pool.query(...given),
+        transaction: (...given) => idle.query(...given),
       });
+      await idle.query("COMMIT");
       return (await actor.waitFor(({ context }) => context.text === text))
         .context.n;
     };
@@ -78,11 +80,17 @@ Deno.test({
     await fast.query("COMMIT");
     await undone.query("ROLLBACK");
     assert.equal(await countAfter("b"), 1);
+    const wrapping = (...given: unknown[]) =>
+      pool.query(...given).catch((cause: unknown) =>
+        Promise.reject(new Error("Failed query", { cause }))
+      );
     for (
       const bad of [
         slow,
         { tx: slow },
-        ...[pool, null, {}, () => {}].map((transaction) => ({ transaction })),
+        ...[pool, idle, wrapping, null, {}, () => {}].map((transaction) => ({
+          transaction,
+        })),
       ]
     ) {
       await assert.rejects(actor.enqueue(add, bad), /TypeError: Invalid/);

@@ -11,6 +11,9 @@ import { withTrace } from "../operate/traced_letter.ts";
 /** Characters of an event. A node reads many at once. */
 const LENGTH_MAX = 1_000_000;
 
+/** PostgreSQL's code for a statement that needs a transaction. */
+const NO_TRANSACTION = "25P01";
+
 /** @throws {TypeError | RangeError} If the store or the options don't allow it. Nothing is stored then. */
 export async function enqueue(
   store: DurableStore,
@@ -42,19 +45,33 @@ export async function enqueue(
     throw new TypeError("Cannot enqueue: this store has no inboxes. Use ask");
   }
   if (store.addLetterWithin) {
-    return await store.addLetterWithin(letter, runnerOf(transaction));
+    const run = runnerOf(transaction);
+    await requireTransaction(run);
+    return await store.addLetterWithin(letter, run);
   }
   throw new TypeError(
     "Cannot enqueue within a transaction: only the PostgreSQL store can do that. Call ask with an id after your commit",
   );
 }
 
-function runnerOf(transaction: EnqueueOptions["transaction"]): RunStatement {
-  if ("totalCount" in Object(transaction)) {
+/** A pool, or an ORM's root object, runs statements just as its transactions do. The event would outlive a rollback then. */
+async function requireTransaction(run: RunStatement): Promise<void> {
+  try {
+    // Fails outside a transaction. Every role may take this lock, and no other statement waits for it.
+    await run("LOCK TABLE pg_catalog.pg_am IN ACCESS SHARE MODE", []);
+  } catch (cause) {
+    // Some libraries wrap the error of their driver.
+    const error = Object(cause);
+    const codes = [error.code, error.cause?.code, error.original?.code];
+    if (!codes.includes(NO_TRANSACTION)) throw cause;
     throw new TypeError(
-      "Invalid transaction: it is a pool. Pass the client on which you ran BEGIN",
+      "Invalid transaction: its statements run outside of one. Pass the client on which you ran BEGIN, not a pool",
+      { cause },
     );
   }
+}
+
+function runnerOf(transaction: EnqueueOptions["transaction"]): RunStatement {
   // The transactions of some libraries are functions with methods, and take other arguments.
   const run = typeof transaction === "function"
     ? Object.keys(transaction).length === 0 && transaction
