@@ -377,3 +377,26 @@ Deno.test("host lists all bad options with their places", async () => {
     work: { run: { perKey: { key: ({ input }) => input.key } } },
   });
 });
+
+Deno.test("host refuses a mistyped or misplaced option, which would leave work without limits", async () => {
+  await using all = new Jobs();
+  const node = await all.start(), run = { concurrency: 1 };
+  for (
+    const [place, options] of Object.entries({
+      works: { works: { run } },
+      indexes: { indexes: {} },
+      requirecreate: { requirecreate: true },
+      concurrency: run,
+      limits: { work: {}, limits: { run } },
+      "index.rookery.failing": { index: { "rookery.failing": () => true } },
+    })
+  ) {
+    assert.throws(
+      () => node.host("job", all.machine, options as never),
+      ({ message }: Error) =>
+        message.startsWith(`Cannot host job:\n- ${place}: `),
+    );
+  }
+  // Released programs may pass more than the options.
+  node.host("job", all.machine, { title: "Jobs" } as never);
+});

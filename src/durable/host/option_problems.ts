@@ -4,6 +4,7 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
+import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { nodesOf } from "../machine/machine_nodes.ts";
 import {
@@ -30,7 +31,7 @@ const limits = {
   concurrency: count,
   rate: shape({ count, perMs: time(366) }, ["count", "perMs"]),
 };
-const policyShape = shape({
+const policyChecks = {
   attempts: expect(
     "a whole number from 1, or Infinity",
     (value) => isCount(value) || value === Infinity,
@@ -42,7 +43,22 @@ const policyShape = shape({
   timeoutMs: time(24),
   ...limits,
   perKey: shape({ key: callable, ...limits }, ["key"]),
-});
+};
+const policyShape = shape(policyChecks);
+
+const optionNames = Object.keys(
+  {
+    accepts: true,
+    context: true,
+    deleteDoneAfterMs: true,
+    erlang: true,
+    index: true,
+    input: true,
+    migrate: true,
+    requireCreate: true,
+    work: true,
+  } satisfies Record<keyof HostOptions | "input", true>,
+);
 
 /** Lists all problems, each with its place. With a `store`, also what that can't support. */
 export function optionProblems(
@@ -62,6 +78,7 @@ export function optionProblems(
       `${place}: this store doesn't support ${what}. Use SQLite, PostgreSQL or MemoryStore`,
     ];
   return [
+    ...unknownOptions(options),
     ...expect("true or false", (value) => typeof value === "boolean")(
       requireCreate,
       "requireCreate",
@@ -85,10 +102,25 @@ export function optionProblems(
       .../^[a-z][\w.-]{0,63}$/i.test(field) ? [] : [
         `${place}: a name starts with a letter, and has up to 64 letters, digits and _ . -`,
       ],
+      ...field.startsWith("rookery.")
+        ? [`${place}: names that start with "rookery." are reserved`]
+        : [],
       ...callable(read, place),
       ...needs("findUnindexed", place, "indexes"),
     ]),
   ];
+}
+
+/** Released programs may pass other properties, which are ignored. But none of them uses or means the newer options. */
+function unknownOptions(options: object): readonly string[] {
+  const names = Object.keys(options);
+  const isStrict = names.some((name) =>
+    /^(works?|index(es)?|indices|require_?created?)$/i.test(name) ||
+    Object.hasOwn(policyChecks, name)
+  );
+  return names.filter((name) => isStrict && !optionNames.includes(name)).map(
+    (name) => `${name}: unknown option. Use ${optionNames.join(", ")}`,
+  );
 }
 
 function conflicts(policy: Fields, place: string): readonly string[] {
