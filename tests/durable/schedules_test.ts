@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import { type DurableStore, now } from "rookery/durable";
-import { assign, createMachine, fromPromise } from "xstate";
+import { assign, createMachine, fromPromise, setup } from "xstate";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
 
@@ -188,6 +188,26 @@ Deno.test("an idle month takes few timers and calls of the store, and a jump of 
     await all.sim.advanceAsync(31_000);
     assert.ok(await seq() > before);
   }
+});
+
+Deno.test("a month in which work waits for its rate takes few timers and calls of the store", async () => {
+  await using all = new Replicas();
+  let steps = 0;
+  const node = await all.start(
+    intercepted(all.store, (call) => (steps++, call())),
+  );
+  const days: number[] = [];
+  const send = fromPromise(({ self }) =>
+    Promise.resolve(days.push(new Date(now(self)).getUTCDate()))
+  );
+  node.host(
+    "letter",
+    setup({ actors: { send } }).createMachine({ invoke: { src: "send" } }),
+    { work: { send: { rate: { count: 1, perMs: 10 * DAY } } } },
+  );
+  for (const key of "abcde") node.actor("letter", key).send(run);
+  await all.sim.clock.runUntilAsync(() => ++steps > 5_000, 31 * DAY);
+  assert.deepEqual(days, [1, 11, 21, 31]);
 });
 
 Deno.test("guards, work and spawned actors read the simulated clock", async () => {

@@ -60,6 +60,8 @@ export class WorkQueue {
   #prepared: Promise<void> = Promise.resolve();
   /** By the time of the store. */
   #busyUntilMs = 0;
+  /** Until when work steps aside, by the time of the store. */
+  #asideUntilMs = 0;
   /** Whether nothing waited or was granted in the latest round. */
   isIdle = false;
 
@@ -78,7 +80,7 @@ export class WorkQueue {
     const state = await store.readQueue(this.#name, clock.wallMs());
     const ledger = new QueueLedger(state, this.#policy);
     const before = ledger.text;
-    const asideMs = await this.#settle(ledger, state, lease, results);
+    await this.#settle(ledger, state, lease, results);
     const isTaking = host.isTaking && state.leases.includes(lease);
     // A short round is more likely to win, and others wait for the places that it frees.
     const isShort = this.#hasLost && ledger.text !== before;
@@ -111,19 +113,18 @@ export class WorkQueue {
     if (!state.hasWaiting) return Infinity;
     return Math.min(
       ledger.freeInMs,
-      asideMs,
-      state.nowMs < this.#busyUntilMs ? BUSY_MS : BROKEN_MS,
+      state.nowMs < this.#asideUntilMs ? UNREADY_MS : Infinity,
+      state.nowMs < this.#busyUntilMs ? BUSY_MS : Infinity,
     );
   }
 
-  /** Removes the grants that are used or void. Returns the shortest time for which work steps aside. */
+  /** Removes the grants that are used or void. */
   async #settle(
     ledger: QueueLedger,
     { nowMs, leases }: QueueState,
     lease: string,
     results: ReadonlyMap<string, Result>,
-  ): Promise<number> {
-    let asideMs = Infinity;
+  ): Promise<void> {
     for (const grant of ledger.grants.splice(0)) {
       const { id, work, key, offeredUntilMs } = grant;
       const isValid = leases.includes(grant.lease);
@@ -143,10 +144,9 @@ export class WorkQueue {
       else if (result === "started") ledger.countStart(key);
       else if (result > 0) {
         await this.#parts.store.postponeTicket(id, work, nowMs + result);
-        asideMs = Math.min(asideMs, result);
+        this.#asideUntilMs = Math.max(this.#asideUntilMs, nowMs + result);
       }
     }
-    return asideMs;
   }
 
   async #offer(
