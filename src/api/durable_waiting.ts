@@ -15,7 +15,7 @@ export type WaitingReason =
     readonly atMs: number;
     readonly events: readonly string[];
   }
-  /** Work that runs. `error` is that of the attempt before. Earlier releases didn't store `sinceMs`. */
+  /** Work that runs, unless an event comes first. `error` is that of the attempt before. Earlier releases didn't store `sinceMs`. */
   | {
     readonly for: "work";
     readonly name: string;
@@ -23,6 +23,7 @@ export type WaitingReason =
     readonly sinceMs?: number;
     readonly attempt: number;
     readonly error?: string;
+    readonly events: readonly string[];
   }
   /** The attempt with this number has failed, and the next one follows at `atMs`. A policy sets `attempts`. */
   | {

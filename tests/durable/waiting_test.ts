@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { type DurableStore, MemoryStore, SqliteStore } from "rookery/durable";
 import { inspectSystem } from "rookery/inspector";
+import { createMachine, fromCallback, setup } from "xstate";
 import { findOldest, listStuck } from "../../src/durable/operate/census.ts";
 import { waitingOf } from "../../src/durable/operate/waiting.ts";
 import { retryOf } from "../../src/durable/record/retry.ts";
@@ -62,6 +63,29 @@ Deno.test("an actor says what it waits for, also to a node that doesn't host it"
   );
   store.isBroken = false;
   replicas.kill(host);
+});
+
+Deno.test("work that never ends doesn't hide the events that an actor waits for", async () => {
+  await using replicas = new Replicas();
+  const { sim } = replicas, node = await replicas.start();
+  const actions = () => {};
+  node.host(
+    "ticket",
+    setup({ actors: { feed: fromCallback(() => {}) } }).createMachine({
+      invoke: { src: "feed" },
+      on: { approve: { actions } },
+    }),
+  );
+  node.host("log", createMachine({ on: { "*": { actions } } }));
+  const texts = [];
+  for (const type of ["ticket", "log"]) {
+    await sim.settle(node.actor(type, "1").create(undefined));
+    texts.push((await sim.settle(node.actor(type, "1").waiting())).text);
+  }
+  assert.deepEqual(texts, [
+    `Waits for "feed", which started on ${node.name} 1 s ago, or for the event "approve"`,
+    "Waits for an event",
+  ]);
 });
 
 Deno.test("failed attempts are in the history, and can be retried before and after they park the actor", async () => {

@@ -86,7 +86,7 @@ function reasonIn(
     return { for: "node", atMs: dueAtMs };
   }
   return failureIn(machine, books) ?? limitIn(books) ??
-    workIn(machine, books, stored, wallMs) ?? sending ??
+    workIn(machine, books, stored, wallMs, events) ?? sending ??
     timerIn(machine, books, events) ?? { for: "event", events };
 }
 
@@ -154,6 +154,7 @@ function workIn(
   { started = {}, recoveries }: Bookkeeping,
   stored: StoredActor,
   wallMs: number,
+  events: readonly string[],
 ): WaitingReason | undefined {
   const failuresOf = (id: string): number => machine.failures?.[id]?.count ?? 0;
   // The latest, because work that runs all the time is rarely what holds an actor up.
@@ -171,6 +172,7 @@ function workIn(
     name: shownName(work.name),
     node: stored.writer,
     attempt: count + 1,
+    events,
     ...(sinceMs !== undefined && { sinceMs }),
     ...(count > 0 && { error: machine.failures![work.id]!.reason }),
   };

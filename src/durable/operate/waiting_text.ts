@@ -23,20 +23,19 @@ function textOf(reason: WaitingReason, wallMs: number): string {
       return `Waits for ${eventsText(reason.events)}`;
     case "timer": {
       const { name, atMs, events } = reason;
-      const or = events.length > 0 ? `, or for ${eventsText(events)}` : "";
       // A delay without a name is known by its length.
       return `Waits for ${
         /^[\d.]+$/.test(name) ? "a timer that" : `the timer "${name}", which`
-      } fires ${when(atMs)}${or}`;
+      } fires ${when(atMs)}${orEvents(events)}`;
     }
     case "work": {
-      const { name, node, sinceMs, attempt, error } = reason;
+      const { name, node, sinceMs, attempt, error, events } = reason;
       const place = sinceMs === undefined
         ? `runs on ${node}`
         : `started on ${node} ${ago(sinceMs)}`;
       return `Waits for "${name}", which ${place}${
         error === undefined
-          ? ""
+          ? orEvents(events)
           : `, after attempt ${attempt - 1} failed: ${error}`
       }`;
     }
@@ -74,13 +73,17 @@ function textOf(reason: WaitingReason, wallMs: number): string {
   }
 }
 
+function orEvents(events: readonly string[]): string {
+  return events.length > 0 ? `, or for ${eventsText(events)}` : "";
+}
+
 function eventsText(events: readonly string[]): string {
   const names = events.slice(0, EVENTS_MAX).map((type) => `"${type}"`);
   if (events.length > EVENTS_MAX) {
     names.push(`${events.length - EVENTS_MAX} more`);
   }
   const last = names.pop();
-  if (last === undefined) return "an event";
+  if (last === undefined || events.includes("*")) return "an event";
   return `the event ${
     names.length > 0 ? `${names.join(", ")} or ` : ""
   }${last}`;
