@@ -32,6 +32,7 @@ async function badDay(): Promise<readonly [before: string, after: string]> {
       initial: "raw",
       states: { raw: { after: { 1_000: "hard" } }, hard: {} },
     }),
+    { requireCreate: true },
   );
   await node.meter.refresh();
   const before = node.meter.text();
@@ -45,6 +46,7 @@ async function badDay(): Promise<readonly [before: string, after: string]> {
   await sim.advanceAsync(10_000);
   for (const key of [3, 4, 5]) await ask(key, "print");
   await assert.rejects(ask(3, "dance"));
+  await assert.rejects(sim.settle(node.actor("egg", "2").ask({ type: "get" })));
   await assert.rejects(
     sim.settle(node.actor("customer-1").ask({ type: "get" })),
   );
@@ -71,6 +73,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
     'ask_seconds_count{type="order",outcome="ok"} 5',
     'ask_seconds_count{type="order",outcome="unhandled"} 1',
     'ask_seconds_count{type="order",outcome="timeout"} 1',
+    'ask_seconds_count{type="egg",outcome="not_created"} 1',
     'spawned_asks_total{outcome="noproc"} 1',
     'timer_lateness_seconds_count{type="egg"} 1',
     'work_running{type="order"} 1',

@@ -501,7 +501,9 @@ function failureOf(
   outcome: Outcome | MailFailure | undefined,
 ): string | undefined {
   if (typeof outcome !== "object") return outcome ?? "aborted";
-  return outcome.type === "failure" ? outcome.code : undefined;
+  if (outcome.type !== "failure") return undefined;
+  // A mistyped key must not look like a type that no node hosts.
+  return outcome.code === "noproc" ? "not_created" : outcome.code;
 }
 
 /** Returns an event as it is now, since the sender may change it before it is delivered. */
