@@ -1,5 +1,12 @@
 import assert from "node:assert/strict";
 import { setTimeout as delay } from "node:timers/promises";
+import { fromPromise } from "xstate";
+import {
+  type Claim,
+  Declined,
+  expense,
+} from "../../docs/examples/expenses/expense.ts";
+import { Replicas } from "../durable/replicas.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -75,6 +82,27 @@ Deno.test("the expenses example runs on SQLite", async () => {
   assert.equal(await app.call("POST", "/17/approve"), "202");
   assert.equal(await app.call("GET", "/17/result"), '200 {"isPaid":true}');
   assert.equal(await app.call("GET", "?manager=mia"), '200 {"actors":[]}');
+});
+
+Deno.test("an expense counts as unpaid only if the bank has declined it", async () => {
+  await using all = new Replicas();
+  const node = await all.start();
+  const pay = fromPromise<void, Claim>(({ input: { employee } }) =>
+    Promise.reject(employee === "declined" ? new Declined() : new Error("504"))
+  );
+  node.host("expense", expense.provide({ actors: { pay } }), {
+    input: claimOf,
+    work: { pay: { attempts: 2 } },
+  });
+  for (const key of ["declined", "unknown"]) {
+    node.actor("expense", key).send({ type: "approve" });
+  }
+  await all.sim.advanceAsync(5_000);
+  const { actors } = await all.sim.settle(node.list("expense"));
+  assert.deepEqual(actors.map(({ status, state }) => `${status} ${state}`), [
+    "done failed",
+    "parked paying",
+  ]);
 });
 
 Deno.test({

@@ -53,7 +53,9 @@ export const expense = setup({
         src: "pay",
         input: ({ context }) => context,
         onDone: { target: "paid", actions: assign({ isPaid: true }) },
+        // After other errors the bank may have paid. They park the expense, and `retry()` asks again with the same key.
         onError: {
+          guard: ({ event }) => event.error instanceof Declined,
           target: "failed",
           actions: assign({ problem: ({ event }) => String(event.error) }),
         },
