@@ -96,13 +96,16 @@ Deno.test({
         store.isBroken = reason === "store";
         await open(`order/${store.isBroken ? "event" : reason}`);
         await says(text);
+        if (store.isBroken) {
+          await panelOf(page).getByText("They are not loaded.").waitFor();
+        }
         await screenshots(reason);
       });
     }
 
     await test.step("Retry now works before it is parked", async () => {
       await panelOf(page).getByText("attempt failed").waitFor();
-      await panelOf(page).getByText("done of paying").waitFor();
+      await panelOf(page).getByText("paying done").waitFor();
       bank.isOpen = true;
       await page.getByRole("button", { name: "Retry now" }).click();
       await says(/is done/);

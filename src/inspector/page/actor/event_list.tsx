@@ -7,7 +7,7 @@ import { type Signal, signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
-import { nameOf, past } from "../model.ts";
+import { durableId, nameOf, past, stored } from "../model.ts";
 import { addCommands } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
@@ -64,6 +64,8 @@ export function EventList(
         <p class="hint">
           {filter.value
             ? "No event matches."
+            : durableId.value !== undefined && !stored.value
+            ? "They are not loaded."
             : "None yet. Each event appears here with its payload and what it changed."}
         </p>
       )}

@@ -15,7 +15,7 @@ import { delayName } from "../words/event_text.ts";
 
 export interface NextStep {
   readonly type: "event" | "timer" | "other";
-  /** The type of an event, or for example `after 4 s` and `done of charge`. */
+  /** The type of an event, or for example `after 4 s` and `charge done`. */
   readonly name: string;
   /** For example `→ paying if amountMatches, else → underpaid`. */
   readonly result: string;
@@ -84,7 +84,7 @@ export function branchesOf(
   return ways.map((way) => ({ id: way.id, text: resultOf([way]) }));
 }
 
-/** For example `pay`, `after 4 s` or `done of charge`. */
+/** For example `pay`, `after 4 s` or `charge done`. */
 export function triggerName(trigger: ChartTrigger): string {
   return trigger.type === "after" && trigger.delayMs !== undefined
     ? `after ${delayText(trigger.delayMs)}`

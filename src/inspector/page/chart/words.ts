@@ -7,11 +7,7 @@
 import type { ChartAction } from "../../chart/action.ts";
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
 import { guardText } from "../../chart/guard.ts";
-import {
-  type ChartTrigger,
-  childText,
-  triggerText,
-} from "../../chart/trigger.ts";
+import { type ChartTrigger, childText } from "../../chart/trigger.ts";
 import { delayText } from "../words/durations.ts";
 import { textStart } from "../words/short_text.ts";
 import type { GlyphName } from "./glyphs.ts";
@@ -92,7 +88,7 @@ export function staysIn(
 
 /** Describes a trigger, for example `after quiet (10 s)`. */
 export function triggerWords(trigger: ChartTrigger): string {
-  if (trigger.type !== "after") return triggerText(trigger);
+  if (trigger.type !== "after") return shortTrigger(trigger).text;
   const { delay, delayMs } = trigger;
   if (typeof delay === "number") return `after ${delayText(delay)}`;
   return `after ${delay}${

@@ -178,7 +178,7 @@ function States(
           {state}{" "}
           <small>
             {countText(count)}
-            {stuck > 0 && `, ${countText(stuck)} stuck`}
+            {stuck > 0 && ` (${countText(stuck)} stuck)`}
           </small>
         </button>
       ))}

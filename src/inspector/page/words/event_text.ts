@@ -8,9 +8,9 @@ import { childText } from "../../chart/trigger.ts";
 
 const own: readonly (readonly [string, (rest: string) => string])[] = [
   ["xstate.after.", afterText],
-  ["xstate.done.actor.", (actor) => `done of ${childText(actor)}`],
-  ["xstate.error.actor.", (actor) => `crash of ${childText(actor)}`],
-  ["xstate.snapshot.", (actor) => `snapshot of ${childText(actor)}`],
+  ["xstate.done.actor.", (actor) => `${childText(actor)} done`],
+  ["xstate.error.actor.", (actor) => `${childText(actor)} failed`],
+  ["xstate.snapshot.", (actor) => `${childText(actor)} changed`],
   ["xstate.done.state.", () => "done"],
   ["xstate.promise.resolve", () => "work done"],
   ["xstate.promise.reject", () => "work failed"],
@@ -28,7 +28,7 @@ export function isOwnEvent(type: string): boolean {
   return own.some(([prefix]) => type.startsWith(prefix));
 }
 
-/** For example `socket.bound`, `after retry`, `after 1 h` or `done of udp`. */
+/** For example `socket.bound`, `after retry`, `after 1 h` or `udp done`. */
 export function eventText(type: string): string {
   for (const [prefix, textOf] of own) {
     if (type.startsWith(prefix)) return textOf(type.slice(prefix.length));
