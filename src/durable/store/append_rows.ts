@@ -9,10 +9,10 @@ import type { Append } from "../../ports/store.ts";
 /** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
 export class DataRefused extends Error {}
 
-/** An append as JSON for a database. */
+/** An append as plain data for a database. */
 export interface AppendRow
   extends
-    Partial<Commit>,
+    Partial<Omit<Commit, "keepsState">>,
     Pick<Append, "id" | "seq" | "status" | "value" | "writer"> {
   /** Null if it stays as it is. */
   readonly state: string | null;
@@ -43,7 +43,17 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     steps: JSON.stringify(
       steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),
     ),
-    ...commit,
+    // Spreading `commit` takes several times as long.
+    lease: commit?.lease,
+    stamp: commit?.stamp,
+    claims: commit?.claims,
+    sent: commit?.sent,
+    consumed: commit?.consumed,
+    receipts: commit?.receipts,
+    receiptsKept: commit?.receiptsKept,
+    tickets: commit?.tickets,
+    ticketsEnded: commit?.ticketsEnded,
+    terms: commit?.terms,
   };
 }
 

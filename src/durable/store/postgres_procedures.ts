@@ -6,6 +6,7 @@
  *
  * @module
  */
+import { rowsOfFields } from "./postgres_batch.ts";
 import { HELD } from "./sql.ts";
 
 /**
@@ -26,49 +27,14 @@ const prelude = `
   END IF;
   result = NULL;`;
 
-/**
- * Takes rows of the type `AppendRow`, and returns the ids of those that it accepted. An empty batch fails if the tables
- * can't be written. The lock on the lease makes `durable_end_lease` wait for claims that are under way.
- */
-const append = `
-  CREATE PROCEDURE durable_append(place text, batch json, leases text[], history bigint, at_once bigint, INOUT result text)
-  LANGUAGE plpgsql AS $body$
-  DECLARE a record; total bigint; valid text[]; accepted text[] = '{}'; author text; is_empty boolean = true;
-    step_ids text[]; step_totals bigint[]; step_texts text[];
-  BEGIN ${prelude}
-    IF leases <> '{}' THEN
-      valid = ARRAY(SELECT id FROM durable_lease WHERE id = ANY (leases) FOR KEY SHARE);
-    END IF;
-    FOR a IN SELECT * FROM json_to_recordset(batch) AS given (id text, seq bigint, state text, status text, value text,
-      writer text, due bigint, changed bigint, count bigint, steps text, lease text, stamp text, claims boolean, sent json,
-      consumed bigint[], receipts json, "receiptsKept" int, tickets json, "ticketsEnded" text[], terms json)
+/** Writes what accepted appends change in other tables. */
+const appendOthers = `
+  DECLARE a record;
+  BEGIN
+    FOR a IN SELECT * FROM json_to_recordset(others) AS given (id text, status text, value text, sent json, consumed bigint[],
+        receipts json, "receiptsKept" int, tickets json, "ticketsEnded" text[], terms json)
+      WHERE id IN (SELECT unnest(accepted)) IS TRUE
     LOOP
-      is_empty = false;
-      CONTINUE WHEN a.claims AND a.lease <> ALL (valid);
-      IF a.seq = 0 THEN
-        INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
-          VALUES (a.id, 1, a.state, a.status, a.value, a.writer, coalesce(a.changed, extract(epoch FROM now()) * 1000),
-            a.count, a.stamp, CASE WHEN a.claims THEN ${HELD} ELSE a.due END, CASE WHEN a.claims THEN a.lease END)
-          ON CONFLICT DO NOTHING RETURNING steps INTO total;
-      ELSE
-        UPDATE durable_actor SET seq = seq + 1, state = coalesce(a.state, state), status = a.status, value = a.value,
-            writer = a.writer, changed = coalesce(a.changed, changed), steps = steps + a.count,
-            stamp = coalesce(a.stamp, stamp), lost = CASE WHEN a.lease IS NULL THEN lost END,
-            holder = CASE WHEN coalesce(a.claims, a.status <> 'deleted') THEN coalesce(a.lease, holder) END,
-            due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END
-          WHERE id = a.id AND seq = a.seq AND (holder <> a.lease) IS NOT TRUE RETURNING steps INTO total;
-      END IF;
-      CONTINUE WHEN NOT FOUND;
-      accepted = accepted || a.id;
-      author = a.lease;
-      IF a.count > 0 AND history > 0 AND a.status <> 'deleted' THEN
-        step_ids = step_ids || a.id;
-        step_totals = step_totals || total;
-        step_texts = step_texts || a.steps;
-        IF total > history AND total % at_once < a.count THEN
-          DELETE FROM durable_history WHERE id = a.id AND last <= total - history;
-        END IF;
-      END IF;
       IF a.consumed IS NOT NULL THEN
         DELETE FROM durable_inbox WHERE recipient = a.id AND number = ANY (a.consumed);
       END IF;
@@ -103,10 +69,66 @@ const append = `
         UPDATE durable_receipt SET body = NULL WHERE id = a.id AND body IS NOT NULL;
       END IF;
     END LOOP;
+  END;`;
+
+/** Follows a statement `written`. Adds the steps of its rows to their histories, and finds those that have grown too long. */
+const withHistory = `
+  noted AS (INSERT INTO durable_history SELECT id, total, steps FROM written WHERE count > 0 AND history > 0)
+  SELECT accepted || array_agg(id),
+      long || array_agg(id) FILTER (WHERE history > 0 AND total > history AND total % at_once < count)
+    INTO accepted, long FROM written;`;
+
+/**
+ * Takes what `batchArguments` returns, and returns the ids of the rows that it accepted. An empty batch fails if the tables
+ * can't be written. The lock on the lease makes `durable_end_lease` wait for claims that are under way.
+ *
+ * Starting a statement costs more than writing a row, so one statement writes all rows. Batches can't deadlock: their rows
+ * are sorted, and new ones come first, which no update waits for. With `=` in place of `BETWEEN`, a plan for a small table
+ * would read all of it, and lock in another order.
+ */
+const append = `
+  CREATE PROCEDURE durable_append(place text, added text, changed_rows text, separator text, nothing text, others json,
+    leases text[], author text, history bigint, at_once bigint, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE valid text[]; fields text[]; accepted text[] = '{}'; long text[]; actor text;
+  BEGIN ${prelude}
+    IF leases <> '{}' THEN
+      valid = ARRAY(SELECT id FROM durable_lease WHERE id = ANY (leases) FOR KEY SHARE);
+    END IF;
+    IF added <> '' THEN
+      fields = string_to_array(added, separator, nothing);
+      WITH given AS (SELECT * FROM ${rowsOfFields} WHERE claims IS NOT TRUE OR lease = ANY (valid)),
+      inserted AS (
+        INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
+          SELECT id, 1, state, status, value, writer, coalesce(changed, extract(epoch FROM now()) * 1000), count, stamp,
+            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END FROM given
+          ON CONFLICT DO NOTHING RETURNING id),
+      written AS (SELECT id, count AS total, count, steps FROM given WHERE id IN (SELECT id FROM inserted) IS TRUE),
+      ${withHistory}
+    END IF;
+    IF changed_rows <> '' THEN
+      fields = string_to_array(changed_rows, separator, nothing);
+      WITH written AS (
+        UPDATE durable_actor AS was SET seq = was.seq + 1, state = coalesce(a.state, was.state), status = a.status,
+            value = a.value, writer = a.writer, changed = coalesce(a.changed, was.changed), steps = was.steps + a.count,
+            stamp = coalesce(a.stamp, was.stamp), lost = CASE WHEN a.lease IS NULL THEN lost END,
+            holder = CASE WHEN coalesce(a.claims, a.status <> 'deleted') THEN coalesce(a.lease, holder) END,
+            due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END
+          FROM ${rowsOfFields}
+          WHERE was.id BETWEEN a.id AND a.id AND was.seq = a.seq AND (holder <> a.lease) IS NOT TRUE
+            AND (a.claims IS NOT TRUE OR a.lease = ANY (valid))
+          RETURNING was.id, was.steps AS total, a.count, a.steps),
+      ${withHistory}
+    END IF;
+    IF long IS NOT NULL THEN
+      FOREACH actor IN ARRAY long LOOP
+        DELETE FROM durable_history WHERE id = actor AND last <= (SELECT steps FROM durable_actor WHERE id = actor) - history;
+      END LOOP;
+    END IF;
+    IF others IS NOT NULL THEN ${appendOthers} END IF;
     IF accepted <> '{}' THEN
-      INSERT INTO durable_history SELECT unnest(step_ids), unnest(step_totals), unnest(step_texts);
       INSERT INTO durable_change (lease, ids) VALUES (author, accepted);
-    ELSIF is_empty THEN
+    ELSIF added = '' AND changed_rows = '' THEN
       UPDATE durable_actor SET seq = seq WHERE false;
       INSERT INTO durable_actor (id) SELECT '' WHERE false;
       INSERT INTO durable_history (id) SELECT '' WHERE false;

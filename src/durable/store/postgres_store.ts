@@ -13,6 +13,7 @@ import {
 } from "../../ports/store.ts";
 import { DataRefused, rowOf } from "./append_rows.ts";
 import { appendToEarlier } from "./earlier_schema.ts";
+import { batchArguments } from "./postgres_batch.ts";
 import {
   ignoreLostConnection,
   OwnPool,
@@ -190,13 +191,12 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
       a,
       b,
     ) => a.id < b.id ? -1 : 1);
-    const leases = rows.filter(({ claims }) => claims).map(({ lease }) =>
-      lease
-    );
+    const leases = new Set(rows.map(({ lease }) => lease));
     const accepted = new Set(
       await this.#call<string[]>("durable_append", [
-        JSON.stringify(rows),
-        [...new Set(leases)],
+        ...batchArguments(rows),
+        rows.some(({ claims }) => claims) ? [...leases] : [],
+        leases.size === 1 ? rows[0]!.lease ?? null : null,
         this.#history,
         trimmedAtOnce(this.#history),
       ]),
