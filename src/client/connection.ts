@@ -11,7 +11,7 @@ import { ATTEMPT_MS, pauseMs, type Transport } from "./transport.ts";
 import type { ClientObserver, ConnectionState, Observable } from "./types.ts";
 
 /** Silence after which a stream counts as lost, in ms. */
-const SILENCE_MS = 2 * KEEP_ALIVE_MS + 5_000;
+const SILENCE_MS = 7 * KEEP_ALIVE_MS;
 
 /** Time after which a stream has proved to work, so that pauses start small again, in ms. */
 const STABLE_MS = 15_000;

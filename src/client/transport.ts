@@ -52,13 +52,10 @@ export class Transport {
     login?: number,
   ): Promise<Response> {
     const { headers: given, credentials, fetch: send = fetch } = this.#options;
-    const headers = new Headers(
+    const headers = headersOf(
       typeof given === "function" ? await given() : given,
+      id,
     );
-    headers.set("content-type", "application/json");
-    if (id !== undefined) {
-      headers.set("idempotency-key", encodeURIComponent(id));
-    }
     signal.throwIfAborted();
     // An id applies to one user, so the actor would process the event again, as the next user's.
     if (login !== undefined && login !== this.login) {
@@ -68,6 +65,13 @@ export class Transport {
       );
     }
     const url = `${this.#base}/${operation}`;
+    // `fetch` would report this like a failure of the network. The program's own may take any path.
+    if (!this.#options.fetch && !isUrl(url)) {
+      throw new ClientError(
+        "invalid",
+        `Cannot call ${url}. Outside a page, connect needs an absolute URL`,
+      );
+    }
     const response = await send(url, {
       method: "POST",
       headers,
@@ -193,6 +197,35 @@ export class Transport {
       const timer = this.clock.setTimeout(end, ms);
       signal.addEventListener("abort", end);
     });
+  }
+}
+
+function headersOf(
+  given: Record<string, string> | undefined,
+  id: string | undefined,
+): Headers {
+  try {
+    const headers = new Headers(given);
+    headers.set("content-type", "application/json");
+    if (id !== undefined) {
+      headers.set("idempotency-key", encodeURIComponent(id));
+    }
+    return headers;
+  } catch (error) {
+    // The cause may quote a token, and pages show the message.
+    throw new ClientError(
+      "invalid",
+      "A header or the id has characters that HTTP doesn't allow",
+      error,
+    );
+  }
+}
+
+function isUrl(url: string): boolean {
+  try {
+    return Boolean(new Request(url));
+  } catch {
+    return false;
   }
 }
 

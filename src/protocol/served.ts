@@ -66,8 +66,8 @@ export interface Update extends Partial<Shown> {
   readonly hasGap?: boolean;
 }
 
-/** Longest silence of a stream, in ms. Proxies wait longer. */
-export const KEEP_ALIVE_MS = 15_000;
+/** Longest silence of a stream, in ms. `Bun.serve` closes a connection after 8 to 12 s, and proxies later. */
+export const KEEP_ALIVE_MS = 5_000;
 
 /** Longest time limit of one request, in ms. */
 export const CALL_MS_MAX = 60_000;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { AsyncLocalStorage } from "node:async_hooks";
 import * as v from "valibot";
 import { KEEP_ALIVE_MS, type Update, type Wanted } from "../protocol/served.ts";
 import { lineCharsMax } from "../wire/event_stream.ts";
@@ -82,6 +83,7 @@ export class Streams {
 class Stream implements Outlet, Source {
   readonly service: Service;
   readonly session: Session;
+  readonly inRequest: Outlet["inRequest"] = AsyncLocalStorage.snapshot();
   isReady = true;
   readonly #wanted: readonly Wanted[];
   readonly #ended: () => void;
@@ -170,7 +172,7 @@ class Stream implements Outlet, Source {
     const { clock, limits } = this.service;
     clock.clearTimeout(this.#expiry);
     this.#expiry = clock.setTimeout(
-      () => void this.#reauthorize(),
+      () => this.inRequest(() => void this.#reauthorize()),
       limits.reauthorizeMs,
     );
   }

@@ -15,6 +15,11 @@ export interface Outlet {
   readonly session: Session;
   /** Whether the client has read enough of what was written. */
   readonly isReady: boolean;
+  /**
+   * Runs `work` in the async context of the stream's request, where frameworks keep the user. A change arrives in the context
+   * of whoever subscribed to the actor first.
+   */
+  readonly inRequest: (work: () => void) => void;
   write(update: Update): void;
   end(): void;
 }
@@ -99,10 +104,11 @@ export class Subscription implements Follower {
     if (
       !seen || this.#isStopped || this.#isAuthorizing || !this.#outlet.isReady
     ) return;
-    if (
-      this.#isExpired || (this.#allowed !== "all" && this.#allowed !== seen)
-    ) void this.#authorize(seen);
-    else this.#send(seen);
+    const isAllowed = !this.#isExpired &&
+      (this.#allowed === "all" || this.#allowed === seen);
+    this.#outlet.inRequest(() =>
+      isAllowed ? this.#send(seen) : void this.#authorize(seen)
+    );
   }
 
   fail(error: unknown): void {

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { account } from "../support/account.ts";
 import { deposit, follow, served } from "./world.ts";
@@ -189,4 +191,73 @@ Deno.test("the process survives a schema that rejects, as Zod's does if a transf
   assert.equal((await world.post("send", { event: deposit })).status, 500);
   await world.pass();
   assert.match(String(world.errors), /asynchronous schema/);
+});
+
+Deno.test("the functions of a stream see its own request in an AsyncLocalStorage, as with cookies() of Next", async () => {
+  const user = new AsyncLocalStorage<string>();
+  const calls = new Set<string>();
+  const note = (what: string, caller: string): string | undefined => {
+    calls.add(`${what} for ${caller} as ${user.getStore()}`);
+    return user.getStore();
+  };
+  await using world = await served({
+    identify: ({ headers }) => note("identify", headers.get("user")!),
+  }, {
+    async authorize({ caller, snapshot }) {
+      const { owner, cents } = (await snapshot())!.context;
+      return note("authorize", caller) === owner || cents < 10;
+    },
+    view: {
+      snapshot: ({ context: { cents } }, { caller }) => (
+        note("view", caller), { context: { cents } }
+      ),
+      emitted: { deposited: (_, { caller }) => ({ to: note("emit", caller) }) },
+    },
+  });
+  world.apis.pop();
+  world.network = ({ headers }, pass) => user.run(headers.get("user")!, pass);
+  const seen = [];
+  for (const name of ["ann", "bob"]) {
+    const actor = world.client(name).actor("account", "1");
+    seen.push(follow(actor));
+    actor.on("deposited", () => {});
+    await world.pass();
+  }
+  for (const ms of [1_500, 61_000]) {
+    world.own.send(deposit);
+    await world.pass(ms);
+  }
+  assert.deepEqual(seen, [[0, 5, 10], [0, 5, "forbidden"]]);
+  assert.deepEqual(
+    [...calls].sort(),
+    ["authorize", "emit", "identify", "view"].flatMap((what) =>
+      ["ann", "bob"].map((name) => `${what} for ${name} as ${name}`)
+    ),
+  );
+});
+
+Deno.test("a quiet stream is never silent for the 8 s after which Bun.serve may close it", async () => {
+  await using world = await served();
+  follow(world.client().actor("account", "1"));
+  await world.pass();
+  for (let count = 0; count < 4; count++) {
+    world.received = "";
+    await world.pass(7_000);
+    assert.match(world.received, /^: alive/);
+  }
+});
+
+Deno.test("a request that can't be made fails at once, and certainly without effect", async () => {
+  for (
+    const [client, message] of [
+      [connect("/api"), /URL/],
+      [connect("http://127.0.0.1:1", { headers: { user: "李" } }), /header/],
+    ] as const
+  ) {
+    const actor = client.actor("account", "1"), options = { timeoutMs: 5_000 };
+    const error = { code: "invalid", message, isUncertain: false };
+    await assert.rejects(actor.send(deposit, options), error);
+    await assert.rejects(actor.waitFor(() => true, options), error);
+    client.close();
+  }
 });
