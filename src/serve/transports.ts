@@ -98,7 +98,9 @@ async function answer(
   const { status, headers, body } = await respond(request, incoming);
   if (body === null || typeof body === "string") {
     // The rest of a refused body would block the connection.
-    if (!incoming.complete) outgoing.setHeader("connection", "close");
+    if (!incoming.complete && incoming.httpVersionMajor === 1) {
+      outgoing.setHeader("connection", "close");
+    }
     return void outgoing.writeHead(status, headers).end(body ?? undefined);
   }
   if (left.signal.aborted || outgoing.destroyed) return body.end();

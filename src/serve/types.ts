@@ -153,7 +153,7 @@ export interface ServeOptions<Caller> {
 export interface Served<Contracts> {
   // deno-lint-ignore no-explicit-any -- frameworks check this parameter against a type of their own
   (request: Request, context?: any): Promise<Response>;
-  /** The same for node:http and Express. */
+  /** The same for node:http, node:http2 and Express. */
   readonly listener: (request: object, response: object) => void;
   /** Ends all streams and refuses new ones, so that a server can close. Stopping the node does that too. */
   close(): void;

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { createServer } from "node:http";
+import http2 from "node:http2";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
 import { Hono } from "hono";
@@ -285,4 +286,33 @@ Deno.test("it works over sockets: in Hono, in node:http, and after middleware th
     assert.deepEqual(await noted, { type: "noted", text });
     client.close();
   }
+});
+
+Deno.test("the listener takes calls and streams over HTTP/2", async () => {
+  await using node = await startNode<Actors>({
+    topologies: {},
+    durable: { store: new MemoryStore() },
+  });
+  node.host("account", account);
+  await using server = http2.createServer(accounts(node).listener);
+  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
+  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const session = http2.connect(origin);
+  using _ = { [Symbol.dispose]: () => session.destroy() };
+  const post = (operation: string, body: object): http2.ClientHttp2Stream =>
+    session.request({
+      ":method": "POST",
+      ":path": `/api/${operation}`,
+      "content-type": "application/json",
+      user: "ann",
+      origin,
+    }).end(JSON.stringify(body));
+  const wanted = { type: "account", key: "1" };
+  const stream = post("stream", { subscriptions: [wanted] });
+  assert.deepEqual(await json(post("send", { ...wanted, event: deposit })), {});
+  let received = "";
+  for await (const chunk of stream) {
+    if ((received += chunk).includes('"cents":5')) break;
+  }
+  assert.match(received, /"cents":5/);
 });

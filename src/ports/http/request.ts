@@ -43,11 +43,15 @@ export function requestOf(
 /** All headers. Undefined if `host` occurs twice, because a proxy could use the other one. */
 function headersOf({ rawHeaders }: IncomingMessage): Headers | undefined {
   const headers = new Headers();
+  let authority: string | undefined;
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     const [name, value] = [rawHeaders[i]!, rawHeaders[i + 1]!];
     if (name.toLowerCase() === "host" && headers.has("host")) return undefined;
-    headers.append(name, value);
+    // HTTP/2 has the request line in headers such as `:path`.
+    if (name === ":authority") authority = value;
+    else if (!name.startsWith(":")) headers.append(name, value);
   }
+  if (authority !== undefined) headers.set("host", authority);
   return headers;
 }
 
