@@ -10,14 +10,14 @@ import { isFinal } from "./socket_changes.ts";
 export const startMsMax = 10_000;
 
 /**
- * How much longer a node may wait for an address, in ms: as long as systemd waits for the network. It needs one to
- * announce a generated name, which can't change later.
+ * How much longer a node may wait for an address, in ms: as long as systemd waits for the network. It needs one for a
+ * generated name that other nodes use, since that can't change later.
  */
 export function addressWaitMs(
-  { name, topologies, wait_for_network }: ResolvedSettings,
+  { name, topologies, distribution, wait_for_network }: ResolvedSettings,
 ): number {
   const needsAddress = !name?.includes("@") &&
-    Object.values(topologies).some(({ announce }) => announce);
+    Object.values(topologies).some(({ announce }) => announce || distribution);
   return wait_for_network && needsAddress ? 120_000 : 0;
 }
 

@@ -123,11 +123,21 @@ Deno.test({
     id: "late",
     settings: { ...settings, wait_for_network: true },
   });
+  await nodes.send({
+    id: "quiet",
+    settings: {
+      distribution: { cookie },
+      topologies: { gossip: { announce: false } },
+      wait_for_network: true,
+    },
+  });
   await nodes.until(/^late .*waiting_for_network/);
+  await nodes.until(/^quiet .*waiting_for_network/);
   await host.createInterface();
   await nodes.until(/^late node_started .*@10\.77\.0\.1"/);
+  await nodes.until(/^quiet node_started .*@10\.77\.0\.1"/);
   assert.equal(await readiness(host), "200");
-  await nodes.send({ id: "late" });
+  for (const id of ["late", "quiet"]) await nodes.send({ id });
 
   await nodes.start("moved", { ...named("moved@10.77.0.1"), http });
   await nodes.start("nat", named("nat@10.77.0.99"));
