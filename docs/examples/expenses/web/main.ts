@@ -36,11 +36,12 @@ app.all("/api/*", (c) => api(c.req.raw));
 app.get("/keys", async (c) => {
   const user = identify(c.req.raw);
   if (!user) return c.body(null, 401);
-  const lists = await Promise.all(
-    [{ employee: user }, { manager: user }].map((where) =>
-      node.list("expense", { where })
-    ),
-  );
+  // A list has the newest 100. Older expenses that wait must not get out of reach.
+  const lists = await Promise.all([
+    node.list("expense", { where: { employee: user } }),
+    node.list("expense", { where: { manager: user } }),
+    node.list("expense", { where: { manager: user }, state: "waiting" }),
+  ]);
   return c.json([
     ...new Set(lists.flatMap(({ actors }) => actors.map(({ key }) => key))),
   ]);

@@ -83,7 +83,14 @@ function NewExpense({ onCreated }: { onCreated(): void }): ReactNode {
       </label>
       <label>
         Amount in €{" "}
-        <input name="amount" type="number" min="0.01" step="0.01" required />
+        <input
+          name="amount"
+          type="number"
+          min="0.01"
+          max="1000000"
+          step="0.01"
+          required
+        />
       </label>
       <button type="submit" disabled={isSending}>Submit</button>
       {problem && <p role="alert">{problem}</p>}
