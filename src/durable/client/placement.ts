@@ -9,6 +9,7 @@ export function ownerOf(
   id: string,
   nodes: readonly string[],
 ): string | undefined {
+  if (nodes.length < 2) return nodes[0];
   let owner: string | undefined, highest = -1;
   for (const node of nodes) {
     const weight = hash(`${node} ${id}`);

@@ -502,6 +502,8 @@ export class Activation implements RowUser {
       report(this.#id, { type: "parked", error: this.#verdict });
     }
     this.#verdict = undefined;
+    // Keeping all finished actors for a while would cost more in garbage collection than loading the few that are read.
+    if (next.status === "done") this.#credit = 0;
     if (next.status === "deleted") {
       // The next event creates a new actor. Nothing of the deleted one may reach it.
       this.#forgetWork();

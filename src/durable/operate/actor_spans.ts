@@ -70,7 +70,8 @@ export class ActorSpans {
 
   /** Moves interrupted work to a new trace. */
   recover({ books }: LoadedActor, from: string): void {
-    const ids = Object.keys(books.started ?? {}), causes = { ...books.causes };
+    const ids = books.started?.map(([id]) => id) ?? [],
+      causes = { ...books.causes };
     const links = [...new Set(ids.map((id) => causes[id]))];
     const span = this.#start("recover", {
       parent: undefined,

@@ -43,11 +43,9 @@ export function noteStarts(
   running: ReadonlyMap<string, unknown>,
   wallMs: () => number,
 ): void {
-  // With a prototype, each new id would make V8 create a shape.
-  const started: Record<string, number> = Object.create(null);
-  for (const id of ids) {
-    started[id] = (running.has(id) ? books.started?.[id] : undefined) ??
-      Math.floor(wallMs());
-  }
-  books.started = ids.length > 0 ? started : undefined;
+  const before = new Map(books.started);
+  books.started = ids.length === 0 ? undefined : ids.map((id) => [
+    id,
+    (running.has(id) ? before.get(id) : undefined) ?? Math.floor(wallMs()),
+  ]);
 }

@@ -151,11 +151,12 @@ function limitIn({ tickets = {} }: Bookkeeping): WaitingReason | undefined {
 
 function workIn(
   machine: StoredMachine,
-  { started = {}, recoveries }: Bookkeeping,
+  { started: starts = [], recoveries }: Bookkeeping,
   stored: StoredActor,
   wallMs: number,
   events: readonly string[],
 ): WaitingReason | undefined {
+  const started = Object.fromEntries(starts);
   const failuresOf = (id: string): number => machine.failures?.[id]?.count ?? 0;
   // The latest, because work that runs all the time is rarely what holds an actor up.
   const [work] = workOf(machine).toSorted((a, b) =>

@@ -68,7 +68,7 @@ export function moveOut(
 ): Pick<Commit, "receipts" | "receiptsKept"> | undefined {
   let left = machineLength < LARGE ? INLINE_MAX : 0;
   const last = books.senders.findLastIndex((sender) =>
-    (left -= JSON.stringify(sender).length) < 0
+    (left -= lengthOf(sender)) < 0
   );
   if (last < 0 && books.answers.length === 0) return undefined;
   books.hasReceipts = true;
@@ -94,6 +94,16 @@ export function moveOut(
     receipts: [...senders, ...answers],
     receiptsKept: isTrimming ? ANSWERS_MAX : undefined,
   };
+}
+
+/** About the length of its JSON. */
+function lengthOf({ from, answers = [] }: Bookkeeping["senders"][0]): number {
+  let length = from.length + 40;
+  for (const [, answer] of answers) {
+    length += 50 +
+      (answer.type === "reply" ? answer.value : answer.error).length;
+  }
+  return length;
 }
 
 /** Ids may be longer than an index allows, and contain what a database refuses. */

@@ -72,8 +72,8 @@ export interface Bookkeeping {
   /** Types to whose inboxes it has sent. It goes on doing that, so that its events keep their order. */
   inboxTypes?: readonly string[];
   recoveries?: Recoveries;
-  /** When the work started that runs, by effect id. */
-  started?: Readonly<Record<string, number>> | undefined;
+  /** When the work started that runs. As keys, effect ids would make this object slow to encode. */
+  started?: readonly (readonly [effectId: string, atMs: number])[] | undefined;
   /** Only with traces: the spans that caused its work and timers, by effect id or by the key of a timer. */
   causes?: Readonly<Record<string, string>> | undefined;
   /** Work that waits for a limit or runs under one, by effect id. */

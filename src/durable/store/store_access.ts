@@ -103,17 +103,25 @@ export class StoreAccess {
    * Resolves to whether the store accepted the append, and rejects if that is unknown. Appends for which a caller waits
    * (`isAsked`) don't queue behind others.
    */
-  async append(append: Committed, isAsked: boolean): Promise<boolean> {
-    const { commit, ...plain } = append;
-    const isLarge = append.state.length > LARGE && !commit.keepsState;
+  append(append: Committed, isAsked: boolean): Promise<boolean> {
+    const isLarge = append.state.length > LARGE && !append.commit.keepsState;
     const write = this.#lanes[isLarge ? "large" : isAsked ? "asked" : "own"];
-    if (this.#adapter) return await write(plain);
-    if (!this.store.sealText) return await write(append);
+    if (this.#adapter) {
+      const { commit: _, ...plain } = append;
+      return write(plain);
+    }
+    return this.store.sealText
+      ? this.#sealed(append).then(write)
+      : write(append);
+  }
+
+  async #sealed(append: Committed): Promise<Committed> {
+    const { commit } = append;
     const sent = commit.sent &&
       await Promise.all(commit.sent.map((each) => this.#seal(each)));
     const receipts = commit.receipts &&
       await Promise.all(commit.receipts.map((each) => this.#seal(each)));
-    return await write({ ...plain, commit: { ...commit, sent, receipts } });
+    return { ...append, commit: { ...commit, sent, receipts } };
   }
 
   /** Whether `stored` results from this append. A repeated append is rejected if the first attempt got through. */
