@@ -7,7 +7,7 @@ import tourConfig from "../../docs/tour/page/deno.json" with { type: "json" };
 import npmConfig from "../../src/npm/deno.json" with { type: "json" };
 import siteConfig from "../../docs/site/deno.json" with { type: "json" };
 import { documents } from "./documents.ts";
-import { root } from "./source.ts";
+import { filesUnder, root } from "./source.ts";
 
 const all = documents();
 const tasks: Readonly<Record<string, unknown>> = config.tasks;
@@ -111,4 +111,13 @@ Deno.test("the public API has readable types, and each export is documented", as
     code === "missing-jsdoc" ? line.startsWith("export ") : !known.has(type)
   );
   assert.deepEqual(missing, []);
+});
+
+Deno.test("no path is the pathname of a URL, in which a space is %20", () => {
+  const places = filesUnder(["actors", "src", "tests", "docs"]).filter((path) =>
+    /import\.meta\.url,?\s*\)\s*\.pathname/.test(
+      Deno.readTextFileSync(new URL(path, root)),
+    )
+  );
+  assert.deepEqual(places, [], "Use fileURLToPath");
 });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { gzipSync } from "node:zlib";
 import type { Locator, Page } from "playwright-core";
 import { connect } from "rookery/client";
@@ -11,7 +12,7 @@ import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 
 const pathOf = (path: string): string =>
-  new URL(path, import.meta.url).pathname;
+  fileURLToPath(new URL(path, import.meta.url));
 
 Deno.test("the client takes less than 10 kB compressed, and imports nothing", async () => {
   const { success, stdout } = await new Deno.Command(Deno.execPath(), {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import pg from "pg";
 import {
   type Node,
@@ -457,7 +458,7 @@ function runProgram(text: string, ...args: readonly string[]): RunningProcess {
   return new RunningProcess([
     ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
     ...[Deno.execPath(), "run", "--quiet", "--no-prompt", "--allow-net"],
-    `--config=${new URL("../../deno.json", import.meta.url).pathname}`,
+    `--config=${fileURLToPath(new URL("../../deno.json", import.meta.url))}`,
     `data:text/javascript,${encodeURIComponent(program)}`,
     ...args,
   ], { input: true });

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { execFileSync } from "node:child_process";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
@@ -13,8 +14,9 @@ import { appendText, updateText } from "./released_statements.ts";
 
 const ignore = needs("postgres");
 const stored = new URL("../compat/stored/", import.meta.url);
-const machines =
-  new URL("../cli/durable_machines.ts", import.meta.url).pathname;
+const machines = fileURLToPath(
+  new URL("../cli/durable_machines.ts", import.meta.url),
+);
 const version = "SELECT max(version) AS version FROM durable_schema";
 const refused = /a newer version of Rookery has migrated the tables/;
 

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import { setTimeout as sleep } from "node:timers/promises";
 // Downloads what the program imports: where it runs there is no network.
 import "./durable_replica.ts";
@@ -149,7 +150,7 @@ class Replicas {
         "--allow-read",
         "--allow-write",
       ],
-      new URL("durable_replica.ts", import.meta.url).pathname,
+      fileURLToPath(new URL("durable_replica.ts", import.meta.url)),
       `${withPort(this.#url, pooler.port)}?host=${server.folder}`,
       this.#mode,
     ], { input: true });

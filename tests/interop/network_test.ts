@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
 import type { NodeSettings } from "../../mod.ts";
 import type { DistributionSettings } from "../../src/protocol/distribution/settings.ts";
 import { DnsServer } from "../support/dns_server.ts";
@@ -184,7 +185,9 @@ Deno.test({
   }
   await b.ip("-4", "address", "flush", "dev", "lo");
   const one = new HostedNodes(a), two = new HostedNodes(b);
-  const api = new URL("../support/kubernetes_api.ts", import.meta.url).pathname;
+  const api = fileURLToPath(
+    new URL("../support/kubernetes_api.ts", import.meta.url),
+  );
   await a.spawn([
     Deno.execPath(),
     "run",
