@@ -46,19 +46,29 @@ export type {
 } from "./src/api/node.ts";
 export type {
   Actor,
+  DurableActor,
+  Group,
+  Member,
+  SpawnedActor,
+} from "./src/compat/actors.ts";
+export type {
+  Actor as ActorHandle,
   AnyActors,
   AskOptions,
-  Group,
+  Group as GroupHandle,
   ListenOptions,
-  Member,
+  Member as MemberHandle,
   Possibilities,
   Reply,
-  SpawnedActor,
+  SpawnedActor as SpawnedHandle,
   SpawnOptions,
   StandardSchema,
   SupervisorOptions,
 } from "./src/api/actors.ts";
-export type { DurableActor, DurableAskOptions } from "./src/api/durable.ts";
+export type {
+  DurableActor as DurableHandle,
+  DurableAskOptions,
+} from "./src/api/durable.ts";
 export type { ByKey, EventOf, StateOf } from "./src/api/actor_types.ts";
 export { reply } from "./src/api/reply.ts";
 export { ActorError } from "./src/api/actor_error.ts";

@@ -45,6 +45,7 @@ import type {
   DeprecatedNode,
   DeprecatedRemote,
   DeprecatedSpawned,
+  HeardAtMs,
 } from "../compat/methods.ts";
 
 /** A running node. `Actors` lists the actors of its cluster: their names, and the types of their logic or events. */
@@ -226,7 +227,7 @@ export interface PeerView {
   /** When the latest heartbeat arrived, in ms since the Unix epoch. */
   readonly lastSeenAtMs: number;
   /** @deprecated Use `lastSeenAtMs`. */
-  readonly heardAtMs: number;
+  readonly heardAtMs?: HeardAtMs;
 }
 
 /** A connected node. */

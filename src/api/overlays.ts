@@ -7,6 +7,7 @@ import type {
   OverlaySettings,
   ResolvedOverlay,
 } from "../protocol/overlay/settings.ts";
+import type { HeardAtMs } from "../compat/methods.ts";
 import type { Endpoint } from "../ports/world.ts";
 import type { ThriftField } from "../wire/thrift/fields.ts";
 
@@ -82,7 +83,7 @@ export interface MemberView {
   /** When it was last heard from, in ms since the Unix epoch. */
   readonly lastSeenAtMs: number;
   /** @deprecated Use `lastSeenAtMs`. */
-  readonly heardAtMs: number;
+  readonly heardAtMs?: HeardAtMs;
   /** Whether it is a client on this host. */
   readonly local: boolean;
 }

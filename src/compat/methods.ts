@@ -54,3 +54,7 @@ export interface DeprecatedProcess {
 /** Always `true`. Programs use the result of `node.connect` both as `boolean` and as `void`, and only this type is both. */
 // deno-lint-ignore no-explicit-any
 export type Connected = any;
+
+/** Always a number. Programs of the first release read it, those of the second build views without it, and only this type allows both. */
+// deno-lint-ignore no-explicit-any
+export type HeardAtMs = any;

@@ -49,8 +49,7 @@ Deno.test("exports, members, events, settings, flags, routes and metrics only gr
 });
 
 /** Types that require more members than a release did. docs/upgrading.md lists them. */
-const grown =
-  /^rookery (Node|(Spawned|Durable)?Actor|Member|(Peer|Member)View) /;
+const grown = /^rookery Node /;
 
 /** What the second release gave another meaning. */
 const conflicts =

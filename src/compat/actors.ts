@@ -1,0 +1,52 @@
+/**
+ * The types of handles with the members of the second release. Programs implement them, in test doubles and wrappers, so
+ * they can't grow. New members go into the types that a node returns, such as `ActorHandle`.
+ *
+ * @module
+ */
+import type { EventObject, Observer, Subscription } from "xstate";
+import type * as handles from "../api/actors.ts";
+import type { DurableActor as DurableHandle } from "../api/durable.ts";
+
+/** An actor, wherever it runs, or a test double of one. `ActorHandle` also has `on`, `getSnapshot` and `can`. */
+export interface Actor<Event extends EventObject, State = unknown> extends
+  Pick<
+    handles.Actor<Event, State>,
+    "name" | "send" | "ask" | "snapshot" | "ref"
+  > {
+  /** Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. */
+  subscribe(
+    observer: ((snapshot: State) => void) | Partial<Observer<State>>,
+  ): Subscription;
+  /** Resolves to the first snapshot, from now on, for which `predicate` returns true. */
+  waitFor(
+    predicate: (snapshot: State) => boolean,
+    options?: handles.AskOptions,
+  ): Promise<State>;
+}
+
+/** An {@linkcode Actor} that this node started. `SpawnedHandle` has more members. */
+export interface SpawnedActor<Event extends EventObject, State = unknown>
+  extends
+    Actor<Event, State>,
+    Pick<handles.SpawnedActor<Event, State>, "stop"> {}
+
+/** An {@linkcode Actor} in a group. `MemberHandle` has more members. */
+export interface Member<Event extends EventObject, State = unknown>
+  extends Actor<Event, State>, Pick<handles.Member<Event, State>, "node"> {}
+
+/** Actors that share work, or that all get the same events. The members of a `GroupHandle` have more methods. */
+export interface Group<Event extends EventObject, State = unknown>
+  extends
+    Pick<handles.Group<Event, State>, "name" | "send" | "ask" | "broadcast"> {
+  /** The members at this moment. */
+  readonly members: readonly Member<Event, State>[];
+  /** Yields the members now and after each change, until the node stops. */
+  changes(): AsyncIterableIterator<readonly Member<Event, State>[]>;
+}
+
+/** A durable {@linkcode Actor}. `DurableHandle` also has `create`, `result`, `enqueue` and schedules. */
+export interface DurableActor<Event extends EventObject, State = unknown>
+  extends
+    Omit<Actor<Event, State>, "ask">,
+    Pick<DurableHandle<Event, State>, "ask" | "retry" | "delete"> {}
