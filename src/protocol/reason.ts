@@ -34,6 +34,10 @@ function* textsOf(error: unknown): Generator<string, void, void> {
 
 function causeOf(thrown: unknown): unknown {
   try {
+    // Node reports a refused connection as an `AggregateError` without a message.
+    if (thrown instanceof AggregateError) {
+      return thrown.cause ?? thrown.errors[0];
+    }
     return thrown instanceof Error ? thrown.cause : undefined;
   } catch {
     return undefined;
@@ -50,7 +54,14 @@ function bounded(text: string): string {
 /** Anything can be thrown, even values that can't be converted to text. */
 function textOf(thrown: unknown): string {
   try {
-    return String(thrown instanceof Error ? thrown.message : thrown);
+    const text = String(thrown instanceof Error ? thrown.message : thrown);
+    if (text !== "" && text !== "[object Object]") return text;
+    // Other properties may have secrets.
+    const { message, code, status, name } = Object(thrown);
+    const known = [message, code, status, name].find((value) =>
+      value && (typeof value === "string" || typeof value === "number")
+    );
+    return String(known ?? text);
   } catch {
     return `a thrown ${typeof thrown}`;
   }

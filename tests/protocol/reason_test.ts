@@ -91,3 +91,18 @@ Deno.test("a text that is cut within a character stays valid", () => {
   assert(text.isWellFormed());
   assert(text.length <= 500);
 });
+
+Deno.test("errors without a message, and those of libraries that are no Error, still say what failed", () => {
+  const refused = new AggregateError([new Error("connect ECONNREFUSED")]);
+  const table: [unknown, string][] = [
+    [{ status: 503, message: "Unavailable", token: "secret" }, "Unavailable"],
+    [{ status: 503 }, "503"],
+    [Object.assign(new Error(), { code: "E_CARD" }), "E_CARD"],
+    [new RangeError(), "RangeError"],
+    [
+      new TypeError("fetch failed", { cause: refused }),
+      "fetch failed: AggregateError: connect ECONNREFUSED",
+    ],
+  ];
+  for (const [thrown, reason] of table) assert.equal(reasonOf(thrown), reason);
+});
