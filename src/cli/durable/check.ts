@@ -78,7 +78,7 @@ function printReport(
   if (doubts.length > 0) {
     console.log(
       printable(
-        `${type}: an earlier release of Rookery stored these, so check them yourself`,
+        `${type}: these fit, but may wait for ever, so check them yourself`,
       ),
     );
     printReasons(doubts);
