@@ -109,3 +109,70 @@ Deno.test({
     );
   },
 });
+
+Deno.test({
+  name:
+    "PostgreSQL: an append reads only its own rows, also with a plan from when the table was tiny",
+  ignore,
+  async fn() {
+    const connectionString = await server.newSchema();
+    const pool = new pg.Pool({ connectionString, max: 1 });
+    await using store = new PostgresStore(pool);
+    await store.open();
+    await store.append([appendOf("order/first")]);
+    await pool.query(
+      "ALTER TABLE durable_actor SET (autovacuum_enabled = false)",
+    );
+    await pool.query("VACUUM ANALYZE durable_actor");
+    await store.append([appendOf("order/first", { seq: 1 })]);
+    await store.append(
+      Array.from({ length: 500 }, (_, n) => appendOf(`order/${n}`)),
+    );
+    const rowsRead = async () => {
+      await pool.query("SELECT pg_stat_force_next_flush()");
+      const { rows } = await pool.query(
+        `SELECT seq_tup_read + idx_tup_fetch AS count FROM pg_stat_user_tables WHERE relid = 'durable_actor'::regclass`,
+      );
+      return Number(rows[0].count);
+    };
+    const before = await rowsRead();
+    const batch = [1, 2, 3].map((n) => appendOf(`order/${n}`, { seq: 1 }));
+    assert.deepEqual(await store.append(batch), [true, true, true]);
+    assert.equal(await rowsRead() - before, 3);
+    await pool.end();
+  },
+});
+
+Deno.test({
+  name:
+    "PostgreSQL: batches that add and change the same actors never wait for each other in a circle",
+  ignore,
+  async fn() {
+    const connectionString = await server.newDatabase();
+    const pool = new pg.Pool({ connectionString });
+    const failures: string[] = [];
+    await using store = new PostgresStore({
+      on: () => {},
+      removeListener: () => {},
+      query: (query) =>
+        pool.query(query).catch((error: Error) => {
+          failures.push(error.message);
+          throw error;
+        }),
+    });
+    await store.open();
+    const ids = Array.from({ length: 200 }, (_, n) => `order/${n}`);
+    await store.append(ids.map((id) => appendOf(id)));
+    for (let seq = 1; seq <= 10; seq++) {
+      // Each takes one half for new, and changes the other.
+      const accepted = await Promise.all([0, 1].map((half) =>
+        store.append(
+          ids.map((id, n) => appendOf(id, { seq: n % 2 === half ? seq : 0 })),
+        )
+      ));
+      assert.equal(accepted.flat().filter(Boolean).length, ids.length);
+    }
+    assert.deepEqual(failures, []);
+    await pool.end();
+  },
+});

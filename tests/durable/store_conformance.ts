@@ -235,6 +235,21 @@ export function testStore(
     }));
   });
 
+  test("control characters in one append change no other of its batch", async ({ one }) => {
+    for (const text of ["\x1f", "\x1e", "a\x1f\x1e\x1fb", "", "\\N"]) {
+      for (const seq of [0, 1]) {
+        const batch = [`odd/${text}`, `plain/${encodeURI(text)}`]
+          .map((id, at) =>
+            appendOf(id, { seq, ...(at === 0 && { state: text, value: text }) })
+          );
+        assert.deepEqual(await one.append(batch), [true, true]);
+        for (const { id, state } of batch) {
+          assert.equal((await one.load(id))?.state, state);
+        }
+      }
+    }
+  });
+
   test("without a history, appends work as before", async ({ one }) => {
     assert.deepEqual(await one.append([appendOf("order/x")]), [true]);
     assert.deepEqual(await one.history("order/x", { limit: 9 }), []);
