@@ -81,6 +81,14 @@ Deno.test({
       assert.deepEqual(await keys.allTextContents(), ["limit", "work"]);
     });
 
+    await test.step("its numbers stay readable in a small window", async () => {
+      const size = page.viewportSize()!;
+      await page.setViewportSize({ width: 900, height: 720 });
+      const badge = page.locator(".durable-count.stuck rect");
+      assert((await badge.boundingBox())!.height >= 12);
+      await page.setViewportSize(size);
+    });
+
     const reasons = {
       event: /^Waits for the event "pay", "print", "cool" or "quote"$/,
       timer: /^Waits for the timer "cooling", which fires in 3 d/,

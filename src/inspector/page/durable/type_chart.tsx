@@ -19,6 +19,9 @@ import { stateValueOf } from "./state_value.ts";
 import { type Pile, pilesOf } from "./piles.ts";
 import { nowSlow } from "../shell/ticks.ts";
 
+/** The chart shrinks to fit. Below this scale its numbers would be unreadable, so it scrolls. */
+const scaleMin = 0.75;
+
 const none: ReadonlySet<string> = new Set();
 const unlit: Lit = {
   active: none,
@@ -40,7 +43,7 @@ export function TypeChart(props: TypeChartProps): JSX.Element | null {
   // Its place is reserved, so that the list doesn't move when the chart is drawn.
   return type.counts.some(({ value }) => value !== "")
     ? (
-      <div class="durable-chart" aria-hidden="true">
+      <div class="durable-chart" aria-hidden="true" tabIndex={-1}>
         {chart && <CountedChart {...props} chart={chart} />}
       </div>
     )
@@ -65,8 +68,12 @@ function CountedChart(
   return (
     <svg
       class="drawing"
-      // It shrinks to fit, but doesn't grow.
-      style={{ maxWidth: `${width}px`, maxHeight: `${height}px` }}
+      style={{
+        maxWidth: `${width}px`,
+        maxHeight: `${height}px`,
+        minWidth: `${width * scaleMin}px`,
+        minHeight: `${height * scaleMin}px`,
+      }}
       viewBox={`0 0 ${width} ${height}`}
     >
       <DrawingParts drawing={drawing} tree={tree} lit={unlit} />
