@@ -30,9 +30,20 @@ import { readFile, UsageError } from "./options/secret.ts";
 /** A UTF-16 code unit takes up to three bytes in UTF-8. */
 const fileBytesMax = 3 * textCharsMax;
 
-/** Reads the file, and warns about variables in it. */
+/** Reads the file, and warns about another encoding and about variables in it. */
 export function readSettingsText(path: string): string {
   const text = readFile(path, "the settings", fileBytesMax);
+  const warn = (problem: Problem): void =>
+    console.error(`warning: ${problemLine(path, problem)}`);
+  const misread = text.search(/[\0\uFFFD]/);
+  if (misread >= 0) {
+    const lines = text.slice(0, misread).split("\n");
+    warn({
+      line: lines.length,
+      column: lines.at(-1)!.length + 1,
+      message: "this is not UTF-8, so it is misread. Save the file as UTF-8",
+    });
+  }
   const read = readText(text);
   if (!read.ok) return text;
   const { value, placeOf } = read.value;
@@ -40,9 +51,7 @@ export function readSettingsText(path: string): string {
     const message = `${
       setting.join(".")
     } looks like an environment variable, but Rookery uses the text as it is. Write the value into the file`;
-    console.error(
-      `warning: ${problemLine(path, { ...placeOf(setting), message })}`,
-    );
+    warn({ ...placeOf(setting), message });
   }
   return text;
 }

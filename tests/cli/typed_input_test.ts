@@ -4,6 +4,8 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { writeFile } from "node:fs/promises";
 import { httpOf } from "../../src/cli/options/http.ts";
 import { loggingOf } from "../../src/cli/options/log.ts";
 import { collectList } from "../../src/cli/options/values.ts";
@@ -11,9 +13,9 @@ import { openStore } from "../../src/durable/store/open_store.ts";
 import { ran } from "./client_world.ts";
 
 /** Runs a command, in whose arguments FILE is a file with this text. */
-async function run(args: readonly string[], text = "") {
+async function run(args: readonly string[], text: string | Uint8Array = "") {
   const file = await Deno.makeTempFile();
-  await Deno.writeTextFile(file, text);
+  await writeFile(file, text);
   let request: Request | undefined;
   const { code, err } = await ran(
     args.map((arg) => arg.replace("FILE", file)),
@@ -144,4 +146,25 @@ Deno.test("a variable in a settings file gets a warning that doesn't show it", a
     assert.doesNotMatch(err, /HORSE/);
   }
   assert.equal((await check("pa$$word")).err, "");
+});
+
+Deno.test("a secret or a settings file that isn't UTF-8 gets a warning", async () => {
+  const secret = await run(
+    ["overlays", "--user", "@FILE"],
+    Buffer.from("a:José", "latin1"),
+  );
+  assert.match(
+    secret.err,
+    /^warning: The secret in FILE has bytes that aren't UTF-8/,
+  );
+
+  const settings = '{\n"topologies": { "gossip": { "secret": "José" } } }';
+  const check = (bytes: Uint8Array) => run(["check", "FILE"], bytes);
+  const latin1 = await check(Buffer.from(settings, "latin1"));
+  assert.equal(latin1.code, 0);
+  assert.match(latin1.err, /^warning: FILE:2:43 this is not UTF-8/);
+  const utf16 = await check(Buffer.from(`\uFEFF${settings}`, "utf16le"));
+  assert.equal(utf16.code, 1);
+  assert.match(utf16.err, /^warning: FILE:1:1 this is not UTF-8/);
+  assert.equal((await check(Buffer.from(settings))).err, "");
 });

@@ -44,6 +44,7 @@ export async function readSecret(argument: string): Promise<string> {
 /** What editors and shells add to a secret unnoticed. */
 const flaws: readonly (readonly [RegExp, string])[] = [
   [/\0/, "has zero bytes, as in a file saved as UTF-16 instead of UTF-8"],
+  [/\uFFFD/, "has bytes that aren't UTF-8, which all read as U+FFFD"],
   [/^\uFEFF/, "starts with a byte order mark"],
   [/\r$/, "ends with a carriage return"],
   [/\n[^\S\n]*$/, "ends with a blank line"],
