@@ -8,6 +8,7 @@ import {
   fromCallback,
   fromPromise,
   fromTransition,
+  raise,
   stopChild,
 } from "xstate";
 import { job, Site } from "./site.ts";
@@ -70,6 +71,9 @@ for (
       initial: "a",
       states: { a: {}, b: {} },
     }],
+    ["never finishes", { invoke: { id: "a", src: "endless" } }, {
+      invoke: { id: "a", src: "quick", onDone: "done" },
+    }],
     ["other logic at this position", { invoke: { src: "endless" } }, {
       invoke: [{ src: "quick" }, { src: "endless" }],
     }],
@@ -86,6 +90,33 @@ for (
     );
     await site.deploy(next);
     await assert.rejects(site.after(0), new RegExp(reason));
+  });
+}
+
+const remind = (type: string): any => ({
+  entry: raise({ type }, { delay: 60_000 }),
+  on: { [type]: "done" },
+});
+
+for (
+  const [doubt, before, after] of [
+    ['handles the delayed event "old"', remind("old"), { on: { new: "done" } }],
+    ['waits for the delayed event "new"', {}, remind("new")],
+    ['continues with "endless"', { invoke: { id: "a", src: "endless" } }, {
+      invoke: { id: "a", src: "quick" },
+    }],
+    [undefined, remind("a.b"), { on: { "a.*": "done" } }],
+    [undefined, remind("a"), { ...remind("a"), on: { a: "failed" } }],
+  ] as const
+) {
+  Deno.test(`the check doubts ${doubt ?? `nothing about ${Object.keys(after.on)}`}`, async () => {
+    await using site = new Site();
+    await site.begin(job(before, actors));
+    await site.stop();
+    assert.deepEqual((await site.check(job(before, actors))).doubts, []);
+    const { misfits, doubts } = await site.check(job(after, actors));
+    assert.deepEqual([misfits, doubts.length], [0, doubt ? 1 : 0]);
+    if (doubt) assert.match(doubts[0]!.reason, new RegExp(doubt));
   });
 }
 

@@ -30,7 +30,7 @@ export interface TypeReport {
   readonly reasons: readonly Reason[];
   /** What fitting actors start when they are loaded, because it was added to their states. */
   readonly additions: readonly Reason[];
-  /** What may have been added, but doesn't start. */
+  /** What may keep fitting actors waiting, but may also be intended. */
   readonly doubts: readonly Reason[];
 }
 

@@ -7,7 +7,9 @@
  * @module
  */
 import { type AnyStateMachine, spawnChild, type StateValue } from "xstate";
+import { kindOfLogic } from "../../otp/kind.ts";
 import {
+  handles,
   type Implementation,
   type Invoke,
   type MachineNode,
@@ -37,7 +39,7 @@ export interface Changes {
   readonly misfits: string[];
   /** Those of children come first. */
   readonly additions: Addition[];
-  /** What may be new, but is taken to be over. */
+  /** What may keep the actor waiting, but may also be intended. */
   readonly doubts: string[];
 }
 
@@ -122,6 +124,11 @@ export function changesOf(
         isFirstFormat && logic && !isWork(logic) && "context" in child.snapshot
       ) delete child.effectId;
       const misfit = misfitOf(part, id, child, invoke);
+      if (!misfit && invoke && invoke.src !== child.src) {
+        changes.doubts.push(
+          `The child "${id}" continues with "${child.src}" instead of "${invoke.src}". To replace it, remove it in \`migrate\``,
+        );
+      }
       if (misfit) misfits.push(misfit);
       else if (
         child.effectId === undefined && isWork(logic!)
@@ -146,9 +153,56 @@ export function changesOf(
       }
     }
     addRegions(changes, part, repeated);
+    if (!isSameVersion) {
+      changes.doubts.push(...delayedEventDoubts(part, stored));
+    }
   }
   changes.additions.sort((a, b) => b.path.length - a.path.length);
   return changes;
+}
+
+/** Unlike `after`, a delayed `raise` or `sendTo` belongs to no state, so only a person can tell what it was meant for. */
+function* delayedEventDoubts(
+  { machine, active, path }: Part,
+  { timers }: StoredMachine,
+): Generator<string> {
+  const pending = new Set(
+    timers.filter(({ to }) => to === path).map(({ event }) => event.type),
+  );
+  for (const type of pending) {
+    if (nodesOf(machine).some((node) => handles(node, type))) continue;
+    yield `No transition handles the delayed event "${type}". Rename or remove its timer in \`migrate\``;
+  }
+  const { actions } = machine.implementations;
+  for (const { id, entry } of active) {
+    for (const action of entry) {
+      const { type, delay, event } = (typeof action === "function"
+        ? action
+        : actions[typeof action === "string" ? action : action.type] ??
+          {}) as Raise;
+      const raised = event?.type;
+      if (type !== "xstate.raise" || delay === undefined || !raised) {
+        continue;
+      }
+      if (raised.startsWith("xstate.") || pending.has(raised)) {
+        continue;
+      }
+      const isAwaited = active.some(({ transitions }) =>
+        transitions.get(raised)?.some(({ target }) =>
+          target
+        )
+      );
+      if (!isAwaited) continue;
+      yield `"${id}" waits for the delayed event "${raised}", which has no timer. If it is new, add one in \`migrate\``;
+    }
+  }
+}
+
+/** Properties of XState's `raise`. */
+interface Raise {
+  readonly type?: string;
+  readonly delay?: unknown;
+  readonly event?: { readonly type?: string };
 }
 
 type Repeated = (invoke: Invoke) => string | undefined;
@@ -272,7 +326,7 @@ function update(
 
 /** Why a running child can't continue. */
 function misfitOf(
-  { machine, lost }: Part,
+  { machine, lost, active }: Part,
   id: string,
   child: StoredChild,
   invoke: Invoke | undefined,
@@ -290,6 +344,13 @@ function misfitOf(
   }
   if (isInvoked && !invoke && lost.length === 0) {
     return `No active state invokes the child "${id}" any more. Rename or remove it in \`migrate\``;
+  }
+  if (
+    invoke && invoke.src !== src &&
+    ["callback", "transition"].includes(kindOfLogic(logic as never)) &&
+    active.some(({ transitions }) => transitions.has(`xstate.done.actor.${id}`))
+  ) {
+    return `The child "${id}" still runs "${src}", which never finishes. Remove it in \`migrate\`, so that "${invoke.src}" starts`;
   }
   const wasMachine = snapshot.value !== undefined &&
     snapshot.children !== undefined;

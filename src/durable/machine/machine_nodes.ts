@@ -52,6 +52,14 @@ export function transitionsOf(node: MachineNode): readonly Transition[] {
   return [...node.transitions.values(), node.always ?? []].flat();
 }
 
+/** Whether a state has a transition for this type of event, or a wildcard that covers it. */
+export function handles({ transitions }: MachineNode, type: string): boolean {
+  return transitions.has(type) ||
+    transitions.keys().some((key) =>
+      key.endsWith("*") && `${type}.`.startsWith(key.slice(0, -1))
+    );
+}
+
 /** Formats a state value: dots lead to nested states, commas separate parallel ones. */
 export function stateText(value: StateValue): string {
   if (typeof value === "string") return value;
