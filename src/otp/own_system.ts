@@ -1,16 +1,24 @@
 /**
  * Gives an actor of a tree what it would have as the root of a system: system ids of its own. It also makes the `async`
- * actions of the actor and its descendants fail like others.
+ * actions and callbacks of the actor and its descendants fail like others.
  *
  * The actor gets a view of the tree's system, which its descendants inherit (XState 5.33.4;
  * `tests/processes/typed/machines_test.ts` checks this).
  *
  * @module
  */
+import { watchedCallback } from "./async_callback.ts";
 import { crash } from "./crash.ts";
 import type { Inspected } from "./inspection.ts";
-import type { AnyRef } from "./logic.ts";
-import { isLost, lifecycle, logicOf, pathOf, systemIdOf } from "./system.ts";
+import type { AnyRef, Logic } from "./logic.ts";
+import {
+  isLost,
+  lifecycle,
+  logicOf,
+  onTermination,
+  pathOf,
+  systemIdOf,
+} from "./system.ts";
 
 interface System {
   get(id: string): AnyRef | undefined;
@@ -33,6 +41,8 @@ interface Action {
 
 interface ActorInternals {
   system: View;
+  logic: Logic;
+  stop(): void;
   readonly _actorScope: { system: View; actionExecutor(action: Action): void };
 }
 
@@ -46,7 +56,18 @@ const FORMER_IDS_MAX = 256;
 export function useOwnSystem(self: AnyRef): void {
   const actor = self as unknown as ActorInternals;
   actor.system = actor._actorScope.system = viewOf(actor.system, self);
+  actor.stop = refuseStop;
   watchActions(self);
+}
+
+/** Replaces `self.stop()`, which neither a supervisor nor a store would learn of. */
+export function refuseStop(): never {
+  throw new TypeError("An actor can't call self.stop(). Enter a final state");
+}
+
+/** Returns `logic`, such that a callback crashes when it rejects, and is cleaned up when it crashes. */
+export function withSafeCallback(logic: Logic): Logic {
+  return watchedCallback(logic, { rejected: fail, opened: onTermination });
 }
 
 /** Whether an `async` action runs in an actor with its own system, or below it. */
@@ -104,7 +125,11 @@ function viewOf(shared: System, self: AnyRef): View {
     },
     _sendInspectionEvent(event): void {
       // Sent by the constructor of each actor, before its first actions are known.
-      if (event.type === "@xstate.actor") watchActions(event.actorRef);
+      if (event.type === "@xstate.actor") {
+        const child = event.actorRef as unknown as ActorInternals;
+        child.logic = withSafeCallback(child.logic);
+        watchActions(event.actorRef);
+      }
       shared._sendInspectionEvent(event);
     },
   };
@@ -147,9 +172,13 @@ async function follow(
   try {
     await action;
   } catch (error) {
-    if (crash(ref, error)) return;
-    lifecycle(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
+    fail(error, ref);
   } finally {
     view.actionsRunning--;
   }
+}
+
+function fail(error: unknown, ref: AnyRef): void {
+  if (crash(ref, error)) return;
+  lifecycle(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }

@@ -366,3 +366,79 @@ Deno.test("work starts and is cancelled if the first event leaves its state", as
   );
   assert.deepEqual(seen, ["start", "stop"]);
 });
+
+const rejects = (): Promise<never> => Promise.resolve().then(fail);
+
+for (
+  const [part, callback, value, crashes] of [
+    ["listener", ({ receive }: any) => receive(rejects), "failed", 0],
+    ["body", rejects, "failed", 0],
+    ["cleanup", () => rejects, "done", 1],
+  ] as const
+) {
+  Deno.test(`an async ${part} of a callback that rejects fails like one that throws`, async () => {
+    await using site = new Site();
+    const machine = job({
+      invoke: {
+        id: "work",
+        src: fromCallback(callback as any),
+        onError: "failed",
+      },
+      after: { 10: { actions: sendTo("work", { type: "poke" }) }, 20: "done" },
+    });
+    await site.begin(machine);
+    assert.equal((await site.after(100)).value, value);
+    assert.equal(site.crashes.splice(0).length, crashes);
+    const spawned = site.node.spawn("spawned", machine);
+    spawned.send({ type: "go" });
+    await site.after(100);
+    assert.equal((await site.sim.settle<any>(spawned.snapshot())).value, value);
+    assert.deepEqual(site.crashes, ["broken"]);
+  });
+}
+
+Deno.test("a spawned callback whose async listener rejects is cleaned up and restarts", async () => {
+  await using site = new Site();
+  await site.deploy(job({}));
+  const seen: string[] = [];
+  const logic = fromCallback(({ receive }) => {
+    seen.push("open");
+    receive(rejects);
+    return () => seen.push("close");
+  });
+  site.node.spawn("spawned", logic).send({ type: "poke" });
+  await site.after(100);
+  assert.deepEqual([seen, site.crashes.length], [["open", "close", "open"], 1]);
+});
+
+Deno.test("a getter that throws in a result or an error does no harm", async () => {
+  const getter = { enumerable: true, get: fail };
+  const result = Object.defineProperty({}, "body", getter);
+  const error = Object.defineProperty(new Error("declined"), "body", getter);
+  await using site = new Site();
+  await site.begin(job({
+    invoke: [{
+      src: fromPromise(() => Promise.resolve(result)),
+      onDone: { actions: assign({ isDone: true }) },
+    }, {
+      src: fromPromise(() => Promise.reject(error)),
+      onError: { actions: assign({ error: ({ event }: any) => event.error }) },
+    }],
+  }));
+  const { context } = await site.after(9_000);
+  assert.deepEqual([context.isDone, context.error?.message], [
+    true,
+    "declined",
+  ]);
+});
+
+Deno.test("keeping a failure that can't be stored parks the actor, and doesn't repeat the work", async () => {
+  await using site = new Site();
+  let runs = 0;
+  const src = fromPromise(() => (runs++, Promise.reject(new Receipt())));
+  const actions = assign({ error: ({ event }: any) => event.error });
+  await site.begin(job({ invoke: { src, onError: { actions } } }));
+  await site.after(9_000);
+  assert.equal(runs, 1);
+  assert.match(site.crashes.join(), /parked.*context\.error.*Receipt/);
+});

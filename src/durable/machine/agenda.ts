@@ -299,7 +299,8 @@ export class Agenda {
       return this.#count(
         subject,
         error,
-        change?.status === "error" && attempts !== undefined,
+        change?.status === "error" &&
+          (attempts !== undefined || isStorageError(error)),
       );
     }
     const output = textOf(change.output, this.#host);

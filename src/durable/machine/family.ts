@@ -82,14 +82,4 @@ export class Family {
   inOrder(): readonly Ref[] {
     return [...this.members.values()].sort((a, b) => numberOf(a) - numberOf(b));
   }
-
-  /** Work that still runs has references to these actors. From now on, they show the state of those in `next`. */
-  forwardTo(next: Family): void {
-    for (const [number, ref] of this.members) {
-      ref.getSnapshot = () => (next.members.get(number) ?? ref)._snapshot;
-    }
-    this.root.system.get = (systemId) => next.root.system.get(systemId);
-    next.root.observers = this.root.observers;
-    next.root.eventListeners = this.root.eventListeners;
-  }
 }

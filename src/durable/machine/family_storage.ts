@@ -31,6 +31,9 @@ import {
 /** With a number, this stands for an actor that can't be found by its id among the children. */
 const NUMBERED = "rookery.actor.";
 
+/** The id of a mark that holds the entries of the user's own object, which looks like a mark. */
+const ESCAPED = `${NUMBERED}data`;
+
 /** The fields of a snapshot that contain the user's values. */
 const VALUES = ["context", "input", "output", "error"];
 
@@ -38,6 +41,7 @@ const VALUES = ["context", "input", "output", "error"];
 interface Mark {
   readonly xstate$$type?: number;
   readonly id: string;
+  readonly entries?: [string, unknown][];
 }
 
 interface Place {
@@ -72,12 +76,14 @@ export function storeFamily(
     places.set(numberOf(ref), place);
     if (!isMachine(ref.logic)) return place;
     for (const [key, child] of Object.entries(ref._snapshot.children ?? {})) {
-      if (child) add(child, place, key);
-      else {throw new TypeError(
-          `Cannot store ${
-            placeOf(ref)
-          }/${key}: its actor is not implemented. Add it to setup({ actors })`,
-        );}
+      const problem = !child
+        ? "its actor is not implemented. Add it to setup({ actors })"
+        : (key === "__proto__" || key.startsWith(NUMBERED)) &&
+          "its id is reserved. Give the child another one";
+      if (problem) {
+        throw new TypeError(`Cannot store ${placeOf(ref)}/${key}: ${problem}`);
+      }
+      add(child!, place, key);
     }
     return place;
   };
@@ -90,6 +96,10 @@ export function storeFamily(
   };
   const marked = <Value>(value: Value, owner: Ref): Value =>
     replaceParts(value, (part) => {
+      if (isMark(part)) {
+        const entries = marked(Object.entries(part), owner);
+        return { xstate$$type: 1, id: ESCAPED, entries };
+      }
       if (!family.has(part)) return part;
       const { ref } = find(part);
       const isChild = owner._snapshot.children?.[ref.id] === ref;
@@ -268,10 +278,18 @@ export function restoreFamily(
   return { timers, refs };
 }
 
+function isMark(value: object): value is Mark {
+  const mark = value as Mark;
+  return mark.xstate$$type === 1 && typeof mark.id === "string";
+}
+
 function revived<Value>(value: Value, owner: Ref, family: Family): Value {
   return replaceParts(value, (part) => {
-    const { xstate$$type, id } = part as Mark;
-    if (xstate$$type !== 1 || typeof id !== "string") return part;
+    if (!isMark(part)) return part;
+    const { id, entries = [] } = part;
+    if (id === ESCAPED) {
+      return Object.fromEntries(revived(entries, owner, family));
+    }
     if (id.startsWith(NUMBERED)) {
       return family.members.get(Number(id.slice(NUMBERED.length)));
     }

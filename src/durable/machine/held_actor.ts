@@ -6,11 +6,19 @@
  *
  * @module
  */
-import { type AnyStateMachine, createActor, enqueueActions } from "xstate";
+import {
+  type AnyStateMachine,
+  createActor,
+  enqueueActions,
+  toObserver,
+} from "xstate";
+import { refuseStop } from "../../otp/own_system.ts";
+import { Audience } from "./audience.ts";
 import { effectIds } from "./effect_id.ts";
 import { Family, numberOf, placeOf } from "./family.ts";
 import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
 import { type Addition, markSettled } from "./machine_changes.ts";
+import { handles } from "./machine_nodes.ts";
 import { clocks, useClock } from "./now.ts";
 import { type Input, Run, runs } from "./run.ts";
 import type { StoredChild, StoredMachine } from "./stored_machine.ts";
@@ -72,11 +80,15 @@ const immediate = new Set([
   "xstate.emit",
 ]);
 
+/** By the running work of an actor, which also lasts from one load to the next. */
+const audiences = new WeakMap<object, Audience>();
+
 export class HeldActor {
   readonly timers: Timers;
   readonly #machine: AnyStateMachine;
   readonly #host: HeldActorHost;
   readonly #family: Family;
+  readonly #audience: Audience;
   readonly #work = new Map<string, Work>();
   /** The restored actors by path. */
   readonly #restored: ReadonlyMap<string, Ref> | undefined;
@@ -108,6 +120,10 @@ export class HeldActor {
     this.#host = host;
     const family = this.#family = new Family(id, from.lastNumber);
     this.timers = new Timers(family);
+    this.#audience = audiences.get(host.running) ?? new Audience();
+    audiences.set(host.running, this.#audience);
+    const show = (): void =>
+      this.#audience.moveTo(family, (effect) => this.#later(effect));
     let restoring: StoredChild | undefined;
     const inspect = ({ actorRef }: { actorRef: unknown }): void => {
       const stored = restoring;
@@ -124,16 +140,14 @@ export class HeldActor {
     };
     if ("input" in from) {
       this.#step(() => create(machine, { input: from.input }).start());
+      show();
       return;
     }
     const { timers, refs } = restoreFamily(family, machine, from, create);
     for (const timer of timers) this.timers.add(timer);
     this.#restored = refs;
     this.#phase = "idle";
-    const earlier = new Set(
-      Array.from(host.running.values(), (run) => run.family),
-    );
-    for (const other of earlier) other.forwardTo(family);
+    show();
   }
 
   /** The snapshot of the machine itself. */
@@ -266,7 +280,7 @@ export class HeldActor {
     const { ref, logic, name } = work;
     const { running, input, report } = this.#host;
     if (running.has(id) || !mayStart(id, work) || this.#isFailing(ref)) return;
-    const run = new Run(ref, logic, { family: this.#family, input, report });
+    const run = new Run(ref, logic, { input, report });
     running.set(id, run);
     this.#host.starting?.(run, name);
     run.start();
@@ -352,6 +366,7 @@ export class HeldActor {
       this.#hookSystem(ref.system);
       // The step is undone instead.
       ref._reportError = () => {};
+      ref.stop = refuseStop;
       this.#host.created(ref);
     }
     const scope = ref._actorScope;
@@ -370,10 +385,31 @@ export class HeldActor {
       if (this.#phase === "stepping" && !ref._parent) {
         this.#host.emitted?.(event as object);
       }
-      if (this.#phase === "idle") emit(event);
-      else this.#later(() => emit(event));
+      const later = (effect: () => void): void =>
+        this.#phase === "idle" ? effect() : this.#later(effect);
+      later(() => emit(event));
+      this.#audience.emit(ref, event as AnyEvent, later);
     };
+    this.#hookListeners(ref);
     if (isWork(ref.logic)) this.#hookWork(ref, stored?.effectId);
+  }
+
+  /** Within a step, XState itself subscribes, for `onSnapshot`. */
+  #hookListeners(ref: Ref): void {
+    const { subscribe, on } = ref;
+    const add: Audience["add"] = (...given) =>
+      this.#phase === "idle" ? this.#audience.add(...given) : undefined;
+    ref.subscribe = (...given) =>
+      add(ref, toObserver(...given)) ??
+        subscribe.apply(
+          this.#phase === "idle" ? this.#audience.current(ref) : ref,
+          given,
+        );
+    ref.on = (type, listener) =>
+      add(ref, {
+        emitted: (event) =>
+          (type === "*" || type === event.type) && listener(event),
+      }) ?? on.call(ref, type, listener);
   }
 
   #hookWork(ref: Ref, storedId: string | undefined): void {
@@ -452,9 +488,6 @@ export class HeldActor {
 function isErrorHandled({ id, _parent: parent }: Ref): boolean {
   if (!parent) return false;
   const type = `xstate.error.actor.${id}`;
-  const matches = (key: string): boolean =>
-    key === type || (key.endsWith("*") && type.startsWith(key.slice(0, -1)));
-  return parent._snapshot._nodes?.some(({ transitions }) =>
-    [...transitions.keys()].some(matches)
-  ) || isErrorHandled(parent);
+  return parent._snapshot._nodes?.some((node) => handles(node, type)) ||
+    isErrorHandled(parent);
 }

@@ -40,7 +40,8 @@ export function replaceParts<Value>(
     if (Array.isArray(part)) return list(part, depth) ?? part;
     const prototype = Object.getPrototypeOf(part);
     if (prototype === Object.prototype || prototype === null) {
-      const values = list(Object.values(part), depth);
+      const fields = fieldsOf(part);
+      const values = fields && list(fields, depth);
       return values
         ? Object.fromEntries(
           Object.keys(part).map((key, at) => [key, values[at]]),
@@ -52,4 +53,13 @@ export function replaceParts<Value>(
     return items ? new prototype.constructor(items) : part;
   };
   return visit(value, 0) as Value;
+}
+
+/** A getter that throws is a problem only for whoever stores or reads its field. */
+function fieldsOf(record: object): unknown[] | undefined {
+  try {
+    return Object.values(record);
+  } catch {
+    return undefined;
+  }
 }

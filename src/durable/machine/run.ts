@@ -6,9 +6,10 @@
  *
  * @module
  */
+import { watchedCallback } from "../../otp/async_callback.ts";
 import type { Clock } from "../../ports/world.ts";
 import { effectIds } from "./effect_id.ts";
-import { type Family, numberOf } from "./family.ts";
+import { numberOf } from "./family.ts";
 import type {
   AnyEvent,
   Logic,
@@ -28,7 +29,6 @@ export interface Input {
 }
 
 interface RunHost {
-  readonly family: Family;
   input(input: Input): void;
   report(error: unknown): void;
 }
@@ -49,8 +49,8 @@ export class Run {
   readonly effectId: string;
   /** The number of its child in the family. */
   readonly number: number;
-  /** The load of the actor that started it. */
-  readonly family: Family;
+  /** A promise ends by itself. Other work may run until it is stopped. */
+  readonly isPromise: boolean;
   readonly #logic: Logic;
   readonly #scope: Scope;
   readonly #host: RunHost;
@@ -64,8 +64,10 @@ export class Run {
   constructor(child: Ref, logic: Logic, host: RunHost) {
     this.effectId = effectIds.get(child)!;
     this.number = numberOf(child);
-    this.family = host.family;
-    this.#logic = logic;
+    this.isPromise = isPromiseLogic(logic);
+    this.#logic = this.isPromise ? logic : watchedCallback(logic, {
+      rejected: (error) => this.#fail(error, true),
+    });
     this.#host = host;
     this.#snapshot = { ...child._snapshot, status: "active" };
     // With `child` as its prototype, each `self` would have a shape of its own, which slows XState down.
@@ -81,11 +83,6 @@ export class Run {
       self,
       defer: (task) => this.#do(task),
     };
-  }
-
-  /** A promise ends by itself. Other work may run until it is stopped. */
-  get isPromise(): boolean {
-    return isPromiseLogic(this.#logic);
   }
 
   get isActive(): boolean {

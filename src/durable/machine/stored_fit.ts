@@ -99,7 +99,7 @@ function check(
   }
   if (misfits.length === 0 && additions.length > 0) {
     try {
-      new HeldActor(id, machine, rehearsal, copyOf(state)).catchUp(
+      new HeldActor(id, machine, rehearsal(), copyOf(state)).catchUp(
         additions,
         changed,
       );
@@ -117,20 +117,22 @@ export function snapshotOf(
   { machine }: HostedType,
   { state }: Fit,
 ): AnyMachineSnapshot {
-  return new HeldActor(id, machine, rehearsal, state)
+  return new HeldActor(id, machine, rehearsal(), state)
     .snapshot as AnyMachineSnapshot;
 }
 
 /** For steps that have no effects. */
-const rehearsal: HeldActorHost = {
-  wallMs: () => 0,
-  newEffectId: () => "",
-  created: () => {},
-  input: () => {},
-  outgoing: () => true,
-  report: () => {},
-  running: new Map(),
-};
+function rehearsal(): HeldActorHost {
+  return {
+    wallMs: () => 0,
+    newEffectId: () => "",
+    created: () => {},
+    input: () => {},
+    outgoing: () => true,
+    report: () => {},
+    running: new Map(),
+  };
+}
 
 function copyOf<Value>(value: Value): Value {
   return replaceParts(value, (part) => part, true);

@@ -4,7 +4,12 @@
  *
  * @module
  */
-import type { AnyStateMachine } from "xstate";
+import type {
+  AnyStateMachine,
+  Observer,
+  Subscription,
+  toObserver,
+} from "xstate";
 import type { Implementation, MachineNode } from "./machine_nodes.ts";
 
 export interface AnyEvent {
@@ -76,11 +81,13 @@ export interface Ref {
   _processingStatus: number;
   _snapshot: Snapshot;
   logic: Logic;
-  observers: unknown;
-  eventListeners: unknown;
+  readonly observers: Set<Observer<Snapshot>>;
+  subscribe(...given: Parameters<typeof toObserver<Snapshot>>): Subscription;
+  on(type: string, listener: (event: AnyEvent) => void): Subscription;
   getSnapshot(): Snapshot;
   send(event: AnyEvent): void;
   start(): void;
+  stop(): void;
   _stop(): void;
   _reportError(error: unknown): void;
 }

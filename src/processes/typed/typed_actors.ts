@@ -34,6 +34,7 @@ import type { RunningActors } from "../actors.ts";
 import { offerFunctions } from "../erlang/offered_functions.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 import { PubSubAdapter, pubsubOf } from "../erlang/pubsub.ts";
+import { withSafeCallback } from "../../otp/own_system.ts";
 import { processLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
@@ -78,7 +79,8 @@ export class ClusterActors implements
     }: Options = {},
     supervisor?: string,
   ): OwnActor {
-    const actor = this.#running.start(name, processLogic(logic), {
+    const wrapped = processLogic(withSafeCallback(logic));
+    const actor = this.#running.start(name, wrapped, {
       input,
       restart,
       supervisor,

@@ -288,7 +288,15 @@ class Encoder {
     for (const key of keys) {
       if (isAddedReply(record, key)) continue;
       if (this.#inError && isCredential(key, this.#path.at(-1))) continue;
-      const part = this.#part(key, (record as Record<string, unknown>)[key]);
+      let field: unknown;
+      try {
+        field = (record as Record<string, unknown>)[key];
+      } catch (error) {
+        // The error that is being written says more than that of its getter.
+        if (this.#inError) continue;
+        throw error;
+      }
+      const part = this.#part(key, field);
       if (part === undefined && this.#inError) continue;
       const name = this.text(key), value = part ?? this.text(undefined);
       if (text !== "") text += ",";

@@ -1,0 +1,49 @@
+/**
+ * XState ignores the promises of a callback, its listeners and its cleanup, so a rejection would end the process.
+ *
+ * @module
+ */
+import { type CallbackLogicFunction, fromCallback } from "xstate";
+import type { AnyRef, Logic } from "./logic.ts";
+
+interface Watcher {
+  rejected(error: unknown, self: AnyRef): void;
+  /** Gets the cleanup, which runs only once. XState doesn't call it after a crash. */
+  opened?(self: AnyRef, cleanUp: () => void): void;
+}
+
+type Parts = Pick<Logic, "start" | "transition"> & {
+  readonly config?: unknown;
+};
+
+const plain: Parts = fromCallback(() => {});
+
+/** Returns logic from `fromCallback` with its rejections passed to `watcher`, and other logic as it is. */
+export function watchedCallback<Given extends Parts>(
+  logic: Given,
+  { rejected, opened }: Watcher,
+): Given {
+  const isPlain = typeof logic.config === "function" &&
+    String(logic.start) === String(plain.start) &&
+    String(logic.transition) === String(plain.transition);
+  if (!isPlain) return logic;
+  const { start, transition } = fromCallback((given) => {
+    const watch = (result: unknown): void => {
+      if (!(result instanceof Promise)) return;
+      result.catch((error) => rejected(error, given.self));
+    };
+    let returned: unknown = (logic.config as CallbackLogicFunction)({
+      ...given,
+      receive: (listener) => given.receive((event) => watch(listener(event))),
+    });
+    watch(returned);
+    const cleanUp = (): void => {
+      const close = returned;
+      returned = undefined;
+      if (typeof close === "function") watch(close());
+    };
+    opened?.(given.self, cleanUp);
+    return cleanUp;
+  });
+  return Object.assign(Object.create(logic), { start, transition });
+}
