@@ -32,18 +32,13 @@ Deno.test("a snapshot that is too large to be sent is an error for its caller on
 Deno.test("a caller learns of a crash whose error can't be sent", async () => {
   await using node = await start();
   const failing = fromTransition((): number => {
-    throw Object.defineProperty(new Error("no"), "details", {
-      enumerable: true,
-      get: () => {
-        throw new Error("no details");
-      },
-    });
+    throw Object.assign(new Error("no"), { details: "x".repeat(2 ** 25) });
   }, 0);
   const actor = node.spawn("failing", failing);
   const error = await actor.ask({ type: "work" }).catch((error) => error);
   assert(error instanceof ActorError);
   assert.equal(error.code, "exit");
-  assert.match(String(error.cause), /no details/);
+  assert.match(String(error.cause), /Cannot send \d+ characters/);
 });
 
 Deno.test("an actor that reads `signal` late sees that the caller gave up", async () => {
