@@ -207,7 +207,7 @@ export function dispose(ref: AnyRef): void {
 /** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {
   dispose(ref);
-  reap(ref);
+  if (!hasEndedInOrder(ref)) reap(ref);
   (ref as unknown as ActorInternals)._stop();
   // XState keeps the actor registered if it is in the middle of a step or never started. Its successor needs the system
   // id.
@@ -280,7 +280,25 @@ function untrack({ children, lifecycle }: Adopted, ref: AnyRef): void {
     lifecycle.record(endEventOf(ref), ref);
   }
   dispose(ref);
-  reap(ref);
+  if (!hasEndedInOrder(ref)) return reap(ref);
+  for (const child of childrenOf(ref).toReversed()) {
+    (child as unknown as ActorInternals)._stop();
+    freeSystemIds(child);
+  }
+}
+
+/**
+ * Whether a spawned actor, or one below it, has ended without a crash. As in XState, a child that is in the middle of a
+ * step then finishes that before its own children stop.
+ */
+function hasEndedInOrder(ref: AnyRef): boolean {
+  return ref.system !== sharedSystemOf(ref) && hasEnded(ref) &&
+    snapshotOf(ref)?.status !== "error";
+}
+
+function freeSystemIds(ref: AnyRef): void {
+  (ref.system as unknown as SystemInternals)._unregister(ref);
+  childrenOf(ref).forEach(freeSystemIds);
 }
 
 function endEventOf(ref: AnyRef): LifecycleNotification {

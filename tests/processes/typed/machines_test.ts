@@ -7,6 +7,7 @@ import {
   fromCallback,
   fromPromise,
   fromTransition,
+  sendParent,
   sendTo,
   setup,
   toPromise,
@@ -306,6 +307,31 @@ Deno.test("an async action that rejects fails like one that throws", async () =>
   for (const name of ["top", "reused"]) {
     assert.match(crashes().join("\n"), new RegExp(`actors/${name}.*no mail`));
   }
+});
+
+Deno.test("a child that makes its parent finish completes its own step first", async () => {
+  await using world = await lone();
+  const seen: string[] = [];
+  const log = fromCallback(({ receive }) => {
+    receive(({ type }) => seen.push(type));
+    return () => seen.push("closed");
+  });
+  const src = machine({
+    invoke: { id: "log", src: log },
+    after: {
+      10: { actions: [sendParent(go), sendTo("log", { type: "bye" })] },
+    },
+  });
+  world.node.spawn(
+    "parent",
+    machine({
+      invoke: { src },
+      initial: "a",
+      states: { a: { on: { go: "b" } }, b: { type: "final" } },
+    }),
+  );
+  await world.sim.advanceAsync(100);
+  assert.deepEqual(seen, ["bye", "closed"]);
 });
 
 Deno.test("a node that stops waits for async actions", async () => {
