@@ -48,11 +48,7 @@ export async function modulePage(
 ): Promise<string> {
   const { nodes } = JSON.parse(await deno(["doc", "--json", source]));
   const [{ module_doc, symbols }] = Object.values(nodes) as [Documentation];
-  // A module may export a declaration under another name.
-  const renamed = Deno.readTextFileSync(new URL(source, root)).matchAll(
-    /(?<=^export (?:type )?\{[^}]*)(\w+) as (\w+)/gm,
-  );
-  const originals = new Map([...renamed].map(([, from, to]) => [to, from]));
+  const originals = originalsOf(new URL(source, root));
   const sections = [
     ["Functions and values", ["function", "variable"]],
     ["Classes", ["class"]],
@@ -74,6 +70,17 @@ export async function modulePage(
     }),
   ].join("\n\n");
   return await deno(["fmt", "--ext=md", "-"], text);
+}
+
+/** The declared names of what a module exports under another name, also through `export *`. */
+function originalsOf(file: URL): ReadonlyMap<string, string> {
+  const text = Deno.readTextFileSync(file);
+  const inherited = [...text.matchAll(/^export (?:type )?\* from "(.+)"/gm)]
+    .flatMap(([, path]) => [...originalsOf(new URL(path!, file))]);
+  const own = [
+    ...text.matchAll(/(?<=^export (?:type )?\{[^}]*)(\w+) as (\w+)/gm),
+  ].map(([, from, to]) => [to!, from!] as const);
+  return new Map([...inherited, ...own]);
 }
 
 /** What Deno prints for these arguments and this input. */
