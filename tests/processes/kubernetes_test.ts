@@ -4,6 +4,9 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { createServer } from "node:https";
+import type { AddressInfo } from "node:net";
 import { realWorld } from "../../src/ports/real_world.ts";
 import type { LookupEvent } from "../../src/ports/world.ts";
 import { lookupIn } from "../../src/processes/cluster/lookups.ts";
@@ -14,8 +17,7 @@ import { resolveDistribution } from "../../src/protocol/distribution/settings.ts
 import { certificates } from "../support/beam/tls.ts";
 import { endpointsOf, slicesOf } from "../support/kubernetes_api.ts";
 import { needs } from "../support/needs.ts";
-
-const listen = { hostname: "127.0.0.1", port: 0, onListen() {} };
+import { webServer } from "../support/web_server.ts";
 
 interface Options {
   readonly places?: readonly DiscoverySettings[];
@@ -52,7 +54,7 @@ function lookups(
 }
 
 Deno.test("slices give the ready pods of one family, in each namespace and the cluster's domain", async () => {
-  await using server = Deno.serve(listen, ({ url }) => {
+  await using server = await webServer(({ url }) => {
     assert.match(
       url,
       /\/apis\/discovery\.k8s\.io\/v1\/namespaces\/\w+\/endpointslices\?labelSelector=app%3Dshop$/,
@@ -64,7 +66,7 @@ Deno.test("slices give the ready pods of one family, in each namespace and the c
     );
   });
   const find = (options: Options): Promise<string> =>
-    lookups(`http://127.0.0.1:${server.addr.port}`, options)();
+    lookups(server.url, options)();
   const places = ["blue", "green", "blue"].map((namespace) => ({ namespace }));
   assert.equal(await find({ places }), "web@10.0.0.1 web@10.0.1.1");
   assert.equal(await find({ own: "web@fd00::9" }), "web@fd00::1");
@@ -87,14 +89,14 @@ Deno.test("slices give the ready pods of one family, in each namespace and the c
 Deno.test("a lookup uses endpoints while the role allows only those", async () => {
   const asked: string[] = [];
   let allowed = "endpoints";
-  await using server = Deno.serve(listen, ({ url }) => {
+  await using server = await webServer(({ url }) => {
     asked.push(/(\w+)\?/.exec(url)![1]!);
     if (asked.at(-1) !== allowed) return new Response("", { status: 403 });
     return Response.json(
       (allowed === "endpoints" ? endpointsOf : slicesOf)(["10.0.0.1"]),
     );
   });
-  const find = lookups(`http://127.0.0.1:${server.addr.port}`);
+  const find = lookups(server.url);
   for (allowed of ["endpoints", "endpoints", "endpointslices"]) {
     assert.equal(await find(), "web@10.0.0.1");
   }
@@ -112,12 +114,14 @@ Deno.test({
   await using tls = await certificates(["127.0.0.1"]);
   await using other = await certificates(["127.0.0.1"]);
   let status = 0;
-  await using server = Deno.serve(
-    { ...listen, cert: tls.cert, key: tls.key },
-    () => Response.json({ message: "said: no" }, { status }),
+  await using server = createServer(
+    { cert: tls.cert, key: tls.key },
+    (_, response) => response.writeHead(status).end('{"message":"said: no"}'),
   );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const { port } = server.address() as AddressInfo;
   const find = (files: Options["files"]): Promise<string> =>
-    lookups(`https://127.0.0.1:${server.addr.port}`, { files })();
+    lookups(`https://127.0.0.1:${port}`, { files })();
   for (
     const [code, advice] of [[400, "selector"], [401, "revoked"], [
       503,

@@ -66,7 +66,7 @@ Deno.test({
   );
   assert.match(
     await attempt({ ...good, ca }, { ...old, ca }),
-    /^.*its certificate expired on/,
+    /^.*its certificate (expired on|has expired:)/,
   );
   assert.match(
     await attempt({ ...old, ca }, { ...good, ca }),

@@ -10,6 +10,7 @@ import { MemoryStore } from "rookery/durable";
 import { matchesState, type StateValue } from "xstate";
 import { snapshotOf } from "../../src/client/snapshot.ts";
 import { account } from "../support/account.ts";
+import { webServer } from "../support/web_server.ts";
 import {
   accounts,
   type Actors,
@@ -260,11 +261,9 @@ Deno.test("it works over sockets: in Hono, in node:http, and after middleware th
   node.host("account", account, { requireCreate: true });
   // Each client gets its stream only if the server has noticed that the previous one has left.
   const api = accounts(node, { limits: { streams: 1 } });
-  await using hono = Deno.serve({
-    hostname: "127.0.0.1",
-    port: 0,
-    onListen() {},
-  }, new Hono().all("/api/*", (c) => api(c.req.raw, c)).fetch);
+  await using hono = await webServer(
+    new Hono().all("/api/*", (c) => api(c.req.raw, c)).fetch,
+  );
   await using plain = createServer(async (request, response) => {
     if (request.url!.startsWith("/parsed")) {
       Object.assign(request, { body: await json(request) });
@@ -273,9 +272,9 @@ Deno.test("it works over sockets: in Hono, in node:http, and after middleware th
   });
   await using _ = node;
   await new Promise<void>((resolve) => plain.listen(0, "127.0.0.1", resolve));
-  const { port } = plain.address() as AddressInfo;
-  for (const place of [`${hono.addr.port}/api`, `${port}`, `${port}/parsed/`]) {
-    const client = connect<Api>(`http://127.0.0.1:${place}`, {
+  const url = `http://127.0.0.1:${(plain.address() as AddressInfo).port}`;
+  for (const place of [url, `${url}/parsed/`, `${hono.url}/api`]) {
+    const client = connect<Api>(place, {
       headers: { user: "ann" },
     });
     const actor = client.actor("account", place),
