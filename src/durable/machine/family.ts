@@ -70,6 +70,10 @@ export class Family {
 
   /** XState leaves children running if their parent throws, or no longer lists them. */
   stopOrphans(): void {
+    const hasOrphan = this.members.values().some(({ _parent: parent }) =>
+      parent && !isRunning(parent)
+    );
+    if (!hasOrphan) return;
     for (const ref of this.inOrder()) {
       if (!ref._parent || isRunning(ref._parent)) continue;
       // One that never started has its `systemId` too.

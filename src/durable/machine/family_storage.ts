@@ -26,6 +26,7 @@ import {
   logicOf,
   nameOf,
   type Ref,
+  type Snapshot,
 } from "./xstate_internals.ts";
 
 /** With a number, this stands for an actor that can't be found by its id among the children. */
@@ -139,21 +140,14 @@ export function storeFamily(
 }
 
 function snapshotOf({ logic, _snapshot: live }: Ref): StoredSnapshot {
-  const own = { ...live };
-  const fields = isMachine(logic)
-    ? {
-      ...(logic as Logic).getPersistedSnapshot({
-        ...own,
-        context: {},
-        children: {},
-      }) as object,
-      context: own.context,
-    }
-    : logic.getPersistedSnapshot(own) as object;
+  const own = { ...live }, { context } = own;
+  if (isMachine(logic)) own.context = own.children = {};
+  const fields = (logic as Logic).getPersistedSnapshot(own) as Snapshot;
+  if (isMachine(logic)) fields.context = context;
   const snapshot = {} as StoredSnapshot;
   // Without `output: undefined` and the like, most snapshots are plain JSON.
-  for (const [field, value] of Object.entries(fields)) {
-    if (value !== undefined) snapshot[field] = value;
+  for (const field of Object.keys(fields)) {
+    if (fields[field] !== undefined) snapshot[field] = fields[field];
   }
   // XState takes eventless transitions of regions in the order in which it has entered their states.
   if (live._nodes?.some(({ type }) => type === "parallel")) {

@@ -16,6 +16,7 @@ export function replaceParts<Value>(
   replace: (part: object) => unknown,
   copiesAll = false,
 ): Value {
+  if (typeof value !== "object") return value;
   const seen = new Map<object, unknown>();
   const visit = (part: unknown, depth: number): unknown => {
     if (typeof part !== "object" || part === null || depth > DEPTH_MAX) {
