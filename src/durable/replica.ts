@@ -124,6 +124,7 @@ export class Replica implements Local {
       access,
       lease,
       expect,
+      renew,
       receive: (batch) => this.receive(batch),
     });
     const host = this.host = new DurableHost({
@@ -324,6 +325,7 @@ export class Replica implements Local {
       }
     }
     await this.lease.renew();
+    this.relay.review();
     return this.access.isCoordinated ? this.#pace(RENEW_MS) : ALONE_MS;
   }
 

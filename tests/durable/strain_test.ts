@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
+import { assign, createMachine, fromPromise } from "xstate";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { intercepted } from "./world.ts";
 
@@ -149,4 +150,51 @@ Deno.test("work that blocks its process for ever is parked, and its neighbours f
   assert.deepEqual([parked.map(({ id }) => id), await fleet.finished()], [[
     "job/poison",
   ], 20]);
+});
+
+Deno.test("an assign that kills its process on the result of work is parked", async () => {
+  const fleet = new Fleet();
+  const start = async (): Promise<FleetNode> => {
+    const started = await fleet.start({ hosts: false, lease_ms: 1_000 });
+    const kill = assign(() => (started.kill(), {}));
+    const src = fromPromise(() => Promise.resolve());
+    started.node.host(
+      "parser",
+      createMachine({ invoke: { src, onDone: { actions: kill } } }),
+    );
+    return started;
+  };
+  let last = await start();
+  last.node.actor("parser", "1").send({ type: "go" });
+  let deaths = 0;
+  for (let second = 0; second < 100; second++) {
+    await fleet.pass(1_000);
+    if (last.link.isUp) continue;
+    deaths++;
+    last.clock.sleep();
+    last = await start();
+  }
+  const parked = await fleet.store.list({ status: "parked", limit: 9 });
+  assert.deepEqual([deaths, parked.map(({ id }) => id)], [7, ["parser/1"]]);
+});
+
+Deno.test("a message for a holder that has just stopped is soon sent again", async () => {
+  let isSlow = false;
+  const store = intercepted(new MemoryStore(), async (call, method) => {
+    const result = await call();
+    if (method !== "load" || !isSlow) return result;
+    isSlow = false;
+    await new Promise<void>((done) => fleet.sim.clock.setTimeout(done, 1_500));
+    return result;
+  });
+  const fleet = new Fleet(false, store);
+  const a = await fleet.start();
+  await a.jobs(1, 7_000);
+  const [b] = await fleet.several(1);
+  const stopped = a.node.stop();
+  await fleet.pass(800);
+  isSlow = true;
+  const asked = b.node.actor("job", "0").ask({ type: "note" });
+  const ms = await fleet.time(Promise.all([stopped, asked]));
+  assert.ok(!isSlow && ms <= 2_500, `${ms} ms`);
 });

@@ -29,6 +29,8 @@ export interface RelayParts {
   receive(batch: Batch): Promise<readonly Outcome[]>;
   /** An answer is expected soon. */
   expect(): void;
+  /** Asks for a renewal of the lease at once. `review` follows it. */
+  renew(): void;
 }
 
 export class Relay {
@@ -47,9 +49,11 @@ export class Relay {
     batch: Batch,
     timeoutMs: number,
   ): Promise<readonly Outcome[]> {
-    const { clock, lease, expect } = this.#parts;
+    const { clock, lease, expect, renew } = this.#parts;
     if (this.#isClosed) throw new TryAgain("The node is stopping");
     if (lease.isStale(to)) throw new TryAgain("The other process is silent");
+    // Its lease is new, or has just ended.
+    if (!lease.isFresh(to)) renew();
     const number = ++this.#last;
     const call = { to, ...Promise.withResolvers<readonly Outcome[]>() };
     this.#calls.set(number, call);
