@@ -82,6 +82,7 @@ class Run {
         else this.#ask(node, `${this.#seed}.${++asked}`);
       }
       if (cluster.happens(0.01)) this.#fanIn(step);
+      if (cluster.happens(0.02)) cluster.constrain();
       await cluster.clock.advanceAsync(cluster.below(600));
     }
     if (!await cluster.calmDown()) this.#wrong.push("the nodes are never idle");
@@ -102,14 +103,15 @@ class Run {
     }
   }
 
-  /** The work never fails, so it may start again only once the lease of its last run has ended. */
+  /** The work never fails, so it may start again only if the lease of its last run was revoked, or cut its drain short. */
   #started(id: string, { node }: Process): void {
-    const { weather, endedLeases } = this.#cluster;
+    const { weather, endedLeases, drainedLeases } = this.#cluster;
     const before = this.#starts.get(id), lease = node.replica.lease.id;
     // The answer to a claim may arrive after its lease has been revoked.
     if (weather === "plain" || endedLeases.has(lease)) return;
     this.#starts.set(id, lease);
-    if (before !== undefined && !endedLeases.has(before)) {
+    if (before === undefined) return;
+    if (!endedLeases.has(before) || drainedLeases.has(before)) {
       this.#wrong.push(`${id} started again without a cause`);
     }
   }

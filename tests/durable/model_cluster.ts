@@ -6,6 +6,7 @@
  */
 import type { AnyStateMachine } from "xstate";
 import type { Batch, Outcome } from "../../src/durable/record/message.ts";
+import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { MemoryStore } from "../../src/durable/store/memory_store.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
@@ -32,6 +33,8 @@ export type Weather = "mild" | "rough" | "plain";
 export interface Process {
   node: TestNode;
   isUp: boolean;
+  /** Whether it has stopped with enough time to finish its work. */
+  isDrained?: boolean;
   stalledUntilMs: number;
   cutUntilMs: number;
 }
@@ -44,6 +47,8 @@ export class ModelCluster {
   readonly store = new MemoryStore();
   readonly accepted: Append[] = [];
   readonly endedLeases = new Set<string>();
+  /** Those of them whose process had the time to finish its work. */
+  readonly drainedLeases = new Set<string>();
   readonly wrong: string[] = [];
   readonly weather: Weather;
   readonly #mutation: Mutation;
@@ -56,6 +61,7 @@ export class ModelCluster {
   #state: number;
   #started = 0;
   #outageUntilMs = 0;
+  #constraintUntilMs = 0;
   /** Stalls and outages in a row would add up to more than a lease. */
   #quietUntilMs = 0;
   /** Whether nothing fails any more. */
@@ -125,6 +131,12 @@ export class ModelCluster {
     this.#quietUntilMs = untilMs + 1_500;
   }
 
+  /** Makes the store refuse a third of all states for a while. */
+  constrain(): void {
+    if (this.weather === "plain") return;
+    this.#constraintUntilMs = this.clock.nowMs() + this.below(4_000);
+  }
+
   /** Ends all failures, and waits until nothing is left to do. Returns whether that happens. */
   async calmDown(): Promise<boolean> {
     if (this.weather === "plain" || this.#fails(0.3)) this.crashAll();
@@ -158,7 +170,10 @@ export class ModelCluster {
     // The successor has the same name, and may start while this one drains.
     void this.wait(this.below(3_000)).then(() => this.#start(name));
     if (!this.#fails(0.7)) {
-      await Promise.race([replica.drain(), this.wait(5_000)]);
+      process.isDrained = await Promise.race([
+        replica.drain().then(() => true),
+        this.wait(5_000).then(() => false),
+      ]);
       mailer.close();
       await Promise.race([replica.close(), this.wait(1_000)]);
     }
@@ -229,6 +244,7 @@ export class ModelCluster {
       this.#mutation(this.store),
       async (call, method, given) => {
         const perform = async () => {
+          if (method === "append") this.#checkConstraint(given[0] as Append[]);
           const result = await call();
           this.#note(process, method, given, result);
           return result;
@@ -240,7 +256,9 @@ export class ModelCluster {
         await this.#delay(process);
         if (isCut() || this.#fails(risk)) throw new Error("Not stored");
         if (this.#fails(risk)) {
-          void this.wait(this.below(1_000)).then(perform);
+          void this.wait(this.below(1_000)).then(perform).catch((error) => {
+            if (!(error instanceof DataRefused)) throw error;
+          });
           throw new Error("Timed out, and stored later");
         }
         const result = await perform();
@@ -253,6 +271,12 @@ export class ModelCluster {
         return result;
       },
     );
+  }
+
+  #checkConstraint(batch: readonly Append[]): void {
+    const isRefused = this.clock.nowMs() < this.#constraintUntilMs &&
+      batch.some(({ state }) => state.length % 3 === 0);
+    if (isRefused) throw new DataRefused("It violates the constraint");
   }
 
   #note(
@@ -271,6 +295,9 @@ export class ModelCluster {
       this.#renewals.set(lease, { atMs, process });
     } else if (method === "endLease" && result) {
       this.endedLeases.add(lease);
+      if (renewals === undefined && process.isDrained) {
+        this.drainedLeases.add(lease);
+      }
       const last = this.#renewals.get(lease);
       if (renewals === undefined || !last?.process.isUp) return;
       if (

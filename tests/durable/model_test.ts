@@ -9,7 +9,7 @@ import type { Mutation, Weather } from "./model_cluster.ts";
 
 scenario("durable actors lose nothing and do nothing twice", async (seed) => {
   assert.deepEqual(await violationsOf(seed), []);
-}, { count: 160 });
+}, { count: 160, known: [500266] });
 
 /** Seeds within which the model must notice a broken rule. */
 const SEEDS_MAX = 200;
@@ -156,6 +156,84 @@ function mutations(): Readonly<Record<string, Mutation>> {
             renewals: 0,
           })),
         endLease: (id) => store.endLease(id),
+      }),
+    "a late revocation ends a lease that was renewed since": (store) => {
+      const late: (() => void)[][] = [];
+      return changed(store, {
+        renewLease: (id, about) => {
+          late.shift()?.forEach((arrive) => arrive());
+          return store.renewLease(id, about);
+        },
+        endLease: async (id, renewals) => {
+          if (renewals !== undefined) {
+            await new Promise<void>((arrive) => (late[8] ??= []).push(arrive));
+          }
+          return await store.endLease(id);
+        },
+      });
+    },
+    "a revoked lease can claim work": (store) =>
+      changed(store, {
+        // The claim brings the lease back, but no process sees it.
+        append: async (batch) => {
+          for (const { commit } of batch) {
+            if (commit?.claims) await store.takeLease(commit.lease, "hidden");
+          }
+          return await store.append(batch);
+        },
+        renewLease: async (id, about) => {
+          const all = await store.renewLease("", about);
+          const isHidden = all.some((lease) =>
+            lease.id === id && lease.about === "hidden"
+          );
+          return (isHidden ? all : await store.renewLease(id, about))
+            .filter((lease) => lease.about !== "hidden");
+        },
+      }),
+    "a node gives up its lease before it drains": (store) =>
+      changed(store, {
+        renewLease: async (id, about) => {
+          if (!JSON.parse(about).isTaking) await store.endLease(id);
+          return await store.renewLease(id, about);
+        },
+      }),
+    "holders are ignored": (store) =>
+      changed(store, {
+        load: async (id) => {
+          const actor = await store.load(id);
+          return actor && { ...actor, head: { ...actor.head!, holder: null } };
+        },
+        append: async (batch) => {
+          const heads = await store.readHeads(batch.map(({ id }) => id));
+          return await store.append(batch.map((entry, at) => {
+            const lease = heads[at]?.holder ?? entry.commit!.lease;
+            return { ...entry, commit: { ...entry.commit!, lease } };
+          }));
+        },
+      }),
+    "a writer takes another one's append for its own": (store) => {
+      const stamps = new Map<string, string>();
+      return changed(store, {
+        append: (batch) => {
+          for (const { id, commit } of batch) stamps.set(id, commit!.stamp);
+          return store.append(batch);
+        },
+        load: async (id) => {
+          const actor = await store.load(id), stamp = stamps.get(id) ?? "";
+          return actor && { ...actor, head: { ...actor.head!, stamp } };
+        },
+      });
+    },
+    "a rejected append sends its events": (store) =>
+      changed(store, {
+        append: async (batch) => {
+          const accepted = await store.append(batch);
+          const rejected = batch.filter((_, at) => !accepted[at]);
+          for (const { commit } of rejected) {
+            for (const sent of commit!.sent ?? []) await store.addLetter(sent);
+          }
+          return accepted;
+        },
       }),
     "leases are never revoked": (store) =>
       changed(store, { endLease: () => Promise.resolve(false) }),
