@@ -57,6 +57,7 @@ for (const mode of ["connected", "unconnected"] as const) {
               await old!.writeLine("stop");
             }
             await sleep(8);
+            if (at % 10 === 9) await replicas.keepingUp();
           }
           assert.equal((await old!.status).code, 0);
         }
@@ -176,13 +177,21 @@ class Replicas {
     return printed(word, this.#all);
   }
 
+  /** On a busy machine, a fixed rate of requests would be an overload. */
+  keepingUp(): Promise<void> {
+    return until(() => assert.ok(this.#unanswered() <= 40));
+  }
+
+  #unanswered(): number {
+    let count = this.#asked.length;
+    for (const { lines } of this.#all) {
+      for (const line of lines) if (/^(answered|failed) /.test(line)) count--;
+    }
+    return count;
+  }
+
   async answered(): Promise<void> {
-    await until(() =>
-      assert.equal(
-        this.printed("answered").length + this.printed("failed").length,
-        this.#asked.length,
-      )
-    );
+    await until(() => assert.equal(this.#unanswered(), 0));
     assert.deepEqual(this.printed("failed"), []);
   }
 
