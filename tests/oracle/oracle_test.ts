@@ -3,11 +3,18 @@
  *
  * `ROOKERY_MACHINES=1000` gives each test so many new machines instead of the usual ones, and `ROOKERY_SEED=7` runs only that one.
  */
+import assert from "node:assert/strict";
 import { forEachSeed } from "rookery/sim";
 import { seedOf, tries } from "../support/sim_scenario.ts";
 import { compareEdited } from "./edits.ts";
 import { type Plan, planOf } from "./plans.ts";
-import { compareSpawned, type Expected, expectedOf, Hosted } from "./runs.ts";
+import {
+  allowedOf,
+  compareSpawned,
+  type Expected,
+  expectedOf,
+  Hosted,
+} from "./runs.ts";
 
 function oracle(
   name: string,
@@ -38,6 +45,25 @@ oracle("a durable machine behaves as a plain one", async (plan, expected) => {
   await hosted.deploy(plan.machines);
   await hosted.compare(expected);
 });
+
+// The seeds are fixed, since differences.ts doesn't imitate all that follows from a throw.
+for (
+  const [thrower, seed] of [["start", 26], ["start", 106], ["action", 23], [
+    "action",
+    155,
+  ]] as const
+) {
+  Deno.test(`after a throw in a child's ${thrower}, a durable machine differs only as allowed (${seed})`, async () => {
+    const plan = planOf(seed), expected = await allowedOf(plan);
+    assert.match(
+      expected.flatMap(({ seen }) => seen.lines).join("\n"),
+      new RegExp(`xstate\\.error\\S+ ${thrower}$`, "m"),
+    );
+    await using hosted = new Hosted();
+    await hosted.deploy(plan.machines);
+    await hosted.compare(expected);
+  });
+}
 
 oracle(
   "an edited machine continues or is reported, as the check says",

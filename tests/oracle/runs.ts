@@ -41,6 +41,11 @@ export async function expectedOf(plan: Plan): Promise<readonly Expected[]> {
   return allowed.slice(0, end < 0 ? plain.length : end);
 }
 
+/** Returns all steps of a plain actor that has the allowed differences. */
+export function allowedOf(plan: Plan): Promise<readonly Expected[]> {
+  return runPlain(plan, new Set(), true);
+}
+
 async function runPlain(
   plan: Plan,
   refused: Set<Step>,
