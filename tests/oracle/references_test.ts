@@ -12,6 +12,7 @@ import {
   spawnChild,
   toPromise,
 } from "xstate";
+import { HeldActor } from "../../src/durable/machine/held_actor.ts";
 import { job, Site } from "./site.ts";
 
 const unstorable = assign({ f: () => () => {} });
@@ -106,4 +107,31 @@ Deno.test("self.stop() is refused with advice", async () => {
   site.node.spawn("spawned", machine).send({ type: "go" });
   await site.after(100);
   assert.equal(site.crashes.filter((it) => /final state/.test(it)).length, 2);
+});
+
+Deno.test("work hears of a child's end also if the store's answer to that step got lost", async () => {
+  const host = {
+    wallMs: () => 0,
+    newEffectId: () => "",
+    created: () => {},
+    input: () => {},
+    outgoing: () => true,
+    report: assert.ifError,
+    running: new Map(),
+  };
+  const machine = createMachine({
+    context: ({ spawn }) => ({ child: spawn("child", { id: "c" }) }),
+    on: { close: { actions: forwardTo("c") } },
+  }, { actors: { child } });
+  const held = new HeldActor("job/1", machine, host, {
+    input: undefined,
+    lastNumber: 0,
+  });
+  let output: unknown;
+  toPromise((held.snapshot as any).context.child).then((it) => output = it);
+  held.send({ type: "close" });
+  new HeldActor("job/1", machine, host, held.store(() => true))
+    .release(() => true);
+  await Promise.resolve();
+  assert.equal(output, 7);
 });

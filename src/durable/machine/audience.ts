@@ -41,7 +41,7 @@ export class Audience {
     if (system) system.get = (id) => this.#family!.root.system.get(id);
     for (const number of this.#listeners.keys()) {
       const ref = family.members.get(number);
-      if (ref && isRunning(ref)) this.#observe(ref);
+      if (ref) this.#observe(ref);
       else this.#listeners.delete(number);
     }
   }
@@ -74,11 +74,17 @@ export class Audience {
       this.#tell(ref, later, tell);
       later(() => this.#listeners.delete(numberOf(ref)));
     };
-    ref.observers.add({
+    const observer: Required<Observer<Snapshot>> = {
       next: (snapshot) => this.#tell(ref, later, (it) => it.next?.(snapshot)),
       error: (error) => end((it) => it.error?.(error)),
       complete: () => end((it) => it.complete?.()),
-    });
+    };
+    if (isRunning(ref)) return void ref.observers.add(observer);
+    // The step that ended it was stored, but the store's answer got lost.
+    const { status, error } = ref._snapshot;
+    if (status === "error") return observer.error(error);
+    observer.next(ref._snapshot);
+    observer.complete();
   }
 
   #tell(ref: Ref, later: Later, tell: (listener: Listener) => void): void {
