@@ -9,7 +9,7 @@ import type { Mutation, Weather } from "./model_cluster.ts";
 
 scenario("durable actors lose nothing and do nothing twice", async (seed) => {
   assert.deepEqual(await violationsOf(seed), []);
-}, { count: 160, known: [500266] });
+}, { count: 160, known: [500266, 7300380] });
 
 /** Seeds within which the model must notice a broken rule. */
 const SEEDS_MAX = 200;

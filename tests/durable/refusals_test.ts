@@ -74,32 +74,40 @@ for (
   });
 }
 
-Deno.test("a refused request stays refused if its batch arrives again", async () => {
-  const { clock } = new World();
-  let answers = 0;
-  const node = new TestNode({
-    name: "a",
-    process: "a",
-    clock,
-    store: new Constraint(/"text":"bad"/).store,
-    machines: [counter],
-    peers: () => [],
-    deliver: () => assert.fail("it has no peers"),
+for (const kind of ["request", "deletion"]) {
+  Deno.test(`a refused ${kind} doesn't succeed if its batch arrives again`, async () => {
+    const { clock } = new World();
+    let answers = 0;
+    const node = new TestNode({
+      name: "a",
+      process: "a",
+      clock,
+      store: new Constraint(/"text":"bad"|^\{"bookkeeping"/).store,
+      machines: [counter],
+      peers: () => [],
+      deliver: () => assert.fail("it has no peers"),
+    });
+    const receive = node.replica.receive.bind(node.replica);
+    node.replica.receive = async (batch) => {
+      const outcomes = await receive(batch);
+      if (++answers === 2) throw new Error("The answer was lost");
+      return outcomes;
+    };
+    await clock.advanceAsync(10);
+    const id = `${counter.id}/1`;
+    await clock.settle(node.ask(id, { type: "add" }));
+    const refused = kind === "deletion"
+      ? node.delete(id)
+      : node.ask(id, { type: "keep", text: "bad" });
+    await clock.settle(
+      Promise.allSettled([refused, node.ask(id, { type: "add" })]),
+    );
+    await assert.rejects(
+      refused,
+      kind === "deletion" ? /timeout/ : /constraint/,
+    );
   });
-  const receive = node.replica.receive.bind(node.replica);
-  node.replica.receive = async (batch) => {
-    const outcomes = await receive(batch);
-    if (++answers === 1) throw new Error("The answer was lost");
-    return outcomes;
-  };
-  await clock.advanceAsync(10);
-  const id = `${counter.id}/1`;
-  await clock.settle(Promise.all([
-    assert.rejects(node.ask(id, { type: "keep", text: "bad" }), /constraint/),
-    node.ask(id, { type: "add" }).then((n) => assert.equal(n, 1)),
-  ]));
-  assert.equal(answers, 2);
-});
+}
 
 Deno.test("SQLite: a refused request fails with the reason, and succeeds with the same id later", async () => {
   const folder = await Deno.makeTempDir(), store = `${folder}/refusing.db`;

@@ -28,6 +28,7 @@ import { Outbox } from "./outbox.ts";
 import {
   consumedBy,
   isAsked,
+  isDeletion,
   type Item,
   letterOf,
   OpenBatch,
@@ -524,7 +525,8 @@ export class Activation implements RowUser {
     if (other) return this.#queue.separate(this.#taken);
     if (!item || !isAsked(item)) return await this.#setAside(item, error);
     const { batch, message, at } = item;
-    if (!isRefusal) {
+    // A deletion that arrives again would take its receipt for a success.
+    if (!isRefusal && !isDeletion(item)) {
       // If its batch arrives again, it must not pass for processed. Its id stays free for another attempt.
       item.slot = this.#actor.refuse(
         { from: batch.from, first: batch.first, isRepeated: true },

@@ -98,6 +98,11 @@ export function isAsked(item: Item): item is Received {
   return "at" in item;
 }
 
+export function isDeletion(item: Item): boolean {
+  return "message" in item && "control" in item.message &&
+    item.message.control === "delete";
+}
+
 /** Numbers of the events that leave the inbox in the store; undefined for none. Those for a parked actor stay. */
 export function consumedBy(
   items: readonly Item[],
@@ -167,9 +172,7 @@ export class Queue {
       return this.#items.splice(0, 1);
     }
     const end = this.#items.findIndex((item, at) =>
-      at === BATCH_MAX ||
-      "message" in item && "control" in item.message &&
-        item.message.control === "delete"
+      at === BATCH_MAX || isDeletion(item)
     );
     return this.#items.splice(0, end < 0 ? BATCH_MAX : Math.max(1, end));
   }
