@@ -175,7 +175,7 @@ export class NodeDurable {
     throw new TypeError(
       `Invalid key ${JSON.stringify(key)}: use 1 to ${
         ID_CHARS_MAX - type.length - 1
-      } characters`,
+      } characters, without NUL or half a surrogate pair`,
     );
   }
 

@@ -268,6 +268,7 @@ Deno.test("a machine that can't be stored, or a missing store, is refused", asyn
     () => node.host("m", createMachine({})),
     /Cannot host durable actors without a store/,
   );
+  assert.throws(() => node.actor("m", "\0"), /characters, without NUL/);
   assert.throws(() => node.actor("m", ""), /Invalid key "": use 1 to 510/);
 });
 
