@@ -65,6 +65,21 @@ Deno.test("a burst of timers wakes few actors at a time, and long work takes no 
   assert.ok(waking <= 64, `${waking} at once`);
 });
 
+Deno.test("a burst starts about 2,000 pieces of long work a second, and short work at once", async () => {
+  const starts = [];
+  for (const workMs of [3_600_000, 10]) {
+    const fleet = new Fleet();
+    const a = await fleet.start();
+    await a.jobs(3_000, workMs, "later");
+    await fleet.pass(60_500);
+    starts.push(fleet.runs.length);
+    await fleet.pass(1_000);
+    assert.equal(fleet.runs.length, 3_000);
+  }
+  assert.ok(starts[0]! >= 2_000 && starts[0]! <= 2_064, `${starts[0]} started`);
+  assert.equal(starts[1], 3_000);
+});
+
 Deno.test("kept replies and an unchanged large state are not written again", async () => {
   const fleet = new Fleet();
   const a = await fleet.start();

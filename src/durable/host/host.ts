@@ -122,6 +122,7 @@ export class DurableHost {
         }
         return isOwn || this.#isOwner(id);
       },
+      isWorking: (id) => this.#activations.get(id)?.isHeld ?? false,
       wake: (id, hasMail) =>
         access.health.isFailing ? undefined : this.#activate(id).wake(hasMail),
     });

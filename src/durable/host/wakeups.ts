@@ -10,6 +10,15 @@ import type { Found } from "../store/by_connections.ts";
 /** Actors between their wake-up and their first append. Work that runs for days takes no place. */
 const WAKING_MAX = 64;
 
+/**
+ * Actors that were woken within the latest second, and whose work still runs. Without this limit, the memory that a burst
+ * takes would grow with the speed of the machine.
+ */
+const STARTED_MAX = 2_000, STARTED_MS = 1_000;
+
+/** Time until they are counted again, in ms. */
+const RECOUNT_MS = 20;
+
 /** Actors read from the store at once. */
 export const PAGE = 1_000;
 
@@ -32,6 +41,7 @@ export interface WakeupsParts {
   isWanted(found: Found): boolean;
   /** Resolves once the actor has done its first step, or has failed to. */
   wake(id: string, hasMail: boolean): Promise<void> | undefined;
+  isWorking(id: string): boolean;
   /** Asks for the next search at once. */
   hurry(): void;
 }
@@ -45,6 +55,8 @@ export class Wakeups {
   /** In order, with whether their inboxes have events. */
   readonly #queue = new Map<string, boolean>();
   #waking = 0;
+  /** When woken actors have started work. */
+  readonly #started = new Map<string, number>();
   #run = 0;
   #pause: unknown;
   /** Where the search continues. */
@@ -127,19 +139,35 @@ export class Wakeups {
   }
 
   #continue(): void {
+    const { clock, wake, isWorking } = this.#parts;
     for (const [id, hasMail] of this.#queue) {
       if (this.#waking >= WAKING_MAX || this.#pause !== undefined) return;
+      if (this.#hasStartedEnough()) return this.#continueIn(RECOUNT_MS);
       this.#queue.delete(id);
       this.#waking++;
-      void Promise.resolve(this.#parts.wake(id, hasMail)).then(() => {
+      void Promise.resolve(wake(id, hasMail)).then(() => {
         this.#waking--;
+        if (isWorking(id)) this.#started.set(id, clock.nowMs());
         this.#continue();
       });
-      if (++this.#run % RUN_MAX > 0) continue;
-      this.#pause = this.#parts.clock.setTimeout(() => {
-        this.#pause = undefined;
-        this.#continue();
-      }, 0);
+      if (++this.#run % RUN_MAX === 0) this.#continueIn(0);
     }
+  }
+
+  #hasStartedEnough(): boolean {
+    if (this.#started.size < STARTED_MAX) return false;
+    const { clock, isWorking } = this.#parts;
+    const longAgoMs = clock.nowMs() - STARTED_MS;
+    for (const [id, atMs] of this.#started) {
+      if (atMs <= longAgoMs || !isWorking(id)) this.#started.delete(id);
+    }
+    return this.#started.size > STARTED_MAX - WAKING_MAX;
+  }
+
+  #continueIn(ms: number): void {
+    this.#pause = this.#parts.clock.setTimeout(() => {
+      this.#pause = undefined;
+      this.#continue();
+    }, ms);
   }
 }
