@@ -172,8 +172,9 @@ function mutations(): Readonly<Record<string, Mutation>> {
         },
       });
     },
-    "a revoked lease can claim work": (store) =>
-      changed(store, {
+    "a revoked lease can claim work": (store) => {
+      let unaware = 20;
+      return changed(store, {
         // The claim brings the lease back, but no process sees it.
         append: async (batch) => {
           for (const { commit } of batch) {
@@ -181,15 +182,18 @@ function mutations(): Readonly<Record<string, Mutation>> {
           }
           return await store.append(batch);
         },
+        // Its process learns of the revocation late, so that it claims more.
         renewLease: async (id, about) => {
-          const all = await store.renewLease("", about);
-          const isHidden = all.some((lease) =>
-            lease.id === id && lease.about === "hidden"
+          const all = (await store.renewLease("", about)).filter((lease) =>
+            lease.about !== "hidden"
           );
-          return (isHidden ? all : await store.renewLease(id, about))
-            .filter((lease) => lease.about !== "hidden");
+          if (all.some((lease) => lease.id === id)) {
+            await store.renewLease(id, about);
+          } else if (unaware-- > 0) all.push({ id, about, renewals: 0 });
+          return all;
         },
-      }),
+      });
+    },
     "a node gives up its lease before it drains": (store) =>
       changed(store, {
         renewLease: async (id, about) => {
