@@ -258,7 +258,7 @@ test("one statement that gets no answer makes a store leave all its connections"
   assert.deepEqual(await store.append([appendOf("order/1")]), [true]);
 });
 
-test("the lease keeps a connection while other statements occupy all that the role may have", async () => {
+test("at the role's limit of connections, the lease keeps its own, and other statements take turns", async () => {
   const admin = await server.newDatabase();
   await sql(
     admin,
@@ -271,14 +271,24 @@ test("the lease keeps a connection while other statements occupy all that the ro
   const blocker = new pg.Client(admin);
   await blocker.connect();
   await blocker.query("BEGIN; LOCK durable_history");
-  const reads = keys(8).map((id) => store.history(id, { limit: 1 }));
+  const reads = Promise.allSettled(
+    keys(8).map((id) => store.history(id, { limit: 1 })),
+  );
   try {
-    await assert.rejects(Promise.race(reads), /too many connections/);
+    await until(() =>
+      assert.match(
+        Deno.readTextFileSync(`${server.folder}/log`),
+        /too many connections/,
+      )
+    );
     assert.equal((await store.renewLease!("a", "{}")).length, 1);
   } finally {
     await blocker.end();
-    await Promise.allSettled(reads);
   }
+  assert.deepEqual(
+    (await reads).filter(({ status }) => status === "rejected"),
+    [],
+  );
 });
 
 test("a pool with one connection and no time limits serves the lease first, and recovers from a silent server", async () => {

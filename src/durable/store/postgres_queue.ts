@@ -74,7 +74,11 @@ export class StatementQueue {
     try {
       call.resolve((await this.#pool.query(call.statement)).rows);
     } catch (error) {
-      call.reject(error);
+      // The server has no further connection, so the statement waits for one that is in use.
+      const isFull = (error as { code?: string }).code === "53300";
+      if (isFull && this.#running.size > 1 && this.#running.delete(call)) {
+        this.#waiting.add(call);
+      } else call.reject(error);
     }
   }
 }
