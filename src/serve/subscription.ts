@@ -17,7 +17,7 @@ export interface Outlet {
   readonly isReady: boolean;
   /**
    * Runs `work` in the async context of the stream's request, where frameworks keep the user. A change arrives in the context
-   * of whoever subscribed to the actor first.
+   * of the actor's first subscriber.
    */
   readonly inRequest: (work: () => void) => void;
   write(update: Update): void;

@@ -26,7 +26,7 @@ const child = createMachine({
   output: 7,
 });
 
-Deno.test("work that waits for a child hears of its stored end, and not of a refused one", async () => {
+Deno.test("work that waits for a child is notified of its stored end, and not of a refused one", async () => {
   await using site = new Site();
   const heard: unknown[] = [];
   const src = fromPromise(async ({ input }: any) => {
@@ -109,7 +109,7 @@ Deno.test("self.stop() is refused with advice", async () => {
   assert.equal(site.crashes.filter((it) => /final state/.test(it)).length, 2);
 });
 
-Deno.test("work hears of a child's end also if the store's answer to that step got lost", async () => {
+Deno.test("work is notified of a child's end also if the store's answer to that step got lost", async () => {
   const host = {
     wallMs: () => 0,
     newEffectId: () => "",

@@ -55,7 +55,7 @@ export class Wakeups {
   /** In order, with whether their inboxes have events. */
   readonly #queue = new Map<string, boolean>();
   #waking = 0;
-  /** When woken actors have started work. */
+  /** When each woken actor started its work, by id. */
   readonly #started = new Map<string, number>();
   #run = 0;
   #pause: unknown;

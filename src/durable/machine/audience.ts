@@ -2,7 +2,7 @@
  * The work and actions that watch the actors of a family through references.
  *
  * They outlive the family: a step that is undone replaces it with one that is restored from the store. So what they
- * subscribe to is an actor's number, and they hear of a step only once it is stored.
+ * subscribe to is an actor's number, and they are notified of a step only once it is stored.
  *
  * @module
  */
@@ -65,17 +65,17 @@ export class Audience {
 
   /** Passes on what an actor emits. `later` decides when. */
   emit(ref: Ref, event: AnyEvent, later: Later): void {
-    this.#tell(ref, later, (listener) => listener.emitted?.(event));
+    this.#notify(ref, later, (listener) => listener.emitted?.(event));
   }
 
   #observe(ref: Ref): void {
     const later = this.#later;
-    const end = (tell: (listener: Listener) => void): void => {
-      this.#tell(ref, later, tell);
+    const end = (notify: (listener: Listener) => void): void => {
+      this.#notify(ref, later, notify);
       later(() => this.#listeners.delete(numberOf(ref)));
     };
     const observer: Required<Observer<Snapshot>> = {
-      next: (snapshot) => this.#tell(ref, later, (it) => it.next?.(snapshot)),
+      next: (snapshot) => this.#notify(ref, later, (it) => it.next?.(snapshot)),
       error: (error) => end((it) => it.error?.(error)),
       complete: () => end((it) => it.complete?.()),
     };
@@ -87,10 +87,10 @@ export class Audience {
     observer.complete();
   }
 
-  #tell(ref: Ref, later: Later, tell: (listener: Listener) => void): void {
+  #notify(ref: Ref, later: Later, notify: (listener: Listener) => void): void {
     const listeners = this.#listeners.get(numberOf(ref));
     for (const listener of [...listeners ?? []]) {
-      later(() => listeners!.has(listener) && tell(listener));
+      later(() => listeners!.has(listener) && notify(listener));
     }
   }
 }

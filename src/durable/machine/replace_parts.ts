@@ -56,7 +56,7 @@ export function replaceParts<Value>(
   return visit(value, 0) as Value;
 }
 
-/** A getter that throws is a problem only for whoever stores or reads its field. */
+/** Returns undefined if a getter throws. The error surfaces later, if the field is stored or read. */
 function fieldsOf(record: object): unknown[] | undefined {
   try {
     return Object.values(record);

@@ -36,7 +36,7 @@ app.all("/api/*", (c) => api(c.req.raw));
 app.get("/keys", async (c) => {
   const user = identify(c.req.raw);
   if (!user) return c.body(null, 401);
-  // A list has the newest 100. Older expenses that wait must not get out of reach.
+  // Each list returns at most 100 expenses, so waiting ones get lists of their own.
   const lists = await Promise.all([
     node.list("expense", { where: { employee: user } }),
     node.list("expense", { where: { manager: user } }),
