@@ -36,7 +36,7 @@ app.all("/api/*", (c) => api(c.req.raw));
 app.get("/keys", async (c) => {
   const user = identify(c.req.raw);
   if (!user) return c.body(null, 401);
-  // Each list returns at most 100 expenses, so waiting ones get lists of their own.
+  // A list returns only the newest 100, so those that wait for this manager are listed separately.
   const lists = await Promise.all([
     node.list("expense", { where: { employee: user } }),
     node.list("expense", { where: { manager: user } }),
