@@ -13,9 +13,12 @@ const acceptingMs = 10_000;
 const probeMs = 1_000;
 
 /**
- * Failed probes in a row before a listener is bound again. A single one may fail because the process was busy or
- * suspended.
+ * The time limit passes in this many timers, one after the other. A probe takes several turns of the event loop, and a
+ * busy process may take longer than the whole limit for each.
  */
+const probeSteps = 10;
+
+/** Failed probes in a row before a listener is bound again. */
 const probesMax = 2;
 
 export const notAccepting = {
@@ -33,12 +36,16 @@ export function watchAccepting(
   const clock = given.plain ?? given;
   let timer: unknown;
   let isOver = false;
-  const probe = (attempt: number) => {
+  const limit = (attempt: number, step: number) => {
     timer = clock.setTimeout(() => {
+      if (step < probeSteps) return limit(attempt, step + 1);
       if (attempt < probesMax) return probe(attempt + 1);
       isOver = true;
       failed();
-    }, probeMs);
+    }, probeMs / probeSteps);
+  };
+  const probe = (attempt: number) => {
+    limit(attempt, 1);
     listener.probe(() => {
       if (isOver) return;
       clock.clearTimeout(timer);
