@@ -25,6 +25,8 @@ interface DemoParts {
   readonly onEvent: (event: NodeEvent, node: string) => void;
   /** Cancels the start. */
   readonly signal: AbortSignal;
+  /** The first of the ports to try for EPMD. Default: Erlang's own. */
+  readonly epmdPort?: number;
 }
 
 export interface Demo extends AsyncDisposable {
@@ -45,10 +47,10 @@ const nodeNames: readonly [string, string, string] = [
 ];
 
 /**
- * Ports to try for EPMD. On Erlang's own port, 4369, an EPMD that already runs is used. The others are for hosts where it
- * knows nodes with the same names, or where another program has the port.
+ * Further ports to try for EPMD. On Erlang's own port, 4369, an EPMD that already runs is used. The others are for hosts
+ * where it knows nodes with the same names, or where another program has the port.
  */
-const epmdPorts = { first: 4_369, last: 4_379 } as const;
+const spareEpmdPorts = 10;
 
 /**
  * Starts a demo.
@@ -58,8 +60,9 @@ const epmdPorts = { first: 4_369, last: 4_379 } as const;
  * @throws The signal's reason, if it is aborted during the start.
  */
 export async function startDemo(parts: DemoParts): Promise<Demo> {
-  const { first, last } = epmdPorts;
-  for (let epmdPort = first as number; epmdPort <= last; epmdPort++) {
+  const { epmdPort: first = 4_369 } = parts;
+  const last = first + spareEpmdPorts;
+  for (let epmdPort = first; epmdPort <= last; epmdPort++) {
     const nodes = await connectedBy(epmdPort, parts);
     if (!nodes) continue;
     const stop = async () => {

@@ -66,6 +66,8 @@ export async function startInspectedDemo(): Promise<InspectedDemo> {
     http,
     world: { ...realWorld(), http: onPort(0) },
     cookie: "cookie-of-the-demo",
+    // The demos of other test files have the same names and cookie.
+    epmdPort: freePort(),
     onEvent: (event) => events.push(event),
     signal: new AbortController().signal,
   });
@@ -113,11 +115,17 @@ export async function startNodeProcess(
   return process;
 }
 
-/** HTTP on this port. Settings don't allow 0 for a free port. */
+/** HTTP on this port, also when it is bound again. Settings don't allow 0 for a free port. */
 function onPort(port: number): HttpNetwork {
   return {
     listen: (options, handlers) =>
-      httpNetwork.listen({ ...options, port }, handlers),
+      httpNetwork.listen({ ...options, port }, {
+        ...handlers,
+        listening(local, fingerprint) {
+          port = local.port;
+          handlers.listening(local, fingerprint);
+        },
+      }),
     settled: () => httpNetwork.settled(),
   };
 }
