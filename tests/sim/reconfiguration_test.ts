@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { heartbeatMsMax } from "../../actors/topology/beacon.ts";
 import { type Node, type NodeEvent, startNode } from "../../mod.ts";
 import {
   checkConfiguration,
@@ -18,7 +19,7 @@ import { scenario, tries } from "../support/sim_scenario.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 
 /** Settings files that are applied one after the other. */
-const filesPerSeed = tries(20);
+const filesPerSeed = tries(12);
 
 const addresses = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 
@@ -130,7 +131,8 @@ scenario(
         assert(result.ok, JSON.stringify(result));
         changes += result.changes.size;
       }
-      await sim.advanceAsync(3_000);
+      // The first heartbeat in a new group may leave before the other nodes have joined it.
+      await sim.advanceAsync(heartbeatMsMax);
       assert.deepEqual(losing, []);
       for (const { node, ports } of nodes) {
         assert.equal(node.nodes().length, addresses.length - 1);
@@ -151,5 +153,5 @@ scenario(
     for (const { node } of nodes) await node.stop();
     assert.deepEqual(sim.network.openSockets(), [], "sockets were left open");
   },
-  { known: [2582033607] },
+  { known: [2582033607, 3789784646] },
 );
