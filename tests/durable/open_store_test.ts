@@ -56,6 +56,7 @@ Deno.test("spaces, quotes, letter case and sqlite: are understood", () => {
   for (
     const file of [
       "orders",
+      "postgres.db",
       "my orders.db",
       "C:\\a@b\\o.db",
       "a@host.db",
@@ -106,6 +107,8 @@ Deno.test("a mistake doesn't become the name of a new file", () => {
       "User ID=app;Host=db",
       "DATABASE_URL=postgres://db/x",
       "localhost:5432",
+      "postgres",
+      "PostgreSQL",
       "10.0.0.1:5432",
     ],
     ...[

@@ -30,6 +30,7 @@ const mistakes: readonly (readonly [RegExp, string])[] = [
     /^(\$|%\w+%|\{|<.*>$|(process\.)?env[.(]\W?\w+_|\w+_UR[LI]$)|\$\{|\{\{/i,
     "is the name of a variable, and not its value",
   ],
+  [/^(postgres(ql)?|pg)$/i, "names a kind of database, but no server"],
   [/^[a-z][\w ]*=/i, "has the form name=value"],
   [
     /^[a-z][\w+.-]+:(?!\d\d[:.].*\D$)|:\/\/|^[\d.]+:\d+(\/|$)|^postgres(ql)?\/\/|^[^/\\]*:[^/\\].*@/i,
