@@ -181,6 +181,15 @@ export function testStore(
     ]);
   });
 
+  test("keys are listed in the order of their code points", async ({ one }) => {
+    const ids = ["z", "é", "\uFF21", "\u{1F600}"].map((key) => `order/${key}`);
+    await one.append(ids.map((id) => appendOf(id)));
+    for (const [at, after] of ["", ...ids].entries()) {
+      const page = await one.list({ type: "order", after, limit: 9 });
+      assert.deepEqual(page.map(({ id }) => id), ids.slice(at));
+    }
+  });
+
   test("history has the latest steps, in pages", async ({ one, other }) => {
     const step = (atMs: number) => ({
       atMs,

@@ -120,7 +120,7 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
   list(query: ListQuery): Promise<readonly Listed[]> {
     const rows = [...this.#rows.values()].filter((row) => matches(row, query));
     return Promise.resolve(
-      rows.sort((a, b) => a.id < b.id ? -1 : 1).slice(0, query.limit).map(
+      rows.sort((a, b) => byCodePoints(a.id, b.id)).slice(0, query.limit).map(
         (
           {
             state: _,
@@ -154,7 +154,7 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
     const ids = [...this.#rows.values()].filter((row) =>
       matches(row, { type, after }) &&
       !fields.every((field) => Object.hasOwn(row.terms ?? {}, field))
-    ).map(({ id }) => id).sort().slice(0, limit);
+    ).map(({ id }) => id).sort(byCodePoints).slice(0, limit);
     return Promise.resolve({ ids, last: ids[limit - 1] });
   }
 
@@ -223,7 +223,14 @@ function byTime(
   a: Pick<Due, "dueAtMs" | "id">,
   b: Pick<Due, "dueAtMs" | "id">,
 ): number {
-  return a.dueAtMs - b.dueAtMs || (a.id < b.id ? -1 : a.id > b.id ? 1 : 0);
+  return a.dueAtMs - b.dueAtMs || byCodePoints(a.id, b.id);
+}
+
+/** The order of the SQL stores. `<` would put emoji before the characters from U+E000 on. */
+function byCodePoints(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
 function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
@@ -239,5 +246,5 @@ function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
     Object.entries(terms).every(([field, term]) =>
       row.terms?.[field] === term
     ) &&
-    (after === undefined || row.id > after);
+    (after === undefined || byCodePoints(row.id, after) > 0);
 }
