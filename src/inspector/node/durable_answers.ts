@@ -232,7 +232,8 @@ async function detailOf(
     ...chartIn(types.get(type)?.machine, chartOf),
     ...shownOf(listed, waiting),
     ...loaded,
-    timers: stored ? timersIn(stored) : [],
+    // None fires while the actor is parked.
+    timers: stored && listed.status !== "parked" ? timersIn(stored) : [],
     steps: history.map(({ number, atMs, event, value }) => ({
       number,
       atMs,

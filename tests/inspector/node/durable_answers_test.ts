@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import { createMachine, fromPromise } from "xstate";
 import { hostedType } from "../../../src/durable/machine/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
 import {
@@ -141,6 +141,28 @@ Deno.test("an actor that no longer fits its machine has a reason and its history
   assert.equal(context, undefined);
   assert.match(reason!, /open/);
   assert.ok(steps.length > 0);
+});
+
+Deno.test("the timers of a parked actor don't count down", async () => {
+  const machine = createMachine({
+    on: { pay: ".paying" },
+    initial: "open",
+    states: {
+      open: {},
+      paying: {
+        after: { 86_400_000: "open" },
+        invoke: { src: fromPromise(() => Promise.reject(new Error("no"))) },
+      },
+    },
+  });
+  await using shop = await openShop({ machine });
+  await shop.sim.settle(shop.orderOf("1").ask({ type: "pay" }));
+  const detail = () =>
+    viewerOf(shop)<DurableDetail>({ what: "actor", id: "order/1" });
+  assert.equal((await detail()).timers.length, 1);
+  await shop.sim.advanceAsync(3_600_000);
+  const { status, timers } = await detail();
+  assert.deepEqual([status, timers], ["parked", []]);
 });
 
 Deno.test("a preview starts from the migrated state, and stores nothing", async () => {
