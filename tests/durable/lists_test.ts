@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { ByKey, Node } from "rookery";
 import type { ActorFilter, DurableStore, HostOptions } from "rookery/durable";
-import { assign, setup } from "xstate";
+import { assign, createMachine, setup } from "xstate";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -105,6 +105,38 @@ for (const isPlain of [false, true]) {
     );
   });
 }
+
+Deno.test("lists find states whose names contain commas and dots", async () => {
+  await using all = new Replicas();
+  const node = await all.start();
+  node.host(
+    "order",
+    createMachine({
+      type: "parallel",
+      states: {
+        "bill, first": { initial: "v1.due", states: { "v1.due": {}, v1: {} } },
+        parcel: {
+          initial: "packed, not sent",
+          states: { "packed, not sent": {}, packed: {}, "v2.sent": {} },
+        },
+      },
+    }),
+  );
+  await all.sim.settle(node.actor("order", "1").create(undefined));
+  const counts = {
+    "bill, first": 1,
+    "bill, first.v1.due": 1,
+    "bill, first.v1": 0,
+    "parcel.packed, not sent": 1,
+    "parcel.packed": 0,
+    "parcel.v2.sent": 0,
+  };
+  for (const [state, count] of Object.entries(counts)) {
+    assert.equal(await node.count("order", { state }), count, state);
+  }
+  const state = "parcel.packed, not sent";
+  assert.equal(await (await all.start()).count("order", { state }), 1);
+});
 
 Deno.test("fields follow the state at once, and values stay apart", async () => {
   await using all = new Orders();

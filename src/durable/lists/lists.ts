@@ -22,7 +22,7 @@ import type { HostedType } from "../machine/hosted_type.ts";
 import { nodesOf } from "../machine/machine_nodes.ts";
 import { shown } from "../record/term.ts";
 import type { Indexer } from "./indexer.ts";
-import { hasState, nodeAt } from "./state_paths.ts";
+import { hasState, isStateOf } from "./state_paths.ts";
 import { fieldTerm } from "./terms.ts";
 
 const LIMIT = 100, LIMIT_MAX = 1_000;
@@ -151,7 +151,7 @@ export class Lists {
     const all = await store.findValues?.(type) ??
       (await store.counts(type)).map(({ value }) => value);
     const values = all.filter((value) => hasState(value, state, root));
-    if (values.length > 0 || !root || nodeAt(root, state.split("."))) {
+    if (values.length > 0 || !root || isStateOf(root, state)) {
       return values;
     }
     throw new TypeError(

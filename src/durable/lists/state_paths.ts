@@ -16,8 +16,9 @@ export function hasState(
   state: string,
   root: MachineNode | undefined,
 ): boolean {
-  const [first, ...regions] = value.split(", ").map((text) => text.split("."));
-  const wanted = state.split("."), seen: Path[] = [first!];
+  const wanted = pathOf(state, root);
+  const [first, ...regions] = pathsIn(value, [...wanted, ...namesIn(root)]);
+  const seen: Path[] = [first!];
   for (const region of regions) {
     const parent = parentsOf(seen.at(-1)!).find((parent) => {
       const path = [...parent, region[0]!];
@@ -34,11 +35,44 @@ export function hasState(
       );
     seen.push(...parents.map((path) => [...path, ...region]));
   }
-  return `${value}.`.startsWith(`${state}.`) ||
-    seen.some((path) => startsWith(path, wanted));
+  return seen.some((path) => startsWith(path, wanted));
 }
 
-export function nodeAt(
+/** Whether a machine has a state, such as `open.b`. */
+export function isStateOf(root: MachineNode, state: string): boolean {
+  return nodeAt(root, pathOf(state, root)) !== undefined;
+}
+
+/** In the path of one state, a comma can only be part of a name. */
+function pathOf(state: string, root: MachineNode | undefined): Path {
+  return pathsIn(state, [...state.split("."), ...namesIn(root)]).flat();
+}
+
+/** Splits a text into the paths of its regions. `names` stay whole, even if they contain the separators. */
+function pathsIn(text: string, names: readonly string[]): readonly Path[] {
+  const whole = names.filter((name) => /\.|, /.test(name))
+    .sort((a, b) => b.length - a.length);
+  const paths: string[][] = [[]];
+  for (let rest = `${text}.`; rest !== "";) {
+    const name = whole.find((name) =>
+      rest.startsWith(`${name}.`) || rest.startsWith(`${name}, `)
+    ) ?? rest.split(/\.|, /, 1)[0]!;
+    paths.at(-1)!.push(name);
+    const endsRegion = rest[name.length] === ",";
+    if (endsRegion) {
+      paths.push([]);
+    }
+    rest = rest.slice(name.length + (endsRegion ? 2 : 1));
+  }
+  return paths;
+}
+
+function namesIn(node: MachineNode | undefined): readonly string[] {
+  return Object.entries(node?.states ?? {})
+    .flatMap(([name, inner]) => [name, ...namesIn(inner)]);
+}
+
+function nodeAt(
   root: MachineNode | undefined,
   path: Path,
 ): MachineNode | undefined {

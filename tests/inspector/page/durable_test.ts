@@ -68,3 +68,17 @@ Deno.test("the text of a state leads back to the state", () => {
     assert.deepEqual(activeStates(chart, read), activeStates(chart, value));
   }
 });
+
+Deno.test("names with commas and dots are read from a stored state", () => {
+  const chart = chartOf(createMachine({
+    type: "parallel",
+    states: {
+      "a, b": { initial: "v1.due", states: { v1: {}, "v1.due": {} } },
+      a: { initial: "x", states: { x: {}, "x, y": {} } },
+    },
+  }))!;
+  assert.deepEqual(stateValueOf(chart, "a, b.v1.due, a.x, y"), {
+    "a, b": { "v1.due": {} },
+    a: { "x, y": {} },
+  });
+});

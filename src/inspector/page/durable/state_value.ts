@@ -9,14 +9,17 @@ import type { StateValue } from "../../watch/frame.ts";
 /** Reverses `stateText` for a state of this chart. */
 export function stateValueOf(chart: ChartNode, text: string): StateValue {
   // Each name follows that of the state around it, and parallel states follow each other.
-  const names = text.split(/, |\./);
+  let rest = `${text}.`;
   const read = ({ type, states }: ChartNode): StateValue => {
     const count = type === "parallel" ? states.length : 1;
     const active: [string, StateValue][] = [];
     while (active.length < count) {
-      const state = states.find(({ key }) => key === names[0]);
+      // A name may contain the separators, so the longest wins.
+      const [state] = states.filter(({ key }) =>
+        rest.startsWith(`${key}.`) || rest.startsWith(`${key}, `)
+      ).sort((a, b) => b.key.length - a.key.length);
       if (!state) break;
-      names.shift();
+      rest = rest.slice(state.key.length).replace(/^(\.|, )/, "");
       active.push([state.key, read(state)]);
     }
     return Object.fromEntries(active);
