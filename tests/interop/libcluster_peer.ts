@@ -21,7 +21,12 @@ export class LibclusterPeer implements AsyncDisposable {
   /** Passes `args` to the script. `start` also waits until the peer is ready. */
   constructor(host: Host, args: readonly string[]) {
     // One scheduler without busy waiting, because several VMs share a machine.
-    const command = ["elixir", "--erl", "+S 1:1 +sbwt none", script];
+    const command = [
+      "elixir",
+      "--erl",
+      "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
+      script,
+    ];
     this.process = host.spawn([...command, ...args]);
     this.#transcript = new Transcript(this.process);
   }

@@ -45,7 +45,9 @@ export class Beam implements AsyncDisposable {
     this.node = `${options.name ?? "beam"}@${options.host ?? host.address}`;
     const isShort = options.host !== undefined && !options.host.includes(".");
     // One scheduler without busy waiting, because several VMs share a machine.
-    const flags = `+S 1:1 +sbwt none ${options.erl ?? ""}`;
+    const flags = `+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none ${
+      options.erl ?? ""
+    }`;
     this.process = host.spawn([
       ...["elixir", isShort ? "--sname" : "--name", this.node],
       ...["--cookie", options.cookie ?? cookie, "--erl", flags],

@@ -52,7 +52,8 @@ export function openBrowser(): TestBrowser {
 
 export function launchChromium(): Promise<Browser> {
   return chromium.launch({
-    executablePath: whereIs("chromium")!,
+    // The same engine without windows takes half the processor time.
+    executablePath: whereIs("chromium-headless-shell") ?? whereIs("chromium")!,
     args: options,
   });
 }
