@@ -21,7 +21,11 @@ import {
 } from "./world.ts";
 
 /** Breaks a safety rule in the store that a node sees, to check that the model notices. */
-export type Mutation = (store: MemoryStore) => DurableStore;
+export interface Mutation {
+  (store: MemoryStore): DurableStore;
+  /** Changes the store once more, between its failures and the node. */
+  readonly afterFailures?: (store: MemoryStore) => DurableStore;
+}
 
 /**
  * - `mild`: nodes join, stop, stall briefly and lack connections, and the store fails for all of them. No lease may be lost.
@@ -183,7 +187,11 @@ export class ModelCluster {
   #start(name: string): void {
     if (this.#processes.has(name)) return;
     const process = { isUp: true, stalledUntilMs: 0, cutUntilMs: 0 } as Process;
-    const store = mortalStore(this.#flakyStore(process), () => process.isUp);
+    const flaky = this.#flakyStore(process);
+    const store = mortalStore(
+      this.#mutation.afterFailures?.(flaky as MemoryStore) ?? flaky,
+      () => process.isUp,
+    );
     process.node = new TestNode({
       name,
       process: `${name}${++this.#started}`,
