@@ -4,9 +4,9 @@
  * @module
  */
 import type { OutgoingMessage } from "../../wire/distribution/message.ts";
-import type { Term } from "../../wire/etf/mod.ts";
+import { Pid, type Term } from "../../wire/etf/mod.ts";
 import type { Outbox } from "./effects.ts";
-import { parseMessage } from "./message_kinds.ts";
+import { isTagged, parseMessage } from "./message_kinds.ts";
 
 export type UndeliveredReason =
   /** The queue for that node is full. Only counted, since the sender gets an error. */
@@ -51,12 +51,19 @@ export class Undelivered {
 export function needsReport(message: OutgoingMessage<Term>): boolean {
   switch (message.type) {
     case "send":
-    case "reg_send":
       return parseMessage(message.message).type !== "call";
+    case "reg_send":
+      return parseMessage(message.message).type !== "call" &&
+        !isDiscovery(message.message);
     case "actor_messages":
       // An event, not a request: see ../messaging/peer.ts.
       return message.json.startsWith("[0,");
     default:
       return message.type === "exit2";
   }
+}
+
+/** A scope of `pg` sends this to every node, to find out whether that has the scope too. */
+function isDiscovery(message: Term): boolean {
+  return isTagged(message, "discover", 2) && message.elements[1] instanceof Pid;
 }

@@ -271,6 +271,15 @@ Deno.test("a subscription survives a busy connection", async () => {
   assert.equal(typeof seen.at(-1), "number");
 });
 
+Deno.test("a node without groups reports no loss when another one looks for them", async () => {
+  await using nodes = await pair<Actors>();
+  const { a, cluster: { members }, pass } = nodes;
+  a.spawn("jobs", worker, { groups: ["jobs"] });
+  a.erlang.groups("own_scope");
+  await pass(100);
+  assert.deepEqual(eventsOf(members[1], "message_dropped"), []);
+});
+
 Deno.test("an event for an actor that has restarted is reported with its pid", async () => {
   await using nodes = await pair<Actors>();
   const { a, b, cluster: { members }, failure, pass } = nodes;
