@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { effectId } from "rookery/durable";
 import {
   assign,
+  createActor,
   createMachine,
   fromCallback,
   fromPromise,
@@ -247,4 +248,58 @@ Deno.test("a state in the first format starts only what its machine could not ha
     2,
     0,
   ]);
+});
+
+Deno.test("an actor that XState has left in two states of one region continues", async () => {
+  // XState sees no conflict between the two transitions for `go`.
+  const machine = createMachine({
+    type: "parallel",
+    states: {
+      side: { on: { go: { target: "main", reenter: true } } },
+      main: {
+        initial: "first",
+        states: {
+          first: { initial: "x", states: { x: {} }, on: { skip: "second" } },
+          second: {
+            initial: "y",
+            states: {
+              y: { on: { go: "back", next: "z" } },
+              z: {},
+              back: { type: "history", history: "deep" },
+            },
+          },
+        },
+      },
+    },
+  });
+  const plain = createActor(machine).start();
+  for (const type of ["skip", "go"]) plain.send({ type });
+  assert.deepEqual(plain.getSnapshot().value, {
+    side: {},
+    main: { first: "x", second: "y" },
+  });
+  plain.send({ type: "next" });
+  await using site = new Site();
+  await site.deploy(machine);
+  for (const type of ["skip", "go"]) await site.ask(type);
+  await site.deploy(machine);
+  const stored = (await site.store.load("job/1"))!;
+  assert.deepEqual((await site.ask("next")).value, plain.getSnapshot().value);
+
+  // The same state in the first format.
+  const record = JSON.parse(stored.state);
+  delete record.machine.snapshot.settled;
+  record.machine.running = {};
+  await site.store.append([{
+    id: "job/2",
+    seq: 0,
+    state: JSON.stringify(record),
+    writer: "",
+    dueAtMs: null,
+    status: "active",
+    value: "",
+    steps: [],
+  }]);
+  site.key = "2";
+  assert.deepEqual((await site.ask("next")).value, plain.getSnapshot().value);
 });

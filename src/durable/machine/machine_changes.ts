@@ -61,6 +61,8 @@ interface Part {
   readonly active: readonly MachineNode[];
   /** Why the stored state value is none of this machine. */
   readonly lost: readonly string[];
+  /** Keys of compound states without exactly one active inner state. XState can leave them so after conflicting transitions. */
+  readonly irregular: readonly string[];
 }
 
 /** Adds to a state of this very machine what `changesOf` needs later. */
@@ -70,10 +72,13 @@ export function markSettled(
 ): void {
   const timers = timerKeysOf(stored);
   for (const part of partsOf(machine, stored.snapshot, "")) {
-    const { snapshot, active } = part;
+    const { snapshot, active, irregular } = part;
+    if (irregular.length > 0) snapshot.settled = irregular;
     if (snapshot.status !== "active") continue;
     const gaps = gapsOf(part, timers);
-    if (gaps.length > 0) snapshot.settled = gaps.map(({ key }) => key);
+    if (gaps.length > 0) {
+      snapshot.settled = [...irregular, ...gaps.map(({ key }) => key)];
+    }
     for (const { id } of active.flatMap(({ invoke }) => invoke)) {
       const child = snapshot.children![id];
       if (child) child.isInvoked = true;
@@ -94,7 +99,9 @@ export function changesOf(
     ({ to }) => to,
   );
   const isFirstFormat = stored.running !== undefined;
-  for (const part of partsOf(machine, stored.snapshot, "")) {
+  // Without a `version`, the same version means the same states.
+  const isOwn = isFirstFormat && isSameVersion && !machine.version;
+  for (const part of partsOf(machine, stored.snapshot, "", isOwn)) {
     const { machine, snapshot, path, active, lost } = part;
     const misfits = [...lost];
     for (const { event: { type } } of delays.get(path) ?? []) {
@@ -362,23 +369,29 @@ function misfitOf(
   }
 }
 
+/** @param isOwn Whether a machine with the same states has written the snapshot, although that lists nothing as settled. */
 function* partsOf(
   machine: AnyStateMachine,
   snapshot: StoredSnapshot,
   path: string,
+  isOwn: boolean = false,
 ): Generator<Part> {
-  const active: MachineNode[] = [], lost: string[] = [];
+  const active: MachineNode[] = [];
+  const lost: string[] = [], irregular: string[] = [];
   const enter = (node: MachineNode, value: StateValue): void => {
     active.push(node);
     const inner = Object.entries(
       typeof value === "string" ? { [value]: {} } : value,
     );
     if (node.type === "compound" && inner.length !== 1) {
-      lost.push(
-        `The state "${node.id}" ${
-          inner.length === 0 ? "has inner states now" : "is no longer parallel"
-        }`,
-      );
+      const key = `irregular.${node.id}`;
+      const change = inner.length === 0
+        ? "has inner states now"
+        : "is no longer parallel";
+      irregular.push(key);
+      if (!isOwn && !snapshot.settled?.includes(key)) {
+        lost.push(`The state "${node.id}" ${change}`);
+      }
     }
     for (const [key, value] of inner) {
       const below = node.states[key];
@@ -387,7 +400,7 @@ function* partsOf(
     }
   };
   enter(machine.root as unknown as MachineNode, snapshot.value!);
-  yield { machine, snapshot, path, active, lost };
+  yield { machine, snapshot, path, active, lost, irregular };
   for (const [key, child] of Object.entries(snapshot.children!)) {
     if (hasEnded(child) || !child.snapshot.children) continue;
     const logic = logicOf(machine, child.src);
