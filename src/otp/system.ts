@@ -27,6 +27,7 @@ interface ActorInternals {
   readonly _processingStatus: number;
   readonly _snapshot?: AnyState;
   readonly options: { readonly input?: unknown };
+  _send(event: unknown): void;
   _stop(): void;
 }
 
@@ -207,7 +208,7 @@ export function dispose(ref: AnyRef): void {
 /** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {
   dispose(ref);
-  if (!hasEndedInOrder(ref)) reap(ref);
+  if (!hasEndedInOrder(ref)) reapMuted(ref);
   (ref as unknown as ActorInternals)._stop();
   // XState keeps the actor registered if it is in the middle of a step or never started. Its successor needs the system
   // id.
@@ -219,6 +220,19 @@ export function terminate(ref: AnyRef): void {
 /** Ends the descendants of `ref`, newest first, but not `ref` itself. */
 export function reap(ref: AnyRef): void {
   for (const child of childrenOf(ref).toReversed()) terminate(child);
+}
+
+/** As in XState, a spawned actor, or one below it, takes no steps for what its children send while they stop with it. */
+function reapMuted(ref: AnyRef): void {
+  if (ref.system === sharedSystemOf(ref)) return reap(ref);
+  const actor = ref as unknown as ActorInternals;
+  const { _send: send } = actor;
+  actor._send = () => {};
+  try {
+    reap(ref);
+  } finally {
+    actor._send = send;
+  }
 }
 
 /** Throws if XState lacks what this file uses. Actors have `systemId` since 5.22.1. */

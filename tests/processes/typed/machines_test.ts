@@ -334,6 +334,36 @@ Deno.test("a child that makes its parent finish completes its own step first", a
   assert.deepEqual(seen, ["bye", "closed"]);
 });
 
+Deno.test("a machine that is being stopped takes no events from its children", async () => {
+  const steps: string[] = [];
+  const log = ({ event }: any) => void steps.push(event.type);
+  const watcher = machine({
+    on: { bye: { actions: log } },
+    invoke: [{
+      src: fromTransition((n: number) => n + 1, 0),
+      onSnapshot: { actions: log },
+    }, {
+      src: fromCallback(({ sendBack }) => () => sendBack({ type: "bye" })),
+    }],
+  });
+  const crashing = onGo(() => assert.fail("broken"), {
+    invoke: { src: watcher },
+  });
+  {
+    await using site = await lone();
+    site.node.spawn("stopped", watcher);
+    const actor = site.node.spawn("crashed", crashing, {
+      restart: "temporary",
+    });
+    assert.equal(steps.splice(0).length, 2);
+    actor.send(go);
+    await site.sim.advanceAsync(10);
+    assert.match(site.crashes().join(), /broken/);
+    assert.deepEqual(steps, []);
+  }
+  assert.deepEqual(steps, []);
+});
+
 Deno.test("a node that stops waits for async actions", async () => {
   await using world = await lone();
   let isSent = false;
