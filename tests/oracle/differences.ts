@@ -41,6 +41,9 @@ export class AllowedDifferences extends Outside {
       depth++;
       run();
       if (depth === 1) this.#stopOrphans();
+      if (depth === 1 && this.#refs.some(hasHiddenState)) {
+        this.lines.push("a state that is not in the value may be gone");
+      }
       depth--;
     };
     system._relay = (...given: unknown[]): void => step(() => relay(...given));
@@ -91,6 +94,19 @@ export class AllowedDifferences extends Outside {
 
 export function isRunning(ref: any): boolean {
   return ref._processingStatus === 1;
+}
+
+/** Whether XState has left a state active beside an atomic sibling, which alone is in the value. */
+function hasHiddenState(ref: any): boolean {
+  const { _nodes: nodes, value } = ref._snapshot ?? {};
+  return isRunning(ref) && nodes !== undefined &&
+    nodes.some(({ path }: any) =>
+      path.length > 0 &&
+      path.reduce(
+          (inner: any, key: string) => inner === key ? {} : inner?.[key],
+          value,
+        ) === undefined
+    );
 }
 
 function isOrphan(ref: any): boolean {

@@ -16,6 +16,9 @@ import {
   Hosted,
 } from "./runs.ts";
 
+/** Seeds that once failed. */
+const known = [2201555135, 1313477519, 3118714792];
+
 function oracle(
   name: string,
   compare: (
@@ -29,7 +32,7 @@ function oracle(
   const seeds = one !== undefined
     ? [Number(one)]
     : Array.from({ length: Number(count ?? tries(30)) }, (_, at) =>
-      count === undefined ? at : seedOf(`${name} ${at}`));
+      count === undefined ? at : seedOf(`${name} ${at}`)).concat(known);
   Deno.test(name, () =>
     forEachSeed(seeds, async (seed) => {
       const plan = planOf(seed);
