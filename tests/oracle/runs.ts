@@ -46,6 +46,9 @@ export function allowedOf(plan: Plan): Promise<readonly Expected[]> {
   return runPlain(plan, new Set(), true);
 }
 
+/** A few machines multiply their children, and would take minutes even in plain XState. Their runs end before that step. */
+const ACTORS_MAX = 3_000;
+
 async function runPlain(
   plan: Plan,
   refused: Set<Step>,
@@ -63,6 +66,7 @@ async function runPlain(
       if (type !== "@xstate.actor") return;
       refs.push(actorRef);
       differences?.watch(actorRef);
+      if (refs.length > ACTORS_MAX) refs[0].system._relay = () => {};
     },
   });
   let hasFailed = false;
@@ -81,7 +85,7 @@ async function runPlain(
     // Lets a promise deliver its result.
     await Promise.resolve();
     clock.advance(STEP_MS);
-    if (hasFailed) break;
+    if (hasFailed || refs.length > ACTORS_MAX) break;
     const states = new Map<string, ReadonlySet<string>>();
     for (const ref of refs.filter(isRunning)) {
       const { context, tags } = ref.getSnapshot();
