@@ -7,8 +7,8 @@
 import { faultsOf, programOf, shortened } from "../support/programs.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
-/** About half a minute of CPU time. `deno task soak` tries more. */
-const count = 500;
+/** These take more than a minute of CPU time. */
+const count = 2_000;
 
 /**
  * In the first program, a node publishes more events than it remembers. In the second, two clients had the same name. In
