@@ -253,6 +253,7 @@ Deno.test("a state in the first format starts only what its machine could not ha
 Deno.test("an actor that XState has left in two states of one region continues", async () => {
   // XState sees no conflict between the two transitions for `go`.
   const machine = createMachine({
+    version: "1",
     type: "parallel",
     states: {
       side: { on: { go: { target: "main", reenter: true } } },

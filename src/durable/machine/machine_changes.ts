@@ -61,7 +61,7 @@ interface Part {
   readonly active: readonly MachineNode[];
   /** Why the stored state value is none of this machine. */
   readonly lost: readonly string[];
-  /** Keys of compound states without exactly one active inner state. XState can leave them so after conflicting transitions. */
+  /** Keys of compound states with several active inner states. Conflicting transitions can cause that in XState. */
   readonly irregular: readonly string[];
 }
 
@@ -99,8 +99,7 @@ export function changesOf(
     ({ to }) => to,
   );
   const isFirstFormat = stored.running !== undefined;
-  // Without a `version`, the same version means the same states.
-  const isOwn = isFirstFormat && isSameVersion && !machine.version;
+  const isOwn = isFirstFormat && isSameVersion;
   for (const part of partsOf(machine, stored.snapshot, "", isOwn)) {
     const { machine, snapshot, path, active, lost } = part;
     const misfits = [...lost];
@@ -369,7 +368,7 @@ function misfitOf(
   }
 }
 
-/** @param isOwn Whether a machine with the same states has written the snapshot, although that lists nothing as settled. */
+/** @param isOwn Whether this version wrote the snapshot in the first format, which doesn't list irregular states. */
 function* partsOf(
   machine: AnyStateMachine,
   snapshot: StoredSnapshot,
@@ -383,14 +382,13 @@ function* partsOf(
     const inner = Object.entries(
       typeof value === "string" ? { [value]: {} } : value,
     );
-    if (node.type === "compound" && inner.length !== 1) {
+    if (node.type === "compound" && inner.length === 0) {
+      lost.push(`The state "${node.id}" has inner states now`);
+    } else if (node.type === "compound" && inner.length > 1) {
       const key = `irregular.${node.id}`;
-      const change = inner.length === 0
-        ? "has inner states now"
-        : "is no longer parallel";
       irregular.push(key);
       if (!isOwn && !snapshot.settled?.includes(key)) {
-        lost.push(`The state "${node.id}" ${change}`);
+        lost.push(`The state "${node.id}" is no longer parallel`);
       }
     }
     for (const [key, value] of inner) {
