@@ -222,7 +222,7 @@ export function reap(ref: AnyRef): void {
   for (const child of childrenOf(ref).toReversed()) terminate(child);
 }
 
-/** As in XState, a spawned actor, or one below it, takes no steps for what its children send while they stop with it. */
+/** Like `reap`. As in XState, a spawned actor or its descendant ignores what its children send meanwhile. */
 function reapMuted(ref: AnyRef): void {
   if (ref.system === sharedSystemOf(ref)) return reap(ref);
   const actor = ref as unknown as ActorInternals;

@@ -22,7 +22,7 @@ const weathers: Readonly<Record<string, Weather>> = {
   "a node counts its own outage as the silence of others": "mild",
 };
 
-/** Where the search begins, for a rule that few seeds need. */
+/** The first seed to try, for faults that few seeds reveal. */
 const firstSeeds: Readonly<Record<string, number>> = {
   "a node counts its own outage as the silence of others": 49,
 };

@@ -13,7 +13,7 @@ const acceptingMs = 10_000;
 const probeMs = 1_000;
 
 /**
- * The time limit passes in this many timers, one after the other. A probe takes several turns of the event loop, and a
+ * The time limit is split into this many consecutive timers. A probe takes several turns of the event loop, and a
  * busy process may take longer than the whole limit for each.
  */
 const probeSteps = 10;
