@@ -7,7 +7,7 @@ import type { AnyStateMachine } from "xstate";
 import type { ActorError } from "../../src/api/actor_error.ts";
 import type { ByKey } from "../../src/api/actor_types.ts";
 import type { Node } from "../../src/api/node.ts";
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { Append } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { grinderMachine } from "./grinder.ts";

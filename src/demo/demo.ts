@@ -13,7 +13,7 @@ import type { World } from "../ports/world.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { type DemoNodes, spawnActors } from "./cast.ts";
 import { joinOverlay } from "./overlay.ts";
-import { MemoryStore } from "../durable/store/memory_store.ts";
+import { MemoryStore } from "../durable/store/memory/memory_store.ts";
 import { openOrders } from "./orders.ts";
 
 interface DemoParts {

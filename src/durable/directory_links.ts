@@ -21,14 +21,14 @@ import {
   directoryTerm,
 } from "../protocol/messaging/directory.ts";
 import { Atom, format, type Pid } from "../wire/etf/mod.ts";
-import type { Links } from "./client/links.ts";
+import type { Links } from "./cluster/links.ts";
 import type { ErlangCalls, KeyedEvent } from "./erlang_calls.ts";
 import {
   type Batch,
   type Outcome,
   partsOf,
   TryAgain,
-} from "./record/message.ts";
+} from "./format/message.ts";
 
 /** The event with which nodes pass messages on to each other. */
 interface Delivery {

@@ -25,15 +25,15 @@ import {
   DurableHandle,
   type DurableHandles,
   reportDrop,
-} from "./client/handle.ts";
-import { enqueue } from "./client/enqueue.ts";
-import { Mailer } from "./client/mail.ts";
-import { Router } from "./client/router.ts";
+} from "./caller/handle.ts";
+import { enqueue } from "./caller/enqueue.ts";
+import { Mailer } from "./caller/sender.ts";
+import { Router } from "./caller/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
-import { type HostedType, hostedType } from "./machine/hosted_type.ts";
-import { decodeEvent, partsOf, typeIn } from "./record/message.ts";
+import { type HostedType, hostedType } from "./actor/hosted_type.ts";
+import { decodeEvent, partsOf, typeIn } from "./format/message.ts";
 import { Replica } from "./replica.ts";
 import { NodeStore } from "./store/node_store.ts";
 import { durableChild } from "./tree.ts";
@@ -41,7 +41,7 @@ import type { Waiting } from "../api/durable_waiting.ts";
 import type { DurableCounters } from "../metrics/durable_counters.ts";
 import { outsideTraces } from "../protocol/tracing.ts";
 import { takeCensus } from "./operate/census.ts";
-import { measuredStore } from "./operate/measured_store.ts";
+import { measuredStore } from "./store/measured_store.ts";
 
 /** Longest id, which databases can index. */
 const ID_CHARS_MAX = 512;

@@ -13,7 +13,7 @@ import {
 import { type AnyTermType, t } from "../protocol/erlang/term_type.ts";
 import { reasonOf } from "../protocol/reason.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../wire/etf/mod.ts";
-import type { DurableHandle, DurableHandles } from "./client/handle.ts";
+import type { DurableHandle, DurableHandles } from "./caller/handle.ts";
 
 export interface KeyedEvent {
   readonly type: "erlang";

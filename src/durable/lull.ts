@@ -5,7 +5,7 @@
  * @module
  */
 import type { Clock } from "../ports/world.ts";
-import type { HostedType } from "./machine/hosted_type.ts";
+import type { HostedType } from "./actor/hosted_type.ts";
 import type { StoreAccess } from "./store/store_access.ts";
 
 const LULL_MS_MAX = 24 * 3_600_000;

@@ -31,15 +31,18 @@ export type {
   Schedule,
   StoredState,
 } from "../api/durable.ts";
-export { effectId } from "./machine/effect_id.ts";
-export { now } from "./machine/now.ts";
-export { MemoryStore } from "./store/memory_store.ts";
-export { type PostgresPool } from "./store/postgres_pool.ts";
+export { effectId } from "./xstate/effect_id.ts";
+export { now } from "./xstate/now.ts";
+export { MemoryStore } from "./store/memory/memory_store.ts";
+export { type PostgresPool } from "./store/postgres/postgres_pool.ts";
 export {
   PostgresStore,
   type PostgresStoreOptions,
-} from "./store/postgres_store.ts";
-export { SqliteStore, type SqliteStoreOptions } from "./store/sqlite_store.ts";
+} from "./store/postgres/postgres_store.ts";
+export {
+  SqliteStore,
+  type SqliteStoreOptions,
+} from "./store/sqlite/sqlite_store.ts";
 export type * from "../ports/store.ts";
 export type * from "../ports/coordination.ts";
 export type { StoreNotification } from "../api/durable_events.ts";

@@ -6,24 +6,24 @@
 import type { StoreNotification } from "../api/durable_events.ts";
 import type { WorkQueues } from "../ports/queues.ts";
 import type { DurableStore, Searches } from "../ports/store.ts";
-import { Lease, RENEW_MS } from "./client/lease.ts";
-import type { Links } from "./client/links.ts";
-import type { Mailer } from "./client/mail.ts";
-import { Relay } from "./client/relay.ts";
-import type { Local, Router } from "./client/router.ts";
-import { Watchers } from "./client/watchers.ts";
+import { Lease, RENEW_MS } from "./cluster/lease.ts";
+import type { Links } from "./cluster/links.ts";
+import type { Mailer } from "./caller/sender.ts";
+import { Relay } from "./cluster/relay.ts";
+import type { Local, Router } from "./caller/router.ts";
+import { Watchers } from "./activation/watchers.ts";
 import { Duty } from "./duty.ts";
-import type { NodeServices } from "./host/activation_host.ts";
+import type { NodeServices } from "./activation/activation_host.ts";
 import { DurableHost } from "./host/host.ts";
 import { Poller } from "./host/poller.ts";
-import { Indexer } from "./lists/indexer.ts";
-import { Lists } from "./lists/lists.ts";
+import { Indexer } from "./host/indexer.ts";
+import { Lists } from "./host/lists.ts";
 import { Lull } from "./lull.ts";
-import type { HostedType } from "./machine/hosted_type.ts";
-import type { Batch, Outcome } from "./record/message.ts";
+import type { HostedType } from "./actor/hosted_type.ts";
+import type { Batch, Outcome } from "./format/message.ts";
 import { storeReason, type Use } from "./store/health.ts";
 import { StoreAccess } from "./store/store_access.ts";
-import { Dispatcher } from "./work/dispatcher.ts";
+import { Dispatcher } from "./host/dispatcher.ts";
 
 /** Times between two rounds of an idle node, in ms. */
 const POLL_MS = 300, SCAN_MS = 1_000, CLEAN_MS = 60_000;

@@ -5,7 +5,7 @@
  */
 import type { EventObject } from "xstate";
 import type { Node } from "../api/node.ts";
-import type { DurableHandle } from "../durable/client/handle.ts";
+import type { DurableHandle } from "../durable/caller/handle.ts";
 import type { Clock } from "../ports/world.ts";
 import type { Answered } from "../processes/typed/observable_handle.ts";
 import type { Observation } from "../processes/typed/observation.ts";

@@ -240,27 +240,27 @@ export const exceptions: Readonly<
     packages: ["node:fs"],
     because: "a file that exists opens, whatever its name is",
   },
-  "src/durable/store/postgres_pool.ts": {
+  "src/durable/store/postgres/postgres_pool.ts": {
     ours: ["src/ports/permissions.ts"],
     packages: ["node:process", "pg"],
     because: "it is the only file that uses the driver of PostgreSQL",
   },
-  "src/durable/record/schedules.ts": {
+  "src/durable/actor/schedules.ts": {
     ours: [],
     packages: ["croner"],
     because: "it parses cron patterns, and knows time zones",
   },
-  "src/durable/record/receipts.ts": {
+  "src/durable/format/receipts.ts": {
     ours: [],
     packages: ["node:crypto"],
     because: "a digest is a pure function of bytes",
   },
-  "src/durable/store/sqlite_store.ts": {
+  "src/durable/store/sqlite/sqlite_store.ts": {
     ours: [],
     packages: ["node:worker_threads"],
     because: "a disk sync must not block the event loop",
   },
-  "src/durable/store/sqlite_worker.ts": {
+  "src/durable/store/sqlite/sqlite_worker.ts": {
     ours: [],
     packages: ["node:sqlite", "node:worker_threads"],
     because: "it is the only file that uses SQLite",

@@ -12,7 +12,7 @@ const sources = filesUnder(["actors", "src", "docs/tour", "mod.ts", "main.ts"])
 const builtIns = "src/wire/built_ins.ts";
 
 /** Imports `Worker` from `node:worker_threads`. */
-const worker = "src/durable/store/sqlite_store.ts";
+const worker = "src/durable/store/sqlite/sqlite_store.ts";
 
 /** What Deno 2.9 has and Node 22 lacks, as far as a program like this one could use it. */
 const lacking =

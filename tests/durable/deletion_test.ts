@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine, fromPromise, sendTo, setup } from "xstate";
 import { effectId } from "rookery/durable";
-import { deletionOf } from "../../src/durable/record/deletion.ts";
+import { deletionOf } from "../../src/durable/format/deletion.ts";
 import { Ref, type View, World } from "./world.ts";
 
 /** Counts events, sends to `log/1`, and has a timer and a promise that both take a minute. */

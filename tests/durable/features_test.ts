@@ -20,7 +20,7 @@ import {
 import * as v from "valibot";
 import { reply } from "rookery";
 import { effectId } from "rookery/durable";
-import { retryOf } from "../../src/durable/record/retry.ts";
+import { retryOf } from "../../src/durable/operate/retry.ts";
 import { Ref, type View, World } from "./world.ts";
 
 const increment = assign({ n: ({ context }: any) => context.n + 1 });

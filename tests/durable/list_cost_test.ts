@@ -8,8 +8,8 @@ import {
   PostgresStore,
   SqliteStore,
 } from "rookery/durable";
-import { SqlQueues } from "../../src/durable/store/sql_queues.ts";
-import { dialect } from "../../src/durable/store/sqlite_statements.ts";
+import { SqlQueues } from "../../src/durable/store/sql/sql_queues.ts";
+import { dialect } from "../../src/durable/store/sqlite/sqlite_statements.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { appendOf } from "./store_conformance.ts";

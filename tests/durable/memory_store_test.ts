@@ -1,4 +1,4 @@
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import { testStore } from "./store_conformance.ts";
 
 testStore("memory", (options) => {

@@ -5,9 +5,9 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import type { Batch, Outcome } from "../../src/durable/record/message.ts";
+import type { Batch, Outcome } from "../../src/durable/format/message.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import type { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import type { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import type { Commit, Head } from "../../src/ports/coordination.ts";

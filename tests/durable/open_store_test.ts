@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
+import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import { openStore, placeOf } from "../../src/durable/store/open_store.ts";
-import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { resolveSettings } from "../../src/protocol/settings/node.ts";
 import { ran } from "../cli/client_world.ts";
 import { freePort } from "../support/free_port.ts";

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import pg from "pg";
-import { PostgresStore } from "../../src/durable/store/postgres_store.ts";
-import { migrations } from "../../src/durable/store/postgres_schema.ts";
+import { PostgresStore } from "../../src/durable/store/postgres/postgres_store.ts";
+import { migrations } from "../../src/durable/store/postgres/postgres_schema.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { appendOf, testStore } from "./store_conformance.ts";
@@ -80,7 +80,7 @@ Deno.test({
   async fn() {
     const url = await server.newSchema();
     const module = new URL(
-      "../../src/durable/store/postgres_store.ts",
+      "../../src/durable/store/postgres/postgres_store.ts",
       import.meta.url,
     );
     const program = `

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
 import { assign, createMachine } from "xstate";
-import type { Batch } from "../../src/durable/record/message.ts";
+import type { Batch } from "../../src/durable/format/message.ts";
 import { counter, Fleet, keysUpTo } from "./fleet.ts";
 import { withoutCoordination, World } from "./world.ts";
 

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { DatabaseSync } from "node:sqlite";
-import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { needs } from "../support/needs.ts";
 import { appendOf, testStore } from "./store_conformance.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
-import { SqliteStore } from "../../src/durable/store/sqlite_store.ts";
+import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { appendOf } from "./store_conformance.ts";
 
 const store = new SqliteStore(Deno.args[0]!);

@@ -4,7 +4,7 @@ import { inspectSystem } from "rookery/inspector";
 import { createMachine, fromCallback, setup } from "xstate";
 import { findOldest, listStuck } from "../../src/durable/operate/census.ts";
 import { waitingOf } from "../../src/durable/operate/waiting.ts";
-import { retryOf } from "../../src/durable/record/retry.ts";
+import { retryOf } from "../../src/durable/operate/retry.ts";
 import {
   BreakableStore,
   hostOrders,

@@ -5,22 +5,22 @@
  */
 import assert from "node:assert/strict";
 import type { AnyActorRef, AnyStateMachine } from "xstate";
-import type { HostedType } from "../../src/durable/machine/hosted_type.ts";
-import type { Links } from "../../src/durable/client/links.ts";
-import { Router } from "../../src/durable/client/router.ts";
+import type { HostedType } from "../../src/durable/actor/hosted_type.ts";
+import type { Links } from "../../src/durable/cluster/links.ts";
+import { Router } from "../../src/durable/caller/router.ts";
 import { Replica } from "../../src/durable/replica.ts";
 import { durableChild } from "../../src/durable/tree.ts";
 import { startTree } from "../../src/otp/mod.ts";
 import type { DurableHost } from "../../src/durable/host/host.ts";
-import { MemoryStore } from "../../src/durable/store/memory_store.ts";
-import { versionOf } from "../../src/durable/machine/machine_version.ts";
-import { Mailer } from "../../src/durable/client/mail.ts";
+import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
+import { versionOf } from "../../src/durable/xstate/machine_version.ts";
+import { Mailer } from "../../src/durable/caller/sender.ts";
 import {
   type Batch,
   type Message,
   type Outcome,
   valueOf,
-} from "../../src/durable/record/message.ts";
+} from "../../src/durable/format/message.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
@@ -30,7 +30,7 @@ import {
   encodeValue,
   type References,
 } from "../../src/wire/values/encode.ts";
-import type { SentEvent } from "../../src/durable/record/message.ts";
+import type { SentEvent } from "../../src/durable/format/message.ts";
 
 export interface Event {
   readonly type: string;

@@ -20,7 +20,7 @@ import { reply } from "rookery";
 import {
   nodesOf,
   transitionsOf,
-} from "../../src/durable/machine/machine_nodes.ts";
+} from "../../src/durable/xstate/machine_nodes.ts";
 
 /** Starts an actor, and passes each actor of its system to `hook` before its first step. */
 function hooked(

@@ -5,7 +5,10 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { checkStored, typesIn } from "../../src/durable/host/stored_check.ts";
+import {
+  checkStored,
+  typesIn,
+} from "../../src/durable/operate/stored_check.ts";
 import { machineOf, Outside } from "./machines.ts";
 import { Dice, type Plan, type StatePlan, statesIn } from "./plans.ts";
 import { type Expected, Hosted } from "./runs.ts";

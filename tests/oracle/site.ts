@@ -11,8 +11,8 @@ import { createMachine } from "xstate";
 import {
   checkStored,
   type TypeReport,
-} from "../../src/durable/host/stored_check.ts";
-import { hostedType } from "../../src/durable/machine/hosted_type.ts";
+} from "../../src/durable/operate/stored_check.ts";
+import { hostedType } from "../../src/durable/actor/hosted_type.ts";
 
 /** A machine that enters the state `busy` on `go`. */
 export function job(busy: object, actors: any = {}, others: object = {}): any {

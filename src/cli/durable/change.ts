@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { deletionOf, isDeleted } from "../../durable/record/deletion.ts";
-import { retryOf } from "../../durable/record/retry.ts";
+import { deletionOf, isDeleted } from "../../durable/format/deletion.ts";
+import { retryOf } from "../../durable/operate/retry.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { RetryOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";

@@ -10,7 +10,7 @@ import {
   storedTypes,
   type TypeReport,
   typesIn,
-} from "../../durable/host/stored_check.ts";
+} from "../../durable/operate/stored_check.ts";
 import { printable, reasonOf } from "../../protocol/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";

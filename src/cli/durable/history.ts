@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { parkedReason } from "../../durable/record/retry.ts";
+import { parkedReason } from "../../durable/operate/retry.ts";
 import { printable } from "../../protocol/reason.ts";
 import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { parkedReason } from "../../durable/record/retry.ts";
+import { parkedReason } from "../../durable/operate/retry.ts";
 import type { DurableStore, Listed, StoredStatus } from "../../ports/store.ts";
-import { storedTypes } from "../../durable/host/stored_check.ts";
+import { storedTypes } from "../../durable/operate/stored_check.ts";
 import type { ListOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import { existsSync } from "node:fs";
-import { MemoryStore } from "../../durable/store/memory_store.ts";
+import { MemoryStore } from "../../durable/store/memory/memory_store.ts";
 import {
   type Place,
   placeOf,

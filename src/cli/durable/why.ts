@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { unlinked } from "../../durable/host/stored_check.ts";
+import { unlinked } from "../../durable/operate/stored_check.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
-import { partsOf } from "../../durable/record/message.ts";
+import { partsOf } from "../../durable/format/message.ts";
 import { printable } from "../../protocol/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";

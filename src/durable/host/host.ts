@@ -4,25 +4,28 @@
  * @module
  */
 import type { Letter } from "../../ports/coordination.ts";
-import type { Lease } from "../client/lease.ts";
-import type { Address, Links } from "../client/links.ts";
-import { Pauses } from "../client/pauses.ts";
-import { ownerOf } from "../client/placement.ts";
-import type { Router } from "../client/router.ts";
-import type { HostedType } from "../machine/hosted_type.ts";
-import { Misfit } from "../machine/stored_fit.ts";
-import { deleteDone } from "../record/deletion.ts";
+import type { Lease } from "../cluster/lease.ts";
+import type { Address, Links } from "../cluster/links.ts";
+import { Pauses } from "../caller/pauses.ts";
+import { ownerOf } from "../cluster/placement.ts";
+import type { Router } from "../caller/router.ts";
+import type { HostedType } from "../actor/hosted_type.ts";
+import { Misfit } from "../actor/stored_fit.ts";
+import { deleteDone } from "../format/deletion.ts";
 import {
   type Batch,
   isRead,
   type Outcome,
   partsOf,
   TryAgain,
-} from "../record/message.ts";
-import { failure } from "../record/replies.ts";
-import { Activation, Elsewhere } from "./activation.ts";
-import type { ActivationHost, NodeServices } from "./activation_host.ts";
-import { Breaks } from "./breaks.ts";
+} from "../format/message.ts";
+import { failure } from "../actor/replies.ts";
+import { Activation, Elsewhere } from "../activation/activation.ts";
+import type {
+  ActivationHost,
+  NodeServices,
+} from "../activation/activation_host.ts";
+import { Breaks } from "../activation/breaks.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { explain } from "../operate/explain.ts";

@@ -6,15 +6,15 @@
 import type { AnyStateMachine } from "xstate";
 import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
-import { nodesOf } from "../machine/machine_nodes.ts";
+import { nodesOf } from "../xstate/machine_nodes.ts";
 import {
   isMachine,
   isWork,
   type Logic,
   logicOf,
-} from "../machine/xstate_internals.ts";
-import { shown } from "../record/term.ts";
-import { isLimited } from "../work/policy.ts";
+} from "../xstate/xstate_internals.ts";
+import { shown } from "../format/term.ts";
+import { isLimited } from "../actor/policy.ts";
 
 /** Returns the problems of the value at a place. */
 type Check = (value: unknown, place: string) => readonly string[];

@@ -5,9 +5,9 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
-import type { Lease } from "../client/lease.ts";
-import type { Relay } from "../client/relay.ts";
-import type { Watchers } from "../client/watchers.ts";
+import type { Lease } from "../cluster/lease.ts";
+import type { Relay } from "../cluster/relay.ts";
+import type { Watchers } from "../activation/watchers.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import type { DurableHost } from "./host.ts";
 import { PAGE } from "./wakeups.ts";

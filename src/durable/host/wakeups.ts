@@ -5,7 +5,7 @@
  */
 import type { FreeActor } from "../../ports/coordination.ts";
 import type { Clock } from "../../ports/world.ts";
-import type { Found } from "../store/by_connections.ts";
+import type { Found } from "../store/legacy/by_connections.ts";
 
 /** Actors between their wake-up and their first append. Work that runs for days takes no place. */
 const WAKING_MAX = 64;

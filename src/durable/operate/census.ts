@@ -5,9 +5,9 @@
  */
 import type { TypeCensus } from "../../metrics/durable_counters.ts";
 import type { DurableStore, Listed, ListQuery } from "../../ports/store.ts";
-import { failingTerms } from "../lists/terms.ts";
-import type { HostedType } from "../machine/hosted_type.ts";
-import { isLimited } from "../work/policy.ts";
+import { failingTerms } from "../actor/terms.ts";
+import type { HostedType } from "../actor/hosted_type.ts";
+import { isLimited } from "../actor/policy.ts";
 
 /** Actors that a search for the oldest reads at once, and at most. An index by time would slow every event down. */
 const PAGE = 2_000, SEARCHED_MAX = 200_000;

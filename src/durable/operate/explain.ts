@@ -5,7 +5,7 @@
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { waitUpTo } from "../../ports/wait_up_to.ts";
-import type { NodeServices } from "../host/activation_host.ts";
+import type { NodeServices } from "../activation/activation_host.ts";
 import { storeReason } from "../store/health.ts";
 import { type Hosting, waitingOf } from "./waiting.ts";
 import { withText } from "./waiting_text.ts";

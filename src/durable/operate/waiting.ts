@@ -9,22 +9,22 @@ import type { StoredActor } from "../../ports/store.ts";
 import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import type { References } from "../../wire/values/encode.ts";
-import { upgraded } from "../machine/first_format.ts";
-import type { HostedType } from "../machine/hosted_type.ts";
-import { onClock } from "../machine/now.ts";
-import { fitState, snapshotOf } from "../machine/stored_fit.ts";
+import { upgraded } from "../format/first_format.ts";
+import type { HostedType } from "../actor/hosted_type.ts";
+import { onClock } from "../xstate/now.ts";
+import { fitState, snapshotOf } from "../actor/stored_fit.ts";
 import {
   childrenIn,
   hasEnded,
   type StoredMachine,
-} from "../machine/stored_machine.ts";
-import { NEVER_MS } from "../machine/timers.ts";
-import { nextAttemptMs, TRYING } from "../record/failures.ts";
+} from "../format/stored_machine.ts";
+import { NEVER_MS } from "../xstate/timers.ts";
+import { nextAttemptMs, TRYING } from "../format/failures.ts";
 import {
   type Bookkeeping,
   decodeRecord,
   type StoredRecord,
-} from "../record/record.ts";
+} from "../format/record.ts";
 import { withText } from "./waiting_text.ts";
 
 /** Time after which a running node would have continued an actor that is due, in ms. */

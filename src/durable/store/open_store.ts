@@ -6,10 +6,17 @@
 import { existsSync } from "node:fs";
 import { isPermitted } from "../../ports/permissions.ts";
 import type { DurableStore } from "../../ports/store.ts";
-import type { PostgresPool } from "./postgres_pool.ts";
-import { PostgresStore, type PostgresStoreOptions } from "./postgres_store.ts";
-import { parseUrl, type PostgresUrl, unquoted } from "./postgres_url.ts";
-import { SqliteStore } from "./sqlite_store.ts";
+import type { PostgresPool } from "./postgres/postgres_pool.ts";
+import {
+  PostgresStore,
+  type PostgresStoreOptions,
+} from "./postgres/postgres_store.ts";
+import {
+  parseUrl,
+  type PostgresUrl,
+  unquoted,
+} from "./postgres/postgres_url.ts";
+import { SqliteStore } from "./sqlite/sqlite_store.ts";
 
 /**
  * A path of a SQLite file, a URL that starts with `postgres://`, a pool of the npm package `pg`, or a store of your own.

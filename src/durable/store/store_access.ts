@@ -13,7 +13,7 @@ import type {
 } from "../../ports/coordination.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { underWay } from "./append_rows.ts";
-import { ByConnections, type Connections } from "./by_connections.ts";
+import { ByConnections, type Connections } from "./legacy/by_connections.ts";
 import { groupAppends } from "./grouped_appends.ts";
 import { groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";

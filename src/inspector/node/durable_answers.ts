@@ -3,19 +3,19 @@
  *
  * @module
  */
-import type { HostedType } from "../../durable/machine/hosted_type.ts";
-import { partsOf } from "../../durable/record/message.ts";
+import type { HostedType } from "../../durable/actor/hosted_type.ts";
+import { partsOf } from "../../durable/format/message.ts";
 import {
   decodeRecord,
   type StoredRecord,
-} from "../../durable/record/record.ts";
+} from "../../durable/format/record.ts";
 import {
   countFailing,
   findOldest,
   listStuck,
 } from "../../durable/operate/census.ts";
 import type { DurableStore, Listed, StoredActor } from "../../ports/store.ts";
-import { fitState, snapshotOf } from "../../durable/machine/stored_fit.ts";
+import { fitState, snapshotOf } from "../../durable/actor/stored_fit.ts";
 import type { Logic } from "../../otp/mod.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import { reasonOf } from "../../protocol/reason.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { createMachine, fromPromise } from "xstate";
-import { hostedType } from "../../../src/durable/machine/hosted_type.ts";
+import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
 import {
   type DurableActor,
@@ -14,7 +14,7 @@ import type {
   Preview,
 } from "../../../src/inspector/watch/source.ts";
 import { bank, openShop } from "../../support/orders.ts";
-import type { DurableHandle } from "../../../src/durable/client/handle.ts";
+import type { DurableHandle } from "../../../src/durable/caller/handle.ts";
 
 /** Asks the node of a shop as a viewer does. */
 function viewerOf(

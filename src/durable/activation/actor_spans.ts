@@ -1,0 +1,149 @@
+/**
+ * The spans of one durable actor: its steps, their append, and its work.
+ *
+ * For each timer and each piece of work, the state keeps the span of the step that caused it. So they find their trace on any
+ * node, at any time.
+ *
+ * @module
+ */
+import {
+  errorName,
+  type Span,
+  type SpanOptions,
+  type Tracer,
+} from "../../protocol/tracing.ts";
+import type { LoadedActor } from "../actor/loaded_actor.ts";
+import type { Item } from "./mailbox.ts";
+import type { Run } from "../xstate/run.ts";
+import { partsOf, typeIn } from "../format/message.ts";
+import { shownName } from "../operate/waiting.ts";
+
+/** With so many timers and pieces of work, further ones get no cause, since each step would have to compare them all. */
+const PENDING_MAX = 256;
+
+export class ActorSpans {
+  readonly #tracer: Tracer;
+  readonly #attributes: Readonly<Record<"type" | "key" | "node", string>>;
+  readonly #runs = new WeakMap<Run, Span>();
+  /** The steps that aren't stored yet, and their appends. */
+  readonly #open: Span[] = [];
+
+  constructor(tracer: Tracer, id: string, node: string) {
+    const [type, key] = partsOf(id);
+    this.#tracer = tracer;
+    this.#attributes = { type, key, node };
+  }
+
+  /** Processes a message, or what work has sent. */
+  process(actor: LoadedActor, item: Item, step: () => void): void {
+    if ("input" in item) {
+      const { run, event } = item.input;
+      const parent = run && this.#runs.get(run)?.trace;
+      return this.#step(actor, "process", {
+        parent,
+        attributes: { event: event.type },
+      }, step);
+    }
+    if (!("message" in item)) return step();
+    const { message } = item;
+    if ("control" in message && message.control !== "create") return step();
+    const event = "event" in message ? typeIn(message.event) : "create";
+    const kind = "event" in message && !message.isRequest
+      ? "CONSUMER"
+      : "SERVER";
+    this.#step(actor, "process", {
+      kind,
+      parent: message.trace,
+      attributes: { event },
+    }, step);
+  }
+
+  /** Fires a timer, or delivers the result of work again. That may be months later, so it starts a trace. */
+  fire(actor: LoadedActor, key: string, name: string, step: () => void): void {
+    const links = [actor.books.causes?.[key]];
+    this.#step(actor, "timer", {
+      parent: undefined,
+      links,
+      attributes: { timer: shownName(name) },
+    }, step);
+  }
+
+  /** Moves interrupted work to a new trace. */
+  recover({ books }: LoadedActor, from: string): void {
+    const ids = books.started?.map(([id]) => id) ?? [],
+      causes = { ...books.causes };
+    const links = [...new Set(ids.map((id) => causes[id]))];
+    const span = this.#start("recover", {
+      parent: undefined,
+      links,
+      attributes: { from },
+    });
+    this.#open.push(span);
+    if (span.trace === undefined) return;
+    for (const id of ids) causes[id] = span.trace;
+    books.causes = causes;
+  }
+
+  /** Covers a run that is about to start. */
+  work({ books }: LoadedActor, run: Run, name: string): void {
+    const work = shownName(name);
+    const span = this.#tracer.start(`work ${work}`, {
+      parent: books.causes?.[run.effectId],
+      attributes: { ...this.#attributes, work, effect_id: run.effectId },
+    });
+    this.#runs.set(run, span);
+    run.observer = {
+      around: (task) => this.#tracer.within(span, task),
+      ended: ({ status, error }) =>
+        span.end(status === "error" ? errorName(error) : undefined),
+    };
+  }
+
+  /** The steps share one append, which appears in the trace of each. */
+  appending(): void {
+    const attributes = { steps: this.#open.length };
+    this.#open.unshift(
+      ...this.#open.map(({ trace }) =>
+        this.#start("append", { kind: "CLIENT", parent: trace, attributes })
+      ),
+    );
+  }
+
+  /** Ends the steps so far. With a `failure`, they weren't stored. */
+  end(failure?: string): void {
+    for (const span of this.#open.splice(0)) span.end(failure);
+  }
+
+  #start(verb: string, options: SpanOptions): Span {
+    const attributes = { ...this.#attributes, ...options.attributes };
+    return this.#tracer.start(`${verb} ${attributes.type}`, {
+      ...options,
+      attributes,
+    });
+  }
+
+  #step(
+    actor: LoadedActor,
+    verb: string,
+    options: SpanOptions,
+    step: () => void,
+  ): void {
+    const span = this.#start(verb, options);
+    const before = new Set(actor.pending().take(PENDING_MAX));
+    try {
+      this.#tracer.within(span, step);
+    } catch (error) {
+      span.end(errorName(error));
+      throw error;
+    }
+    this.#open.push(span);
+    if (before.size === PENDING_MAX) return;
+    const { books } = actor;
+    let causes: Record<string, string> | undefined;
+    for (const key of actor.pending()) {
+      const cause = before.has(key) ? books.causes?.[key] : span.trace;
+      if (cause !== undefined) (causes ??= {})[key] = cause;
+    }
+    books.causes = causes;
+  }
+}

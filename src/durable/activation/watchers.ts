@@ -1,0 +1,89 @@
+/**
+ * Requests that wait for the next snapshot of durable actors. They keep no actor in memory, and read no state.
+ *
+ * @module
+ */
+import type { Clock } from "../../ports/world.ts";
+import type { Outcome } from "../format/message.ts";
+
+interface Watcher {
+  /** The latest state that it knows. */
+  readonly seq: number;
+  readonly settle: (outcome: Outcome) => void;
+}
+
+const unchanged: Outcome = { type: "done", isUnchanged: true };
+
+export class Watchers {
+  readonly #clock: Clock;
+  readonly #seqOf: (id: string) => Promise<number>;
+  readonly #waiting = new Map<string, Set<Watcher>>();
+
+  constructor(clock: Clock, seqOf: (id: string) => Promise<number>) {
+    this.#clock = clock;
+    this.#seqOf = seqOf;
+  }
+
+  get isEmpty(): boolean {
+    return this.#waiting.size === 0;
+  }
+
+  get ids(): Iterable<string> {
+    return this.#waiting.keys();
+  }
+
+  has(id: string): boolean {
+    return this.#waiting.has(id);
+  }
+
+  /** Resolves to a snapshot after `seq`, or to `done` if the caller must read it or wait again. */
+  wait(
+    id: string,
+    seq: number,
+    waitMs: number,
+    signal?: AbortSignal,
+  ): Promise<Outcome> {
+    return new Promise((resolve) => {
+      const all = this.#waiting.get(id) ?? new Set();
+      const settle = (outcome: Outcome): void => {
+        if (!all.delete(watcher)) return;
+        if (all.size === 0) this.#waiting.delete(id);
+        this.#clock.clearTimeout(timer);
+        signal?.removeEventListener("abort", stop);
+        resolve(outcome);
+      };
+      const watcher = { seq, settle };
+      const stop = (): void => settle(unchanged);
+      const timer = waitMs < Infinity
+        ? this.#clock.setTimeout(stop, waitMs)
+        : undefined;
+      signal?.addEventListener("abort", stop);
+      this.#waiting.set(id, all.add(watcher));
+    });
+  }
+
+  /** This node has stored a state. Each request gets an outcome of its own. */
+  stored(id: string, seq: number, view: () => Outcome): void {
+    for (const watcher of this.#waiting.get(id) ?? []) {
+      if (watcher.seq < seq) watcher.settle(view());
+    }
+  }
+
+  /** Ends the requests for an actor that has changed in the store. */
+  async check(id: string): Promise<void> {
+    const asked = [...this.#waiting.get(id) ?? []];
+    if (asked.length === 0) return;
+    // If the store fails, so does the read that follows, which reports it.
+    const latest = await this.#seqOf(id).catch(() => undefined);
+    for (const { seq, settle } of asked) {
+      if (seq !== latest) settle({ type: "done" });
+    }
+  }
+
+  /** Ends all requests, so that they are made again at the right node. */
+  release(): void {
+    for (const all of this.#waiting.values()) {
+      for (const { settle } of all) settle(unchanged);
+    }
+  }
+}

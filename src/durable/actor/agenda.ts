@@ -1,0 +1,356 @@
+/**
+ * What a durable actor does by itself, and when: timers, work, and further attempts of each after a failure.
+ *
+ * @module
+ */
+import { decodeValue } from "../../wire/values/decode.ts";
+import {
+  afterFailure,
+  type Failures,
+  type FailuresByKey,
+  nextAttemptMs,
+  type OwnFailures,
+  TRYING,
+  worstOf,
+} from "../format/failures.ts";
+import type { Random } from "../../ports/world.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { pauseAfter, type Policies, policyOf } from "./policy.ts";
+import { numberOf, placeOf } from "../xstate/family.ts";
+import type { HeldActor, Work } from "../xstate/held_actor.ts";
+import { isStorageError, type Limits, textOf } from "./machine_text.ts";
+import { type Input, isPromiseLogic, type Run } from "../xstate/run.ts";
+import { keyOf } from "../xstate/timers.ts";
+import type { AnyEvent } from "../xstate/xstate_internals.ts";
+
+interface AgendaHost extends Limits {
+  wallMs(): number;
+  readonly running: ReadonlyMap<string, Run>;
+  readonly random: Random;
+  readonly policies: Policies | undefined;
+  /** Whether no limit holds the work back. */
+  admits(effectId: string, name: string): boolean;
+  /** An attempt has failed. */
+  counted?(failures: OwnFailures): void;
+  readonly firing?: Firing | undefined;
+}
+
+/** Calls `step`, which delivers a timer or a stored output. Only the first attempt of a timer has `lateMs`. */
+export type Firing = (
+  key: string,
+  name: string,
+  lateMs: number | undefined,
+  step: () => void,
+) => void;
+
+/** A failure, and what follows from it. After `action`, there is nothing to try again. */
+export interface Setback {
+  readonly type: "retry" | "parked" | "action";
+  readonly error: unknown;
+  readonly retryInMs?: number;
+}
+
+/** A timer, or the stored output of work. */
+interface Delivery {
+  readonly key: string;
+  readonly name: string;
+  readonly atMs: number;
+  readonly output?: string;
+}
+
+export class Agenda {
+  readonly #held: HeldActor;
+  readonly #host: AgendaHost;
+  readonly #failures: Map<string, OwnFailures>;
+
+  /** The first format has only a `summary`, which doesn't say what has failed. */
+  constructor(
+    held: HeldActor,
+    host: AgendaHost,
+    failures: FailuresByKey | undefined,
+    summary: Failures | undefined,
+  ) {
+    this.#held = held;
+    this.#host = host;
+    this.#failures = new Map(Object.entries(failures ?? {}));
+    if (summary && !failures) {
+      for (const [id, { name }] of held.work) {
+        this.#failures.set(id, { ...summary, name });
+      }
+      const timer = held.work.size === 0 ? this.#nextDelivery() : undefined;
+      if (timer) {
+        this.#failures.set(timer.key, { ...summary, name: timer.name });
+      }
+    }
+    this.prune();
+  }
+
+  get failures(): FailuresByKey | undefined {
+    return this.#failures.size > 0
+      ? Object.fromEntries(this.#failures)
+      : undefined;
+  }
+
+  get summary(): Failures | undefined {
+    return worstOf(this.#failures.values());
+  }
+
+  get isParked(): boolean {
+    return this.summary?.retryAtMs === null;
+  }
+
+  /** Whether something has failed and not succeeded since. A callback that runs again may never say that it has. */
+  get isFailing(): boolean {
+    return this.#failures.size > 0 &&
+      this.#failures.entries().some(([key, { count, retryAtMs }]) => {
+        const work = this.#held.work.get(key);
+        return count > 0 &&
+          (retryAtMs !== TRYING || !work || isPromiseLogic(work.logic));
+      });
+  }
+
+  /** Whether work runs or should run. A parked actor lets its promises finish, so that they need not run again. */
+  get isBusy(): boolean {
+    const { isParked } = this;
+    for (const [id, work] of this.#held.work) {
+      if (
+        isParked
+          ? this.#host.running.get(id)?.isPromise
+          : this.mayStart(id, work)
+      ) return true;
+    }
+    return false;
+  }
+
+  /** By the wall clock; `Infinity` for never. */
+  get nextDueAtMs(): number {
+    if (this.isParked) return Infinity;
+    let nextMs = this.#nextDelivery()?.atMs ?? Infinity;
+    for (const [id, { retryAtMs }] of this.#failures) {
+      if (this.#held.work.has(id) && retryAtMs !== TRYING) {
+        nextMs = Math.min(nextMs, retryAtMs!);
+      }
+    }
+    return nextMs;
+  }
+
+  /** The work that runs, or that only a limit could hold back. */
+  get ready(): readonly (readonly [effectId: string, work: Work])[] {
+    const { isParked } = this;
+    return [...this.#held.work].filter(([id]) =>
+      this.#isTried(id) && (!isParked || this.#host.running.get(id)?.isPromise)
+    );
+  }
+
+  /** Whether work waits neither for its next attempt nor for a limit. */
+  mayStart(effectId: string, { name }: Work): boolean {
+    return this.#isTried(effectId) && this.#host.admits(effectId, name);
+  }
+
+  #isTried(effectId: string): boolean {
+    return nextAttemptMs(this.#failures.get(effectId)) === TRYING;
+  }
+
+  /**
+   * Does what is due, and calls `onStep` after each step of the machine. Work starts again once that is stored.
+   *
+   * @throws What the machine throws. Restore the actor then, and call `failed`.
+   */
+  continue(onStep: (event: AnyEvent) => void): void {
+    if (this.isParked) return;
+    const held = this.#held, nowMs = this.#host.wallMs();
+    for (const [id, own] of this.#failures) {
+      if (
+        !held.work.has(id) || own.output !== undefined ||
+        nextAttemptMs(own) > nowMs
+      ) continue;
+      this.#failures.set(id, { ...own, retryAtMs: TRYING });
+    }
+    const next = this.#nextDelivery();
+    if (!next || next.atMs > nowMs) return;
+    const firing: Firing = this.#host.firing ??
+      ((_key, _name, _lateMs, step) => step());
+    if (next.output !== undefined) {
+      const output = decodeValue(next.output, this.#host.references);
+      const event = { type: "xstate.promise.resolve", data: output };
+      const to = numberOf(held.work.get(next.key)!.ref);
+      const change = { status: "done", output, input: undefined };
+      firing(
+        next.key,
+        next.name,
+        undefined,
+        () => held.deliver({ to, event, change }),
+      );
+      return onStep(event);
+    }
+    for (const timer of held.timers.due(nowMs)) {
+      const key = keyOf(timer);
+      const lateMs = this.#failures.has(key)
+        ? undefined
+        : nowMs - timer.dueAtMs;
+      firing(key, timer.event.type, lateMs, () => {
+        if (held.fire(timer)) onStep(timer.event);
+      });
+      if (this.#failures.has(next.key)) break;
+    }
+  }
+
+  /**
+   * Plans another attempt if work has failed and its policy allows one. The machine must not get the input then.
+   *
+   * @throws What `retryIf` throws.
+   */
+  attemptAgain({ run, change }: Input): Setback | undefined {
+    if (!run || change?.status !== "error") return undefined;
+    const { running, policies, random } = this.#host;
+    const key = run.effectId, work = this.#held.work.get(key);
+    const policy = work && policyOf(policies, work.name);
+    if (!policy?.attempts || running.get(key) !== run) return undefined;
+    const { error } = change, { attempts } = policy;
+    // The failure is stored already if the answer to that append got lost.
+    const count = (this.#failures.get(key)?.count ?? 0) +
+      Number(this.#isTried(key));
+    const retryInMs = pauseAfter(policy, count, error, random);
+    if (retryInMs === undefined) return undefined;
+    this.#held.stopRunLater(key);
+    const isNew = this.#isTried(key);
+    this.#failures.set(key, {
+      name: work!.name,
+      count,
+      reason: reasonOf(error),
+      retryAtMs: this.#host.wallMs() + retryInMs,
+      ...(attempts < Infinity && { attempts }),
+    });
+    if (isNew) this.#host.counted?.(this.#failures.get(key)!);
+    return { type: "retry", error, retryInMs };
+  }
+
+  /** The machine has accepted something from this run. */
+  succeeded({ effectId }: Run): void {
+    this.#failures.delete(effectId);
+  }
+
+  /** Plans the next attempt after `input`, or else `continue`, has failed. Returns what to report. */
+  failed(error: unknown, input: Input | undefined): Setback | undefined {
+    if (input) return this.#inputFailed(error, input);
+    const nowMs = this.#host.wallMs();
+    const next = this.#nextDelivery();
+    // The stored state itself can't be stored again.
+    if (!next || next.atMs > nowMs) throw error;
+    const due = this.#held.timers.due(nowMs);
+    if (due.length === 1 || this.#failures.has(next.key)) {
+      return this.#count(
+        next,
+        error,
+        next.output !== undefined && isStorageError(error),
+      );
+    }
+    // Any of them may be the cause. With an entry, each fires alone.
+    for (const timer of due) {
+      const key = keyOf(timer);
+      if (!this.#failures.has(key)) {
+        this.#failures.set(key, {
+          name: timer.event.type,
+          count: 0,
+          reason: "",
+          retryAtMs: TRYING,
+        });
+      }
+    }
+  }
+
+  /** Parks the actor because of the work that should run. */
+  park(error: unknown): void {
+    for (const [key, { name }] of this.#held.work) {
+      if (this.#isTried(key)) this.#count({ key, name }, error, true);
+    }
+  }
+
+  /** Makes all that waits for another attempt due, and counts its attempts anew. */
+  retry(): void {
+    const nowMs = this.#host.wallMs();
+    for (const [key, own] of this.#failures) {
+      this.#failures.set(key, {
+        ...own,
+        count: 0,
+        retryAtMs: own.retryAtMs === TRYING ? TRYING : nowMs,
+      });
+    }
+  }
+
+  /** Forgets the failures of timers and work that are over. */
+  prune(): void {
+    if (this.#failures.size === 0) return;
+    const timers = new Set(Array.from(this.#held.timers, keyOf));
+    for (const key of this.#failures.keys()) {
+      if (!timers.has(key) && !this.#held.work.has(key)) {
+        this.#failures.delete(key);
+      }
+    }
+  }
+
+  #inputFailed(error: unknown, { run, change }: Input): Setback {
+    const work = run && this.#held.work.get(run.effectId);
+    if (!work) return { type: "action", error };
+    const subject = { key: run.effectId, name: work.name };
+    this.#held.stopRun(run.effectId);
+    if (change?.status !== "done") {
+      const attempts = policyOf(this.#host.policies, work.name)?.attempts;
+      return this.#count(
+        subject,
+        error,
+        change?.status === "error" &&
+          (attempts !== undefined || isStorageError(error)),
+      );
+    }
+    const output = textOf(change.output, this.#host);
+    if (output !== undefined) {
+      return this.#count({ ...subject, output }, error, isStorageError(error));
+    }
+    const message = `${
+      placeOf(work.ref)
+    } has succeeded, but its result is lost, so retry() runs it again`;
+    return this.#count(subject, new Error(message, { cause: error }), true);
+  }
+
+  #count(
+    { key, name, output }: Omit<Delivery, "atMs">,
+    error: unknown,
+    isHopeless: boolean,
+  ): Setback {
+    const nowMs = this.#host.wallMs();
+    const next = afterFailure(this.#failures.get(key), error, nowMs);
+    const retryAtMs = isHopeless ? null : next.retryAtMs;
+    this.#failures.set(key, {
+      ...next,
+      retryAtMs,
+      name,
+      ...(output !== undefined && { output }),
+    });
+    this.#host.counted?.(this.#failures.get(key)!);
+    return retryAtMs === null
+      ? { type: "parked", error }
+      : { type: "retry", error, retryInMs: retryAtMs - nowMs };
+  }
+
+  /** Timers keep their order, so later ones wait for one that fails. */
+  #nextDelivery(): Delivery | undefined {
+    const { first } = this.#held.timers;
+    let next: Delivery | undefined;
+    if (first) {
+      const key = keyOf(first);
+      next = {
+        key,
+        name: first.event.type,
+        atMs: Math.max(first.dueAtMs, nextAttemptMs(this.#failures.get(key))),
+      };
+    }
+    for (const [key, own] of this.#failures) {
+      const { name, output } = own, atMs = nextAttemptMs(own);
+      if (output !== undefined && atMs <= (next?.atMs ?? Infinity)) {
+        next = { key, name, atMs, output };
+      }
+    }
+    return next;
+  }
+}

@@ -1,0 +1,49 @@
+/**
+ * Checks what is passed to `node.host`.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { HostOptions } from "../../api/durable.ts";
+import type { DurableStore } from "../../ports/store.ts";
+import { optionProblems } from "../host/option_problems.ts";
+import { problemsOf } from "../xstate/machine_problems.ts";
+import { versionOf } from "../xstate/machine_version.ts";
+
+/** A machine whose actors this node can run. */
+export interface HostedType extends HostOptions {
+  readonly machine: AnyStateMachine;
+  readonly version: string;
+  readonly input?: ((key: string) => unknown) | undefined;
+}
+
+/** @throws {TypeError | RangeError} If the machine can't be stored, or if an option is invalid. */
+export function hostedType(
+  name: string,
+  machine: AnyStateMachine,
+  options: HostOptions & Pick<HostedType, "input"> = {},
+  store?: DurableStore,
+): HostedType {
+  if (!("root" in machine)) {
+    throw new TypeError(`Cannot host ${name}: only machines can be stored`);
+  }
+  const problems = problemsOf(machine);
+  const invalid = [...optionProblems(machine, options, store)];
+  const { deleteDoneAfterMs = 0 } = options;
+  if (!(deleteDoneAfterMs >= 0)) {
+    const message = `Cannot delete actors after ${deleteDoneAfterMs} ms`;
+    if (problems.length + invalid.length === 0) throw new RangeError(message);
+    invalid.push(`deleteDoneAfterMs: ${message}`);
+  }
+  if (invalid.length > 0) {
+    const all = [...problems, ...invalid].join("\n- ");
+    throw new TypeError(`Cannot host ${name}:\n- ${all}`);
+  }
+  if (problems.length > 0) {
+    throw new TypeError(
+      `The machine of ${name} can't be stored:\n- ${problems.join("\n- ")}`,
+    );
+  }
+
+  return { ...options, machine, version: versionOf(machine) };
+}

@@ -1,0 +1,69 @@
+/**
+ * Encodes the state of a machine within the limit for its size.
+ *
+ * @module
+ */
+import { encodeValue, type References } from "../../wire/values/encode.ts";
+import type { FailuresByKey } from "../format/failures.ts";
+import { encodeMachine } from "../format/record.ts";
+import type { HeldActor } from "../xstate/held_actor.ts";
+
+export interface Limits {
+  readonly references: References;
+  readonly stateBytesMax: number;
+}
+
+const storageErrors = new WeakSet<object>();
+
+/** Whether `machineText` threw this. Another attempt would fail in the same way. */
+export function isStorageError(error: unknown): boolean {
+  return storageErrors.has(error as object);
+}
+
+/**
+ * Omits results of children if they prevent storing. Failures don't count for the limit, so that they can always be
+ * recorded.
+ *
+ * @throws {TypeError | RangeError} If the state can't be stored.
+ */
+export function machineText(
+  held: HeldActor,
+  failures: FailuresByKey | undefined,
+  limits: Limits,
+): string {
+  const choices = [
+    () => true,
+    (value: unknown) => textOf(value, limits) !== undefined,
+    () => false,
+  ];
+  let reason: unknown;
+  for (const keeps of choices) {
+    try {
+      const text = encodeMachine(
+        held.store(keeps),
+        limits.references,
+        limits.stateBytesMax,
+      );
+      return failures
+        ? `${text.slice(0, -1)},"failures":${JSON.stringify(failures)}}`
+        : text;
+    } catch (error) {
+      reason = error;
+    }
+  }
+  if (reason instanceof Error) storageErrors.add(reason);
+  throw reason;
+}
+
+/** Returns undefined if the value can't be stored. */
+export function textOf(
+  value: unknown,
+  { references, stateBytesMax }: Limits,
+): string | undefined {
+  try {
+    const text = encodeValue(value, { references });
+    return text.length <= stateBytesMax ? text : undefined;
+  } catch {
+    return undefined;
+  }
+}

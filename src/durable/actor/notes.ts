@@ -1,0 +1,51 @@
+/**
+ * What an actor stores only for operators: entries of its history that are no events, and when its work started.
+ *
+ * @module
+ */
+import type { AnyEvent } from "../xstate/xstate_internals.ts";
+import type { OwnFailures } from "../format/failures.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import { shownName } from "../operate/waiting.ts";
+
+/** Attempts that all appear in the history. Later ones would push the events out, so only powers of two do. */
+const NOTED_MAX = 16;
+
+/** Longest error in a history. */
+const ERROR_CHARS_MAX = 1_000;
+
+/** Undefined if the attempt is left out. */
+export function failureNote(
+  { name, count, reason, retryAtMs }: OwnFailures,
+): AnyEvent | undefined {
+  if (
+    count > NOTED_MAX && retryAtMs !== null &&
+    !Number.isInteger(Math.log2(count))
+  ) return undefined;
+  const type = retryAtMs === null ? "rookery.parked" : "rookery.failed";
+  return {
+    type,
+    error: reason.slice(0, ERROR_CHARS_MAX),
+    attempt: count,
+    name: shownName(name),
+  } as AnyEvent;
+}
+
+/** Work was interrupted on the node `from`, and the node `by` has found that. */
+export function recoveryNote(from: string, by: string): AnyEvent {
+  return { type: "rookery.recovered", from, by } as AnyEvent;
+}
+
+/** Notes the start of the work with these effect ids, which runs after the next append. */
+export function noteStarts(
+  books: Bookkeeping,
+  ids: readonly string[],
+  running: ReadonlyMap<string, unknown>,
+  wallMs: () => number,
+): void {
+  const before = new Map(books.started);
+  books.started = ids.length === 0 ? undefined : ids.map((id) => [
+    id,
+    (running.has(id) ? before.get(id) : undefined) ?? Math.floor(wallMs()),
+  ]);
+}

@@ -1,0 +1,60 @@
+/**
+ * The events that an actor sends to other durable actors in the steps of one append.
+ *
+ * @module
+ */
+import type { Letter } from "../../ports/coordination.ts";
+import { partsOf } from "../format/message.ts";
+import { addOutgoing, type Bookkeeping } from "../format/record.ts";
+import { withTrace } from "../format/traced_letter.ts";
+
+/** Events for inboxes in one append, and their characters. They make one transaction. */
+const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
+
+export class Outgoings {
+  readonly #sharesStore: ((type: string) => boolean) | undefined;
+  #letters: Letter[] | undefined;
+  #length = 0;
+
+  /** @param sharesStore Whether the actors of a type are in the same store; undefined if that has no inboxes. */
+  constructor(sharesStore: ((type: string) => boolean) | undefined) {
+    this.#sharesStore = sharesStore;
+  }
+
+  /**
+   * Adds an event for the recipient's inbox, or else to the sender's outbox.
+   *
+   * @throws {RangeError} If there are too many.
+   */
+  add(books: Bookkeeping, to: string, body: string): void {
+    if (!this.usesInbox(books, partsOf(to)[0])) {
+      return addOutgoing(books, to, body);
+    }
+    const count = (this.#letters ??= []).push({ to, body: withTrace(body) });
+    this.#length += body.length;
+    if (count <= LETTERS_MAX && this.#length <= LENGTH_MAX) return;
+    throw new RangeError(
+      `Cannot send to ${to}: this step sends ${count} events with ${this.#length} characters. The limits are ${LETTERS_MAX} and ${LENGTH_MAX}`,
+    );
+  }
+
+  /** Removes the events for inboxes. */
+  take(): readonly Letter[] | undefined {
+    const letters = this.#letters;
+    this.#letters = undefined;
+    this.#length = 0;
+    return letters;
+  }
+
+  /** Decides whether events for the actors of a type go to their inboxes. */
+  usesInbox(books: Bookkeeping, type: string): boolean {
+    if (!this.#sharesStore) return false;
+    if (books.inboxTypes?.includes(type)) return true;
+    const wouldOvertake = books.outbox.some(({ to }) =>
+      to.startsWith(`${type}/`)
+    );
+    if (wouldOvertake || !this.#sharesStore(type)) return false;
+    books.inboxTypes = [...books.inboxTypes ?? [], type];
+    return true;
+  }
+}

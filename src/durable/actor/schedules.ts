@@ -1,0 +1,133 @@
+/**
+ * The schedules of an actor. They are stored with its state, so that each occurrence happens with exactly one append.
+ *
+ * @module
+ */
+import { Cron } from "croner";
+import type { Recurrence } from "../../api/durable.ts";
+import type { Bookkeeping, StoredSchedule } from "../format/record.ts";
+import { shown } from "../format/term.ts";
+
+/** Schedules of one actor, and characters of each. Every append writes them. */
+const SCHEDULES_MAX = 100, LENGTH_MAX = 4_096;
+
+export type Declared = Omit<StoredSchedule, "nextAtMs">;
+
+/** @throws {TypeError | RangeError} If it is invalid. */
+export function declared(
+  name: string,
+  when: Recurrence,
+  event: string,
+): Declared {
+  const { cron, zone = "UTC", ...unknown } = Object(when) as Recurrence;
+  if (typeof name !== "string" || name === "") {
+    throw invalid(name, "its name must be a string that isn't empty");
+  }
+  // The library takes a text with a colon for a single date.
+  if (typeof cron !== "string" || cron.includes(":")) {
+    throw invalid(name, 'pass a pattern, such as { cron: "0 9 * * MON" }');
+  }
+  const [option] = Object.keys(unknown);
+  if (option !== undefined) {
+    throw invalid(name, `unknown option ${shown(option)}. Use cron and zone`);
+  }
+  try {
+    new Intl.DateTimeFormat("en", { timeZone: zone });
+  } catch {
+    throw invalid(
+      name,
+      `unknown zone ${shown(zone)}. Use a name such as "Europe/Berlin"`,
+    );
+  }
+  const length = name.length + cron.length + event.length;
+  if (length <= LENGTH_MAX) return { name, cron, zone, event };
+  throw new RangeError(
+    `The schedule ${
+      shown(name)
+    } has ${length} characters with its event: the limit is ${LENGTH_MAX}`,
+  );
+}
+
+/**
+ * Adds or replaces a schedule. Returns whether that changes anything.
+ *
+ * @throws {TypeError | RangeError} If its pattern is invalid, or if there are too many.
+ */
+export function setSchedule(
+  books: Bookkeeping,
+  given: Declared,
+  wallMs: number,
+): boolean {
+  const { schedules = [] } = books;
+  const known = schedules.find(({ name }) => name === given.name);
+  const keepsTime = known?.cron === given.cron && known.zone === given.zone;
+  if (keepsTime && known.event === given.event) return false;
+  const nextAtMs = keepsTime ? known.nextAtMs : occurrenceAfter(given, wallMs);
+  if (nextAtMs === undefined) {
+    throw invalid(given.name, `${shown(given.cron)} never occurs`);
+  }
+  if (!known && schedules.length >= SCHEDULES_MAX) {
+    throw new RangeError(
+      `Cannot add the schedule ${
+        shown(given.name)
+      }: an actor can have ${SCHEDULES_MAX}. Use more actors`,
+    );
+  }
+  keep(books, [...schedules.filter((other) => other !== known), {
+    ...given,
+    nextAtMs,
+  }]);
+  return true;
+}
+
+/** Returns whether it existed. */
+export function removeSchedule(books: Bookkeeping, name: string): boolean {
+  const { schedules = [] } = books;
+  const others = schedules.filter((other) => other.name !== name);
+  keep(books, others);
+  return others.length < schedules.length;
+}
+
+/** Moves the schedules that are due on to their next occurrence after now, and returns their events. */
+export function takeOccurrences(
+  books: Bookkeeping,
+  wallMs: number,
+): readonly string[] {
+  const events: string[] = [];
+  const moved = (books.schedules ?? []).flatMap((schedule) => {
+    if (schedule.nextAtMs > wallMs) return [schedule];
+    events.push(schedule.event);
+    const nextAtMs = occurrenceAfter(schedule, wallMs);
+    return nextAtMs === undefined ? [] : [{ ...schedule, nextAtMs }];
+  });
+  keep(books, moved);
+  return events;
+}
+
+/** `Infinity` for never. */
+export function nextOccurrenceMs({ schedules }: Bookkeeping): number {
+  return schedules?.[0]?.nextAtMs ?? Infinity;
+}
+
+/** Keeps the next one first. */
+function keep(books: Bookkeeping, schedules: StoredSchedule[]): void {
+  if (schedules.length === 0) delete books.schedules;
+  else books.schedules = schedules.sort((a, b) => a.nextAtMs - b.nextAtMs);
+}
+
+function occurrenceAfter(
+  { name, cron, zone }: Declared,
+  wallMs: number,
+): number | undefined {
+  try {
+    return new Cron(cron, { timezone: zone, fixedTimeRule: "no-wildcard" })
+      .nextRun(new Date(wallMs))
+      ?.getTime();
+  } catch (error) {
+    throw invalid(name, (error as Error).message.replace(/^Cron\w+: /, ""));
+  }
+}
+
+function invalid(name: unknown, problem: string): TypeError {
+  return new TypeError(`Invalid schedule ${shown(name)}: ${problem}`);
+}

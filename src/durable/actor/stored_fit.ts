@@ -1,0 +1,250 @@
+/**
+ * Makes stored states fit the machine that continues them.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot } from "xstate";
+import type { StoredState } from "../../api/durable.ts";
+import { check as checkValue } from "../../processes/typed/validated.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import type { HostedType } from "./hosted_type.ts";
+import { upgraded } from "../format/first_format.ts";
+import { HeldActor, type HeldActorHost } from "../xstate/held_actor.ts";
+import { type Changes, changesOf } from "../xstate/machine_changes.ts";
+import { replaceParts } from "../xstate/replace_parts.ts";
+import {
+  childrenIn,
+  type StoredChild,
+  type StoredMachine,
+  type StoredSnapshot,
+  type StoredTimer,
+} from "../format/stored_machine.ts";
+
+/** The event with which an actor starts what was added to its machine. */
+export const changed = { type: "rookery.changed" };
+
+/** A state, and what has changed in its machine. */
+export interface Fit extends Changes {
+  readonly state: StoredMachine;
+}
+
+/** A stored state doesn't fit. */
+export class Misfit extends TypeError {
+  /** The version of the machine that wrote it. */
+  readonly version: string;
+
+  constructor(message: string, version: string, options?: ErrorOptions) {
+    super(message, options);
+    this.version = version;
+  }
+}
+
+/**
+ * Returns the state with which the machine continues, migrated if another version wrote it.
+ *
+ * @throws {Misfit} Lists the reasons.
+ */
+export function fitState(
+  id: string,
+  type: HostedType,
+  stored: StoredMachine,
+  writtenBy: string,
+): Fit {
+  if (stored.running) stored = upgraded(id, stored);
+  const isCurrent = writtenBy === type.version;
+  const { migrate } = type;
+  let fit = migrate && !isCurrent
+    ? undefined
+    : check(id, type, stored, isCurrent);
+  if (!fit || (migrate && fit.misfits.length > 0)) {
+    const times = new Set(stored.timers.map(({ dueAtMs }) => dueAtMs));
+    fit = check(id, type, migrated(id, stored, writtenBy, migrate!), false);
+    // The store must learn when the actor is due.
+    for (const { event, dueAtMs } of fit.state.timers) {
+      if (!times.has(dueAtMs)) {
+        fit.additions.push({
+          path: "",
+          text: `\`migrate\` sets the timer "${event.type}"`,
+          actions: [],
+        });
+      }
+    }
+  }
+  if (fit.misfits.length === 0) return fit;
+  const what = migrate ? "The migrated" : "The stored";
+  throw new Misfit(
+    `${what} state of ${id} doesn't fit its machine any more:\n- ${
+      [...new Set(fit.misfits)].join("\n- ")
+    }`,
+    writtenBy,
+  );
+}
+
+/** Returns the state with its checked context, and the reasons why it doesn't fit. */
+function check(
+  id: string,
+  { machine, context }: HostedType,
+  state: StoredMachine,
+  isCurrent: boolean,
+): Fit {
+  const changes = changesOf(machine, state, isCurrent);
+  const { misfits, additions } = changes;
+  if (context) {
+    const { value, problems = [] } = checkValue(
+      state.snapshot.context,
+      context,
+    );
+    state = { ...state, snapshot: { ...state.snapshot, context: value } };
+    misfits.push(...problems.map((text) => `Its context: ${text}`));
+  }
+  if (misfits.length === 0 && additions.length > 0) {
+    try {
+      new HeldActor(id, machine, rehearsal(), copyOf(state)).catchUp(
+        additions,
+        changed,
+      );
+    } catch (error) {
+      const texts = new Set(additions.map(({ text }) => text));
+      misfits.push(`${[...texts].join(". ")}, and fails: ${reasonOf(error)}`);
+    }
+  }
+  return { ...changes, state };
+}
+
+/** Returns the snapshot of a state that fits, without running anything. */
+export function snapshotOf(
+  id: string,
+  { machine }: HostedType,
+  { state }: Fit,
+): AnyMachineSnapshot {
+  return new HeldActor(id, machine, rehearsal(), state)
+    .snapshot as AnyMachineSnapshot;
+}
+
+/** For steps that have no effects. */
+function rehearsal(): HeldActorHost {
+  return {
+    wallMs: () => 0,
+    newEffectId: () => "",
+    created: () => {},
+    input: () => {},
+    outgoing: () => true,
+    report: () => {},
+    running: new Map(),
+  };
+}
+
+function copyOf<Value>(value: Value): Value {
+  return replaceParts(value, (part) => part, true);
+}
+
+function migrated(
+  id: string,
+  stored: StoredMachine,
+  version: string,
+  migrate: NonNullable<HostedType["migrate"]>,
+): StoredMachine {
+  const misfit = (reason: string, options?: ErrorOptions): Misfit =>
+    new Misfit(
+      `Cannot migrate ${id} from version ${version}: ${reason}`,
+      version,
+      options,
+    );
+  const { snapshot } = stored;
+  const before = new Map(childrenIn(snapshot));
+  let state: StoredState;
+  try {
+    state = migrate({
+      ...snapshot as unknown as StoredState,
+      timers: stored.timers,
+    }, version);
+  } catch (error) {
+    throw misfit(reasonOf(error), { cause: error });
+  }
+  if (!isState(state)) {
+    throw misfit(
+      "`migrate` must return the state that it got, with your changes",
+    );
+  }
+  const { timers, ...fields } = state;
+  const { status, settled = [] } = snapshot;
+  const next = withOwnChildren(
+    { status, settled, ...fields } as StoredSnapshot,
+  );
+  const paths = identify(next, before);
+  let { lastNumber } = stored;
+  const complete = (timer: Partial<StoredTimer>, at: number): StoredTimer => {
+    const { id, from = "", to = from, event, dueAtMs } = timer ?? {};
+    if (
+      typeof event?.type !== "string" || typeof dueAtMs !== "number" ||
+      (id === undefined && Number.isNaN(dueAtMs))
+    ) {
+      throw misfit(
+        `timers[${at}] needs an \`event\` with a type, and a number as \`dueAtMs\``,
+      );
+    }
+    return {
+      // XState cancels a delay by the type of its event.
+      id: (id ?? event.type).startsWith("xstate.after.")
+        ? event.type
+        : id ?? `#${++lastNumber}`,
+      from: paths.get(from) ?? from,
+      to: paths.get(to) ?? to,
+      event,
+      dueAtMs,
+    };
+  };
+  return {
+    ...stored,
+    snapshot: next,
+    timers: timers.map(complete),
+    lastNumber,
+  };
+}
+
+/** `migrate` may use one object for several children. */
+function withOwnChildren(snapshot: StoredSnapshot): StoredSnapshot {
+  if (!snapshot.children) return snapshot;
+  const children = Object.entries(snapshot.children).map((
+    [key, child],
+  ) => [key, { ...child, snapshot: withOwnChildren(child.snapshot) }]);
+  return { ...snapshot, children: Object.fromEntries(children) };
+}
+
+/** A child that `migrate` has rebuilt or moved stays the same one, and a copy is a new one. Returns new paths by old ones. */
+function identify(
+  snapshot: StoredSnapshot,
+  before: ReadonlyMap<string, StoredChild>,
+): ReadonlyMap<unknown, string> {
+  const after = new Map(childrenIn(snapshot));
+  const byNumber = new Map(
+    Array.from(after, ([path, { number }]) => [number, path]),
+  );
+  const paths = new Map<string, string>();
+  for (const [former, { number, effectId }] of before) {
+    const same = after.get(former);
+    const path = same?.number === number ? former : byNumber.get(number) ??
+      (same && same.number === undefined ? former : undefined);
+    if (path === undefined) continue;
+    paths.set(former, path);
+    Object.assign(after.get(path)!, { number, effectId });
+    after.delete(path);
+  }
+  for (const child of after.values()) {
+    delete child.number;
+    delete child.effectId;
+  }
+  return paths;
+}
+
+function isState(value: unknown): value is StoredState {
+  if (typeof value !== "object" || value === null) return false;
+  const state = value as Partial<StoredState>;
+  const isObject = (part: unknown) => typeof part === "object" && part !== null;
+  return (typeof state.value === "string" || isObject(state.value)) &&
+    isObject(state.context) && isObject(state.children) &&
+    Object.values(state.children!).every((child) =>
+      typeof child?.src === "string" && isObject(child.snapshot)
+    ) &&
+    Array.isArray(state.timers);
+}

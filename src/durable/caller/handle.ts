@@ -1,0 +1,534 @@
+/**
+ * A typed handle for a durable actor.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any -- src/api/durable.ts has the types
+import type { EventObject } from "xstate";
+import { ActorError } from "../../api/actor_error.ts";
+import type { AskOptions } from "../../api/actors.ts";
+import type {
+  Creation,
+  DurableActor,
+  DurableAskOptions,
+  EnqueueOptions,
+  Recurrence,
+  Schedule,
+} from "../../api/durable.ts";
+import {
+  checkType,
+  type Handles,
+  isMachineSnapshot,
+  snapshotOf,
+} from "../../processes/typed/actor_handle.ts";
+import type { DurableTarget } from "../../processes/typed/actor_reference.ts";
+import {
+  errorOf,
+  notCreated,
+  textOf,
+} from "../../processes/typed/request_errors.ts";
+import {
+  type Answered,
+  type Interest,
+  ObservableHandle,
+} from "../../processes/typed/observable_handle.ts";
+import { Observation } from "../../processes/typed/observation.ts";
+import { RELISTEN_MS } from "../../protocol/messaging/emitted.ts";
+import type { DropCode } from "../../protocol/messaging/outcome.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import {
+  copyPlain,
+  encodeValue,
+  type References,
+} from "../../wire/values/encode.ts";
+import type { Mail, Mailer, MailFailure } from "./sender.ts";
+import type { Router } from "./router.ts";
+import { REPEAT_MS_MAX } from "../format/receipts.ts";
+import type { StoredSchedule } from "../format/record.ts";
+import { declared } from "../actor/schedules.ts";
+import { storeReason } from "../store/health.ts";
+import {
+  type Message,
+  type Observed,
+  type Outcome,
+  type ScheduleMessage,
+  type SentEvent,
+  valueOf,
+} from "../format/message.ts";
+import type { Waiting } from "../../api/durable_waiting.ts";
+import type { DurableCounters } from "../../metrics/durable_counters.ts";
+import { tracing } from "../../protocol/tracing.ts";
+
+/** Default time limit, in ms. It covers the time in which a vanished node is noticed. */
+const ASK_MS = 10_000;
+
+/** How long another node keeps a request for the next snapshot, in ms. It grows while nothing changes. */
+const WATCH_MS = 20_000, WATCH_MS_MAX = 320_000;
+
+/** Time until a failed request for the next snapshot is made again, in ms. */
+const REWATCH_MS = 100;
+
+/** Time until a subscriber of an overloaded node reads again, in ms. */
+const BUSY_MS = 1_000;
+
+/** Shared by all durable handles of a node. */
+export interface DurableHandles {
+  readonly mailer: Mailer;
+  readonly router: Router;
+  readonly counters?: DurableCounters;
+  readonly enqueue: (
+    to: string,
+    event: string,
+    options: EnqueueOptions,
+  ) => Promise<void>;
+  /** Why the store of this node fails, if it does. */
+  readonly storeError: () => unknown;
+  readonly references: References;
+  readonly nowMs: () => number;
+  /** Unique to this run of the node. */
+  readonly sender: string;
+  /** The number of the next message. */
+  readonly next: () => number;
+  readonly dropped: (
+    to: string,
+    event: string,
+    code: DropCode,
+    details?: string,
+  ) => void;
+  /** Receives errors thrown by observers. */
+  readonly listenerFailed: (error: unknown) => void;
+  readonly unreachable: Handles["unreachable"];
+}
+
+interface Versioned {
+  readonly snapshot: any;
+  readonly seq: number;
+}
+
+export class DurableHandle extends ObservableHandle<DurableTarget>
+  implements DurableActor<any, any> {
+  readonly #handles: DurableHandles;
+  readonly #timed: Mail["timed"] = (tookMs, outcome) =>
+    this.#handles.counters?.asked(this.target.type, tookMs, failureOf(outcome));
+
+  constructor(type: string, key: string, handles: DurableHandles) {
+    super(`${type}/${key}`, { type, key }, handles, ASK_MS);
+    this.#handles = handles;
+  }
+
+  send(event: EventObject): boolean {
+    const { mailer, references, sender, next } = this.#handles;
+    let isFree = true;
+    const trace = tracing.tracer?.current();
+    mailer.send({
+      from: sender,
+      to: this.name,
+      message: {
+        n: next(),
+        event: sentEvent(event, references),
+        isRequest: false,
+        ...(trace && { trace }),
+      },
+      timeoutMs: ASK_MS,
+      done: (outcome) => {
+        if (typeof outcome === "string") isFree = false;
+        reportDrop(this.name, event.type, outcome, this.#handles);
+      },
+    });
+    return isFree;
+  }
+
+  ask(event: EventObject, options?: DurableAskOptions): Promise<any> {
+    return new Promise((resolve, reject) => {
+      const { references, next } = this.#handles;
+      const id = options?.id;
+      const sent = sentEvent(event, references);
+      const message = { n: next(), event: sent, isRequest: true };
+      this.#request(
+        id === undefined ? message : { ...message, id },
+        event.type,
+        options,
+        (outcome) => resolve(this.#valueOf(outcome).snapshot),
+        reject,
+      );
+    });
+  }
+
+  async create(given?: unknown, options?: AskOptions): Promise<Creation<any>> {
+    const { references, next } = this.#handles;
+    const input = encodeValue(given, { references });
+    const outcome = await this.#call(
+      { n: next(), control: "create", input },
+      "create",
+      options,
+    );
+    const { existed, view } = this.#replyOf(outcome, "create");
+    return { existed, snapshot: snapshotOf(view) };
+  }
+
+  async result(
+    { timeoutMs = Infinity, ...options }: AskOptions = {},
+  ): Promise<any> {
+    const last = await this.waitFor(({ status }) => status === "done", {
+      ...options,
+      timeoutMs,
+    });
+    return last.output;
+  }
+
+  async enqueue(
+    event: EventObject,
+    options: EnqueueOptions = {},
+  ): Promise<void> {
+    await this.#handles.enqueue(this.name, this.#textOf(event), options);
+  }
+
+  async schedule(
+    name: string,
+    when: Recurrence,
+    event: EventObject,
+    options?: AskOptions,
+  ): Promise<void> {
+    await this.#schedules("schedule", {
+      set: declared(name, when, this.#textOf(event)),
+    }, options);
+  }
+
+  async schedules(options?: AskOptions): Promise<readonly Schedule<any>[]> {
+    const all: StoredSchedule[] = await this.#schedules(
+      "schedules",
+      {},
+      options,
+    );
+    return all.map((each) => ({
+      ...each,
+      event: decodeValue(each.event, this.#handles.references),
+    }));
+  }
+
+  unschedule(name: string, options?: AskOptions): Promise<boolean> {
+    return this.#schedules("unschedule", { remove: String(name) }, options);
+  }
+
+  async #schedules(
+    method: string,
+    change: Pick<ScheduleMessage, "set" | "remove">,
+    options?: AskOptions,
+  ): Promise<any> {
+    const message = {
+      n: this.#handles.next(),
+      control: "schedules",
+      ...change,
+    } as const;
+    return this.#replyOf(await this.#call(message, method, options), method);
+  }
+
+  #textOf(event: EventObject): string {
+    checkType(event);
+    return encodeValue(event, { references: this.#handles.references });
+  }
+
+  async snapshot(options?: AskOptions): Promise<any> {
+    return (await this.#latest(options)).snapshot;
+  }
+
+  async waiting(options?: AskOptions): Promise<Waiting> {
+    const message = { n: this.#handles.next(), control: "waiting" } as const;
+    return this.#replyOf(
+      await this.#call(message, "waiting", options),
+      "waiting",
+    );
+  }
+
+  async retry(options?: AskOptions): Promise<any> {
+    return this.#valueOf(await this.#control("retry", "retry", options))
+      .snapshot;
+  }
+
+  async delete(options?: AskOptions): Promise<void> {
+    await this.#control("delete", "delete", options);
+  }
+
+  async answer(
+    event: EventObject,
+    options?: DurableAskOptions,
+  ): Promise<Answered> {
+    const value = await this.ask(event, options);
+    return { value, isReply: !isMachineSnapshot(value) };
+  }
+
+  async observe(
+    interest: Interest,
+    options?: AskOptions,
+  ): Promise<Observation> {
+    const n = this.#handles.next();
+    const message: Message = interest === "events"
+      ? { n, control: "listen" }
+      : { n, control: "snapshot", isObserver: true };
+    return this.#observationOf(
+      await this.#call(message, "its snapshot", options),
+    );
+  }
+
+  #observationOf(outcome: Outcome): Observation {
+    const { seq, details } = outcome as Observed;
+    const snapshot = outcome.type === "done"
+      ? undefined
+      : this.#valueOf(outcome).snapshot;
+    return new Observation(snapshot, seq, details, this.#handles.references);
+  }
+
+  async *observations(
+    interest: Interest,
+    endMs: number,
+    signal?: AbortSignal,
+  ): AsyncGenerator<Observation, void, void> {
+    const { nowMs } = this.#handles;
+    let known = -1;
+    while (nowMs() < endMs) {
+      const timeoutMs = Math.min(ASK_MS, endMs - nowMs());
+      const options = { timeoutMs, ...(signal && { signal }) };
+      try {
+        // Reads that wait for a change don't check whether another node runs the actor now. This one does.
+        const latest = await this.observe(interest, options);
+        const untilMs = interest === "events"
+          ? Math.min(endMs, nowMs() + RELISTEN_MS)
+          : endMs;
+        for (
+          let next: Observation | undefined = latest;
+          next;
+          next = await this.#after(known, untilMs, signal)
+        ) {
+          if (next.version === known) continue;
+          known = next.version;
+          yield next;
+          if (next.isLast) return;
+        }
+      } catch (error) {
+        const code = error instanceof ActorError && error.code;
+        if (code === "busy") await this.#handles.mailer.pause(BUSY_MS);
+        else if (code !== "timeout") throw error;
+      }
+    }
+  }
+
+  async #latest(options?: AskOptions): Promise<Versioned> {
+    const outcome = await this.#control("snapshot", "its snapshot", options);
+    return this.#valueOf(outcome);
+  }
+
+  /** Resolves to the next snapshot; to undefined if it must be read. */
+  async #after(
+    seq: number,
+    endMs: number,
+    signal?: AbortSignal,
+  ): Promise<Observation | undefined> {
+    const { router, mailer, nowMs } = this.#handles;
+    for (
+      let remoteMs = WATCH_MS;
+      nowMs() < endMs;
+      remoteMs = Math.min(remoteMs * 4, WATCH_MS_MAX)
+    ) {
+      signal?.throwIfAborted();
+      const watch = { seq, leftMs: endMs - nowMs(), remoteMs, signal };
+      // The read that follows finds another node, or fails with the reason.
+      const outcome = await router.watch(this.name, watch).catch(() =>
+        undefined
+      );
+      signal?.throwIfAborted();
+      if (outcome?.type === "snapshot") return this.#observationOf(outcome);
+      if (outcome?.type !== "done") {
+        await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
+      } else if (outcome.isUnchanged) continue;
+      break;
+    }
+  }
+
+  #valueOf(outcome: Outcome): Versioned {
+    if (outcome.type === "done" || outcome.type === "failure") {
+      throw new TypeError(`Unexpected answer from ${this.name}`);
+    }
+    const value = valueOf(outcome, this.#handles.references);
+    return outcome.type === "reply"
+      ? { snapshot: value, seq: 0 }
+      : { snapshot: snapshotOf(value), seq: outcome.seq };
+  }
+
+  #control(
+    control: "snapshot" | "retry" | "delete",
+    subject: string,
+    options?: AskOptions,
+  ): Promise<Outcome> {
+    return this.#call({ n: this.#handles.next(), control }, subject, options);
+  }
+
+  /** A node that doesn't know a control message answers with the snapshot. */
+  #replyOf(outcome: Outcome, method: string): any {
+    if (outcome.type === "reply") {
+      return valueOf(outcome, this.#handles.references);
+    }
+    throw new TypeError(
+      `Cannot call ${method} on ${this.name}: its node runs an older version of Rookery`,
+    );
+  }
+
+  #call(
+    message: Message,
+    subject: string,
+    options?: AskOptions,
+  ): Promise<Outcome> {
+    return new Promise((resolve, reject) =>
+      this.#request(message, subject, options, resolve, reject)
+    );
+  }
+
+  /** Sends a message, and waits for its outcome. Error messages refer to it by `subject`. */
+  #request(
+    message: Message,
+    subject: string,
+    { timeoutMs = ASK_MS, signal }: AskOptions = {},
+    resolve: (outcome: Outcome) => void,
+    reject: (error: unknown) => void,
+  ): void {
+    if (!(timeoutMs >= 0)) {
+      throw new RangeError(`Cannot wait ${timeoutMs} ms`);
+    }
+    signal?.throwIfAborted();
+    const { mailer, sender } = this.#handles;
+    const { type, key } = this.target;
+    const isAsk = "event" in message || message.control === "create";
+    const tracer = isAsk ? tracing.tracer : undefined;
+    const span = tracer?.start(`ask ${type}`, {
+      kind: "CLIENT",
+      parent: tracer.current(),
+      attributes: { type, key, event: subject },
+    });
+    let cancel = () => {};
+    const abort = () => {
+      span?.end("aborted");
+      cancel();
+      reject(signal!.reason);
+    };
+    signal?.addEventListener("abort", abort, { once: true });
+    cancel = mailer.send({
+      // The question why an actor is stuck must not wait behind the messages that are.
+      from: !isAsk && message.control === "waiting" ? "" : sender,
+      to: this.name,
+      message: span?.trace ? { ...message, trace: span.trace } : message,
+      timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),
+      timed: isAsk ? this.#timed : undefined,
+      done: (outcome, cause) => {
+        signal?.removeEventListener("abort", abort);
+        span?.end(failureOf(outcome));
+        try {
+          if (typeof outcome === "string" || outcome.type === "failure") {
+            throw this.#errorOf(
+              outcome,
+              subject,
+              timeoutMs,
+              cause ?? this.#handles.storeError(),
+            );
+          }
+          resolve(outcome);
+        } catch (error) {
+          reject(error);
+        }
+      },
+    });
+  }
+
+  #errorOf(
+    outcome: MailFailure | Outcome & { readonly type: "failure" },
+    subject: string,
+    timeoutMs: number,
+    cause: unknown,
+  ): Error {
+    const { name, target: { type } } = this;
+    const { unreachable } = this.#handles;
+    const why = cause === undefined
+      ? ""
+      : `. The store fails: ${storeReason(cause)}`;
+    const options = cause === undefined ? undefined : { cause };
+    if (outcome === "timeout") {
+      return new ActorError(
+        `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it${why}`,
+        "timeout",
+        undefined,
+        options,
+      );
+    }
+    if (outcome === "noproc") {
+      return new ActorError(
+        `No connected node hosts ${type} (waited ${timeoutMs} ms)${
+          textOf(unreachable())
+        }${why}`,
+        "noproc",
+        undefined,
+        options,
+      );
+    }
+    const isFailure = typeof outcome === "object";
+    const error = isFailure
+      ? decodeValue(outcome.error, this.#handles.references)
+      : undefined;
+    const code = isFailure ? outcome.code : outcome;
+    if (code === "parked") {
+      return new ActorError(
+        `${name} failed too often and is parked: ${error}. Call retry() once the cause is fixed`,
+        "parked",
+      );
+    }
+    if (code === "noproc") return notCreated(name);
+    if (code === "deleted") {
+      return new ActorError(
+        `${name} was deleted after it had processed "${subject}"`,
+        "exit",
+      );
+    }
+    return errorOf({ ok: false, code, error }, {
+      name,
+      isGroup: false,
+      node: undefined,
+      subject,
+      timeoutMs,
+      unreachable,
+    });
+  }
+}
+
+/** The code for metrics and spans; undefined for a success. */
+function failureOf(
+  outcome: Outcome | MailFailure | undefined,
+): string | undefined {
+  if (typeof outcome !== "object") return outcome ?? "aborted";
+  if (outcome.type !== "failure") return undefined;
+  // A mistyped key must not look like a type that no node hosts.
+  return outcome.code === "noproc" ? "not_created" : outcome.code;
+}
+
+/** Returns an event as it is now, since the sender may change it before it is delivered. */
+function sentEvent(event: EventObject, references: References): SentEvent {
+  checkType(event);
+  return copyPlain(event) as SentEvent | undefined ??
+    encodeValue(event, { references });
+}
+
+/** Reports an event whose sender doesn't wait for an answer, unless it was processed. */
+export function reportDrop(
+  to: string,
+  event: string,
+  outcome: MailFailure | Outcome,
+  { dropped, references }: Pick<DurableHandles, "dropped" | "references">,
+): void {
+  if (typeof outcome === "string") return dropped(to, event, outcome);
+  if (outcome.type !== "failure") return;
+  const { code } = outcome;
+  const error = decodeValue(outcome.error, references);
+  const details = error instanceof Error ? error.message : code;
+  dropped(
+    to,
+    event,
+    code === "completed" || code === "noproc" ? code : "error",
+    details,
+  );
+}

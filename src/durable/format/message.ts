@@ -1,0 +1,184 @@
+/**
+ * Messages to durable actors, and their outcomes.
+ *
+ * @module
+ */
+import type { StandardSchema } from "../../api/actors.ts";
+import { validated } from "../../processes/typed/validated.ts";
+import type { Details } from "../../protocol/messaging/observers.ts";
+import { isSendableType } from "../../protocol/messaging/recipient.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import { copyPlain, type References } from "../../wire/values/encode.ts";
+import type { AnyEvent } from "../xstate/xstate_internals.ts";
+
+/** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
+export type SentEvent = AnyEvent | string;
+
+/** Starts the text of an event in an inbox if it must be reported that the machine ignores it. */
+export const STRICT = "!";
+
+/** The same for the event of a schedule. */
+export const OCCURRENCE = "*";
+
+/** Lists the schedules, removes one, or sets one. `event` is text written by `encodeValue`. */
+export interface ScheduleMessage {
+  readonly n: number;
+  readonly control: "schedules";
+  readonly remove?: string;
+  readonly set?: Readonly<Record<"name" | "cron" | "zone" | "event", string>>;
+}
+
+/** A message to a durable actor. `trace` is the span that sent it. */
+export type Message = Content & { readonly trace?: string | undefined };
+
+type Content =
+  /** An event. `isRequest` if its sender waits for an answer. */
+  | {
+    /** Number of the message. It grows with each message of a sender, so that the actor recognises duplicates. */
+    readonly n: number;
+    readonly event: SentEvent;
+    readonly isRequest: boolean;
+    /** Whether the actor's own schedule has sent it. It must not create the actor again after a deletion. */
+    readonly isOccurrence?: boolean;
+    /** The caller's own id for the request. */
+    readonly id?: string;
+  }
+  /** Asks for the snapshot, lets a parked actor try again, or deletes the actor. */
+  | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
+  /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
+  | { readonly n: number; readonly control: "create"; readonly input: string }
+  | ScheduleMessage
+  /** Brings its entries in the index of fields up to date. */
+  | { readonly n: number; readonly control: "index" }
+  /** Asks what the actor waits for. Its batch has no other kind of message. */
+  | { readonly n: number; readonly control: "waiting" }
+  /** Asks for the snapshot with its details. */
+  | {
+    readonly n: number;
+    readonly control: "snapshot";
+    readonly isObserver: true;
+  }
+  /** The same, and makes the actor keep its emitted events for a while. */
+  | { readonly n: number; readonly control: "listen" }
+  /** Asks for the next snapshot after `seq`, for `waitMs` at most. It is alone in its batch. */
+  | {
+    readonly n: number;
+    readonly control: "watch";
+    readonly seq: number;
+    readonly waitMs?: number;
+  };
+
+/**
+ * Messages of one sender to one actor. The sender repeats a batch until it is answered, and sends the next one only then.
+ * A batch without messages is a hint that inboxes have new events.
+ */
+export interface Batch {
+  /** The actor, such as `order/42`. */
+  readonly to: string;
+  readonly from: string;
+  readonly messages: readonly Message[];
+  /** Whether the receiving node must not pass them on, because only it has the actor's version. */
+  readonly isFinal?: boolean;
+  /** How often they were passed on. */
+  readonly hops?: number;
+  /** Whether an earlier attempt may still arrive. */
+  readonly isRepeated?: boolean;
+}
+
+/** Whether a message only asks for the snapshot. */
+export function isRead(message: Message): boolean {
+  return "control" in message && message.control === "snapshot";
+}
+
+/** Why a durable actor did not do what a message asked for. */
+export type FailureCode =
+  /** The machine threw an error. Its state is unchanged. */
+  | "error"
+  /** The machine ignores the event in its current state. */
+  | "unhandled"
+  /** The machine has reached its final state. */
+  | "completed"
+  /** It failed too often and waits for an operator. */
+  | "parked"
+  /** It doesn't exist, and its type requires `create`. */
+  | "noproc"
+  /** It processed the message, and was deleted since. */
+  | "deleted";
+
+/** The actor's snapshot after `seq` appends: as a copy that belongs to the recipient, or as text if JSON would lose a part. */
+export type Snapshot =
+  & { readonly type: "snapshot"; readonly seq: number }
+  & ({ readonly copy: unknown } | { readonly value: string });
+
+/** The result of a message. Values are text written by `encodeValue`. */
+export type Outcome =
+  | { readonly type: "reply"; readonly value: string }
+  | Snapshot
+  | {
+    readonly type: "failure";
+    readonly code: FailureCode;
+    readonly error: string;
+  }
+  /** An event whose sender doesn't wait for an answer was processed, or a wait for the next snapshot has ended. */
+  | {
+    readonly type: "done";
+    /** Whether the reader can wait again without reading the snapshot. */
+    readonly isUnchanged?: boolean;
+  };
+
+/** The outcome for a subscriber or listener. It is `done` if the actor waits for `create`. Earlier releases add no details. */
+export type Observed = Outcome & {
+  readonly seq: number;
+  readonly details?: Details;
+};
+
+/** The message was not processed, or nobody knows: send it again. */
+export class TryAgain extends Error {
+  override readonly name = "TryAgain";
+}
+
+/** Returns what a reply or a snapshot contains. */
+export function valueOf(
+  outcome: Snapshot | Outcome & { readonly type: "reply" },
+  references: References,
+): unknown {
+  return "copy" in outcome
+    ? outcome.copy
+    : decodeValue(outcome.value, references);
+}
+
+/** Type and key of an actor. */
+export function partsOf(id: string): readonly [type: string, key: string] {
+  const slash = id.indexOf("/");
+  return [id.slice(0, slash), id.slice(slash + 1)];
+}
+
+/**
+ * Decodes the event of a message.
+ *
+ * @throws {TypeError} If other actors may not send it, or if it doesn't match the schema.
+ */
+export function decodeEvent(
+  sent: SentEvent,
+  references: References,
+  accepts?: StandardSchema,
+): AnyEvent {
+  // The machine may change the event, but it may also arrive again.
+  const event =
+    (typeof sent === "string"
+      ? decodeValue(sent, references)
+      : copyPlain(sent)) as AnyEvent;
+  if (isSendableType(event?.type)) {
+    return accepts ? validated(event, accepts) : event;
+  }
+  throw new TypeError(`Invalid event ${JSON.stringify(event?.type)}`);
+}
+
+/** The type of an event, also from its text. */
+export function typeIn(event: SentEvent): string {
+  try {
+    return String((typeof event === "string" ? JSON.parse(event) : event).type);
+  } catch {
+    return "an unreadable event";
+  }
+}

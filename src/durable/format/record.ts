@@ -1,0 +1,349 @@
+/**
+ * What a store keeps of a durable actor, and its text form.
+ *
+ * @module
+ */
+import type { EmittedLog } from "../../protocol/messaging/emitted.ts";
+import { hasMarks, restore } from "../../wire/values/decode.ts";
+import {
+  encodeValue,
+  MARK,
+  type References,
+  TooLongError,
+} from "../../wire/values/encode.ts";
+import type { Failures } from "./failures.ts";
+import type { StoredMachine } from "./stored_machine.ts";
+import type { Outcome, SentEvent } from "./message.ts";
+import type { AnyEvent } from "../xstate/xstate_internals.ts";
+import { tracing } from "../../protocol/tracing.ts";
+
+/** The answers that are kept for requests with an id. */
+export const ANSWERS_MAX = 256;
+
+/**
+ * Senders in the state, for a store without receipts. Beyond it, the one that wrote least recently is forgotten, and its
+ * repeated messages would be processed twice.
+ */
+const SENDERS_MAX = 1_000;
+
+/** Messages that other actors have not confirmed, and their characters. */
+const OUTBOX_MAX = 1_000, OUTBOX_LENGTH_MAX = 1_000_000;
+
+type Answer = Extract<Outcome, { type: "reply" | "failure" }>;
+
+interface Sender {
+  readonly from: string;
+  /** Number of its last processed message. */
+  n: number;
+  /** Number of the first message in its last batch. */
+  readonly first: number;
+  /** Answers to its last batch, in case the batch arrives again. */
+  answers?: (readonly [n: number, answer: Answer])[];
+  /** Number of the last message to a former actor with this id, which was deleted. */
+  deleted?: number;
+}
+
+/** An event for another durable actor that has not confirmed it. */
+export interface Outgoing {
+  readonly n: number;
+  readonly to: string;
+  readonly event: string;
+  readonly trace?: string;
+}
+
+/** Everything but the machine's own state. */
+export interface Bookkeeping {
+  /** Version of the machine that wrote the state. */
+  version: string;
+  /** The least recent first. */
+  senders: Sender[];
+  /**
+   * Answers by the id of the request, the oldest first. `null` stands for the current snapshot, and `deleted` for an answer
+   * that a former actor gave.
+   */
+  answers: (readonly [id: string, answer: Answer | null | "deleted"])[];
+  outbox: readonly Outgoing[];
+  lastSent: number;
+  /** Only once someone has listened. */
+  emitted?: EmittedLog;
+  failures?: Failures;
+  /** Whether further senders and answers are in rows of their own. */
+  hasReceipts?: true;
+  /** Types to whose inboxes it has sent. It goes on doing that, so that its events keep their order. */
+  inboxTypes?: readonly string[];
+  recoveries?: Recoveries;
+  /** When the work started that runs. As keys, effect ids would make this object slow to encode. */
+  started?: readonly (readonly [effectId: string, atMs: number])[] | undefined;
+  /** Only with traces: the spans that caused its work and timers, by effect id or by the key of a timer. */
+  causes?: Readonly<Record<string, string>> | undefined;
+  /** Work that waits for a limit or runs under one, by effect id. */
+  tickets?: Readonly<Record<string, StoredTicket>>;
+  schedules?: readonly StoredSchedule[];
+  /** A digest of what the index of fields has about it. */
+  indexed?: string;
+}
+
+export interface StoredTicket {
+  /** The name of the work. */
+  readonly name: string;
+  /** As `termOf` writes it; `null` without a key. */
+  readonly key: string;
+  /** When it began to wait, in microseconds since the Unix epoch. */
+  readonly order: number;
+  /** Only while it runs. */
+  readonly lease?: string;
+}
+
+export interface StoredSchedule {
+  readonly name: string;
+  readonly cron: string;
+  readonly zone: string;
+  /** Text written by `encodeValue`. */
+  readonly event: string;
+  readonly nextAtMs: number;
+}
+
+/** How often work has lost its process lately. */
+export interface Recoveries {
+  readonly count: number;
+  /** Like `count`, but work that had run for a while counts less. */
+  readonly blame: number;
+  /** The work doesn't start before this time. */
+  readonly resumeAtMs: number;
+  /** Whether the work has run for a while since. */
+  readonly hasPassed?: true;
+}
+
+/** Whether a sender is an actor, and not a process. */
+export function isActor(from: string): boolean {
+  return from.includes("/");
+}
+
+/**
+ * Makes the text of a machine unreadable for nodes that know no holders. They would start its work whenever they load it.
+ */
+export function fenced(machine: string): string {
+  return `{"fence":{"${MARK}":"that a newer version of Rookery writes"},${
+    machine.slice(1)
+  }`;
+}
+
+export function newBookkeeping(version: string): Bookkeeping {
+  return { version, senders: [], answers: [], outbox: [], lastSent: 0 };
+}
+
+/** Text of the machine's state. */
+export function encodeMachine(
+  machine: StoredMachine,
+  references: References,
+  bytesMax: number,
+): string {
+  const tooLarge = (bytes: number | string): RangeError =>
+    new RangeError(
+      `The state would take ${bytes} bytes: the limit is ${bytesMax}. Store large data elsewhere and keep a reference to it`,
+    );
+  // Goes beyond the limit, to tell the size of a state that is only somewhat too large.
+  const charsMax = 2 * bytesMax;
+  let text: string;
+  try {
+    text = encodeValue(machine, { references, verb: "store", charsMax });
+  } catch (error) {
+    if (!(error instanceof TooLongError) || error.charsMax < charsMax) {
+      throw error;
+    }
+    throw tooLarge(`more than ${charsMax}`);
+  }
+  // Counts UTF-16 units first, since most states are far below the limit.
+  if (text.length * 3 <= bytesMax) return text;
+  const { length } = new TextEncoder().encode(text);
+  if (length <= bytesMax) return text;
+  throw tooLarge(length);
+}
+
+/** Returns the text of the whole record. Forgets the oldest answers if all together take more than `answersMax` characters. */
+export function encodeRecord(
+  machine: string,
+  bookkeeping: Bookkeeping,
+  answersMax: number,
+): string {
+  bookkeeping.senders.splice(0, bookkeeping.senders.length - SENDERS_MAX);
+  bookkeeping.answers.splice(0, bookkeeping.answers.length - ANSWERS_MAX);
+  let text = JSON.stringify(bookkeeping);
+  if (text.length > answersMax) {
+    forgetAnswers(bookkeeping, answersMax);
+    text = JSON.stringify(bookkeeping);
+  }
+  return `{"machine":${machine},"bookkeeping":${text}}`;
+}
+
+function forgetAnswers(bookkeeping: Bookkeeping, lengthMax: number): void {
+  const lengthOf = (answers: unknown) => JSON.stringify(answers ?? "").length;
+  let left = lengthMax;
+  bookkeeping.answers = bookkeeping.answers.toReversed().filter((answer) =>
+    (left -= lengthOf(answer)) >= 0
+  ).reverse();
+  left = lengthMax;
+  for (const sender of bookkeeping.senders.toReversed()) {
+    left -= lengthOf(sender.answers);
+    if (left < 0) delete sender.answers;
+  }
+}
+
+/** What is kept of an actor. */
+export type StoredRecord =
+  & { readonly bookkeeping: Bookkeeping }
+  & ({
+    readonly machine: StoredMachine;
+  } | {
+    readonly machine?: never;
+    /** Of a deleted actor: the last number of its work. */
+    readonly lastNumber: number;
+  });
+
+/** Returns new objects each time, since restoring an actor changes them. */
+export function decodeRecord(
+  text: string,
+  references: References,
+): StoredRecord {
+  const record = JSON.parse(text);
+  record.bookkeeping = withSenderList(record.bookkeeping);
+  if (record.machine?.fence) delete record.machine.fence;
+  if (hasMarks(text)) record.machine = restore(record.machine, references);
+  return record;
+}
+
+/** The first format has senders by their names, and their answers by number. */
+export function withSenderList(bookkeeping: Bookkeeping): Bookkeeping {
+  if (Array.isArray(bookkeeping.senders)) return bookkeeping;
+  const byName: Record<
+    string,
+    Omit<Sender, "answers"> & { answers?: Record<string, Answer> }
+  > = bookkeeping.senders;
+  const senders = Object.entries(byName).map((
+    [from, { answers = {}, ...rest }],
+  ) => ({
+    ...rest,
+    from,
+    answers: Object.entries(answers).map(([n, answer]) =>
+      [Number(n), answer] as const
+    ),
+  }));
+  return { ...bookkeeping, senders };
+}
+
+const deletedAnswer: Answer = {
+  type: "failure",
+  code: "deleted",
+  error: encodeValue(null),
+};
+
+/** Returns the answer to a message that was processed before; `processed` stands for the current snapshot. */
+export function repeated(
+  { senders, answers }: Bookkeeping,
+  from: string,
+  n: number,
+  id: string | undefined,
+): Answer | "processed" | undefined {
+  if (id !== undefined) {
+    const known = answers.find(([other]) => other === id);
+    if (known) {
+      return known[1] === "deleted" ? deletedAnswer : known[1] ?? "processed";
+    }
+  }
+  const sender = senders.findLast((known) => known.from === from);
+  if (!sender || n > sender.n) return undefined;
+  if (n <= (sender.deleted ?? 0)) return deletedAnswer;
+  return sender.answers?.find(([other]) => other === n)?.[1] ?? "processed";
+}
+
+/** A batch of messages. */
+export interface Sent {
+  /** Whether another delivery may still arrive. */
+  readonly isRepeated?: boolean;
+  /** Empty for events from the inbox, which never arrive twice. */
+  readonly from: string;
+  /** Number of its first message. */
+  readonly first: number;
+}
+
+/** Records a processed message. */
+export function remember(
+  bookkeeping: Bookkeeping,
+  { from, first }: Sent,
+  { n, id }: { readonly n: number; readonly id?: string | undefined },
+  outcome: Outcome,
+): void {
+  const answer = outcome.type === "reply" || outcome.type === "failure"
+    ? outcome
+    : undefined;
+  if (from === "") return;
+  const sender = senderOf(bookkeeping, from, first);
+  sender.n = n;
+  if (answer) (sender.answers ??= []).push([n, answer]);
+  if (id !== undefined) bookkeeping.answers.push([id, answer ?? null]);
+}
+
+/** @throws {RangeError} If too many messages wait. */
+export function addOutgoing(
+  bookkeeping: Bookkeeping,
+  to: string,
+  event: string,
+): void {
+  const { outbox } = bookkeeping;
+  const length = outbox.reduce((sum, sent) => sum + sent.event.length, 0);
+  if (
+    outbox.length >= OUTBOX_MAX || length + event.length > OUTBOX_LENGTH_MAX
+  ) {
+    throw new RangeError(
+      `Cannot send to ${to}: ${outbox.length} events with ${length} characters have not arrived yet. The limits are ${OUTBOX_MAX} and ${OUTBOX_LENGTH_MAX}`,
+    );
+  }
+  const n = ++bookkeeping.lastSent;
+  const trace = tracing.tracer?.current();
+  bookkeeping.outbox = [...outbox, { n, to, event, ...(trace && { trace }) }];
+}
+
+/** Returns whether the outbox contained the message. */
+export function removeOutgoing(bookkeeping: Bookkeeping, n: number): boolean {
+  const { outbox } = bookkeeping;
+  bookkeeping.outbox = outbox.filter((sent) => sent.n !== n);
+  return bookkeeping.outbox.length < outbox.length;
+}
+
+/** Returns the entry of a sender, without answers to earlier batches: it has received those. */
+function senderOf({ senders }: Bookkeeping, from: string, first: number) {
+  const at = senders.findLastIndex((known) => known.from === from);
+  const known = senders[at];
+  if (known?.first === first) return known;
+  // Moves it to the end.
+  if (known) senders.splice(at, 1);
+  const sender: Sender = { from, n: known?.n ?? 0, first };
+  const answers = known?.answers?.filter(([n]) => n >= first) ?? [];
+  if (answers.length > 0) sender.answers = answers;
+  if (known?.deleted !== undefined && known.deleted >= first) {
+    sender.deleted = known.deleted;
+  }
+  senders.push(sender);
+  return sender;
+}
+
+/** Longest event in a history. A longer one appears only with its type. */
+const HISTORY_CHARS_MAX = 4_096;
+
+/** Returns the text of an event for the history, from the form in which it was sent if there is one. */
+export function historyText(
+  event: AnyEvent,
+  sent: SentEvent | undefined,
+  references: References,
+): string {
+  const charsMax = HISTORY_CHARS_MAX;
+  try {
+    const full = typeof sent === "string"
+      ? sent
+      : encodeValue(sent ?? event, { references, lenient: true, charsMax });
+    if (full.length <= charsMax) return full;
+  } catch {
+    // It is too long, or one of its getters throws. Neither is a reason to undo the step.
+  }
+  return JSON.stringify({ type: event.type });
+}

@@ -1,0 +1,75 @@
+/**
+ * Starts the work that waits for limits, in all queues of the types that this process hosts.
+ *
+ * @module
+ */
+import { partsOf } from "../format/message.ts";
+import { isLimited, type Policies } from "../actor/policy.ts";
+import { type QueueParts, WorkQueue } from "./work_queue.ts";
+
+/** Time between two searches for former queues, in ms, in case a process came and went unnoticed. */
+const SEARCH_MS = 6 * 3_600_000;
+
+export class Dispatcher {
+  readonly #parts: QueueParts;
+  readonly #types = new Set<string>();
+  readonly #queues = new Map<string, WorkQueue>();
+  /** The queues whose limits a deployment has removed. */
+  readonly #former = new Set<string>();
+  /** What the latest search for them knew. */
+  #searched = { about: "", atMs: 0 };
+
+  constructor(parts: QueueParts) {
+    this.#parts = parts;
+  }
+
+  add(type: string, policies: Policies = {}): void {
+    this.#types.add(type);
+    for (const [name, policy] of Object.entries(policies)) {
+      if (isLimited(policy)) {
+        const queue = `${type}/${name}`;
+        this.#queues.set(queue, new WorkQueue(queue, policy!, this.#parts));
+      }
+    }
+  }
+
+  /** Looks for work that still waits for limits that no process has any more. */
+  async #findFormer(): Promise<void> {
+    const { clock, lease } = this.#parts;
+    const kept = new Set(lease.others.flatMap(({ limited = [] }) => limited));
+    const about = [...this.#types, ...kept].sort().join(), atMs = clock.nowMs();
+    const isKnown = about === this.#searched.about &&
+      atMs < this.#searched.atMs + SEARCH_MS / 2;
+    if (isKnown || this.#types.size === 0 || !lease.isHeld) return;
+    for (const queue of await this.#parts.store.findQueues()) {
+      if (
+        this.#queues.has(queue) || !this.#types.has(partsOf(queue)[0]) ||
+        kept.has(queue)
+      ) continue;
+      this.#queues.set(queue, new WorkQueue(queue, {}, this.#parts));
+      this.#former.add(queue);
+    }
+    this.#searched = { about, atMs };
+  }
+
+  /** The queues for which this process has limits. */
+  get limited(): readonly string[] {
+    return [...this.#queues.keys()].filter((queue) => !this.#former.has(queue));
+  }
+
+  /** Returns the time until the next call, in ms. */
+  async dispatch(intervalMs: number): Promise<number> {
+    await this.#findFormer();
+    if (this.#queues.size === 0) return SEARCH_MS;
+    const pauses = await Promise.all(
+      [...this.#queues].map(async ([name, queue]) => {
+        const pauseMs = await queue.dispatch();
+        if (queue.isIdle && this.#former.delete(name)) {
+          this.#queues.delete(name);
+        }
+        return pauseMs;
+      }),
+    );
+    return Math.min(intervalMs, ...pauses);
+  }
+}

@@ -1,0 +1,196 @@
+/**
+ * This process's part in one queue of limited work. In each round it reads the queue, notes what has started, grants what the
+ * limits allow, and writes the ledger. If another process has written it meanwhile, the round has no effect.
+ *
+ * It starts the work itself, unless another process holds the actor. That one is offered the grant.
+ *
+ * @module
+ */
+import type { WorkPolicy } from "../../api/durable_work.ts";
+import type { QueueState, WorkQueues } from "../../ports/queues.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { Lease } from "../cluster/lease.ts";
+import { TryAgain } from "../format/message.ts";
+import { nextTickets } from "./next_tickets.ts";
+import { type Grant, QueueLedger } from "./queue_ledger.ts";
+
+/** Work between its grant and its start, in one process. */
+const STARTING_MAX = 128;
+
+/** How long an offer lasts, in ms. */
+const OFFER_MS = 2_000;
+
+/** Time between two rounds while processes make each other offers, in ms. */
+const BUSY_MS = 25;
+
+/** How long work steps aside whose actor isn't ready, and whose actor can't be loaded, in ms. */
+const UNREADY_MS = 1_000, BROKEN_MS = 30_000;
+
+export interface QueueParts {
+  readonly clock: Clock;
+  readonly store: WorkQueues;
+  readonly lease: Pick<Lease, "id" | "others" | "isHeld">;
+  readonly host: {
+    readonly isTaking: boolean;
+    prepare(id: string): Promise<void>;
+    /** Resolves to whether the work has started. */
+    permit(
+      id: string,
+      work: string,
+      lease: string,
+      queue: string,
+    ): Promise<boolean>;
+  };
+  /** Asks for the next round at once. */
+  hurry(): void;
+}
+
+/** What became of a grant. A number says that the work did not start, and for how many ms it steps aside. */
+type Result = "starting" | "started" | number;
+
+export class WorkQueue {
+  readonly #name: string;
+  readonly #policy: WorkPolicy;
+  readonly #parts: QueueParts;
+  /** For the grants that this process has taken. */
+  readonly #results = new Map<string, Result>();
+  #round = 0;
+  #hasLost = false;
+  /** Resolves once the actors of all grants so far are loaded. Otherwise those in memory would start first. */
+  #prepared: Promise<void> = Promise.resolve();
+  /** By the time of the store. */
+  #busyUntilMs = 0;
+  /** Until when work steps aside, by the time of the store. */
+  #asideUntilMs = 0;
+  /** Whether nothing waited or was granted in the latest round. */
+  isIdle = false;
+
+  constructor(name: string, policy: WorkPolicy, parts: QueueParts) {
+    this.#name = name;
+    this.#policy = policy;
+    this.#parts = parts;
+  }
+
+  /** Returns the time after which the next round is needed even if nobody writes to the store, in ms. */
+  async dispatch(): Promise<number> {
+    const { clock, store, host, lease: { id: lease } } = this.#parts;
+    const round = ++this.#round;
+    // Only what has started before the store is read shows in its tickets and its time.
+    const results = new Map(this.#results);
+    const state = await store.readQueue(this.#name, clock.wallMs());
+    const ledger = new QueueLedger(state, this.#policy);
+    const before = ledger.text;
+    await this.#settle(ledger, state, lease, results);
+    const isTaking = host.isTaking && state.leases.includes(lease);
+    // A short round is more likely to win, and others wait for the places that it frees.
+    const isShort = this.#hasLost && ledger.text !== before;
+    if (isTaking && state.hasWaiting && !isShort) {
+      await this.#offer(ledger, state, lease);
+    }
+    const taken: Grant[] = [];
+    ledger.grants = ledger.grants.map((offer) => {
+      const { offeredUntilMs, ...grant } = offer;
+      if (!isTaking || offeredUntilMs === undefined || grant.lease !== lease) {
+        return offer;
+      }
+      taken.push(grant);
+      return grant;
+    });
+    const { text } = ledger;
+    // A round that took too long was given up, and the next one doesn't know its grants.
+    if (round !== this.#round) return 0;
+    this.#hasLost = (text !== before || taken.length > 0) &&
+      !await store.writeLedger(this.#name, state.version, text);
+    if (this.#hasLost || round !== this.#round) return 0;
+    for (const [key, result] of results) {
+      if (result !== "starting") this.#results.delete(key);
+    }
+    const loads = taken.map(({ id }) => host.prepare(id));
+    this.#prepared = Promise.all([this.#prepared, ...loads]).then(() => {});
+    for (const grant of taken) void this.#start(grant);
+    this.isIdle = !state.hasWaiting && ledger.grants.length === 0;
+    if (isShort) return 0;
+    if (!state.hasWaiting) return Infinity;
+    return Math.min(
+      ledger.freeInMs,
+      state.nowMs < this.#asideUntilMs ? UNREADY_MS : Infinity,
+      state.nowMs < this.#busyUntilMs ? BUSY_MS : Infinity,
+    );
+  }
+
+  /** Removes the grants that are used or void. */
+  async #settle(
+    ledger: QueueLedger,
+    { nowMs, leases }: QueueState,
+    lease: string,
+    results: ReadonlyMap<string, Result>,
+  ): Promise<void> {
+    for (const grant of ledger.grants.splice(0)) {
+      const { id, work, key, offeredUntilMs } = grant;
+      const isValid = leases.includes(grant.lease);
+      // If nobody knows, it counts as started.
+      let result: Result = isValid ? "starting" : "started";
+      if (offeredUntilMs !== undefined) {
+        this.#busyUntilMs = nowMs + OFFER_MS;
+        result = !isValid
+          ? 0
+          : offeredUntilMs > nowMs
+          ? "starting"
+          : 2 * OFFER_MS;
+      } else if (grant.lease === lease) {
+        result = results.get(keyOf(grant)) ?? "started";
+      }
+      if (result === "starting") ledger.grants.push(grant);
+      else if (result === "started") ledger.countStart(key);
+      else if (result > 0) {
+        await this.#parts.store.postponeTicket(id, work, nowMs + result);
+        this.#asideUntilMs = Math.max(this.#asideUntilMs, nowMs + result);
+      }
+    }
+  }
+
+  async #offer(
+    ledger: QueueLedger,
+    { nowMs }: QueueState,
+    lease: string,
+  ): Promise<void> {
+    const own = ledger.grants.filter((grant) =>
+      grant.lease === lease || grant.offeredUntilMs !== undefined
+    );
+    const limit = Math.min(ledger.room(), STARTING_MAX - own.length);
+    if (limit <= 0) return;
+    const page = { queue: this.#name, nowMs, limit };
+    for (
+      const { holder, ...ticket } of await nextTickets(
+        this.#parts.store,
+        page,
+        ledger,
+      )
+    ) {
+      ledger.grants.push({
+        ...ticket,
+        lease: holder ?? lease,
+        offeredUntilMs: nowMs + OFFER_MS,
+      });
+    }
+  }
+
+  async #start(grant: Grant): Promise<void> {
+    const { host, hurry } = this.#parts, { id, work, lease } = grant;
+    this.#results.set(keyOf(grant), "starting");
+    await this.#prepared;
+    const result = await host.permit(id, work, lease, this.#name).then(
+      (hasStarted): Result =>
+        hasStarted ? "started" : host.isTaking ? UNREADY_MS : 0,
+      // The host has reported it.
+      (error): Result =>
+        !(error instanceof TryAgain) ? BROKEN_MS : error.cause ? UNREADY_MS : 0,
+    );
+    this.#results.set(keyOf(grant), result);
+    hurry();
+  }
+}
+
+function keyOf({ lease, work, id }: Grant): string {
+  return `${lease} ${work} ${id}`;
+}

@@ -1,0 +1,46 @@
+/**
+ * Lets failing and parked actors continue without a running node.
+ *
+ * @module
+ */
+import { stateText } from "../xstate/machine_nodes.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import type { Append, StoredActor } from "../../ports/store.ts";
+import { TRYING } from "../format/failures.ts";
+
+interface Parsed {
+  readonly machine?: { readonly snapshot: { readonly value: string } };
+  readonly bookkeeping: Bookkeeping;
+}
+
+/** Why an actor is parked; undefined if it isn't. */
+export function parkedReason(
+  { state }: Pick<StoredActor, "state">,
+): string | undefined {
+  const { failures } = (JSON.parse(state) as Parsed).bookkeeping;
+  return failures?.retryAtMs === null ? failures.reason : undefined;
+}
+
+/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. */
+export function retryOf(
+  id: string,
+  stored: StoredActor,
+  wallMs: number,
+): Append | undefined {
+  const { machine, bookkeeping } = JSON.parse(stored.state) as Parsed;
+  if (
+    !bookkeeping.failures?.count || bookkeeping.failures.retryAtMs === TRYING
+  ) return undefined;
+  const failures = { ...bookkeeping.failures, count: 0, retryAtMs: wallMs };
+  const state = { machine, bookkeeping: { ...bookkeeping, failures } };
+  return {
+    id,
+    seq: stored.seq,
+    writer: stored.writer,
+    state: JSON.stringify(state),
+    status: "active",
+    value: stateText(machine!.snapshot.value),
+    dueAtMs: wallMs,
+    steps: [],
+  };
+}

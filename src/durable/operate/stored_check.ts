@@ -1,0 +1,202 @@
+/**
+ * Finds stored actors that would not fit new versions of their machines.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { References } from "../../wire/values/encode.ts";
+import type { HostedType } from "../actor/hosted_type.ts";
+import type { LoadedActorHost } from "../activation/activation_host.ts";
+import { hostedType } from "../actor/hosted_type.ts";
+import type { Changes } from "../xstate/machine_changes.ts";
+import { LoadedActor } from "../actor/loaded_actor.ts";
+import { stateText } from "../xstate/machine_nodes.ts";
+import { parkedReason } from "./retry.ts";
+import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
+
+/** Actors read from the store at once. */
+const PAGE = 500;
+
+/** Actors that are named for each reason. */
+const EXAMPLES = 3;
+
+/** What the check of a type has found. */
+export interface TypeReport {
+  readonly type: string;
+  readonly actors: number;
+  /** Actors that don't fit. */
+  readonly misfits: number;
+  /** An actor may have several reasons. */
+  readonly reasons: readonly Reason[];
+  /** What fitting actors start when they are loaded, because it was added to their states. */
+  readonly additions: readonly Reason[];
+  /** What may keep fitting actors waiting, but may also be intended. */
+  readonly doubts: readonly Reason[];
+}
+
+interface Reason {
+  readonly reason: string;
+  readonly actors: number;
+  readonly examples: readonly string[];
+}
+
+/**
+ * Returns the types that a module hosts: those that its function `host` passes to `node.host`, or else each machine that it
+ * exports, under its name.
+ *
+ * @throws {TypeError} If a machine can't be stored, or if there is none.
+ */
+export function typesIn(
+  module: Readonly<Record<string, unknown>>,
+): ReadonlyMap<string, HostedType> {
+  const types = new Map<string, HostedType>();
+  const host = (...given: Parameters<typeof hostedType>) => {
+    types.set(given[0], hostedType(...given));
+  };
+  if (typeof module.host === "function") module.host({ host });
+  else {
+    for (const [name, value] of Object.entries(module)) {
+      if (isMachine(value)) host(name, value);
+    }
+  }
+  if (types.size > 0) return types;
+  throw new TypeError(
+    "It exports no machine. Export each under the name of its type, or a function host(node) that calls node.host",
+  );
+}
+
+/** The machine may come from another copy of XState. */
+function isMachine(value: unknown): value is AnyStateMachine {
+  return typeof value === "object" && value !== null &&
+    "implementations" in value && "getStateNodeById" in value;
+}
+
+/** Loads each actor of a type as a node would. With `wakeAtMs`, makes those due that have something to start. */
+export async function checkStored(
+  store: DurableStore,
+  type: string,
+  hosted: HostedType,
+  wakeAtMs?: number,
+): Promise<TypeReport> {
+  const reasons = new Tally(), additions = new Tally(), doubts = new Tally();
+  let actors = 0, misfits = 0, after: string | undefined;
+  do {
+    const query = { type, limit: PAGE, ...(after !== undefined && { after }) };
+    const page = await store.list(query);
+    const stored = await Promise.all(page.map(({ id }) => store.load(id)));
+    const woken: Append[] = [];
+    for (const [at, { id }] of page.entries()) {
+      const found = changesOf(id, hosted, stored[at]);
+      if (found.misfits.length > 0) misfits++;
+      reasons.add(id, found.misfits);
+      additions.add(id, found.additions.map(({ text }) => text));
+      doubts.add(id, found.doubts);
+      if (found.additions.length > 0 && wakeAtMs !== undefined) {
+        woken.push(...wakingOf(id, stored[at]!, wakeAtMs));
+      }
+    }
+    // If the store rejects one, a node has loaded that actor meanwhile.
+    if (woken.length > 0) await store.append(woken);
+    actors += page.length;
+    after = page.length === PAGE ? page.at(-1)!.id : undefined;
+  } while (after !== undefined);
+  return {
+    type,
+    actors,
+    misfits,
+    reasons: reasons.sorted(),
+    additions: additions.sorted(),
+    doubts: doubts.sorted(),
+  };
+}
+
+/** Returns what makes an idle actor due. Others are loaded anyway, or wait for `retry`. */
+function wakingOf(
+  id: string,
+  stored: StoredActor,
+  dueAtMs: number,
+): readonly Append[] {
+  if (
+    (stored.dueAtMs ?? Infinity) <= dueAtMs ||
+    parkedReason(stored) !== undefined
+  ) return [];
+  const { seq, state, writer } = stored;
+  const { status, value } = JSON.parse(state).machine.snapshot;
+  return [{
+    id,
+    seq,
+    state,
+    writer,
+    status,
+    value: stateText(value),
+    dueAtMs,
+    steps: [],
+  }];
+}
+
+class Tally {
+  readonly #reasons = new Map<string, Reason>();
+
+  add(id: string, reasons: readonly string[]): void {
+    for (const reason of new Set(reasons)) {
+      const { actors = 0, examples = [] } = this.#reasons.get(reason) ?? {};
+      this.#reasons.set(reason, {
+        reason,
+        actors: actors + 1,
+        examples: [...examples, id].slice(0, EXAMPLES),
+      });
+    }
+  }
+
+  /** The most frequent first. */
+  sorted(): readonly Reason[] {
+    return [...this.#reasons.values()].sort((a, b) => b.actors - a.actors);
+  }
+}
+
+/** For states that are read without a node. */
+export const unlinked: References = {
+  write: () => undefined,
+  read: () => ({}),
+};
+
+function changesOf(
+  id: string,
+  type: HostedType,
+  stored: Awaited<ReturnType<DurableStore["load"]>>,
+): Changes {
+  const none = { misfits: [], additions: [], doubts: [] };
+  const host: LoadedActorHost = {
+    node: "",
+    references: unlinked,
+    stateBytesMax: Infinity,
+    wallMs: () => 0,
+    random: { next: () => 0, bytes: (count) => new Uint8Array(count) },
+    input: () => true,
+    durableIdOf: () => undefined,
+    running: new Map(),
+  };
+  try {
+    return new LoadedActor(id, type, host, stored).changes ?? none;
+  } catch (error) {
+    const { message } = error as Error;
+    const [first = "", ...others] = message.split("\n- ");
+    // The same for all actors.
+    const misfits = others.length > 0 ? others : [first.replace(` ${id}`, "")];
+    return { ...none, misfits };
+  }
+}
+
+/** Returns the types that a store has. */
+export async function storedTypes(
+  store: DurableStore,
+): Promise<readonly string[]> {
+  const types: string[] = [];
+  while (true) {
+    // Follows all ids of the last type.
+    const after = types.length > 0 ? `${types.at(-1)}/\u{10FFFF}` : "";
+    const [next] = await store.list({ limit: 1, after });
+    if (!next) return types;
+    types.push(next.id.slice(0, next.id.indexOf("/")));
+  }
+}

@@ -1,0 +1,238 @@
+/**
+ * The leases, inboxes and receipts of the store in memory.
+ *
+ * @module
+ */
+import type {
+  Commit,
+  Coordination,
+  Head,
+  InboxEntry,
+  Letter,
+  Poll,
+  Polled,
+  Receipt,
+  StoredLease,
+} from "../../../ports/coordination.ts";
+import type { Append, Due } from "../../../ports/store.ts";
+
+interface Process {
+  lease: StoredLease;
+  readonly relayed: string[];
+  /** Actors that others have changed since its last poll, and whether a command did. */
+  readonly changed: Map<string, boolean>;
+}
+
+interface Inbox {
+  dueAtMs: number;
+  /** By number. */
+  readonly bodies: Map<number, string>;
+}
+
+/**
+ * The part of `MemoryStore` that needs no states.
+ *
+ * @internal
+ */
+export class MemoryCoordination implements Omit<Coordination, "findFree"> {
+  protected readonly takenLeases: Set<string> = new Set();
+  readonly #processes = new Map<string, Process>();
+  readonly #heads = new Map<string, Head>();
+  readonly #inboxes = new Map<string, Inbox>();
+  readonly #receipts = new Map<string, Map<string, Receipt>>();
+  readonly #listeners = new Set<() => void>();
+  #lastNumber = 0;
+
+  takeLease(id: string, about: string): Promise<void> {
+    this.takenLeases.add(id);
+    if (!this.#processes.has(id)) {
+      const lease = { id, about, renewals: 0 };
+      this.#processes.set(id, { lease, relayed: [], changed: new Map() });
+      this.#notify();
+    }
+    return Promise.resolve();
+  }
+
+  renewLease(id: string, about: string): Promise<readonly StoredLease[]> {
+    const own = this.#processes.get(id);
+    if (own) own.lease = { id, about, renewals: own.lease.renewals + 1 };
+    return Promise.resolve(
+      [...this.#processes.values()].map(({ lease }) => lease),
+    );
+  }
+
+  endLease(id: string, renewals?: number): Promise<boolean> {
+    const lease = this.#processes.get(id)?.lease;
+    const isLost = renewals !== undefined;
+    if (!lease || isLost && lease.renewals !== renewals) {
+      return Promise.resolve(false);
+    }
+    this.#processes.delete(id);
+    for (const [actor, head] of this.#heads) {
+      if (head.holder === id) {
+        this.#heads.set(actor, { ...head, holder: null, isLost });
+      }
+    }
+    return Promise.resolve(true);
+  }
+
+  readHeads(ids: readonly string[]): Promise<readonly (Head | undefined)[]> {
+    return Promise.resolve(ids.map((id) => this.#heads.get(id)));
+  }
+
+  readReceipts(
+    keys: readonly (readonly [id: string, key: string])[],
+  ): Promise<readonly (Receipt | undefined)[]> {
+    return Promise.resolve(
+      keys.map(([id, key]) => this.#receipts.get(id)?.get(key)),
+    );
+  }
+
+  readInboxes(
+    ids: readonly string[],
+    limit: number,
+  ): Promise<readonly (readonly InboxEntry[])[]> {
+    return Promise.resolve(
+      ids.map((id) =>
+        this.#inboxes.get(id)?.bodies.entries().take(limit).map((
+          [number, body],
+        ) => ({ number, body })).toArray() ?? []
+      ),
+    );
+  }
+
+  postponeInboxes(ids: readonly string[], untilMs: number): Promise<void> {
+    for (const id of ids) {
+      const inbox = this.#inboxes.get(id);
+      if (inbox) inbox.dueAtMs = untilMs;
+    }
+    return Promise.resolve();
+  }
+
+  addLetter(letter: Letter): Promise<void> {
+    this.#moveEvents(letter.to, { sent: [letter] });
+    return Promise.resolve();
+  }
+
+  relayLetters(letters: readonly Letter[]): Promise<void> {
+    for (const { to, body } of letters) {
+      this.#processes.get(to)?.relayed.push(body);
+    }
+    return Promise.resolve();
+  }
+
+  pollNews(query: Poll): Promise<Polled> {
+    const { lease, types, wallMs, after, limit, isWatching } = query;
+    const own = this.#processes.get(lease);
+    const changed = [...own?.changed ?? []]
+      .filter(([, isByCommand]) => isWatching || isByCommand).map(([id]) => id);
+    own?.changed.clear();
+    const inboxes = this.inboxDue().filter(({ id, dueAtMs }) =>
+      dueAtMs <= wallMs && id > after &&
+      types.includes(id.slice(0, id.indexOf("/"))) &&
+      (this.#heads.get(id)?.holder ?? lease) === lease
+    ).map(({ id }) => id).sort().slice(0, limit);
+    const relayed = own?.relayed.splice(0) ?? [];
+    return Promise.resolve({
+      relayed,
+      inboxes,
+      changed,
+      cursor: own ? "" : null,
+    });
+  }
+
+  removeExpired(wallMs: number): Promise<void> {
+    for (const receipts of this.#receipts.values()) {
+      for (const { key, expiresAtMs } of receipts.values()) {
+        if ((expiresAtMs ?? Infinity) < wallMs) receipts.delete(key);
+      }
+    }
+    return Promise.resolve();
+  }
+
+  watchWriters(onWrite: () => void, signal: AbortSignal): Promise<void> {
+    if (!signal.aborted) this.#listeners.add(onWrite);
+    signal.addEventListener("abort", () => this.#listeners.delete(onWrite));
+    return Promise.resolve();
+  }
+
+  protected leaseIds(): readonly string[] {
+    return [...this.#processes.keys()];
+  }
+
+  protected headOf(id: string): Head | undefined {
+    return this.#heads.get(id);
+  }
+
+  protected inboxDue(): readonly Due[] {
+    return [...this.#inboxes].map(([id, { dueAtMs }]) => ({
+      id,
+      dueAtMs,
+      writer: "",
+    }));
+  }
+
+  /** Returns whether an append is accepted, and if so, writes all of it but the state. */
+  protected commitAppend(
+    { id, seq, status }: Append,
+    commit: Commit | undefined,
+  ): boolean {
+    const before = this.#heads.get(id) ??
+      { seq: 0, stamp: "", holder: null, isLost: false };
+    if (before.seq !== seq) return false;
+    if (commit) {
+      const { lease, stamp, claims } = commit;
+      if ((before.holder ?? lease) !== lease) return false;
+      if (claims && !this.#processes.has(lease)) return false;
+      const holder = claims ? lease : null;
+      this.#heads.set(id, { seq: seq + 1, stamp, holder, isLost: false });
+      this.#moveEvents(id, commit);
+      this.#keepReceipts(id, commit);
+    } else {
+      const holder = status === "deleted" ? null : before.holder;
+      this.#heads.set(id, { ...before, seq: seq + 1, holder });
+      this.#notify();
+    }
+    if (status === "deleted") {
+      this.#receipts.get(id)?.forEach((receipt, key, all) =>
+        all.set(key, { ...receipt, body: null })
+      );
+    }
+    for (const { lease, changed } of this.#processes.values()) {
+      if (lease.id !== commit?.lease) {
+        changed.set(id, changed.get(id) || !commit);
+      }
+    }
+    return true;
+  }
+
+  #moveEvents(id: string, { consumed = [], sent = [] }: Partial<Commit>): void {
+    const own = this.#inboxes.get(id);
+    for (const number of consumed) own?.bodies.delete(number);
+    if (own?.bodies.size === 0) this.#inboxes.delete(id);
+    for (const { to, body } of sent) {
+      const bodies = this.#inboxes.get(to)?.bodies ?? new Map();
+      this.#inboxes.set(to, {
+        dueAtMs: 0,
+        bodies: bodies.set(++this.#lastNumber, body),
+      });
+    }
+  }
+
+  #keepReceipts(id: string, { receipts, receiptsKept }: Commit): void {
+    if (!receipts && receiptsKept === undefined) return;
+    const all = this.#receipts.get(id) ?? new Map<string, Receipt>();
+    this.#receipts.set(id, all);
+    for (const receipt of receipts ?? []) all.set(receipt.key, receipt);
+    if (receiptsKept === undefined) return;
+    const lasting = [...all.values()].filter(({ expiresAtMs }) =>
+      expiresAtMs === null
+    ).sort((a, b) => b.n - a.n);
+    const lowest = lasting[receiptsKept - 1]?.n ?? 0;
+    for (const { key, n } of lasting) if (n < lowest) all.delete(key);
+  }
+
+  #notify(): void {
+    for (const listener of this.#listeners) queueMicrotask(listener);
+  }
+}

@@ -1,0 +1,250 @@
+/**
+ * Keeps durable actors in memory, for tests and simulations. Nodes of one process can share a store.
+ *
+ * @module
+ */
+import {
+  type Append,
+  type Due,
+  type DurableStore,
+  historyDefault,
+  type Listed,
+  type ListQuery,
+  type Searches,
+  type Step,
+  type StoredActor,
+  type StoreOptions,
+} from "../../../ports/store.ts";
+import type { DuePage, FreeActor, Terms } from "../../../ports/coordination.ts";
+import { commitOf, dueOf } from "../append_rows.ts";
+import { MemoryQueues } from "./memory_queues.ts";
+
+interface Row extends Listed {
+  readonly state: string;
+  /** The latest steps. */
+  readonly history: Step[];
+  readonly steps: number;
+  readonly terms: Terms | undefined;
+}
+
+/** A {@link DurableStore} that ends with the process. */
+export class MemoryStore extends MemoryQueues implements DurableStore {
+  readonly #rows = new Map<string, Row>();
+  readonly #history: number;
+
+  constructor({ history = historyDefault }: StoreOptions = {}) {
+    super();
+    this.#history = history;
+  }
+
+  open(): Promise<void> {
+    return Promise.resolve();
+  }
+
+  load(id: string): Promise<StoredActor | undefined> {
+    const row = this.#rows.get(id);
+    if (!row) return Promise.resolve(undefined);
+    const { seq, state, dueAtMs, writer } = row;
+    const head = this.headOf(id);
+    return Promise.resolve({
+      seq,
+      state,
+      dueAtMs,
+      writer,
+      ...(head?.stamp ? { head } : {}),
+    });
+  }
+
+  append(batch: readonly Append[]): Promise<readonly boolean[]> {
+    return Promise.resolve(batch.map((append) => this.#append(append)));
+  }
+
+  #append(append: Append): boolean {
+    const { id, seq, state, status, value, writer, dueAtMs, steps } = append;
+    const before = this.#rows.get(id);
+    const commit = commitOf(append, this.takenLeases);
+    if (!this.commitAppend(append, commit)) return false;
+    const history = before?.history ?? [];
+    history.push(...steps);
+    // Each removal copies the rest, so it removes many at once.
+    if (history.length > 2 * this.#history) {
+      history.splice(0, history.length - this.#history);
+    }
+    this.#rows.set(id, {
+      id,
+      seq: seq + 1,
+      state,
+      status,
+      value,
+      writer,
+      dueAtMs: dueOf(dueAtMs),
+      changedAtMs: steps.findLast(({ isNote }) => !isNote)?.atMs ??
+        before?.changedAtMs ?? Date.now(),
+      steps: (before?.steps ?? 0) + steps.length,
+      history: status === "deleted" ? [] : history,
+      terms: status === "deleted" ? undefined : commit?.terms ?? before?.terms,
+    });
+    return true;
+  }
+
+  due(
+    nowMs: number,
+    limit: number,
+    after?: Pick<Due, "dueAtMs" | "id">,
+  ): Promise<readonly Due[]> {
+    const due = new Map<string, Due>();
+    for (const entry of [...this.inboxDue(), ...this.#rows.values()]) {
+      const { id, dueAtMs, writer } = entry;
+      if (dueAtMs !== null && dueAtMs <= nowMs) {
+        due.set(id, { id, dueAtMs, writer });
+      }
+    }
+    return Promise.resolve(pageOf([...due.values()], limit, after));
+  }
+
+  findFree(
+    { types, untilMs, limit, after }: DuePage,
+  ): Promise<readonly FreeActor[]> {
+    const due: FreeActor[] = [];
+    for (const { id, dueAtMs } of this.#rows.values()) {
+      if (dueAtMs === null || dueAtMs > untilMs || this.headOf(id)?.holder) {
+        continue;
+      }
+      if (types.includes(id.slice(0, id.indexOf("/")))) {
+        due.push({ id, dueAtMs });
+      }
+    }
+    return Promise.resolve(pageOf(due, limit, after));
+  }
+
+  list(query: ListQuery): Promise<readonly Listed[]> {
+    const rows = [...this.#rows.values()].filter((row) => matches(row, query));
+    return Promise.resolve(
+      rows.sort((a, b) => byCodePoints(a.id, b.id)).slice(0, query.limit).map(
+        (
+          {
+            state: _,
+            history: _history,
+            steps: _steps,
+            terms: _terms,
+            ...listed
+          },
+        ) => listed,
+      ),
+    );
+  }
+
+  findValues(type: string): Promise<readonly string[]> {
+    const rows = this.#rows.values().filter((row) => matches(row, { type }));
+    return Promise.resolve([...new Set(rows.map(({ value }) => value))]);
+  }
+
+  countMatches(
+    ...[type, filter]: Parameters<Searches["countMatches"]>
+  ): Promise<number> {
+    const query = { ...filter, type };
+    return Promise.resolve(
+      [...this.#rows.values()].filter((row) => matches(row, query)).length,
+    );
+  }
+
+  findUnindexed(
+    ...[type, fields, { after, limit }]: Parameters<Searches["findUnindexed"]>
+  ): ReturnType<Searches["findUnindexed"]> {
+    const ids = [...this.#rows.values()].filter((row) =>
+      matches(row, { type, after }) &&
+      !fields.every((field) => Object.hasOwn(row.terms ?? {}, field))
+    ).map(({ id }) => id).sort(byCodePoints).slice(0, limit);
+    return Promise.resolve({ ids, last: ids[limit - 1] });
+  }
+
+  counts(type: string): ReturnType<DurableStore["counts"]> {
+    const groups = Map.groupBy(
+      [...this.#rows.values()].filter((row) => matches(row, { type })),
+      ({ status, value }) => JSON.stringify([status, value]),
+    );
+    return Promise.resolve(
+      [...groups.values()].map((rows) => ({
+        status: rows[0]!.status,
+        value: rows[0]!.value,
+        count: rows.length,
+      })),
+    );
+  }
+
+  history(
+    id: string,
+    { before = Infinity, limit }: { before?: number; limit: number },
+  ): ReturnType<DurableStore["history"]> {
+    const { history = [], steps = 0 } = this.#rows.get(id) ?? {};
+    const first = steps - history.length + 1;
+    return Promise.resolve(
+      history.map(({ isNote: _, ...step }, at) => ({
+        ...step,
+        number: first + at,
+      }))
+        .slice(Math.max(0, history.length - this.#history))
+        .filter(({ number }) => number < before).reverse().slice(0, limit),
+    );
+  }
+
+  done(
+    type: string,
+    beforeMs: number,
+    limit: number,
+  ): ReturnType<DurableStore["done"]> {
+    const old = [...this.#rows.values()].filter((row) =>
+      matches(row, { type, status: "done" }) && row.changedAtMs < beforeMs &&
+      row.dueAtMs === null
+    ).sort((a, b) => a.changedAtMs - b.changedAtMs).slice(0, limit);
+    return Promise.resolve(
+      old.map((
+        { id, seq, state, dueAtMs, writer },
+      ) => ({ id, seq, state, dueAtMs, writer })),
+    );
+  }
+
+  /** Keeps the actors, because other nodes may use them. */
+  [Symbol.asyncDispose](): Promise<void> {
+    return Promise.resolve();
+  }
+}
+
+function pageOf<Entry extends FreeActor>(
+  all: readonly Entry[],
+  limit: number,
+  after?: FreeActor,
+): readonly Entry[] {
+  return all.filter((entry) => !after || byTime(entry, after) > 0).sort(byTime)
+    .slice(0, limit);
+}
+
+function byTime(
+  a: Pick<Due, "dueAtMs" | "id">,
+  b: Pick<Due, "dueAtMs" | "id">,
+): number {
+  return a.dueAtMs - b.dueAtMs || byCodePoints(a.id, b.id);
+}
+
+/** The order of the SQL stores. `<` would put emoji before the characters from U+E000 on. */
+function byCodePoints(a: string, b: string): number {
+  let at = 0;
+  while (at < a.length && a[at] === b[at]) at++;
+  return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
+}
+
+function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
+  const slash = row.id.indexOf("/");
+  const { type, keyPrefix = "", status, value, values, terms = {}, after } =
+    query;
+  return row.status !== "deleted" &&
+    (type === undefined || row.id.slice(0, slash) === type) &&
+    row.id.startsWith(keyPrefix, slash + 1) &&
+    (status === undefined || row.status === status) &&
+    (value === undefined || `${row.value}.`.startsWith(`${value}.`)) &&
+    (values === undefined || values.includes(row.value)) &&
+    Object.entries(terms).every(([field, term]) =>
+      row.terms?.[field] === term
+    ) &&
+    (after === undefined || byCodePoints(row.id, after) > 0);
+}

@@ -1,0 +1,215 @@
+/**
+ * Connects to PostgreSQL by a URL.
+ *
+ * @module
+ */
+import process from "node:process";
+import { isPermitted } from "../../../ports/permissions.ts";
+
+/** What a store uses of the `Pool` of the npm package `pg`. */
+export interface PostgresPool {
+  query(query: {
+    readonly name?: string;
+    readonly text: string;
+    readonly values?: unknown[];
+  }): Promise<{ readonly rows: readonly Readonly<Record<string, unknown>>[] }>;
+  on(event: "error", listener: (error: Error) => void): unknown;
+  removeListener(event: "error", listener: (error: Error) => void): unknown;
+}
+
+export type Statement = Parameters<PostgresPool["query"]>[0];
+
+/** A host that vanished must not block the actors for longer than their callers wait. In ms. */
+export const CONNECT_MS = 5_000;
+
+/** How long the server gets to close a connection, in ms. */
+const END_MS = 200;
+
+/** The part of `pg` that is used. It has no types of its own. */
+interface Driver {
+  readonly Pool: new (options: object) => DriverPool;
+  readonly Client: new (options: object) => DriverClient;
+}
+
+interface DriverPool extends PostgresPool {
+  end(): Promise<void>;
+}
+
+interface DriverClient {
+  password: unknown;
+  readonly connection: { readonly stream: { destroy(): void } };
+  connect(done: (error?: unknown) => void): void;
+  end(done?: () => void): void;
+}
+
+/** Connections that were opened since the latest sign that the server was replaced. */
+interface Generation {
+  readonly pool: DriverPool;
+  running: number;
+}
+
+/** A pool that follows the name of its server to another one, and that ends in time. Its user limits its size. */
+export class OwnPool implements Pick<PostgresPool, "query"> {
+  readonly #url: string;
+  readonly #driver: Driver;
+  readonly #clients = new Set<DriverClient>();
+  #current: Generation | undefined;
+
+  private constructor(url: string, driver: Driver) {
+    this.#url = url;
+    this.#driver = driver;
+  }
+
+  /** Loads the driver. The pool connects when it is used. */
+  static async create(url: string): Promise<OwnPool> {
+    // Bundlers accept a missing package only if the import handles its failure.
+    const { default: driver }: { default: Driver } = await import("pg")
+      .catch((cause: Error) => {
+        throw new Error(
+          `Cannot load the driver for PostgreSQL: ${cause.message}. Run "npm install pg", and keep it out of bundles (esbuild: --external:pg)`,
+          { cause },
+        );
+      });
+    return new OwnPool(url, driver);
+  }
+
+  async query(statement: Statement): ReturnType<PostgresPool["query"]> {
+    const used = this.#current ??= { pool: this.#newPool(), running: 0 };
+    used.running++;
+    try {
+      return await used.pool.query(statement);
+    } catch (error) {
+      // The other connections would hang as well, or read old data.
+      if (used === this.#current && isServerGone(error)) {
+        this.#current = undefined;
+      }
+      throw error;
+    } finally {
+      if (--used.running === 0 && used !== this.#current) void used.pool.end();
+    }
+  }
+
+  /** Closes all connections, also those that wait for the server. */
+  async end(): Promise<void> {
+    if (this.#current?.running === 0) void this.#current.pool.end();
+    this.#current = undefined;
+    await Promise.all(
+      [...this.#clients].map((client) =>
+        new Promise<void>((resolve) => client.end(resolve))
+      ),
+    );
+  }
+
+  #newPool(): DriverPool {
+    const pool = new this.#driver.Pool({
+      connectionString: this.#url,
+      Client: clientClass(this.#driver, this.#clients),
+      max: Infinity,
+      connectionTimeoutMillis: CONNECT_MS,
+      // A busy connection would stay for ever with a server that still works, but has lost its name.
+      maxLifetimeSeconds: 300,
+      keepAlive: true,
+      keepAliveInitialDelayMillis: 10_000,
+      fallback_application_name: "rookery",
+    });
+    pool.on("error", ignoreLostConnection);
+    return pool;
+  }
+}
+
+/** The next query opens another connection. Without a listener, the process would end. */
+export function ignoreLostConnection(): void {}
+
+/** Whether the server is read-only, or didn't answer. Only its own errors have a severity. */
+function isServerGone(error: unknown): boolean {
+  const { code, severity } = error as { code?: string; severity?: string };
+  return severity === undefined || code === "25006";
+}
+
+/**
+ * Returns a class of clients that are in `open` while they have a socket, and that never throw: the pool also creates them
+ * in event listeners, where that would end the process.
+ */
+function clientClass(
+  { Client }: Driver,
+  open: Set<DriverClient>,
+): Driver["Client"] {
+  class BoundedClient extends Client {
+    failure: unknown;
+    #ended: Promise<void> | undefined;
+    #giveUp: ((error: Error) => void) | undefined;
+
+    override connect(done: (error?: unknown) => void): void {
+      const finish = (error?: unknown): void => {
+        if (!this.#giveUp) return;
+        this.#giveUp = undefined;
+        if (error) this.#destroy();
+        done(error);
+      };
+      this.#giveUp = finish;
+      open.add(this);
+      try {
+        if (this.failure) throw this.failure;
+        super.connect(finish);
+      } catch (error) {
+        queueMicrotask(() => finish(error));
+      }
+    }
+
+    override end(done?: () => void): void {
+      this.#giveUp?.(new Error("the store is closed"));
+      void (this.#ended ??= this.#end()).then(done);
+    }
+
+    async #end(): Promise<void> {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      const timer = setTimeout(resolve, END_MS);
+      super.end(resolve);
+      await promise;
+      clearTimeout(timer);
+      this.#destroy();
+    }
+
+    #destroy(): void {
+      this.connection.stream.destroy();
+      open.delete(this);
+    }
+  }
+
+  function create(options: object): DriverClient {
+    try {
+      return new BoundedClient(options);
+    } catch (failure) {
+      // For example, the file of a certificate is missing.
+      return Object.assign(new BoundedClient({}), { failure });
+    }
+  }
+
+  return new Proxy(Client, {
+    construct(_, [options]): DriverClient {
+      if (isPermitted({ name: "env" })) return create(options);
+      const client = withPermittedVariables(() => create(options));
+      // Otherwise the driver looks for a file of passwords, by further variables.
+      client.password ??= (): never => {
+        throw new Error("the server asks for a password, but the URL has none");
+      };
+      return client;
+    },
+  });
+}
+
+/** Hides the variables that Deno may not read, such as PGPASSWORD, while `create` runs. */
+function withPermittedVariables<Value>(create: () => Value): Value {
+  const property = Object.getOwnPropertyDescriptor(process, "env")!;
+  const all = process.env;
+  const value = new Proxy({}, {
+    get: (_, variable: string) =>
+      isPermitted({ name: "env", variable }) ? all[variable] : undefined,
+  });
+  Object.defineProperty(process, "env", { configurable: true, value });
+  try {
+    return create();
+  } finally {
+    Object.defineProperty(process, "env", property);
+  }
+}

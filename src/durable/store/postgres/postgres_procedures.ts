@@ -1,0 +1,175 @@
+/**
+ * The procedures of the PostgreSQL store. A call is one statement and one transaction, and the server keeps its plans, so
+ * it needs nothing of a session that a pooler could exchange.
+ *
+ * They are part of a migration. To change one that was released, replace it in another migration.
+ *
+ * @module
+ */
+import { rowsOfFields } from "./postgres_batch.ts";
+import { HELD } from "../sql/sql.ts";
+
+/**
+ * Each statement must see what was committed while the one before waited for a lock, whatever isolation is the default.
+ * Plans are made while the tables may still be empty, and must use indexes all the same. An assignment costs less than
+ * `PERFORM`.
+ */
+const prelude = `
+  IF current_setting('transaction_isolation') <> 'read committed' THEN
+    COMMIT;
+    SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
+  END IF;
+  result = set_config('rookery.schema', '3', true) || set_config('enable_seqscan', 'off', true) ||
+    set_config('enable_bitmapscan', 'off', true) || set_config('jit', 'off', true) ||
+    set_config('plan_cache_mode', 'force_generic_plan', true);
+  IF quote_ident(current_schema()) IS DISTINCT FROM place THEN
+    result = set_config('search_path', place, true);
+  END IF;
+  result = NULL;`;
+
+/** Writes what accepted appends change in other tables. */
+const appendOthers = `
+  DECLARE a record;
+  BEGIN
+    FOR a IN SELECT * FROM json_to_recordset(others) AS given (id text, status text, value text, sent json, consumed bigint[],
+        receipts json, "receiptsKept" int, tickets json, "ticketsEnded" text[], terms json)
+      WHERE id IN (SELECT unnest(accepted)) IS TRUE
+    LOOP
+      IF a.consumed IS NOT NULL THEN
+        DELETE FROM durable_inbox WHERE recipient = a.id AND number = ANY (a.consumed);
+      END IF;
+      IF a.sent IS NOT NULL THEN
+        INSERT INTO durable_inbox (recipient, body) SELECT * FROM json_to_recordset(a.sent) AS sent ("to" text, body text);
+      END IF;
+      IF a.receipts IS NOT NULL THEN
+        INSERT INTO durable_receipt
+          SELECT a.id, * FROM json_to_recordset(a.receipts) AS given (key text, n bigint, "expiresAtMs" bigint, body text)
+          ON CONFLICT (id, key) DO UPDATE SET n = excluded.n, expires = excluded.expires, body = excluded.body;
+      END IF;
+      IF a."receiptsKept" IS NOT NULL THEN
+        DELETE FROM durable_receipt WHERE id = a.id AND expires IS NULL AND n < (SELECT n FROM durable_receipt
+          WHERE id = a.id AND expires IS NULL ORDER BY n DESC LIMIT 1 OFFSET a."receiptsKept" - 1);
+      END IF;
+      IF a."ticketsEnded" IS NOT NULL THEN
+        DELETE FROM durable_ticket WHERE id = a.id AND work = ANY (a."ticketsEnded");
+      END IF;
+      IF a.tickets IS NOT NULL THEN
+        INSERT INTO durable_ticket
+          SELECT a.id, * FROM json_to_recordset(a.tickets) AS given (work text, queue text, key text, "order" bigint, lease text)
+          ON CONFLICT (id, work) DO UPDATE SET key = excluded.key, number = excluded.number, lease = excluded.lease, due = 0;
+      END IF;
+      IF a.terms IS NOT NULL THEN
+        DELETE FROM durable_term WHERE id = a.id;
+        INSERT INTO durable_term SELECT a.id, *, a.status, a.value FROM json_each_text(a.terms);
+      END IF;
+      IF a.status = 'deleted' THEN
+        DELETE FROM durable_ticket WHERE id = a.id;
+        DELETE FROM durable_term WHERE id = a.id;
+        DELETE FROM durable_history WHERE id = a.id;
+        UPDATE durable_receipt SET body = NULL WHERE id = a.id AND body IS NOT NULL;
+      END IF;
+    END LOOP;
+  END;`;
+
+/** Follows a statement `written`. Adds the steps of its rows to their histories, and finds those that have grown too long. */
+const withHistory = `
+  noted AS (INSERT INTO durable_history SELECT id, total, steps FROM written WHERE count > 0 AND history > 0)
+  SELECT accepted || array_agg(id),
+      long || array_agg(id) FILTER (WHERE history > 0 AND total > history AND total % at_once < count)
+    INTO accepted, long FROM written;`;
+
+/**
+ * Takes what `batchArguments` returns, and returns the ids of the rows that it accepted. An empty batch fails if the tables
+ * can't be written. The lock on the lease makes `durable_end_lease` wait for claims that are under way.
+ *
+ * Starting a statement costs more than writing a row, so one statement writes all rows. Batches can't deadlock: their rows
+ * are sorted, and new ones come first, which no update waits for. With `=` in place of `BETWEEN`, a plan for a small table
+ * would read all of it, and lock in another order.
+ */
+const append = `
+  CREATE PROCEDURE durable_append(place text, added text, changed_rows text, separator text, nothing text, others json,
+    leases text[], author text, history bigint, at_once bigint, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE valid text[]; fields text[]; accepted text[] = '{}'; long text[]; actor text;
+  BEGIN ${prelude}
+    IF leases <> '{}' THEN
+      valid = ARRAY(SELECT id FROM durable_lease WHERE id = ANY (leases) FOR KEY SHARE);
+    END IF;
+    IF added <> '' THEN
+      fields = string_to_array(added, separator, nothing);
+      WITH given AS (SELECT * FROM ${rowsOfFields} WHERE claims IS NOT TRUE OR lease = ANY (valid)),
+      inserted AS (
+        INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
+          SELECT id, 1, state, status, value, writer, coalesce(changed, extract(epoch FROM now()) * 1000), count, stamp,
+            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END FROM given
+          ON CONFLICT DO NOTHING RETURNING id),
+      written AS (SELECT id, count AS total, count, steps FROM given WHERE id IN (SELECT id FROM inserted) IS TRUE),
+      ${withHistory}
+    END IF;
+    IF changed_rows <> '' THEN
+      fields = string_to_array(changed_rows, separator, nothing);
+      WITH written AS (
+        UPDATE durable_actor AS was SET seq = was.seq + 1, state = coalesce(a.state, was.state), status = a.status,
+            value = a.value, writer = a.writer, changed = coalesce(a.changed, was.changed), steps = was.steps + a.count,
+            stamp = coalesce(a.stamp, was.stamp), lost = CASE WHEN a.lease IS NULL THEN lost END,
+            holder = CASE WHEN coalesce(a.claims, a.status <> 'deleted') THEN coalesce(a.lease, holder) END,
+            due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END
+          FROM ${rowsOfFields}
+          WHERE was.id BETWEEN a.id AND a.id AND was.seq = a.seq AND (holder <> a.lease) IS NOT TRUE
+            AND (a.claims IS NOT TRUE OR a.lease = ANY (valid))
+          RETURNING was.id, was.steps AS total, a.count, a.steps),
+      ${withHistory}
+    END IF;
+    IF long IS NOT NULL THEN
+      FOREACH actor IN ARRAY long LOOP
+        DELETE FROM durable_history WHERE id = actor AND last <= (SELECT steps FROM durable_actor WHERE id = actor) - history;
+      END LOOP;
+    END IF;
+    IF others IS NOT NULL THEN ${appendOthers} END IF;
+    IF accepted <> '{}' THEN
+      INSERT INTO durable_change (lease, ids) VALUES (author, accepted);
+    ELSIF added = '' AND changed_rows = '' THEN
+      UPDATE durable_actor SET seq = seq WHERE false;
+      INSERT INTO durable_actor (id) SELECT '' WHERE false;
+      INSERT INTO durable_history (id) SELECT '' WHERE false;
+      INSERT INTO durable_change (lease) SELECT '' WHERE false;
+    END IF;
+    result = to_json(accepted);
+  END $body$;`;
+
+const endLease = `
+  CREATE PROCEDURE durable_end_lease(place text, ending text, seen bigint, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  BEGIN ${prelude}
+    DELETE FROM durable_lease WHERE id = ending AND renewals = coalesce(seen, renewals);
+    result = to_json(FOUND);
+    IF FOUND THEN
+      UPDATE durable_actor SET holder = NULL, due = 0, lost = seen IS NOT NULL WHERE due = ${HELD} AND holder = ending;
+    END IF;
+  END $body$;`;
+
+/**
+ * Returns a `Polled`. Transactions don't commit in the order of their ids, so the cursor is a snapshot: new are the changes
+ * that it couldn't see.
+ */
+const poll = `
+  CREATE PROCEDURE durable_poll(place text, me text, types text[], wall bigint, start text, most int, seen pg_snapshot,
+    is_watching boolean, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  BEGIN ${prelude}
+    WITH relayed AS (DELETE FROM durable_relay WHERE lease = me RETURNING body),
+    waiting AS MATERIALIZED (SELECT recipient FROM durable_inbox WHERE type = ANY (types) AND due <= wall)
+    SELECT json_build_object(
+      'relayed', ARRAY(SELECT body FROM relayed),
+      'inboxes', ARRAY(
+        SELECT recipient FROM (SELECT DISTINCT recipient FROM waiting WHERE recipient > start ORDER BY 1 OFFSET 0) AS found
+          WHERE (SELECT holder <> me FROM durable_actor WHERE id = recipient) IS NOT TRUE ORDER BY 1 LIMIT most),
+      'changed', ARRAY(
+        SELECT DISTINCT unnest(ids) FROM (
+          SELECT * FROM durable_change WHERE xact >= pg_snapshot_xmax(seen) AND xact < pg_snapshot_xmax(pg_current_snapshot())
+          UNION ALL SELECT * FROM durable_change WHERE xact = ANY (ARRAY(SELECT pg_snapshot_xip(seen)))
+        ) AS found WHERE lease IS NULL OR is_watching AND lease <> me),
+      'cursor', pg_current_snapshot()::text) INTO result;
+  END $body$;`;
+
+export const procedures: string = append + endLease + poll;

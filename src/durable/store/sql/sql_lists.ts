@@ -1,0 +1,262 @@
+/**
+ * Lists and counts actors in SQLite and PostgreSQL.
+ *
+ * Indexes order actors by status, state value and id. A page skips from one state value to the next, and merges the first ids of
+ * each that matches. So its cost grows with the number of state values, and not with that of the actors.
+ *
+ * @module
+ */
+import type {
+  DurableStore,
+  Filter,
+  Listed,
+  ListQuery,
+  Searches,
+  StoredStatus,
+} from "../../../ports/store.ts";
+import {
+  type Dialect,
+  type Query,
+  raw,
+  type Row,
+  type Run,
+  sql,
+  SqlReads,
+  timeOf,
+} from "./sql.ts";
+
+/** Index entries that one statement counts. Other statements get the connection in between. */
+const COUNTED_MAX = 5_000;
+
+const statuses = ["active", "done", "parked"] as const;
+
+const nothing = raw("");
+
+/** The index entries of a type, or of one of its terms. */
+interface Scope {
+  readonly table: string;
+  readonly where: Query;
+  /** Whether the actor with the id in this column has the other terms. */
+  others(column: string): Query;
+}
+
+/** @internal */
+export class SqlLists extends SqlReads
+  implements Searches, Pick<DurableStore, "list" | "counts"> {
+  readonly #run: Run;
+  readonly #dialect: Dialect;
+  /** The latest statement that counts. They run one at a time. */
+  #counting: Promise<unknown> = Promise.resolve();
+
+  constructor(run: Run, dialect: Dialect) {
+    super(run, dialect);
+    this.#run = run;
+    this.#dialect = dialect;
+  }
+
+  /** Asks for each type in turn, so that every query can use an index. */
+  async list(query: ListQuery): Promise<readonly Listed[]> {
+    const { type, after = "", limit } = query;
+    const listed: Listed[] = [];
+    let next = type ?? await this.#typeAfter(after);
+    while (next !== undefined && listed.length < limit) {
+      const rows = await this.#run(
+        this.#page(next, { ...query, limit: limit - listed.length }),
+      );
+      listed.push(...rows.map(listedOf));
+      next = type === undefined
+        ? await this.#typeAfter(endOf(`${next}/`))
+        : undefined;
+    }
+    return listed;
+  }
+
+  async #typeAfter(id: string): Promise<string | undefined> {
+    const [row] = await this.#run({
+      text: `SELECT min(id) AS id FROM durable_actor
+        WHERE id > ? AND status <> 'deleted'`,
+      values: [id],
+    });
+    return typeof row?.id === "string" ? row.id.split("/", 1)[0] : undefined;
+  }
+
+  #page(type: string, query: ListQuery): Query {
+    const { keyPrefix = "", after = "", limit } = query;
+    const scope = scopeOf(type, query);
+    const start = `${type}/${keyPrefix}`;
+    const from = after.startsWith(start)
+      ? sql`> (found.value, ${after})`
+      : sql`>= (found.value, ${start})`;
+    // With `value =`, PostgreSQL might walk the primary key instead.
+    const first =
+      sql`WHERE ${scope.where} AND status = found.status AND (value, id) ${from} AND value <= found.value
+      AND ${
+        scope.others(`${scope.table}.id`)
+      } ORDER BY value, id LIMIT ${limit}`;
+    const hits = raw(
+      this.#dialect.forEach(scope.table, first.text),
+      ...first.values,
+    );
+    return sql`SELECT actor.id, seq, status, value, due, writer, changed FROM (
+        SELECT hit.id FROM (${this.#groups(scope, query)}) AS found ${hits}
+          WHERE hit.id > ${after} AND hit.id < ${
+      endOf(start)
+    } ORDER BY hit.id LIMIT ${limit}
+      ) AS page CROSS JOIN durable_actor AS actor WHERE actor.id = page.id ORDER BY page.id`;
+  }
+
+  /** Selects the pairs of `status` and `value` that exist and match. */
+  #groups(
+    { table, where }: Scope,
+    { status, value, values }: Partial<ListQuery>,
+  ): Query {
+    const next = (condition: string): Query =>
+      sql`(SELECT value FROM ${raw(table)} WHERE ${where} AND ${
+        raw(condition)
+      } ORDER BY value LIMIT 1)`;
+    const wanted = status === undefined ? statuses : [status];
+    const given = raw(wanted.map(() => "(?)").join(), ...wanted);
+    // In the order of text, the slash follows the dot.
+    const within = value === undefined
+      ? nothing
+      : sql`AND (value = ${value} OR value > ${`${value}.`} AND value < ${`${value}/`})`;
+    const among = values
+      ? raw(`AND value ${this.#dialect.among}`, JSON.stringify(values))
+      : nothing;
+    return sql`WITH RECURSIVE seen (status, value) AS (
+        SELECT column1, ${
+      next("status = column1")
+    } FROM (VALUES ${given}) AS given
+        UNION ALL SELECT status, ${
+      next("status = seen.status AND value > seen.value")
+    } FROM seen WHERE value IS NOT NULL
+      ) SELECT * FROM seen WHERE value IS NOT NULL ${within} ${among}`;
+  }
+
+  async findValues(type: string): Promise<readonly string[]> {
+    const rows = await this.#run(this.#groups(scopeOf(type, {}), {}));
+    return [...new Set(rows.map(({ value }) => String(value)))];
+  }
+
+  counts(type: string): ReturnType<DurableStore["counts"]> {
+    return this.#counts(type, {});
+  }
+
+  async countMatches(
+    type: string,
+    filter: Filter & Pick<ListQuery, "status">,
+  ): Promise<number> {
+    const counts = await this.#counts(type, filter);
+    return counts.reduce((sum, { count }) => sum + count, 0);
+  }
+
+  /** Counts up to {@link COUNTED_MAX} entries at one moment. With more, it counts each state value apart, in pieces. */
+  async #counts(
+    type: string,
+    filter: Partial<ListQuery>,
+  ): ReturnType<DurableStore["counts"]> {
+    const scope = scopeOf(type, filter);
+    const groups = this.#groups(scope, filter);
+    const all =
+      sql`WHERE ${scope.where} AND status = found.status AND value = found.value LIMIT ${COUNTED_MAX}`;
+    const hits = raw(
+      this.#dialect.forEach(scope.table, all.text),
+      ...all.values,
+    );
+    const first = await this.#count(
+      scope,
+      sql`SELECT hit.status, hit.value, hit.id FROM (${groups}) AS found ${hits}`,
+    );
+    const isAll =
+      first.reduce((sum, { seen }) => sum + Number(seen), 0) < COUNTED_MAX;
+    const counts = [];
+    for (const row of isAll ? first : await this.#run(groups)) {
+      const status = row.status as StoredStatus, value = String(row.value);
+      const count = isAll
+        ? Number(row.count)
+        : await this.#countGroup(scope, status, value);
+      if (count > 0) counts.push({ status, value, count });
+    }
+    return counts;
+  }
+
+  async #countGroup(
+    scope: Scope,
+    status: string,
+    value: string,
+  ): Promise<number> {
+    let count = 0, row: Row | undefined;
+    do {
+      const after = String(row?.last ?? "");
+      [row] = await this.#count(
+        scope,
+        sql`SELECT status, value, id FROM ${raw(scope.table)}
+        WHERE ${scope.where} AND status = ${status} AND (value, id) > (${value}, ${after}) AND value <= ${value}
+        ORDER BY value, id`,
+      );
+      count += Number(row?.count ?? 0);
+    } while (Number(row?.seen) === COUNTED_MAX);
+    return count;
+  }
+
+  #count(scope: Scope, entries: Query): Promise<readonly Row[]> {
+    const matches = scope.others("piece.id");
+    const run = (): Promise<readonly Row[]> =>
+      this.#run(
+        sql`SELECT status, value, count(*) AS seen, max(id) AS last, count(*) FILTER (WHERE ${matches}) AS count
+        FROM (${entries} LIMIT ${COUNTED_MAX}) AS piece GROUP BY status, value`,
+      );
+    return this.#counting = this.#counting.then(run, run);
+  }
+
+  async findUnindexed(
+    ...[type, fields, { after, limit }]: Parameters<Searches["findUnindexed"]>
+  ): ReturnType<Searches["findUnindexed"]> {
+    const among = raw(this.#dialect.among, JSON.stringify(fields));
+    const start = after || `${type}/`, end = endOf(`${type}/`);
+    const rows = await this.#run(sql`SELECT id, status,
+        (SELECT count(*) FILTER (WHERE field ${among}) FROM durable_term WHERE id = actor.id) AS count
+      FROM durable_actor AS actor WHERE id > ${start} AND id < ${end} ORDER BY id LIMIT ${limit}`);
+    return {
+      ids: rows.filter(({ status, count }) =>
+        status !== "deleted" && Number(count) < fields.length
+      ).map(({ id }) => String(id)),
+      last: rows[limit - 1]?.id as string | undefined,
+    };
+  }
+}
+
+function scopeOf(type: string, { terms = {} }: Filter): Scope {
+  const [first, ...rest] = Object.entries(terms);
+  return {
+    table: first ? "durable_term" : "durable_actor",
+    where: first
+      ? sql`type = ${type} AND field = ${first[0]} AND term = ${first[1]}`
+      : sql`type = ${type} AND status <> 'deleted'`,
+    others: (column) => {
+      const id = raw(column);
+      return rest.reduce(
+        (all, [field, term]) =>
+          sql`${all} AND (SELECT term FROM durable_term AS other WHERE other.id = ${id} AND field = ${field}) = ${term}`,
+        raw("true"),
+      );
+    },
+  };
+}
+
+/** Follows every text that starts with `prefix`. */
+function endOf(prefix: string): string {
+  return `${prefix}\u{10FFFF}`;
+}
+
+function listedOf(row: Row): Listed {
+  return {
+    id: String(row.id),
+    seq: Number(row.seq),
+    status: row.status as StoredStatus,
+    value: String(row.value),
+    dueAtMs: timeOf(row.due),
+    writer: String(row.writer),
+    changedAtMs: Number(row.changed),
+  };
+}

@@ -1,0 +1,232 @@
+/**
+ * What the SQLite store does in several statements. Its worker runs them.
+ *
+ * @module
+ */
+import type { Poll, Polled } from "../../../ports/coordination.ts";
+import type { AppendRow } from "../append_rows.ts";
+import { HELD, type Row, type SqlValue, trimmedAtOnce } from "../sql/sql.ts";
+import type { CoordinationDialect } from "../sql/sql_coordination.ts";
+
+type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
+
+export const dialect: CoordinationDialect = {
+  finished: "changed",
+  now: "NULL",
+  forEach: (table, rest) =>
+    `CROSS JOIN ${table} AS hit ON hit.rowid IN (SELECT rowid FROM ${table} ${rest})`,
+  among: "IN (SELECT value FROM json_each(?))",
+  pairs: "json_each(?) AS given",
+  inboxes:
+    `SELECT recipient, number, body FROM json_each(?) AS given CROSS JOIN durable_inbox
+    ON number IN (SELECT number FROM durable_inbox WHERE recipient = given.value ORDER BY number LIMIT ?)`,
+  // Keeps the last one, so that no number is used again.
+  forgetChanges: `DELETE FROM durable_change
+    WHERE at < unixepoch() - 60 AND number < (SELECT max(number) FROM durable_change)`,
+};
+
+/** Returns whether each append was accepted. Call it in a transaction. */
+export function appendAll(
+  run: Run,
+  rows: readonly AppendRow[],
+  history: number,
+): readonly boolean[] {
+  const leases = run("SELECT id FROM durable_lease").map(({ id }) => id);
+  const accepted = rows.map((row) =>
+    (!row.claims || leases.includes(row.lease)) && append(run, row, history)
+  );
+  const ids = rows.filter((_, at) => accepted[at]).map(({ id }) => id);
+  const lease = rows[0]?.lease ?? null;
+  // A process that has the file to itself saves a page in each commit.
+  if (ids.length > 0 && leases.some((other) => other !== lease)) {
+    run(
+      "INSERT INTO durable_change (at, lease, ids) VALUES (unixepoch(), ?, ?)",
+      lease,
+      JSON.stringify(ids),
+    );
+  }
+  return accepted;
+}
+
+/** Compares the numbers first, because `RETURNING` takes longer than another query. */
+function append(run: Run, row: AppendRow, history: number): boolean {
+  const { id, seq, lease, status, count } = row;
+  const [known] = run(
+    "SELECT rowid, seq, status, value, due, changed, steps, holder FROM durable_actor WHERE id = ?",
+    id,
+  );
+  if (seq !== (known?.seq ?? 0)) return false;
+  const before = known?.holder as string | null ?? null;
+  if (lease !== undefined && (before ?? lease) !== lease) return false;
+
+  const kept = lease === undefined && status !== "deleted" ? before : null;
+  const holder = row.claims ? lease! : kept;
+  const last = Number(known?.steps ?? 0) + count;
+  // SQLite rewrites the index of each column that it sets, even to the same value.
+  const columns = Object.entries<SqlValue>({
+    seq: seq + 1,
+    checked: seq + 1,
+    status,
+    value: row.value,
+    due: holder === null ? row.due : HELD,
+    writer: row.writer,
+    changed: row.changed ?? Number(known?.changed ?? Date.now()),
+    steps: last,
+    holder,
+    ...(row.state !== null && { state: row.state }),
+    ...(lease !== undefined && { stamp: row.stamp!, lost: null }),
+  }).filter(([name, value]) => known?.[name] !== value);
+  const names = columns.map(([name]) => name);
+  const values = columns.map(([, value]) => value);
+  if (known) {
+    run(
+      `UPDATE durable_actor SET ${names.join(" = ?, ")} = ? WHERE rowid = ?`,
+      ...values,
+      Number(known.rowid),
+    );
+  } else {
+    run(
+      `INSERT INTO durable_actor (id, ${names}) VALUES (?${
+        ", ?".repeat(names.length)
+      })`,
+      id,
+      ...values,
+    );
+  }
+  if (count > 0 && history > 0) {
+    run("INSERT INTO durable_history VALUES (?, ?, ?)", id, last, row.steps);
+    // Removes old steps, several at a time.
+    if (last % trimmedAtOnce(history) < count) {
+      run(
+        "DELETE FROM durable_history WHERE id = ? AND last <= ?",
+        id,
+        last - history,
+      );
+    }
+  }
+  writeMessages(run, row);
+  writeTickets(run, row);
+  if (row.terms || status === "deleted") writeTerms(run, row);
+  if (status === "deleted") {
+    run("DELETE FROM durable_ticket WHERE id = ?", id);
+    run("DELETE FROM durable_history WHERE id = ?", id);
+    run("UPDATE durable_receipt SET body = NULL WHERE id = ?", id);
+  }
+  return true;
+}
+
+function writeTickets(
+  run: Run,
+  { id, tickets = [], ticketsEnded = [] }: AppendRow,
+): void {
+  for (const work of ticketsEnded) {
+    run("DELETE FROM durable_ticket WHERE id = ? AND work = ?", id, work);
+  }
+  for (const { work, queue, key, order, lease } of tickets) {
+    const values = [id, work, queue, key, order, lease];
+    run("REPLACE INTO durable_ticket VALUES (?, ?, ?, ?, ?, ?, 0)", ...values);
+  }
+}
+
+function writeTerms(
+  run: Run,
+  { id, status, value, terms = {} }: AppendRow,
+): void {
+  run("DELETE FROM durable_term WHERE id = ?", id);
+  for (const [field, term] of Object.entries(terms)) {
+    const values = [id, field, term, status, value, id.split("/", 1)[0]!];
+    run("INSERT INTO durable_term VALUES (?, ?, ?, ?, ?, ?)", ...values);
+  }
+}
+
+function writeMessages(
+  run: Run,
+  { id, sent = [], consumed = [], receipts = [], receiptsKept }: AppendRow,
+): void {
+  for (const number of consumed) {
+    run(
+      "DELETE FROM durable_inbox WHERE number = ? AND recipient = ?",
+      number,
+      id,
+    );
+  }
+  for (const { to, body } of sent) {
+    run("INSERT INTO durable_inbox (recipient, body) VALUES (?, ?)", to, body);
+  }
+  for (const { key, n, expiresAtMs, body } of receipts) {
+    run(
+      "REPLACE INTO durable_receipt VALUES (?, ?, ?, ?, ?)",
+      id,
+      key,
+      n,
+      expiresAtMs,
+      body,
+    );
+  }
+  if (receiptsKept === undefined) return;
+  run(
+    `DELETE FROM durable_receipt WHERE id = ? AND expires IS NULL AND n < (
+      SELECT n FROM durable_receipt WHERE id = ? AND expires IS NULL ORDER BY n DESC LIMIT 1 OFFSET ?)`,
+    id,
+    id,
+    receiptsKept - 1,
+  );
+}
+
+/** Call it in a transaction. */
+export function endLease(
+  run: Run,
+  id: string,
+  renewals: number | null,
+): boolean {
+  const ended = run(
+    "DELETE FROM durable_lease WHERE id = ? AND renewals = coalesce(?, renewals) RETURNING id",
+    id,
+    renewals,
+  );
+  if (ended.length === 0) return false;
+  run(
+    `UPDATE durable_actor SET holder = NULL, due = 0, lost = ? WHERE due = ${HELD} AND holder = ?`,
+    Number(renewals !== null),
+    id,
+  );
+  return true;
+}
+
+export function poll(run: Run, query: Poll): Polled {
+  const { lease, cursor } = query;
+  const inboxes = run(
+    `SELECT DISTINCT recipient FROM durable_inbox INDEXED BY durable_inbox_due
+      WHERE type ${dialect.among} AND due <= ? AND recipient > ?
+        AND NOT EXISTS (SELECT 1 FROM durable_actor WHERE id = recipient AND holder <> ?)
+      ORDER BY recipient LIMIT ?`,
+    JSON.stringify(query.types),
+    Math.floor(query.wallMs),
+    query.after,
+    lease,
+    query.limit,
+  );
+  const last = Number(
+    run("SELECT max(number) AS last FROM durable_change")[0]?.last,
+  );
+  const changes = run(
+    "SELECT ids FROM durable_change WHERE number > ? AND (lease IS NULL OR ? AND lease <> ?)",
+    Number(cursor ?? last),
+    Number(query.isWatching),
+    lease,
+  );
+  // Deleting takes the lock for writing, even if there is nothing to delete.
+  const relayed = run(
+    "SELECT 1 FROM durable_relay WHERE lease = ? LIMIT 1",
+    lease,
+  )
+    .flatMap(() =>
+      run("DELETE FROM durable_relay WHERE lease = ? RETURNING body", lease)
+    );
+  return {
+    relayed: relayed.map(({ body }) => String(body)),
+    inboxes: inboxes.map(({ recipient }) => String(recipient)),
+    changed: changes.flatMap(({ ids }) => JSON.parse(String(ids))),
+    cursor: String(last),
+  };
+}

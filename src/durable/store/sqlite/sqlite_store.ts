@@ -1,0 +1,231 @@
+/**
+ * Keeps durable actors in a SQLite file, for all processes of one host.
+ *
+ * @module
+ */
+import { Worker } from "node:worker_threads";
+import type { Poll, Polled } from "../../../ports/coordination.ts";
+import { DataRefused, rowOf } from "../append_rows.ts";
+import { appendToEarlier } from "../legacy/earlier_schema.ts";
+import { sealWarnings } from "../seal_warning.ts";
+import { migrations } from "./sqlite_schema.ts";
+import { SqlCoordination } from "../sql/sql_coordination.ts";
+import { dialect } from "./sqlite_statements.ts";
+import type {
+  SqliteCalls,
+  SqliteError,
+  SqliteRequest,
+  SqliteResponse,
+} from "./sqlite_worker.ts";
+import {
+  type Append,
+  type DurableStore,
+  historyDefault,
+  type StoreOptions,
+} from "../../../ports/store.ts";
+import { withoutPassword } from "../../../protocol/password.ts";
+import { WorkerInbox } from "./worker_inbox.ts";
+
+interface Call extends PromiseWithResolvers<unknown> {
+  readonly request: SqliteRequest;
+}
+
+/** Calls that the worker gets at once. */
+const sentMax = 1_024;
+
+/** The result codes for a value that is too big, and for a constraint or a trigger. */
+const refusals: readonly number[] = [18, 19];
+
+/** Settings of a {@link SqliteStore}. */
+export interface SqliteStoreOptions extends StoreOptions {
+  /** How long to wait while another process writes; 5 s by default. */
+  readonly lockTimeoutMs?: number;
+}
+
+/**
+ * A {@link DurableStore} in a file. Each append is on disk before it is accepted.
+ *
+ * The file must be on a local disk: SQLite's locks don't work on network file systems. Deno needs `--allow-read` and
+ * `--allow-write`.
+ */
+export class SqliteStore extends SqlCoordination implements DurableStore {
+  readonly #file: string;
+  readonly #options: SqliteStoreOptions;
+  readonly #inbox = new WorkerInbox<readonly SqliteRequest[]>();
+  /** Calls that the worker has, oldest first. */
+  #sent: Call[] = [];
+  /** Calls that it gets once it has answered those. */
+  #waiting: Call[] = [];
+  #worker: Worker | undefined;
+  #closing: Promise<void> | undefined;
+  /** The version of the tables, if they were left as an earlier release has them. */
+  #earlier: number | undefined;
+  /** Risks that `open` found. */
+  openWarnings: readonly string[] = [];
+
+  constructor(file: string, options: SqliteStoreOptions = {}) {
+    super((query) => this.#call("query", query), dialect);
+    this.#file = file;
+    this.#options = options;
+  }
+
+  async open(): Promise<void> {
+    await this.#open(true);
+    this.openWarnings = sealWarnings(this, SqliteStore.prototype);
+  }
+
+  /**
+   * Opens it for a command, and neither creates nor migrates tables. Returns whether there are any.
+   *
+   * @internal
+   */
+  async openExisting(): Promise<boolean> {
+    const version = await this.#open(false);
+    if (version < migrations.length) this.#earlier = version;
+    return version > 0;
+  }
+
+  async #open(migrates: boolean): Promise<number> {
+    const { history = historyDefault, lockTimeoutMs = 5000 } = this.#options;
+    try {
+      const worker = this.#worker = startWorker(this.#inbox.memory);
+      worker.on("message", (json: string) => this.#settle(JSON.parse(json)));
+      worker.on("error", (error: Error) => this.#fail(error));
+      worker.on("exit", () => this.#fail(new Error("its worker ended")));
+    } catch (error) {
+      throw this.#explain(error as Error);
+    }
+    try {
+      return await this.#call(
+        "open",
+        this.#file,
+        finite(history),
+        finite(lockTimeoutMs),
+        migrates,
+      );
+    } catch (error) {
+      await this.#stop();
+      throw error;
+    }
+  }
+
+  append(batch: readonly Append[]): Promise<readonly boolean[]> {
+    if (this.#earlier !== undefined) {
+      return appendToEarlier(
+        (query) => this.#call("query", query),
+        this.#earlier,
+        batch,
+      );
+    }
+    return this.#call(
+      "append",
+      batch.map((each) => rowOf(each, this.takenLeases)),
+    );
+  }
+
+  endLease(id: string, renewals?: number): Promise<boolean> {
+    return this.#call("endLease", id, renewals ?? null);
+  }
+
+  pollNews(query: Poll): Promise<Polled> {
+    return this.#call("poll", query);
+  }
+
+  /** Closes the file after the calls that already wait. */
+  async [Symbol.asyncDispose](): Promise<void> {
+    if (!this.#worker) return;
+    await (this.#closing ??= this.#call("close").finally(() => this.#stop()));
+  }
+
+  async #stop(): Promise<void> {
+    const worker = this.#worker;
+    this.#worker = this.#closing = undefined;
+    await worker?.terminate();
+  }
+
+  #call<M extends keyof SqliteCalls>(
+    method: M,
+    ...args: Parameters<SqliteCalls[M]>
+  ): Promise<ReturnType<SqliteCalls[M]>> {
+    if (!this.#worker) {
+      return Promise.reject(this.#explain(new Error("the store is closed")));
+    }
+    const call = { request: { method, args }, ...Promise.withResolvers() };
+    this.#waiting.push(call);
+    this.#sendWaiting();
+    return call.promise as Promise<ReturnType<SqliteCalls[M]>>;
+  }
+
+  #sendWaiting(): void {
+    while (this.#sent.length === 0 && this.#waiting.length > 0) {
+      const calls = this.#waiting.splice(0, sentMax);
+      try {
+        this.#inbox.put(calls.map(({ request }) => request));
+        this.#sent = calls;
+      } catch (error) {
+        for (const { reject } of calls) reject(this.#explain(error as Error));
+      }
+    }
+  }
+
+  #settle(response: SqliteResponse): void {
+    const call = this.#sent.shift();
+    if ("error" in response) call?.reject(this.#explain(response.error));
+    else call?.resolve(response.result);
+    this.#sendWaiting();
+  }
+
+  /** Rejects all calls after the worker has ended. */
+  #fail(error: Error): void {
+    this.#worker = undefined;
+    const calls = [...this.#sent.splice(0), ...this.#waiting.splice(0)];
+    for (const { reject } of calls) reject(this.#explain(error));
+  }
+
+  #explain(error: SqliteError): Error {
+    const advice = adviceFor(error), message = withoutPassword(error.message);
+    const isRefusal = refusals.includes((error.errcode ?? 0) & 0xff);
+    return new (isRefusal ? DataRefused : Error)(
+      `Cannot use the SQLite file ${
+        withoutPassword(String(this.#file))
+      }: ${message}${advice === undefined ? "" : `. ${advice}`}`,
+      message === error.message ? { cause: error } : {},
+    );
+  }
+}
+
+/** JSON has no infinity. */
+function finite(limit: number): number {
+  return Math.min(limit, 2 ** 31 - 1);
+}
+
+function startWorker(workerData: SharedArrayBuffer): Worker {
+  const url = new URL("./sqlite_worker.ts", import.meta.url);
+  // Deno loads only files and data URLs here, but JSR serves this module over HTTPS.
+  return new Worker(
+    url.protocol === "file:"
+      ? url
+      : new URL(`data:text/javascript,import ${JSON.stringify(url.href)}`),
+    { workerData },
+  );
+}
+
+function adviceFor(
+  { name, message }: Pick<Error, "name" | "message">,
+): string | undefined {
+  if (name === "NotCapable") {
+    return "Start Deno with --allow-read and --allow-write";
+  }
+  if (message.includes("database is locked")) {
+    return "Another program has been writing to it for too long. Stop that program, or let it write less at a time";
+  }
+  if (message.includes("readonly database")) {
+    return "Give the user of this process write permission for the file and its folder";
+  }
+  if (message.includes("unable to open database file")) {
+    return "Check that the folder exists and that the user of this process may write to it";
+  }
+  if (message.includes("file is not a database")) {
+    return "Choose another file";
+  }
+}

@@ -1,0 +1,179 @@
+/**
+ * The worker of {@link SqliteStore}: it alone uses the database, so that a disk sync never blocks the event loop.
+ *
+ * @module
+ */
+import { DatabaseSync, type StatementSync } from "node:sqlite";
+import { parentPort, workerData } from "node:worker_threads";
+import type { Poll, Polled } from "../../../ports/coordination.ts";
+import type { AppendRow } from "../append_rows.ts";
+import type { Query, Row, SqlValue } from "../sql/sql.ts";
+import { migrations } from "./sqlite_schema.ts";
+import { appendAll, endLease, poll } from "./sqlite_statements.ts";
+import { WorkerInbox } from "./worker_inbox.ts";
+
+/** What the store calls, by name. */
+export type SqliteCalls = Pick<
+  SqliteDatabase,
+  "open" | "query" | "append" | "endLease" | "poll" | "close"
+>;
+
+export interface SqliteRequest {
+  readonly method: keyof SqliteCalls;
+  readonly args: readonly unknown[];
+}
+
+/** The worker posts one for each request, as JSON and in order. */
+export type SqliteResponse =
+  | { readonly result?: unknown }
+  | { readonly error: SqliteError };
+
+export interface SqliteError {
+  readonly name: string;
+  readonly message: string;
+  /** SQLite's extended result code. */
+  readonly errcode?: number | undefined;
+}
+
+/**
+ * How long SQLite itself waits while another process writes, in ms. After that it would pause for up to 100 ms between two
+ * attempts, while busy processes write again and again.
+ */
+const BUSY_MS = 3;
+
+/** Longest wait for a request, in ms. */
+const IDLE_MS = 1_000;
+
+class SqliteDatabase {
+  lockTimeoutMs = 0;
+  #database: DatabaseSync | undefined;
+  #history = 0;
+  readonly #statements = new Map<string, StatementSync>();
+
+  /** Returns the version of the tables; 0 if there are none. */
+  open(
+    file: string,
+    history: number,
+    lockTimeoutMs: number,
+    migrates: boolean,
+  ): number {
+    const database = this.#database = new DatabaseSync(file);
+    this.#history = history;
+    this.lockTimeoutMs = lockTimeoutMs;
+    database.exec(`PRAGMA busy_timeout = ${Math.floor(lockTimeoutMs)}`);
+    database.exec("PRAGMA synchronous = FULL");
+    if (migrates) {
+      database.exec("PRAGMA journal_mode = WAL");
+      this.#transaction(() => this.#migrate(database));
+    }
+    const version = this.#version();
+    database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
+    return version;
+  }
+
+  #version(): number {
+    const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_schema'";
+    if (this.#run(tables).length === 0) return 0;
+    const [row] = this.query({
+      text: "SELECT max(version) AS version FROM durable_schema",
+      values: [],
+    });
+    const version = Number(row?.version ?? 0);
+    if (version > migrations.length) {
+      throw new Error(
+        `a newer version of Rookery wrote it (schema ${version}, this version knows ${migrations.length})`,
+      );
+    }
+    return version;
+  }
+
+  #migrate(database: DatabaseSync): void {
+    const version = this.#version();
+    database.exec(
+      "CREATE TABLE IF NOT EXISTS durable_schema (version INTEGER NOT NULL)",
+    );
+    for (const [index, text] of migrations.entries()) {
+      if (index < version) continue;
+      database.exec(text);
+      this.#run("INSERT INTO durable_schema VALUES (?)", index + 1);
+    }
+  }
+
+  query({ text, values }: Query): readonly Row[] {
+    return this.#run(text, ...values);
+  }
+
+  append(rows: readonly AppendRow[]): readonly boolean[] {
+    return this.#transaction(() => appendAll(this.#run, rows, this.#history));
+  }
+
+  endLease(id: string, renewals: number | null): boolean {
+    return this.#transaction(() => endLease(this.#run, id, renewals));
+  }
+
+  poll(query: Poll): Polled {
+    return poll(this.#run, query);
+  }
+
+  close(): void {
+    this.#database?.close();
+    this.#database = undefined;
+  }
+
+  readonly #run = (
+    text: string,
+    ...values: readonly SqlValue[]
+  ): readonly Row[] => {
+    const statement = this.#statements.get(text) ??
+      this.#database!.prepare(text);
+    this.#statements.set(text, statement);
+    return statement.all(...values);
+  };
+
+  #transaction<T>(work: () => T): T {
+    this.#run("BEGIN IMMEDIATE");
+    try {
+      const result = work();
+      this.#run("COMMIT");
+      return result;
+    } catch (error) {
+      try {
+        this.#run("ROLLBACK");
+      } catch {
+        // SQLite has already done it, for example because the disk is full.
+      }
+      throw error;
+    }
+  }
+}
+
+const sqlite = new SqliteDatabase();
+
+if (parentPort) serve(new WorkerInbox(workerData));
+
+function serve(inbox: WorkerInbox<readonly SqliteRequest[]>): void {
+  for (let all = inbox.take(IDLE_MS); all; all = inbox.take(IDLE_MS)) {
+    for (const request of all) {
+      // Deno passes text much faster than objects.
+      parentPort!.postMessage(JSON.stringify(call(request)));
+      if (request.method === "close") return;
+    }
+  }
+  // Deno can end a worker only in its event loop, for example when `--watch` restarts the program.
+  setImmediate(serve, inbox);
+}
+
+function call({ method, args }: SqliteRequest): SqliteResponse {
+  const run = sqlite[method] as (...args: readonly unknown[]) => unknown;
+  const untilMs = performance.now() + sqlite.lockTimeoutMs;
+  while (true) {
+    try {
+      return { result: run.apply(sqlite, [...args]) };
+    } catch (error) {
+      const { name, message, errcode } = error as SqliteError;
+      const isWaiting = method !== "open" && performance.now() < untilMs &&
+        message.includes("database is locked");
+      if (!isWaiting) return { error: { name, message, errcode } };
+    }
+  }
+}

@@ -1,0 +1,311 @@
+/**
+ * Converts a family of actors and its timers to plain data and back.
+ *
+ * XState's own persistence keeps only listed children, and only references from a context to its own children. So XState
+ * converts one actor at a time here, without its children and its context.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import { effectIds } from "./effect_id.ts";
+import { type Family, numberOf, placeOf } from "./family.ts";
+import { replaceParts } from "./replace_parts.ts";
+import {
+  hasEnded,
+  pathOf,
+  type StoredChild,
+  type StoredMachine,
+  type StoredSnapshot,
+} from "../format/stored_machine.ts";
+import type { Timer } from "./timers.ts";
+import {
+  ended,
+  isMachine,
+  isRunning,
+  type Logic,
+  logicOf,
+  nameOf,
+  type Ref,
+  type Snapshot,
+} from "./xstate_internals.ts";
+
+/** With a number, this stands for an actor that can't be found by its id among the children. */
+const NUMBERED = "rookery.actor.";
+
+/** The id of a mark that holds the entries of the user's own object, which looks like a mark. */
+const ESCAPED = `${NUMBERED}data`;
+
+/** The fields of a snapshot that contain the user's values. */
+const VALUES = ["context", "input", "output", "error"];
+
+/** A reference, in XState's stored form. */
+interface Mark {
+  readonly xstate$$type?: number;
+  readonly id: string;
+  readonly entries?: [string, unknown][];
+}
+
+interface Place {
+  readonly ref: Ref;
+  readonly path: string;
+  readonly snapshot: StoredSnapshot;
+  readonly child: StoredChild | undefined;
+}
+
+/**
+ * Returns the state of a family, which forgets the ended actors that nothing refers to. `keeps` decides about values that
+ * no actor needs to continue: those of ended children, and the last one of an observable.
+ *
+ * @throws {TypeError} If the logic of a child has no name.
+ */
+export function storeFamily(
+  family: Family,
+  timers: Iterable<Timer>,
+  keeps: (value: unknown) => boolean,
+): StoredMachine {
+  const places = new Map<number, Place>();
+  const add = (ref: Ref, parent?: Place, key = ""): Place => {
+    const snapshot = snapshotOf(ref);
+    const child = parent &&
+      (parent.snapshot.children![key] = childOf(ref, key, snapshot));
+    const place = {
+      ref,
+      path: parent ? pathOf(parent.path, key) : "",
+      snapshot,
+      child,
+    };
+    places.set(numberOf(ref), place);
+    if (!isMachine(ref.logic)) return place;
+    for (const [key, child] of Object.entries(ref._snapshot.children ?? {})) {
+      const problem = !child
+        ? "its actor is not implemented. Add it to setup({ actors })"
+        : (key === "__proto__" || key.startsWith(NUMBERED)) &&
+          "its id is reserved. Give the child another one";
+      if (problem) {
+        throw new TypeError(`Cannot store ${placeOf(ref)}/${key}: ${problem}`);
+      }
+      add(child!, place, key);
+    }
+    return place;
+  };
+  const find = (ref: Ref): Place => {
+    const number = numberOf(ref);
+    if (places.has(number)) return places.get(number)!;
+    const parent = find(ref._parent!);
+    return places.get(number) ??
+      add(family.current(ref), parent, `${NUMBERED}${number}`);
+  };
+  const marked = <Value>(value: Value, owner: Ref): Value =>
+    replaceParts(value, (part) => {
+      if (isMark(part)) {
+        const entries = marked(Object.entries(part), owner);
+        return { xstate$$type: 1, id: ESCAPED, entries };
+      }
+      if (!family.has(part)) return part;
+      const { ref } = find(part);
+      const isChild = owner._snapshot.children?.[ref.id] === ref;
+      return {
+        xstate$$type: 1,
+        id: isChild ? ref.id : `${NUMBERED}${numberOf(ref)}`,
+      };
+    });
+  const { snapshot } = add(family.root);
+  for (const ref of family.members.values()) if (isRunning(ref)) find(ref);
+  const stored = Array.from(
+    timers,
+    ({ id, source, target, event, dueAtMs }) => ({
+      id,
+      event: marked(event, source),
+      dueAtMs,
+      from: find(source).path,
+      to: family.has(target) ? find(target).path : target,
+    }),
+  );
+  // Also visits the places that it adds.
+  for (const { ref, snapshot, child } of places.values()) {
+    for (const field of VALUES) {
+      if (!(field in snapshot)) continue;
+      snapshot[field] = marked(snapshot[field], ref);
+      const isSpare = !isRunning(ref) ||
+        (field === "context" && "_subscription" in ref._snapshot);
+      if (!child || !isSpare || keeps(snapshot[field])) continue;
+      delete snapshot[field];
+      (child.omitted ??= []).push(field);
+    }
+  }
+  for (const number of family.members.keys()) {
+    if (!places.has(number)) family.members.delete(number);
+  }
+  return { snapshot, timers: stored, lastNumber: family.lastNumber };
+}
+
+function snapshotOf({ logic, _snapshot: live }: Ref): StoredSnapshot {
+  const own = { ...live }, { context } = own;
+  if (isMachine(logic)) own.context = own.children = {};
+  const fields = (logic as Logic).getPersistedSnapshot(own) as Snapshot;
+  if (isMachine(logic)) fields.context = context;
+  const snapshot = {} as StoredSnapshot;
+  // Without `output: undefined` and the like, most snapshots are plain JSON.
+  for (const field of Object.keys(fields)) {
+    if (fields[field] !== undefined) snapshot[field] = fields[field];
+  }
+  // XState takes eventless transitions of regions in the order in which it has entered their states.
+  if (live._nodes?.some(({ type }) => type === "parallel")) {
+    snapshot.order = live._nodes.map(({ id }) => id);
+  }
+  return snapshot;
+}
+
+function childOf(ref: Ref, key: string, snapshot: StoredSnapshot): StoredChild {
+  const { logic } = ref._parent!;
+  const src = typeof ref.src === "string"
+    ? ref.src
+    : isMachine(logic)
+    ? nameOf(logic, ref.src)
+    : undefined;
+  if (src === undefined) {
+    throw new TypeError(
+      `Cannot store ${
+        placeOf(ref)
+      }: its logic has no name. Add it to setup({ actors })`,
+    );
+  }
+  const child: StoredChild = { src, snapshot, number: numberOf(ref) };
+  if (ref.id !== key) child.id = ref.id;
+  if (key.startsWith(NUMBERED)) child.isUnlisted = true;
+  const omitted = VALUES.filter((field) =>
+    Object.getOwnPropertyDescriptor(ref._snapshot, field)?.enumerable === false
+  );
+  if (omitted.length > 0) child.omitted = omitted;
+  if (!isRunning(ref)) {
+    if (!hasEnded(child)) child.hasEnded = true;
+    return child;
+  }
+  const { systemId } = ref.options;
+  if (systemId && ref.system.get(systemId) === ref) child.systemId = systemId;
+  if (ref._syncSnapshot) child.syncSnapshot = true;
+  if (effectIds.has(ref)) child.effectId = effectIds.get(ref)!;
+  return child;
+}
+
+/** Creates an actor with these options of `createActor`, and adds it to the family. */
+export type Create = (
+  logic: object,
+  options: object,
+  stored?: StoredChild,
+) => Ref;
+
+/** The logic of an ended child whose own logic is gone. */
+const gone: Logic = {
+  transition: (snapshot) => snapshot,
+  getPersistedSnapshot: (snapshot) => ({ ...snapshot, children: {} }),
+};
+
+/** Fills an empty family. Returns its timers, and its actors by path. The actors send events when they start: drop those. */
+export function restoreFamily(
+  family: Family,
+  machine: AnyStateMachine,
+  stored: StoredMachine,
+  create: Create,
+): { timers: readonly Timer[]; refs: ReadonlyMap<string, Ref> } {
+  const refs = new Map<string, Ref>();
+  const restore = (
+    logic: object,
+    options: object,
+    path: string,
+    child?: StoredChild,
+  ): Ref => {
+    const { children, settled: _, order, ...fields } =
+      (child ?? stored).snapshot;
+    const isOver = child !== undefined && hasEnded(child);
+    const snapshot = isMachine(logic)
+      ? { ...fields, context: {}, children: {} }
+      : { ...fields, ...(children && { children: {} }) };
+    const ref = create(logic, { ...options, snapshot }, child);
+    refs.set(path, ref);
+    if (isOver && isMachine(logic) && !ref._snapshot.machine) {
+      ref.logic = gone;
+      ref._snapshot = snapshot;
+    }
+    const live = ref._snapshot;
+    if (isOver) ref._processingStatus = ended;
+    else if (live.status === "error") throw live.error;
+    else ref.start();
+    if (isMachine(logic)) live.context = fields.context;
+    if (order) {
+      const ranks = new Map(order.map((id, at) => [id, at]));
+      live._nodes?.sort((a, b) =>
+        (ranks.get(a.id) ?? ranks.size) - (ranks.get(b.id) ?? ranks.size)
+      );
+    }
+    for (const field of child?.omitted ?? []) omit(ref, field);
+    for (const [key, inner] of Object.entries(children ?? {})) {
+      const { id = key, src, syncSnapshot } = inner;
+      const found = isMachine(logic) ? logicOf(logic, src) : undefined;
+      const systemId = hasEnded(inner) ? undefined : inner.systemId;
+      const below = restore(
+        found ?? gone,
+        { id, src, syncSnapshot, systemId, parent: ref },
+        pathOf(path, key),
+        isOver ? { ...inner, hasEnded: true } : inner,
+      );
+      if (!inner.isUnlisted) live.children![key] = below;
+    }
+    return ref;
+  };
+  restore(machine, {}, "");
+  for (const ref of refs.values()) {
+    const live = ref._snapshot;
+    for (const field of Object.keys(live)) {
+      if (VALUES.includes(field)) {
+        live[field] = revived(live[field], ref, family);
+      }
+    }
+  }
+  const timers = stored.timers.flatMap(({ id, from, to, event, dueAtMs }) => {
+    const source = refs.get(from);
+    const target = typeof to === "string" ? refs.get(to) : to as Ref;
+    return source && target
+      ? [{ id, source, target, event: revived(event, source, family), dueAtMs }]
+      : [];
+  });
+  return { timers, refs };
+}
+
+function isMark(value: object): value is Mark {
+  const mark = value as Mark;
+  return mark.xstate$$type === 1 && typeof mark.id === "string";
+}
+
+function revived<Value>(value: Value, owner: Ref, family: Family): Value {
+  return replaceParts(value, (part) => {
+    if (!isMark(part)) return part;
+    const { id, entries = [] } = part;
+    if (id === ESCAPED) {
+      return Object.fromEntries(revived(entries, owner, family));
+    }
+    if (id.startsWith(NUMBERED)) {
+      return family.members.get(Number(id.slice(NUMBERED.length)));
+    }
+    // The first format has only ids, also for ancestors and their children.
+    for (let ref: Ref | undefined = owner; ref; ref = ref._parent) {
+      const found = ref._snapshot.children?.[id];
+      if (found) return found;
+    }
+    return id === family.root.id ? family.root : undefined;
+  });
+}
+
+/** Reading a value that is lost must not look like reading `undefined`. */
+function omit(ref: Ref, field: string): void {
+  Object.defineProperty(ref._snapshot, field, {
+    enumerable: false,
+    get(): never {
+      throw new TypeError(
+        `The ${field} of ${
+          placeOf(ref)
+        } could not be stored. Copy what you need into the context, in onDone or onSnapshot`,
+      );
+    },
+  });
+}

@@ -1,0 +1,493 @@
+/**
+ * Runs an XState actor whose effects are held back until its new state is stored. Knows of no store, node or message.
+ *
+ * An actor's inspection event `@xstate.actor` comes before its first step. At that moment, `#hookSystem`, `#hookActor`
+ * and `#hookWork` replace parts of its scope, system and logic.
+ *
+ * @module
+ */
+import {
+  type AnyStateMachine,
+  createActor,
+  enqueueActions,
+  toObserver,
+} from "xstate";
+import { refuseStop } from "../../otp/own_system.ts";
+import { Audience } from "./audience.ts";
+import { effectIds } from "./effect_id.ts";
+import { Family, numberOf, placeOf } from "./family.ts";
+import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
+import { type Addition, markSettled } from "./machine_changes.ts";
+import { handles } from "./machine_nodes.ts";
+import { clocks, useClock } from "./now.ts";
+import { type Input, Run, runs } from "./run.ts";
+import type { StoredChild, StoredMachine } from "../format/stored_machine.ts";
+import { type Timer, Timers } from "./timers.ts";
+import {
+  type Action,
+  afterActions,
+  type AnyEvent,
+  isRunning,
+  isWork,
+  type Logic,
+  nameOf,
+  type Ref,
+  type Snapshot,
+  stepWith,
+  type System,
+} from "./xstate_internals.ts";
+import { inCurrentTrace } from "../../protocol/tracing.ts";
+
+export type { Input };
+
+export interface HeldActorHost {
+  wallMs(): number;
+  newEffectId(): string;
+  /** Gets the `self` of the machine before its first step. */
+  created(self: object): void;
+  /** Gets each run of the work with this name before it starts. */
+  starting?(run: Run, name: string): void;
+  /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
+  input(input: Input): void;
+  /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
+  outgoing(target: object, event: AnyEvent): boolean;
+  /** Gets the events that the machine itself emits, as part of their step. */
+  emitted?(event: object): void;
+  /** Receives errors of actions and cleanups that no machine handles. */
+  report(error: unknown): void;
+  /** Running work by effect id. It continues when the actor is restored from its stored state. */
+  readonly running: Map<string, Run>;
+}
+
+/** Decides whether the work with this effect id may start now. */
+export type MayStart = (effectId: string, work: Work) => boolean;
+
+/** Work that the state calls for. */
+export interface Work {
+  readonly ref: Ref;
+  readonly logic: Logic;
+  /** Its name in `setup({ actors })`, or the position of an inline `invoke`. */
+  readonly name: string;
+}
+
+/** Actions that only change the actor's own system. They are part of the step. */
+const immediate = new Set([
+  "xstate.raise",
+  "xstate.sendTo",
+  "xstate.cancel",
+  "xstate.spawnChild",
+  "xstate.stopChild",
+  "xstate.emit",
+]);
+
+/** By the running work of an actor, which also lasts from one load to the next. */
+const audiences = new WeakMap<object, Audience>();
+
+export class HeldActor {
+  readonly timers: Timers;
+  readonly #machine: AnyStateMachine;
+  readonly #host: HeldActorHost;
+  readonly #family: Family;
+  readonly #audience: Audience;
+  readonly #work = new Map<string, Work>();
+  /** The restored actors by path. */
+  readonly #restored: ReadonlyMap<string, Ref> | undefined;
+  /** Effects of the steps since the last `release`. */
+  readonly #effects: ((mayStart: MayStart) => void)[] = [];
+  /** Children whose action has thrown. They do nothing more, and fail in a later step. */
+  readonly #failing = new WeakSet<Ref>();
+  #phase: "restoring" | "stepping" | "idle" = "restoring";
+  /** Whether an actor has ended in this step. */
+  #hasEnded = false;
+  /** Why this step fails as a whole, even if a parent would handle the error. */
+  #refusal: { readonly error: unknown } | undefined;
+
+  /**
+   * Starts or restores the actor `id`, such as `order/42`. Restoring starts no work and runs no action.
+   *
+   * @throws What the machine throws.
+   */
+  constructor(
+    id: string,
+    machine: AnyStateMachine,
+    host: HeldActorHost,
+    from: StoredMachine | {
+      readonly input: unknown;
+      readonly lastNumber: number;
+    },
+  ) {
+    this.#machine = machine;
+    this.#host = host;
+    const family = this.#family = new Family(id, from.lastNumber);
+    this.timers = new Timers(family);
+    this.#audience = audiences.get(host.running) ?? new Audience();
+    audiences.set(host.running, this.#audience);
+    const show = (): void =>
+      this.#audience.moveTo(family, (effect) => this.#later(effect));
+    let restoring: StoredChild | undefined;
+    const inspect = ({ actorRef }: { actorRef: unknown }): void => {
+      const stored = restoring;
+      restoring = undefined;
+      this.#hookActor(actorRef as Ref, stored);
+    };
+    const create: Create = (logic, options, stored) => {
+      restoring = stored;
+      return createActor(logic as AnyStateMachine, {
+        id,
+        inspect,
+        ...options,
+      }) as unknown as Ref;
+    };
+    if ("input" in from) {
+      this.#step(() => create(machine, { input: from.input }).start());
+      show();
+      return;
+    }
+    const { timers, refs } = restoreFamily(family, machine, from, create);
+    for (const timer of timers) this.timers.add(timer);
+    this.#restored = refs;
+    this.#phase = "idle";
+    show();
+  }
+
+  /** The snapshot of the machine itself. */
+  get snapshot(): object {
+    return this.#family.root._snapshot;
+  }
+
+  /** By effect id. */
+  get work(): ReadonlyMap<string, Work> {
+    return this.#work;
+  }
+
+  /**
+   * Delivers an event from outside, and all that follows from it within the actor.
+   *
+   * @throws What the machine throws. Discard the actor then.
+   */
+  send(event: AnyEvent): void {
+    this.#step(() => this.#family.root.send(event));
+  }
+
+  /** Returns false if its sender or recipient has ended. Throws as `send` does. */
+  deliver({ to, event, run, change }: Input): boolean {
+    const family = this.#family;
+    const target = family.members.get(to);
+    if (
+      run &&
+      !(this.#work.has(run.effectId) &&
+        this.#host.running.get(run.effectId) === run)
+    ) return false;
+    if (!target || !isRunning(target)) {
+      if (change && !run) this.#later(() => this.#host.report(change.error));
+      return false;
+    }
+    this.#step(() => {
+      if (!change) return target.send(family.withCurrent(event));
+      stepWith(
+        target,
+        event,
+        (snapshot) => ({ ...snapshot, ...family.withCurrent(change) }),
+      );
+    });
+    return true;
+  }
+
+  /** Returns false if it was cancelled. Throws as `send` does. */
+  fire(timer: Timer): boolean {
+    if (!this.timers.delete(timer)) return false;
+    const { source, target, event } = timer;
+    this.#step(() => source.system._relay(source, target, event));
+    return true;
+  }
+
+  /** Starts what was added to the active states since the actor was stored. Throws as `send` does. */
+  catchUp(additions: readonly Addition[], { type }: AnyEvent): void {
+    for (const [path, added] of Map.groupBy(additions, ({ path }) => path)) {
+      const ref = this.#restored!.get(path)!;
+      if (!isRunning(ref)) continue;
+      let isEntering = true;
+      const event = new Proxy({ type }, {
+        get(target, key): unknown {
+          if (!isEntering || key in target || typeof key === "symbol") {
+            return Reflect.get(target, key);
+          }
+          throw new TypeError(
+            `it reads event.${key}, but the event that entered the state is gone`,
+          );
+        },
+      });
+      const actions = added.filter(({ node }) =>
+        node && ref._snapshot._nodes!.includes(node)
+      ).flatMap(({ actions }) => actions);
+      actions.push(enqueueActions(() => isEntering = false));
+      this.#step(() =>
+        stepWith(ref, event, (snapshot, event, scope) => {
+          try {
+            return afterActions(actions, snapshot, event, scope);
+          } catch (error) {
+            this.#refusal ??= { error };
+            throw error;
+          }
+        })
+      );
+    }
+  }
+
+  /** Returns everything that is needed to restore the actor. See `storeFamily`. */
+  store(keeps: (value: unknown) => boolean): StoredMachine {
+    const stored = storeFamily(this.#family, this.timers, keeps);
+    markSettled(this.#machine, stored);
+    return stored;
+  }
+
+  get lastNumber(): number {
+    return this.#family.lastNumber;
+  }
+
+  /** Performs the effects of the steps so far, in their order. Call it once the state is stored. */
+  release(mayStart: MayStart): void {
+    for (const effect of this.#effects.splice(0)) {
+      const outer = useClock(this.#host);
+      try {
+        effect(mayStart);
+      } catch (error) {
+        this.#host.report(error);
+      } finally {
+        useClock(outer);
+      }
+    }
+  }
+
+  /** Starts all work that should run and doesn't yet. */
+  resume(mayStart: MayStart): void {
+    for (const [id, work] of this.#work) this.#start(id, work, mayStart);
+  }
+
+  /** Ends the run of work. If the state still calls for that work, `resume` starts it again. */
+  stopRun(effectId: string): void {
+    const { running } = this.#host;
+    running.get(effectId)?.stop();
+    running.delete(effectId);
+  }
+
+  /** The same with the next `release`. */
+  stopRunLater(effectId: string): void {
+    this.#later(() => this.stopRun(effectId));
+  }
+
+  #start(id: string, work: Work, mayStart: MayStart): void {
+    const { ref, logic, name } = work;
+    const { running, input, report } = this.#host;
+    if (running.has(id) || !mayStart(id, work) || this.#isFailing(ref)) return;
+    const run = new Run(ref, logic, { input, report });
+    running.set(id, run);
+    this.#host.starting?.(run, name);
+    run.start();
+  }
+
+  #step(begin: () => void): void {
+    this.#phase = "stepping";
+    const outer = useClock(this.#host);
+    try {
+      begin();
+      if (this.#hasEnded) this.#tidy();
+    } finally {
+      this.#phase = "idle";
+      useClock(outer);
+    }
+    if (this.#refusal) throw this.#refusal.error;
+    const { status, error } = this.#family.root._snapshot;
+    if (status === "error") throw error;
+  }
+
+  /** Removes what ended actors have left behind. */
+  #tidy(): void {
+    this.#family.stopOrphans();
+    for (const timer of this.timers) {
+      const { source, target } = timer;
+      if (
+        !isRunning(source) || (this.#family.has(target) && !isRunning(target))
+      ) this.timers.delete(timer);
+    }
+    this.#hasEnded = false;
+  }
+
+  #later(effect: (mayStart: MayStart) => void): void {
+    if (this.#phase !== "restoring") this.#effects.push(inCurrentTrace(effect));
+  }
+
+  #hookSystem(system: System): void {
+    const { scheduler, _relay: relay, _sendInspectionEvent: inspect } = system;
+    const family = this.#family, host = this.#host;
+    clocks.set(system, host);
+    // Copying the others for `inspect` takes time in each step.
+    system._sendInspectionEvent = (event) => {
+      if (event.type === "@xstate.actor") inspect(event);
+    };
+    system._relay = (source, target, event) => {
+      if (this.#phase === "restoring") return;
+      const run = source && runs.get(source);
+      if (run && source === target) return run.send(event);
+      if (run || this.#phase === "idle") {
+        if (run?.isActive === false) return;
+        if (!family.has(target)) return target.send(event);
+        return host.input({ to: numberOf(target), event, run });
+      }
+      if (family.has(target)) {
+        return relay(source, family.current(target), event);
+      }
+      if (!host.outgoing(target, event)) this.#later(() => target.send(event));
+    };
+    scheduler.schedule = (source, target, event, delayMs, id) => {
+      if (Number.isNaN(delayMs)) {
+        const message = `The delay of "${event.type}" in ${
+          placeOf(source)
+        } is NaN. Return a number of milliseconds`;
+        this.#refusal ??= { error: new RangeError(message) };
+      }
+      const dueAtMs = host.wallMs() + Math.max(0, delayMs);
+      this.timers.add({ id, source, target, event, dueAtMs });
+    };
+    scheduler.cancel = (source, id) => this.timers.cancel(source, id);
+    // XState calls this however an actor ends.
+    scheduler.cancelAll = (ref) => {
+      this.#hasEnded = true;
+      const id = effectIds.get(ref);
+      if (id !== undefined && this.#work.delete(id)) {
+        this.stopRunLater(id);
+      }
+    };
+  }
+
+  #hookActor(ref: Ref, stored: StoredChild | undefined): void {
+    this.#family.add(ref, stored?.number);
+    if (!ref._parent) {
+      this.#hookSystem(ref.system);
+      // The step is undone instead.
+      ref._reportError = () => {};
+      ref.stop = refuseStop;
+      this.#host.created(ref);
+    }
+    const scope = ref._actorScope;
+    const { actionExecutor, emit } = scope;
+    scope.actionExecutor = (action) => {
+      if (immediate.has(action.type)) return actionExecutor(action);
+      actionExecutor({
+        ...action,
+        exec: () =>
+          action.type === "reply"
+            ? this.#reply(ref, action)
+            : this.#later(() => this.#act(ref, action)),
+      });
+    };
+    scope.emit = (event) => {
+      if (this.#phase === "stepping" && !ref._parent) {
+        this.#host.emitted?.(event as object);
+      }
+      const later = (effect: () => void): void =>
+        this.#phase === "idle" ? effect() : this.#later(effect);
+      later(() => emit(event));
+      this.#audience.emit(ref, event as AnyEvent, later);
+    };
+    this.#hookListeners(ref);
+    if (isWork(ref.logic)) this.#hookWork(ref, stored?.effectId);
+  }
+
+  /** Within a step, XState itself subscribes, for `onSnapshot`. */
+  #hookListeners(ref: Ref): void {
+    const { subscribe, on } = ref;
+    const add: Audience["add"] = (...given) =>
+      this.#phase === "idle" ? this.#audience.add(...given) : undefined;
+    ref.subscribe = (...given) =>
+      add(ref, toObserver(...given)) ??
+        subscribe.apply(
+          this.#phase === "idle" ? this.#audience.current(ref) : ref,
+          given,
+        );
+    ref.on = (type, listener) =>
+      add(ref, {
+        emitted: (event) =>
+          (type === "*" || type === event.type) && listener(event),
+      }) ?? on.call(ref, type, listener);
+  }
+
+  #hookWork(ref: Ref, storedId: string | undefined): void {
+    const { logic, src } = ref;
+    const name = typeof src === "string"
+      ? src
+      : nameOf(ref._parent!.logic as unknown as AnyStateMachine, src) ?? ref.id;
+    const work = { ref, logic, name };
+    const id = storedId ?? this.#host.newEffectId();
+    effectIds.set(ref, id);
+    // Inherits from the logic, so that its other properties stay visible.
+    ref.logic = Object.assign(Object.create(logic) as Logic, {
+      start: (): void => {
+        this.#work.set(id, work);
+        this.#later((mayStart) => this.#start(id, work, mayStart));
+      },
+      transition: (snapshot: Snapshot, event: AnyEvent): Snapshot => {
+        if (event.type === "xstate.stop") {
+          return { ...snapshot, status: "stopped" };
+        }
+        this.#later((mayStart) => {
+          this.#start(id, work, mayStart);
+          const run = this.#host.running.get(id);
+          if (run) run.send(event);
+          else if (!this.#isFailing(ref)) {
+            throw new Error(
+              `Cannot send "${event.type}" to ${
+                placeOf(ref)
+              }: it waits to be started`,
+            );
+          }
+        });
+        return snapshot;
+      },
+    });
+  }
+
+  /** A reply is part of the step, also that of a custom action with this name. */
+  #reply(ref: Ref, action: Action): void {
+    const result = action.exec?.(action.info, action.params);
+    if (!(result instanceof Promise)) return;
+    // It may reject before the step is stored. `#act` handles that afterwards.
+    result.catch(() => {});
+    this.#later(() => this.#act(ref, { ...action, exec: () => result }));
+  }
+
+  #act(ref: Ref, { exec, info, params }: Action): void {
+    if (this.#isFailing(ref)) return;
+    const fail = (error: unknown): void => {
+      if (!isRunning(ref) || !isErrorHandled(ref)) {
+        return this.#host.report(error);
+      }
+      this.#failing.add(ref);
+      const event = { type: "xstate.error", error };
+      this.#host.input({
+        to: numberOf(ref),
+        event,
+        change: { status: "error", error },
+      });
+    };
+    try {
+      const result = exec?.(info, params);
+      if (result instanceof Promise) result.catch(fail);
+    } catch (error) {
+      fail(error);
+    }
+  }
+
+  #isFailing(ref: Ref | undefined): boolean {
+    return ref !== undefined &&
+      (this.#failing.has(ref) || this.#isFailing(ref._parent));
+  }
+}
+
+/** Whether an ancestor has a transition for the failure of an actor. */
+function isErrorHandled({ id, _parent: parent }: Ref): boolean {
+  if (!parent) return false;
+  const type = `xstate.error.actor.${id}`;
+  return parent._snapshot._nodes?.some((node) => handles(node, type)) ||
+    isErrorHandled(parent);
+}
