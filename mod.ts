@@ -35,7 +35,7 @@ import { startNode as startNodeIn } from "./src/node.ts";
 import { realWorld } from "./src/ports/real_world.ts";
 import type { World } from "./src/ports/world.ts";
 import type { NodeSettings } from "./src/protocol/settings/node.ts";
-import { completeWorld, type PartialWorld } from "./src/compat/world.ts";
+import { completeWorld, type PartialWorld } from "./src/ports/legacy_world.ts";
 
 export type {
   ActorView,
@@ -50,7 +50,7 @@ export type {
   Group,
   Member,
   SpawnedActor,
-} from "./src/compat/actors.ts";
+} from "./src/api/legacy/actors.ts";
 export type {
   Actor as ActorHandle,
   AnyActors,

@@ -46,7 +46,7 @@ import type {
   DeprecatedRemote,
   DeprecatedSpawned,
   HeardAtMs,
-} from "../compat/methods.ts";
+} from "./legacy/methods.ts";
 
 /** A running node. `Actors` lists the actors of its cluster: their names, and the types of their logic or events. */
 export interface Node<Actors extends object = AnyActors>

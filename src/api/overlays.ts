@@ -7,7 +7,7 @@ import type {
   OverlaySettings,
   ResolvedOverlay,
 } from "../protocol/overlay/settings.ts";
-import type { HeardAtMs } from "../compat/methods.ts";
+import type { HeardAtMs } from "./legacy/methods.ts";
 import type { Endpoint } from "../ports/world.ts";
 import type { ThriftField } from "../wire/thrift/fields.ts";
 

@@ -29,7 +29,7 @@ export type {
   TcpListenHandlers,
   TcpNetwork,
   TcpSocket,
-} from "./world.ts";
+} from "../ports/legacy_world.ts";
 
 /** @deprecated Import it from `rookery/erlang`. */
 export const ActorExit: typeof Exit = Exit;

@@ -20,8 +20,8 @@ import {
   earlierEvent,
   earlierState,
   type NeighbourStorms,
-} from "./events.ts";
-import { completeWorld, type PartialWorld } from "./world.ts";
+} from "../api/legacy/events.ts";
+import { completeWorld, type PartialWorld } from "../ports/legacy_world.ts";
 
 export * from "../../mod.ts";
 export type { SpawnOptions } from "../api/erlang.ts";
@@ -30,9 +30,9 @@ export type {
   NeighbourStorms,
   NodeNews,
   PeerChanged,
-} from "./events.ts";
-export type * from "./methods.ts";
-export type { PartialWorld as World } from "./world.ts";
+} from "../api/legacy/events.ts";
+export type * from "../api/legacy/methods.ts";
+export type { PartialWorld as World } from "../ports/legacy_world.ts";
 
 /** An event of an overlay. */
 export type OverlayNews =

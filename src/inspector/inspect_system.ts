@@ -11,7 +11,7 @@ import { Hub } from "./watch/hub.ts";
 import { InspectorRoutes } from "./server/routes.ts";
 import { refusalOf } from "./server/same_origin.ts";
 import { TokenLogin } from "./server/token_login.ts";
-import { type Clock, completeClock } from "../compat/world.ts";
+import { type Clock, completeClock } from "../ports/legacy_world.ts";
 import { durableRoots } from "./watch/durable_roots.ts";
 
 /** Options for {@linkcode inspectSystem}. */

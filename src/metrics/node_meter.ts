@@ -20,7 +20,7 @@ import {
   type Statistics,
   statisticsWindows,
 } from "./statistics.ts";
-import { withEarlierMetrics } from "../compat/metrics.ts";
+import { withEarlierMetrics } from "./legacy.ts";
 import { DurableCounters } from "./durable_counters.ts";
 import { tracing } from "../protocol/tracing.ts";
 

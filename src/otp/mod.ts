@@ -104,4 +104,4 @@ export {
   type TreeOptions,
 } from "./tree.ts";
 export type { Trouble } from "./lifecycle.ts";
-export type * from "../compat/otp_exports.ts";
+export type * from "./legacy.ts";

@@ -40,7 +40,7 @@ import {
 import { refusalText } from "../protocol/advice.ts";
 import { uuidOf } from "../protocol/uuid.ts";
 import { ReplayGuard, type ThriftField } from "../wire/gossiperl/mod.ts";
-import { completeWorld, type PartialWorld } from "../compat/world.ts";
+import { completeWorld, type PartialWorld } from "../ports/legacy_world.ts";
 
 /** The id of the client's actor, to which its socket sends datagrams. */
 const clientId = "client";

@@ -202,7 +202,6 @@ function isAllowed(path: string, { from }: Import): boolean {
   const target = targetOf(path, from);
   const targetLayer = layerOf(target);
   if (targetLayer === layer || interfaces.includes(target)) return true;
-  if (targetLayer === "compat") return true;
   return [...layers[layer]?.ours ?? [], ...more?.ours ?? []]
     .some((allowed) => allowed === targetLayer || allowed === target);
 }

@@ -29,7 +29,7 @@ const invented = new RegExp(
 
 /** This list, compressed files, and the names of the first release. */
 const skipped =
-  /^src\/inspector\/bundles\/|^(src|tests)\/compat\/|^docs\/upgrading|language_test\.ts$/;
+  /^src\/inspector\/bundles\/|^(src|tests)\/compat\/|legacy|^docs\/upgrading|language_test\.ts$/;
 
 Deno.test("texts use the words of the field", () => {
   const sources = filesUnder([

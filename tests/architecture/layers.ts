@@ -203,6 +203,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   "npm": { ours: ["deno.json"], packages: ["esbuild"] },
   "mod.ts": {
     ours: [
+      "compat",
       "node.ts",
       "processes",
       "overlays",
@@ -213,21 +214,10 @@ export const layers: Readonly<Record<string, Layer>> = {
     ],
     packages: [],
   },
-  // Deprecated names and formats of all layers, kept together. Every folder may import them.
+  // `rookery/compat`, and the deprecated names of `rookery`. Code that serves them is in `legacy` files of each layer.
   "compat": {
-    ours: [
-      "mod.ts",
-      "node.ts",
-      "inspector",
-      "processes",
-      "metrics",
-      "api",
-      "ports",
-      "otp",
-      "protocol",
-      "wire",
-    ],
-    packages: ["xstate"],
+    ours: ["mod.ts", "node.ts", "api", "ports", "protocol", "wire"],
+    packages: [],
   },
 };
 
@@ -275,6 +265,7 @@ export const exceptions: Readonly<
     ours: [
       "src/ports/clock.ts",
       "src/ports/http/node_listener.ts",
+      "src/ports/legacy_world.ts",
       "src/ports/random.ts",
     ],
     packages: [],

@@ -52,7 +52,7 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/api/actor_types.ts": "as src/api/actors.ts",
   "src/api/erlang_events.ts": "functions have parameters of any type",
   "src/serve/types.ts": "frameworks pass a context of their own type",
-  "src/compat/methods.ts": "one result has had two types",
+  "src/api/legacy/methods.ts": "one result has had two types",
   "src/api/durable.ts": "another version of a machine wrote a stored context",
   "src/durable/caller/handle.ts": "src/api/durable.ts has the types",
   "src/processes/typed/actor_handle.ts": "src/api/actors.ts has the types",

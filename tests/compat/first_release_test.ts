@@ -12,8 +12,8 @@ import { Lifecycle } from "rookery/otp";
 import { simulation } from "rookery/sim";
 import { createActor, createMachine, fromTransition } from "xstate";
 import { levelOf } from "../../src/cli/log/log.ts";
-import { currentPath } from "../../src/compat/paths.ts";
-import { scxmlOf } from "../../src/compat/scxml.ts";
+import { currentPath } from "../../src/api/legacy/paths.ts";
+import { scxmlOf } from "../../src/inspector/legacy/scxml.ts";
 import { chartOf } from "../../src/inspector/chart/chart.ts";
 import { RemoteSource } from "../../src/inspector/node/remote_source.ts";
 import {

@@ -19,7 +19,7 @@ import { resolveSettings } from "../../protocol/settings/node.ts";
 import { Secret } from "../../wire/secret.ts";
 import { overlaysOf } from "../options/overlay.ts";
 import { readSecret } from "../options/secret.ts";
-import { type PrintedFinding, printedFinding } from "../../compat/findings.ts";
+import { type PrintedFinding, printedFinding } from "../../doctor/legacy.ts";
 
 export interface DoctorOptions {
   readonly multicastAddr?: readonly string[];

@@ -28,7 +28,7 @@ import {
   settingsOf,
   type UpOptions,
 } from "../options/up.ts";
-import { earlierLine } from "../../compat/events.ts";
+import { earlierLine } from "../../api/legacy/events.ts";
 
 export type { UpOptions };
 

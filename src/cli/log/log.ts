@@ -26,8 +26,8 @@ import {
 } from "./entry.ts";
 import { Folding, type FoldingClock } from "./folding.ts";
 import { jsonLogLine, textLogLine } from "./line.ts";
-import { earlierPath } from "../../compat/paths.ts";
-import { earlierFields } from "../../compat/events.ts";
+import { earlierPath } from "../../api/legacy/paths.ts";
+import { earlierFields } from "../../api/legacy/events.ts";
 
 const category = "rookery";
 

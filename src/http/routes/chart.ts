@@ -8,7 +8,7 @@ import type { ChartNode } from "../../inspector/chart/chart.ts";
 import { mermaidOf } from "../../inspector/chart/mermaid.ts";
 import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route } from "../route.ts";
-import { scxmlOf } from "../../compat/scxml.ts";
+import { scxmlOf } from "../../inspector/legacy/scxml.ts";
 
 export const chartRoute: Route = route({
   method: "GET",

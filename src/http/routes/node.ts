@@ -16,7 +16,7 @@ import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route, type Schema } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
 import { version } from "../version.ts";
-import { earlierState } from "../../compat/events.ts";
+import { earlierState } from "../../api/legacy/events.ts";
 
 const tag = "v1";
 

@@ -8,7 +8,7 @@ import { expositionType } from "../../metrics/exposition.ts";
 import { Problem } from "../bodies/problem.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
-import { currentPath } from "../../compat/paths.ts";
+import { currentPath } from "../../api/legacy/paths.ts";
 
 const tag = "operation";
 

@@ -9,7 +9,7 @@ import { digestBody, publish } from "../bodies/digest.ts";
 import type { EventFilter } from "../streams/events.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
-import { earlierType } from "../../compat/events.ts";
+import { earlierType } from "../../api/legacy/events.ts";
 
 const tag = "v1";
 

@@ -8,7 +8,7 @@ import { History, type Readers } from "./history.ts";
 import type { RestParts } from "../host.ts";
 import type { Principal } from "../access/credentials.ts";
 import { historyMax } from "./recent_events.ts";
-import { type EarlierEvent, earlierEvent } from "../../compat/events.ts";
+import { type EarlierEvent, earlierEvent } from "../../api/legacy/events.ts";
 
 export type EventFilter = (event: NodeEvent | EarlierEvent) => boolean;
 

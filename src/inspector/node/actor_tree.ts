@@ -19,7 +19,7 @@ import {
 import { stateText, type StateValue } from "../watch/frame.ts";
 import type { ActorView } from "../../api/node.ts";
 import { reasonOf } from "../../protocol/reason.ts";
-import { currentPath } from "../../compat/paths.ts";
+import { currentPath } from "../../api/legacy/paths.ts";
 
 export class ActorTree {
   readonly #tree: Tree;

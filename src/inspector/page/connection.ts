@@ -24,7 +24,7 @@ import { scheduleUpdate } from "./pacing.ts";
 import { addressOf, askAbout, refusalOf, sendOptions } from "./requests.ts";
 import { server, type ServerStream } from "./server.ts";
 import { record, recordAfresh } from "./timeline/playhead.ts";
-import { upgradeFacts } from "../../compat/frames.ts";
+import { upgradeFacts } from "../legacy/frames.ts";
 
 /** Pauses between attempts to reconnect, in ms. A node restarts in about a second. */
 const pausesMs = [500, 1_000, 2_000, 5_000];

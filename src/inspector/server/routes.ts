@@ -27,7 +27,7 @@ import { objectOf, problem } from "./problem.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { isPagePath } from "./same_origin.ts";
 import type { InspectorSource } from "../watch/source.ts";
-import { scxmlOf } from "../../compat/scxml.ts";
+import { scxmlOf } from "../legacy/scxml.ts";
 
 /** A user, and what they may do. */
 export type InspectorViewer = About["viewer"];

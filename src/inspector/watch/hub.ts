@@ -38,7 +38,7 @@ import type {
 } from "./source.ts";
 import { Watch } from "./watch.ts";
 import { WatchedActor } from "./watched_actor.ts";
-import { EventLog } from "../../compat/event_log.ts";
+import { EventLog } from "../legacy/event_log.ts";
 import { ViewerRequest } from "./viewer_request.ts";
 
 /** Interval between frames, in ms. People perceive it as immediate. */

@@ -9,8 +9,8 @@ import type { Viewing } from "./source.ts";
 import type { ActorChanges, ActorTable } from "./actors.ts";
 import type { Selection } from "./selection.ts";
 import type { StepRecorder } from "./steps.ts";
-import type { EventLog } from "../../compat/event_log.ts";
-import { earlierFacts } from "../../compat/frames.ts";
+import type { EventLog } from "../legacy/event_log.ts";
+import { earlierFacts } from "../legacy/frames.ts";
 
 /** Most changed rows remembered for a viewer. When exceeded, its next frame contains all rows. */
 export const missedRowsMax = 20_000;

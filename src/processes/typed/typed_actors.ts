@@ -39,7 +39,7 @@ import { processLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
-import { AddressedHandle, SpawnedHandle } from "../../compat/handles.ts";
+import { AddressedHandle, SpawnedHandle } from "./legacy_handles.ts";
 
 type Options = SpawnOptions<any, AnyActorLogic> & { readonly input?: unknown };
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { LifecycleNotification } from "../otp/lifecycle.ts";
-import type { PoolNotification } from "../otp/pool.ts";
+import type { LifecycleNotification } from "./lifecycle.ts";
+import type { PoolNotification } from "./pool.ts";
 
 /** @deprecated Use `LifecycleNotification`. */
 export type LifecycleNews = LifecycleNotification;

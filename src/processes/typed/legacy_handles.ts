@@ -11,16 +11,19 @@ import type {
   Monitor,
   NamedProcess,
   RemoteActor,
-} from "../api/erlang.ts";
-import { ActorHandle, type Handles } from "../processes/typed/actor_handle.ts";
+} from "../../api/erlang.ts";
+import { ActorHandle, type Handles } from "./actor_handle.ts";
 import {
   type Encodable,
   format,
   Pid,
   type Reference,
   type Term,
-} from "../wire/etf/mod.ts";
-import type { DeprecatedProcess, DeprecatedSpawned } from "./methods.ts";
+} from "../../wire/etf/mod.ts";
+import type {
+  DeprecatedProcess,
+  DeprecatedSpawned,
+} from "../../api/legacy/methods.ts";
 
 /** A handle for a pid, or for a name with a node. */
 export class AddressedHandle extends ActorHandle implements DeprecatedProcess {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Frame, NodeFacts, Step } from "../inspector/watch/frame.ts";
+import type { Frame, NodeFacts, Step } from "../watch/frame.ts";
 
 /** An event that any actor received. */
 export type LogEntry = Pick<Step, "number" | "atMs" | "from" | "to" | "type">;

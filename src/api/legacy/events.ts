@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { NodeEvent, NodeNotification } from "../api/events.ts";
-import { printable } from "../protocol/reason.ts";
+import type { NodeEvent, NodeNotification } from "../events.ts";
+import { printable } from "../../protocol/reason.ts";
 
 /** A peer was discovered, became silent, or was forgotten. */
 export interface PeerChanged

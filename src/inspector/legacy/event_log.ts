@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type AnyRef, onInspection, sessionIdOf } from "../otp/mod.ts";
+import { type AnyRef, onInspection, sessionIdOf } from "../../otp/mod.ts";
 import type { LogEntry } from "./frames.ts";
 
 /** Entries in a frame, and characters of an event's type. */

@@ -5,8 +5,8 @@
  * @module
  */
 import type { EventObject, Observer, Subscription } from "xstate";
-import type * as handles from "../api/actors.ts";
-import type { DurableActor as DurableHandle } from "../api/durable.ts";
+import type * as handles from "../actors.ts";
+import type { DurableActor as DurableHandle } from "../durable.ts";
 
 /** An actor, wherever it runs, or a test double of one. `ActorHandle` also has `on`, `getSnapshot` and `can`. */
 export interface Actor<Event extends EventObject, State = unknown> extends

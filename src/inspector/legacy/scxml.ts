@@ -7,10 +7,10 @@
  *
  * @module
  */
-import type { ChartNode, ChartTransition } from "../inspector/chart/chart.ts";
-import type { ChartAction } from "../inspector/chart/action.ts";
-import { guardText } from "../inspector/chart/guard.ts";
-import { type ChartTrigger, omitted } from "../inspector/chart/trigger.ts";
+import type { ChartNode, ChartTransition } from "../chart/chart.ts";
+import type { ChartAction } from "../chart/action.ts";
+import { guardText } from "../chart/guard.ts";
+import { type ChartTrigger, omitted } from "../chart/trigger.ts";
 import { scxmlEvent, ScxmlIds, scxmlName } from "./scxml_names.ts";
 import { element, type XmlElement, xmlLines } from "./xml.ts";
 

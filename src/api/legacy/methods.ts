@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Actors, LocalActor, RemoteActor } from "../api/erlang.ts";
+import type { Actors, LocalActor, RemoteActor } from "../erlang.ts";
 
 /** The deprecated methods of a node. */
 export interface DeprecatedNode {

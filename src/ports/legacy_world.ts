@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type * as ports from "../ports/world.ts";
+import type * as ports from "./world.ts";
 
 /** @deprecated Import it from `rookery/sim`, and add `wallMs`. Without it, `nowMs` is the date. */
 export interface Clock extends Omit<ports.Clock, "wallMs"> {

@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Family } from "../metrics/registry.ts";
-import { earlierReason, earlierState } from "./events.ts";
-import { earlierPath } from "./paths.ts";
+import type { Family } from "./registry.ts";
+import { earlierReason, earlierState } from "../api/legacy/events.ts";
+import { earlierPath } from "../api/legacy/paths.ts";
 
 const earlierValue: Readonly<Record<string, (value: string) => string>> = {
   actor: earlierPath,
