@@ -101,6 +101,8 @@ export class Replica implements Local {
       clock,
       access,
       links,
+      proofMs: access.isCoordinated ? this.#limit(leaseMs) : Infinity,
+      isTold: store.watchWriters !== undefined,
       about: () => ({
         node,
         leaseMs,
@@ -318,7 +320,10 @@ export class Replica implements Local {
     if (this.#closed.signal.aborted) return ALONE_MS;
     if (!this.#isOpen) await open();
     if (!this.#isOpen) {
-      await store.watchWriters?.(() => this.#offer(), this.#closed.signal);
+      await store.watchWriters?.(() => {
+        this.lease.noteWriter();
+        this.#offer();
+      }, this.#closed.signal);
       this.#isOpen = true;
       for (const message of store.openWarnings ?? []) {
         publish({ type: "store_warning", message });

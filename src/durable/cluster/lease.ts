@@ -56,12 +56,16 @@ export interface LeaseParts {
   readonly clock: Clock;
   readonly access: StoreAccess;
   readonly links: Links;
+  /** Time for which a renewal proves that nobody has revoked the lease, in ms. May be infinite. */
+  readonly proofMs: number;
+  /** Whether `noteWriter` is called as soon as another process takes a lease. */
+  readonly isTold: boolean;
   about(): About;
   /** Another process has revoked this one's lease, and may run its work. */
   lost(): void;
   /** This process has revoked the lease of another one. */
   revoked(node: string): void;
-  /** Leases have come or gone, or take other actors. */
+  /** Leases have come or gone, or take other actors, or this one is sure again. */
   changed(): void;
   /** Asks for the next renewal at once. */
   hurry(): void;
@@ -81,6 +85,9 @@ export class Lease {
   #renewal: Promise<void> | undefined;
   /** The start of the previous renewal, if that succeeded. */
   #renewedAtMs = -Infinity;
+  #sureUntilMs = -Infinity;
+  /** Whether another process may have come since the latest renewal started. */
+  #hasNews = false;
 
   constructor(parts: LeaseParts) {
     this.#parts = parts;
@@ -94,6 +101,11 @@ export class Lease {
   /** Whether the store had it at the latest renewal. */
   get isHeld(): boolean {
     return this.#isHeld;
+  }
+
+  /** Whether this process's own clock proves that nobody has revoked it. */
+  get isSure(): boolean {
+    return this.#isHeld && this.#clock.nowMs() < this.#sureUntilMs;
   }
 
   get others(): readonly About[] {
@@ -140,14 +152,24 @@ export class Lease {
     return ownerOf(id, leases.filter((lease) => this.nodeOf(lease) === node));
   }
 
+  /** Another process may have taken a lease just now. It has to watch this one for a whole lease to revoke it. */
+  noteWriter(): void {
+    this.#hasNews = true;
+    this.#sureUntilMs = Math.min(
+      this.#sureUntilMs,
+      this.#clock.nowMs() + this.#parts.proofMs,
+    );
+  }
+
   /** Takes or renews the lease, and revokes those that have run out. */
   renew(): Promise<void> {
     return this.#renewal = this.#renew();
   }
 
   async #renew(): Promise<void> {
-    const { access } = this.#parts;
+    const { access, isTold, proofMs } = this.#parts;
     const round = ++this.#round;
+    this.#hasNews = false;
     const isOver = (): boolean => this.#isEnded || round !== this.#round;
     const startMs = this.#clock.nowMs(), beforeMs = this.#renewedAtMs;
     this.#renewedAtMs = -Infinity;
@@ -161,7 +183,11 @@ export class Lease {
     const all = await access.coordination.renewLease(id, about);
     if (isOver()) return;
     if (!all.some((lease) => lease.id === id)) return this.#lose();
+    const wasSure = this.isSure;
+    const isSafe = isTold && !this.#hasNews && all.length === 1;
+    this.#sureUntilMs = isSafe ? Infinity : startMs + proofMs;
     this.#isHeld = true;
+    if (this.isSure && !wasSure) this.#summary = "";
     this.#renewedAtMs = startMs;
     const isPrompt = this.#clock.nowMs() - beforeMs <= PROMPT_MS;
     if (!isPrompt) this.#excuse(Math.max(0, startMs - beforeMs - RENEW_MS));
