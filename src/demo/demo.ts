@@ -1,6 +1,6 @@
 /**
- * A small cluster to explore, in one process and only on the loopback interface: three connected nodes, an overlay in which
- * they publish events, some actors, one of which crashes now and then, and durable orders, one of which is stuck.
+ * A small cluster to explore, in one process and only on the loopback interface: three nodes that find each
+ * other with Gossip, an overlay in which they publish events, some actors, one of which crashes now and then, and durable orders, one of which is stuck.
  *
  * It uses free ports, so that several demos can run at once.
  *
@@ -12,13 +12,15 @@ import type { Node } from "../api/node.ts";
 import type { World } from "../ports/world.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { type DemoNodes, spawnActors } from "./cast.ts";
+import { discoverEachOther } from "./discovery.ts";
+import type { DistributionSettings } from "../protocol/distribution/settings.ts";
 import { joinOverlay } from "./overlay.ts";
 import { MemoryStore } from "../durable/store/memory/memory_store.ts";
 import { openOrders } from "./orders.ts";
 
 interface DemoParts {
   readonly world: World;
-  /** The cluster's cookie, also used as the overlay's key. */
+  /** The cluster's cookie, also used as the secret of Gossip and as the overlay's key. */
   readonly cookie: string;
   /** HTTP settings of the first node, which also shows the other two in the inspector. */
   readonly http: HttpSettings;
@@ -34,6 +36,8 @@ export interface Demo extends AsyncDisposable {
   readonly nodes: DemoNodes;
   /** The EPMD port that Erlang nodes need to find these nodes. */
   readonly epmdPort: number;
+  /** Why Gossip doesn't work, if the nodes had to connect directly. */
+  readonly withoutGossip: string | undefined;
   /** Rejects if a node fails. */
   readonly closed: Promise<unknown>;
 }
@@ -63,12 +67,14 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
   const { epmdPort: first = 4_369 } = parts;
   const last = first + spareEpmdPorts;
   for (let epmdPort = first; epmdPort <= last; epmdPort++) {
-    const nodes = await connectedBy(epmdPort, parts);
+    const nodes = await registeredAt(epmdPort, parts);
     if (!nodes) continue;
     const stop = async () => {
       await Promise.all(nodes.map((node) => node.stop()));
     };
+    let withoutGossip: string | undefined;
     try {
+      withoutGossip = await connect(nodes, epmdPort, parts);
       await joinOverlay(nodes, parts.cookie);
       spawnActors(nodes, () => parts.world.random.next());
       await openOrders(nodes[0]);
@@ -79,23 +85,57 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
     const closed = Promise.all(nodes.map(({ closed }) => closed));
     // Prevents an unhandled rejection if the caller ignores `closed`.
     closed.catch(() => {});
-    return { nodes, epmdPort, closed, [Symbol.asyncDispose]: stop };
+    return {
+      nodes,
+      epmdPort,
+      withoutGossip,
+      closed,
+      [Symbol.asyncDispose]: stop,
+    };
   }
   throw new Error(
     `Cannot register nodes with EPMD on any port from ${first} to ${last}`,
   );
 }
 
-/** Starts and connects the nodes; returns undefined if they can't register with EPMD on this port. */
-async function connectedBy(
+/** Connects the nodes with Gossip, or else directly; then returns why Gossip doesn't work. */
+async function connect(
+  nodes: DemoNodes,
+  epmdPort: number,
+  { world, cookie }: DemoParts,
+): Promise<string | undefined> {
+  // No two demos on a host have the same EPMD, so the number of its port keeps their heartbeats apart.
+  const own = { port: epmdPort, secret: cookie };
+  const cause = await discoverEachOther(nodes, own, world.clock);
+  if (cause === undefined) return undefined;
+  for (const [index, node] of nodes.entries()) {
+    const connect = nodeNames.slice(0, index);
+    await node.reconfigureDistribution({
+      ...distributionOf(cookie, epmdPort),
+      connect,
+    });
+    for (const name of connect) await node.connect(name);
+  }
+  return cause;
+}
+
+function distributionOf(
+  cookie: string,
+  epmd_port: number,
+): DistributionSettings {
+  return { cookie, address, epmd_address: address, epmd_port };
+}
+
+/** Starts the nodes; returns undefined if they can't register with EPMD on this port. */
+async function registeredAt(
   epmdPort: number,
   { world, cookie, http, onEvent, signal }: DemoParts,
 ): Promise<Demo["nodes"] | undefined> {
   const nodes: Node[] = [];
-  let areConnected = false;
+  let areRegistered = false;
   await using _stopping = {
     async [Symbol.asyncDispose]() {
-      if (areConnected) return;
+      if (areRegistered) return;
       for (const node of nodes.toReversed()) await node.stop();
     },
   };
@@ -104,17 +144,12 @@ async function connectedBy(
     const node = await startNode(
       {
         name,
+        // Gossip starts once all nodes accept connections.
         topologies: {},
         // Starts even if no port is free for HTTP: Erlang nodes can still call its actors.
         wait_for_network: true,
         allow_chaos: true,
-        distribution: {
-          cookie,
-          address,
-          epmd_address: address,
-          epmd_port: epmdPort,
-          connect: nodeNames.slice(0, index),
-        },
+        distribution: distributionOf(cookie, epmdPort),
         ...(index === 0 && { http, durable: { store: new MemoryStore() } }),
       },
       world,
@@ -126,9 +161,8 @@ async function connectedBy(
     );
     nodes.push(node);
     if (isRefused) return undefined;
-    for (const before of nodeNames.slice(0, index)) await node.connect(before);
   }
-  areConnected = true;
+  areRegistered = true;
   const [north, south, west] = nodes;
   return [north!, south!, west!];
 }

@@ -27,6 +27,11 @@ Deno.test({
     path.startsWith("distribution/connections/pool/") && state === "up.ready"
   );
   assert.equal(up.length, 2);
+  assert.match(demo.text, /^Three nodes have found each other with Gossip/);
+  const stateOf = (path: string) =>
+    actors.find((actor) => actor.path === `topologies/gossip/${path}`)?.state;
+  assert.equal(stateOf("beacon"), "announcing");
+  assert.equal(stateOf("peers/pool/west@127.0.0.1"), "alive");
   for (const name of ["counter", "lights", "oven", "station"]) {
     assert(actors.some(({ path }) => path === `actors/${name}`), name);
   }
@@ -111,6 +116,9 @@ Deno.test({
   await seesTheOthers(host, demo);
   const actors = await actorsOf(host, demo);
   assert(actors.some(({ path }) => path === "overlays/town/unicast"));
+  assert.match(demo.text, /^Multicast doesn't work .*\n.* connected directly/);
+  assert(!actors.some(({ path }) => path.startsWith("topologies/")));
+  assert.equal(actors.filter(({ state }) => state === "up.ready").length, 2);
 });
 
 interface Started {

@@ -77,8 +77,13 @@ interface Hints {
 function* hints(
   { running, listening, cookie, http }: Hints,
 ): Generator<string, void, void> {
-  const { nodes: [north, south, west], epmdPort } = running;
-  yield "Three connected nodes are running:";
+  const { nodes: [north, south, west], epmdPort, withoutGossip } = running;
+  if (withoutGossip === undefined) {
+    yield "Three nodes have found each other with Gossip on the loopback interface:";
+  } else {
+    yield `Multicast doesn't work on the loopback interface: ${withoutGossip}.`;
+    yield "So three nodes have connected directly, without Gossip:";
+  }
   yield "";
   yield `  ${north.name}  counter, lights, oven (crashes now and then), station`;
   yield `  ${
