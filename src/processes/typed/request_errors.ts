@@ -27,6 +27,9 @@ interface FailedNode {
 
 const failedNodesShown = 3;
 
+/** Errors with which the node of an actor has answered. Others arose on the caller's side. */
+const answers = new WeakSet<object>();
+
 export function errorOf(
   { code, error }: RequestOutcome & { readonly ok: false },
   { name, isGroup, node, subject, timeoutMs, unreachable }: Attempt,
@@ -34,8 +37,11 @@ export function errorOf(
   const actor = node === undefined ? name : `${name} on ${node}`;
   const event = JSON.stringify(subject);
   switch (code) {
-    case "error":
-      return error instanceof Error ? error : new Error(String(error));
+    case "error": {
+      const thrown = errorFrom(error);
+      answers.add(thrown);
+      return thrown;
+    }
     case "crashed":
       return new ActorError(
         `${actor} crashed while handling ${event}: ${error}`,
@@ -97,6 +103,25 @@ export function errorOf(
       return new ActorError(message, "ambiguous");
     }
   }
+}
+
+/**
+ * Marks an error of the store or the host before it answers a request, so that `serve` doesn't take it for the machine's. The
+ * mark is a field, because fields travel with an error between nodes and into receipts.
+ */
+export function hostError(error: unknown): Error {
+  const marked = errorFrom(error);
+  Reflect.set(marked, "isHostError", true);
+  return marked;
+}
+
+/** Whether a request failed because the machine, or the schema of its events, threw this error. */
+export function isMachineError(error: unknown): boolean {
+  return answers.has(error as object) && !("isHostError" in (error as object));
+}
+
+function errorFrom(thrown: unknown): Error {
+  return thrown instanceof Error ? thrown : new Error(String(thrown));
 }
 
 /** Unlike other errors with the code `noproc`, this one is an answer of the actor's host. */
