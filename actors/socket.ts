@@ -18,6 +18,7 @@ import {
   assertEvent,
   assign,
   emit,
+  enqueueActions,
   not,
   sendTo,
   setup,
@@ -92,7 +93,12 @@ interface Context extends SocketInput {
   readonly local: Endpoint;
   /** Consecutive refusals. */
   readonly attempt: number;
-  readonly refusal: { readonly reason: string; readonly message: string };
+  /** Why the socket is `isolated` or in `backoff`. */
+  readonly refusal?:
+    | { readonly reason: string; readonly message: string }
+    | undefined;
+  /** Why a single destination was last unreachable, so that the same reason isn't reported for every datagram. */
+  readonly dropReason?: string;
   /** Pause until the next attempt, in ms. */
   readonly retryInMs: number;
   /** For the next pause, in `[0, 1)`. */
@@ -152,7 +158,7 @@ export const socketMachine = setup({
       (datagramReasons.has(event.reason) || isOneOfEach(context, event)),
     notReportedYet: ({ context, event }) =>
       event.type === "socket.refused" && isOneOfEach(context, event) &&
-      event.reason !== context.refusal.reason,
+      event.reason !== context.dropReason,
   },
   actions: {
     rememberBound: assign({
@@ -170,6 +176,7 @@ export const socketMachine = setup({
         ? { reason: event.reason, message: event.message }
         : probeLost,
     })),
+    clearRefusal: assign({ refusal: undefined }),
     assumeProbeLost: assign({ refusal: probeLost }),
     waitLonger: assign(({ context: { attempt, random } }) => ({
       attempt: attempt + 1,
@@ -198,9 +205,15 @@ export const socketMachine = setup({
     })),
     reportRefused: emit(({ context: { refusal, retryInMs } }) => ({
       type: "socket.refused" as const,
-      ...refusal,
+      ...refusal!,
       retryInMs,
     })),
+    reportDropReason: enqueueActions(({ context, event, enqueue }) => {
+      assertEvent(event, "socket.refused");
+      const { type, reason, message } = event;
+      enqueue.assign({ dropReason: reason });
+      enqueue.emit({ type, reason, message, retryInMs: context.retryInMs });
+    }),
     reportDatagramsRefused: emit(({ event }) => {
       assertEvent(event, "datagrams.refused");
       return event;
@@ -218,7 +231,6 @@ export const socketMachine = setup({
     ...input,
     local: { address: "", port: 0 },
     attempt: 0,
-    refusal: probeLost,
     retryInMs: 0,
     random: input.ambient.random(),
     probes: 0,
@@ -257,7 +269,7 @@ export const socketMachine = setup({
             "socket.refused": [
               {
                 guard: "notReportedYet",
-                actions: ["countDropped", "rememberRefusal", "reportRefused"],
+                actions: ["countDropped", "reportDropReason"],
               },
               { guard: "onlyThisDatagram", actions: "countDropped" },
               {
@@ -307,6 +319,7 @@ export const socketMachine = setup({
               description:
                 "Probes don't return. Joins the groups again and repeats the probe; datagrams that do arrive are still delivered.",
               tags: "troubled",
+              exit: "clearRefusal",
               initial: "waiting",
               on: {
                 "probe.received": [
@@ -346,6 +359,7 @@ export const socketMachine = setup({
         "The socket was refused, and stays closed until the next attempt.",
       tags: "troubled",
       entry: ["waitLonger", "reportRefused"],
+      exit: "clearRefusal",
       after: { retry: "open" },
       on: { "datagram.send": { actions: "countDropped" } },
     },

@@ -136,7 +136,7 @@ export const epmdMachine = setup({
       retryInMs: backoffMs(attempt, random),
       random: nextRandom(random),
     })),
-    forgetRefusals: assign({ attempt: 0 }),
+    forgetRefusals: assign({ attempt: 0, reason: "" }),
     openRegistry: effect(({ context: { registry, ...context } }) => {
       registry.clear();
       registry.register(ownClient, nodeOf(context));

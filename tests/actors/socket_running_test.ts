@@ -145,6 +145,22 @@ Deno.test("socket: it reports the result of the latest probe", () => {
   assert.deepEqual(reasons, ["no_route", "no_route", "probe_lost", "no_route"]);
 });
 
+Deno.test("socket: its context has a refusal only while it is troubled", () => {
+  const { udp, clock, socket } = liveSocket({ random: 0 });
+  const reason = () => socket().getSnapshot().context.refusal?.reason;
+  assert.equal(reason(), undefined);
+  udp.refuse("send", "no_route");
+  assert.equal(reason(), "no_route");
+  udp.deliver(probe);
+  assert.equal(reason(), undefined);
+  udp.refuse("send", "no_route");
+  udp.refuse("join", "interface_gone");
+  assert.equal(reason(), "interface_gone");
+  clock.advance(30_000);
+  udp.grant();
+  assert.equal(reason(), undefined);
+});
+
 Deno.test("socket: a new socket has three probes of its own", () => {
   const { udp, clock, state } = liveSocket({ random: 0 });
   clock.advance(quietMs + 3 * probeMs);
