@@ -108,7 +108,7 @@ Deno.test({
       return stdout;
     };
     const guide = await Deno.readTextFile(
-      new URL("../../docs/guides/operating.md", import.meta.url),
+      new URL("../../docs/guides/observing.md", import.meta.url),
     );
     await Deno.writeTextFile(
       `${cwd}/rules.yml`,
