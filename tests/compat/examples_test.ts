@@ -18,6 +18,7 @@ import {
 // Fetches their packages: where the programs run, there is no network.
 import "../../src/cli/program.ts";
 import "rookery/compat";
+import "pg";
 
 const root = new URL("../../", import.meta.url);
 const ignore = needs("ip");
@@ -208,6 +209,10 @@ for (
       "64a7c458/examples/printer/printer.ts",
       "64a7c458/examples/printer/office.ts",
     ],
+    [
+      "1d90da6a/examples/printer/printer.ts",
+      "1d90da6a/examples/printer/office.ts",
+    ],
   ] as const
 ) {
   Deno.test(`${member} gets a job`, { ignore }, async () => {
@@ -218,24 +223,45 @@ for (
   });
 }
 
-Deno.test(
-  "the second release's counter, jobs, chat and shop work",
-  { ignore },
-  async () => {
-    await using host = await loneHost();
-    const at = "64a7c458/examples";
-    const servers = await runTogether(
-      host,
-      `${at}/counter/host.ts`,
-      `${at}/jobs/worker.ts`,
-    );
-    await servers.waitFor(/The counter runs/);
-    await run(host, `${at}/counter/caller.ts`).waitFor(/^5$/);
-    await run(host, `${at}/jobs/giver.ts`).waitFor(/^2 × 2 = 4$/);
-    const chat = run(host, `${at}/chat/chat.ts`, "ada");
-    await chat.waitFor(/^Online: ada@/);
-    await chat.writeLine("hi");
-    await chat.waitFor(/^ada: hi$/);
-    await run(host, `${at}/order/shop.ts`, "42").waitFor(/^Order 42 is paid/);
-  },
-);
+for (const release of releases.filter((one) => one !== firstRelease)) {
+  Deno.test(
+    `the counter, jobs, chat and shop of ${release} work`,
+    { ignore },
+    async () => {
+      await using host = await loneHost();
+      // The counter has not changed since.
+      const counter = "64a7c458/examples/counter", at = `${release}/examples`;
+      const servers = await runTogether(
+        host,
+        `${counter}/host.ts`,
+        `${at}/jobs/worker.ts`,
+      );
+      await servers.waitFor(/The counter runs/);
+      await run(host, `${counter}/caller.ts`).waitFor(/^5$/);
+      await run(host, `${at}/jobs/giver.ts`).waitFor(/^2 × 2 = 4$/);
+      const chat = run(host, `${at}/chat/chat.ts`, "ada");
+      await chat.waitFor(/^Online: ada@/);
+      await chat.writeLine("hi");
+      await chat.waitFor(/^ada: hi$/);
+      await run(host, `${at}/order/shop.ts`, release).waitFor(
+        /^Order \w+ is paid/,
+      );
+    },
+  );
+}
+
+/** Calls the server of the expenses example, as its guide does. */
+const clerk = `
+  import "./1d90da6a/examples/expenses/server.ts";
+  const url = "http://127.0.0.1:3000/expenses";
+  const body = JSON.stringify({ employee: "tom", manager: "mia", purpose: "train", cents: 4900 });
+  await fetch(url + "/17", { method: "PUT", body });
+  const { actors } = await (await fetch(url + "?manager=mia")).json();
+  await fetch(url + "/" + actors[0].key + "/approve", { method: "POST" });
+  console.log(await (await fetch(url + "/17/result")).text());`;
+
+Deno.test("the expenses server of 1d90da6a pays", { ignore }, async () => {
+  await using host = await loneHost();
+  await write("clerk.ts", clerk);
+  await run(host, "clerk.ts").waitFor(/^\{"isPaid":true\}$/);
+});

@@ -1,9 +1,6 @@
 import assert from "node:assert/strict";
-import { execFileSync } from "node:child_process";
-import { PostgresStore, SqliteStore } from "rookery/durable";
 import { eventually } from "../support/eventually.ts";
-import { needs, whereIs } from "../support/needs.ts";
-import { PostgresServer } from "../support/postgres.ts";
+import { storeAt, testDatabases } from "./databases.ts";
 import {
   type Bank,
   crashedAtMs,
@@ -12,8 +9,6 @@ import {
   startBank,
   unusual,
 } from "./stored/bank.ts";
-
-const folder = new URL("stored/", import.meta.url);
 
 const children = [
   "first in context",
@@ -24,37 +19,13 @@ const children = [
   "spawned without id",
 ];
 
-for (const { name } of Deno.readDirSync(folder)) {
-  const file = new URL(name, folder);
-  if (name.endsWith(".sqlite")) {
-    Deno.test(`the actors in ${name} continue`, async (t) => {
-      await using stack = new AsyncDisposableStack();
-      const temporary = await Deno.makeTempDir();
-      stack.defer(() => Deno.remove(temporary, { recursive: true }));
-      await Deno.writeFile(`${temporary}/bank.db`, await Deno.readFile(file));
-      await continueActors(t, name, `${temporary}/bank.db`);
-    });
-  } else if (name.endsWith(".pgdump")) {
-    const ignore = needs("postgres");
-    Deno.test(`the actors in ${name} continue`, { ignore }, async (t) => {
-      await using server = await PostgresServer.start();
-      const url = await server.newSchema();
-      execFileSync(whereIs("psql")!, ["--set=ON_ERROR_STOP=1", url], {
-        input: await Deno.readFile(file),
-      });
-      await continueActors(t, name, url);
-    });
-  }
-}
+testDatabases("stored", continueActors);
 
 async function continueActors(
   t: Deno.TestContext,
-  name: string,
   source: string,
+  before: Readonly<Record<string, string>>,
 ): Promise<void> {
-  const before: Record<string, string> = JSON.parse(
-    await Deno.readTextFile(new URL(`${name}.json`, folder)),
-  );
   const ran: Runs = {};
   function work(label: string, effectId: string): Promise<string> {
     (ran[label] ??= []).push(effectId);
@@ -82,9 +53,7 @@ async function continueActors(
 type Runs = Record<string, string[]>;
 
 async function checkLists(source: string): Promise<void> {
-  await using store = source.startsWith("postgres:")
-    ? new PostgresStore(source)
-    : new SqliteStore(source);
+  await using store = storeAt(source);
   await store.open();
   const orders = await store.list({ type: "order", limit: 100 });
   assert.deepEqual(orders.map((o) => `${o.id} ${o.status} ${o.value}`), [

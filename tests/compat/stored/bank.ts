@@ -5,7 +5,14 @@
  *
  * @module
  */
-import { type ByKey, type Node, type Reply, reply, startNode } from "rookery";
+import {
+  type ByKey,
+  type Node,
+  type Reply,
+  reply,
+  startNode,
+  type World,
+} from "rookery";
 import { type DurableStore, effectId } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import {
@@ -243,8 +250,20 @@ export async function startBank(
   doWork: Work,
 ): Promise<Bank> {
   work = doWork;
+  const node: Bank = await startNode(
+    { topologies: {}, durable: { store } },
+    worldAt(dateMs),
+  );
+  node.host("order", order, { input: (key) => key });
+  node.host("shipment", shipment);
+  node.host("account", account);
+  return node;
+}
+
+/** A world without a network, whose date is `dateMs` now. */
+export function worldAt(dateMs: number): World {
   const offsetMs = dateMs - performance.now();
-  const node: Bank = await startNode({ topologies: {}, durable: { store } }, {
+  return {
     ...simulation({ seed: dateMs / minuteMs }).host("10.0.0.1"),
     clock: {
       nowMs: () => performance.now(),
@@ -252,9 +271,5 @@ export async function startBank(
       setTimeout: (fire, ms) => setTimeout(fire, Math.min(ms, dayMs)),
       clearTimeout: (timer) => clearTimeout(timer),
     },
-  });
-  node.host("order", order, { input: (key) => key });
-  node.host("shipment", shipment);
-  node.host("account", account);
-  return node;
+  };
 }
