@@ -43,6 +43,11 @@ export interface Commit {
   readonly claims: boolean;
   /** Whether the state is the same as before, so that the store need not write it. */
   readonly keepsState?: boolean | undefined;
+  /**
+   * Keys of receipts that the writer has not read. If the actor has one of them, expired or not, the stores of
+   * `rookery/durable` reject the append. Other stores may ignore it, since nodes read the receipts there.
+   */
+  readonly unseen?: readonly string[] | undefined;
   /** Events for the inboxes of other actors, in order. */
   readonly sent?: readonly Letter[] | undefined;
   /** Numbers of the events to remove from its own inbox. */

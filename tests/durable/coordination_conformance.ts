@@ -4,12 +4,14 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { checksUnseen } from "../../src/durable/store/append_rows.ts";
 import type {
   Commit,
   Coordination,
   Poll,
+  Polled,
 } from "../../src/ports/coordination.ts";
-import type { Append, DurableStore } from "../../src/ports/store.ts";
+import type { Append, DurableStore, ListQuery } from "../../src/ports/store.ts";
 
 type Store = Required<DurableStore> & Coordination;
 
@@ -89,6 +91,168 @@ export const coordinationTests: Record<
       await accepts(one, write("job/1", 0, { claims: true })),
       false,
     );
+  },
+
+  async "a receipt that the writer has not read rejects its append"(
+    one,
+    other,
+  ) {
+    const receipt = { key: odd, n: 1, expiresAtMs: 1, body: null };
+    assert.ok(
+      await accepts(
+        one,
+        write("job/1", 0, { receipts: [receipt], unseen: [odd] }),
+      ),
+    );
+    assert.ok(await accepts(one, write("job/0", 0, { unseen: [odd] })));
+    const repeated = { lease: "b", unseen: ["new", odd], claims: true };
+    const sent = [{ to: "job/2", body: "{}" }];
+    assert.equal(await accepts(other, write("job/1", 1, repeated)), false);
+    assert.deepEqual(
+      await other.append([
+        write("job/1", 1, { ...repeated, sent }),
+        write("job/0", 1, repeated),
+      ]),
+      [false, true],
+    );
+    assert.deepEqual(await one.readHeads(["job/1"]), [{
+      seq: 1,
+      stamp: "stamp 0",
+      holder: null,
+      isLost: false,
+    }]);
+    assert.deepEqual(await one.readInboxes(["job/2"], 9), [[]]);
+    assert.ok(await accepts(one, write("job/1", 1, { unseen: ["A", "new"] })));
+    assert.ok(await accepts(one, write("job/1", 2, { unseen: [] })));
+    assert.ok(checksUnseen(one));
+  },
+
+  async "an append of a node alone follows the rules of one in a group"(one) {
+    const step = { atMs: 7, event: "{}", value: "open" };
+    const history = async (id: string) =>
+      (await one.history(id, { limit: 999 })).map(({ number }) => number);
+    const turns = (id: string) => [
+      write(id, 3, {}),
+      write(id, 0, { claims: true, lease: "gone" }),
+      write(id, 0, { claims: true }, { steps: [step] }),
+      write(id, 0, {}),
+      write(id, 1, { lease: "b" }),
+      write(id, 1, { keepsState: true }, { state: '{"seq":0}', dueAtMs: 5 }),
+      ...[2, 3, 4].map((seq) =>
+        write(id, seq, {}, { steps: Array(70).fill(step), value: "shut" })
+      ),
+    ];
+    const seen = async (id: string) => [
+      await one.load(id),
+      await history(id),
+      (await one.list({ type: "job", keyPrefix: id.slice(4), limit: 1 })).map((
+        actor,
+      ) => ({ ...actor, id: "" })),
+    ];
+    const grouped = turns("job/grouped"), accepted = [];
+    for (const [at, append] of turns("job/alone").entries()) {
+      accepted.push(await accepts(one, append));
+      await one.append([grouped[at]!, write("job/other", at, {})]);
+      assert.deepEqual(await seen("job/alone"), await seen("job/grouped"));
+    }
+    assert.deepEqual(accepted, [
+      false,
+      false,
+      true,
+      false,
+      false,
+      true,
+      true,
+      true,
+      true,
+    ]);
+  },
+
+  async "a poll after empty ones finds new events, postponed ones and those of a new type"(
+    one,
+    other,
+  ) {
+    let cursor: string | null = null;
+    const next = async (query: Partial<Poll> = {}) => {
+      const news: Polled = await poll(other, { cursor, ...query });
+      cursor = news.cursor;
+      return news.inboxes;
+    };
+    await one.addLetter({ to: "cart/1", body: "{}" });
+    assert.deepEqual([await next(), await next()], [[], []]);
+    await one.addLetter({ to: "job/1", body: "{}" });
+    assert.deepEqual([await next(), await next()], [["job/1"], ["job/1"]]);
+    await one.postponeInboxes(["job/1"], 200);
+    assert.deepEqual([await next(), await next({ wallMs: 199 })], [[], []]);
+    assert.deepEqual(await next({ wallMs: 200 }), ["job/1"]);
+    assert.deepEqual(await next(), []);
+    assert.deepEqual(await next({ types: ["job", "cart"] }), ["cart/1"]);
+  },
+
+  async "every key is listed, counted and checked"(one) {
+    const last = "\u{10FFFF}";
+    const keys = [
+      "%_",
+      "__proto__",
+      "a",
+      `a${last}`,
+      `a${last}z`,
+      "b",
+      last,
+      `${last}${last}z`,
+    ];
+    const ids = ["job-x/1", ...keys.map((key) => `job/${key}`), "job0/1"];
+    await one.append(ids.map((id) => write(id, 0, {})));
+    const listed = async (query: Partial<ListQuery>) =>
+      (await one.list({ limit: 99, ...query })).map(({ id }) => id);
+    assert.deepEqual(await listed({}), ids);
+    assert.deepEqual(await listed({ status: "parked" }), []);
+    assert.deepEqual(await listed({ keyPrefix: "a" }), ids.slice(3, 6));
+    assert.deepEqual(await listed({ keyPrefix: last }), ids.slice(7, 9));
+    assert.deepEqual(await listed({ after: `job/${last}` }), ids.slice(8));
+    assert.equal(await one.countMatches("job", {}), keys.length);
+    const unindexed = await one.findUnindexed("job", ["boss"], {
+      after: "",
+      limit: 99,
+    });
+    assert.deepEqual(unindexed.ids, ids.slice(1, -1));
+  },
+
+  async "a state value of 2,000 regions is stored, listed and counted"(one) {
+    const regions = Array.from(
+      { length: 2_000 },
+      (_, n) => `${Math.imul(n, 2654435761).toString(36)}.🐦`,
+    );
+    const [value, other] = ["on", "off"].map((end) =>
+      `open.${regions.join(", ")}, z.${end}`
+    ) as [string, string];
+    const terms = { boss: "1" };
+    assert.ok(await accepts(one, write("job/1", 0, {}, { value })));
+    await one.append([
+      write("job/2", 0, { terms }, { value }),
+      write("job/3", 0, { terms }, { value: other }),
+      write("job/1", 0, {}, { value: other }),
+    ]);
+    const listed = async (query: Partial<ListQuery>) =>
+      (await one.list({ limit: 9, ...query })).map((
+        actor,
+      ) => [actor.id, [value, other, "open"].indexOf(actor.value)]);
+    assert.deepEqual(await listed({ value: "open" }), [["job/1", 0], [
+      "job/2",
+      0,
+    ], ["job/3", 1]]);
+    assert.deepEqual(await listed({ values: [value], terms }), [["job/2", 0]]);
+    assert.equal(await one.countMatches("job", { values: [value] }), 2);
+    assert.deepEqual(
+      new Set(await one.findValues("job")),
+      new Set([value, other]),
+    );
+    assert.equal(
+      (await one.counts("job")).find((each) => each.value === value)?.count,
+      2,
+    );
+    assert.ok(await accepts(one, write("job/1", 1, {})));
+    assert.deepEqual(await listed({ keyPrefix: "1" }), [["job/1", 2]]);
   },
 
   async "only the holder and commands write to a claimed actor"(one, other) {

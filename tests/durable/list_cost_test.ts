@@ -8,7 +8,7 @@ import {
   PostgresStore,
   SqliteStore,
 } from "rookery/durable";
-import { SqlQueues } from "../../src/durable/store/sql/sql_queues.ts";
+import { SqlStore } from "../../src/durable/store/sql/sql_store.ts";
 import { dialect } from "../../src/durable/store/sqlite/sqlite_statements.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -30,8 +30,8 @@ const lists: readonly Partial<ListQuery>[] = [
 
 const queue = { queue: "job/run", nowMs: 0, limit: 20 };
 
-const reads: readonly ((store: SqlQueues) => Promise<unknown>)[] = [
-  ...lists.map((query) => (store: SqlQueues) =>
+const reads: readonly ((store: SqlStore) => Promise<unknown>)[] = [
+  ...lists.map((query) => (store: SqlStore) =>
     store.list({ type: "job", limit: 50, ...query })
   ),
   (store) => store.findValues("job"),
@@ -133,7 +133,7 @@ Deno.test("SQLite: pages and queues seek in their indexes, and counts give way",
   );
   database.exec(filling(0, ROWS, true));
   let plan = "";
-  const explaining = new SqlQueues(({ text, values }) => {
+  const explaining = new SqlStore(({ text, values }) => {
     plan = database.prepare(`EXPLAIN QUERY PLAN ${text}`).all(...values).map((
       { detail },
     ) => detail).join("\n");

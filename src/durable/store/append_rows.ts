@@ -4,7 +4,10 @@
  * @module
  */
 import type { Commit } from "../../ports/coordination.ts";
-import type { Append } from "../../ports/store.ts";
+import type { Append, DurableStore } from "../../ports/store.ts";
+import { commitOf, type Leases } from "./legacy/copied_appends.ts";
+
+export { underWay } from "./legacy/copied_appends.ts";
 
 /** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
 export class DataRefused extends Error {}
@@ -23,8 +26,13 @@ export interface AppendRow
   readonly steps: string;
 }
 
-/** The leases that were taken through one store. */
-type Leases = ReadonlySet<string>;
+/** The key of a property of Rookery's own stores; see {@link checksUnseen}. */
+export const CHECKS_UNSEEN: unique symbol = Symbol("checksUnseen");
+
+/** Whether a store is known to honour `Commit.unseen`. Other stores, and subclasses with their own `append`, may drop it. */
+export function checksUnseen(store: DurableStore): boolean {
+  return (store as { [CHECKS_UNSEEN]?: boolean })[CHECKS_UNSEEN] === true;
+}
 
 export function rowOf(append: Append, leases: Leases): AppendRow {
   const { id, seq, state, status, value, writer, steps } = append;
@@ -47,6 +55,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     lease: commit?.lease,
     stamp: commit?.stamp,
     claims: commit?.claims,
+    unseen: commit?.unseen,
     sent: commit?.sent,
     consumed: commit?.consumed,
     receipts: commit?.receipts,
@@ -61,24 +70,4 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
 export function dueOf(dueAtMs: number | null): number | null {
   if (dueAtMs === null) return null;
   return Math.min(Math.max(0, Math.ceil(dueAtMs)), Number.MAX_SAFE_INTEGER);
-}
-
-/** The batches that nodes of this process are passing to `append`. */
-export const underWay: Set<readonly Append[]> = new Set();
-
-/**
- * Returns the commit of an append, also if a subclass has copied only the other fields.
- *
- * @throws {TypeError} If it could be one of several.
- */
-export function commitOf(append: Append, leases: Leases): Commit | undefined {
-  if (append.commit) return append.commit;
-  const [original, other] = [...underWay].flat().filter((known) =>
-    known.commit && leases.has(known.commit.lease) && known.id === append.id &&
-    known.seq === append.seq &&
-    known.writer === append.writer && known.status === append.status &&
-    known.dueAtMs === append.dueAtMs
-  );
-  if (!other) return original?.commit;
-  throw new TypeError(`Cannot store ${append.id}: pass on the field "commit"`);
 }

@@ -181,9 +181,10 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
       { seq: 0, stamp: "", holder: null, isLost: false };
     if (before.seq !== seq) return false;
     if (commit) {
-      const { lease, stamp, claims } = commit;
+      const { lease, stamp, claims, unseen } = commit;
       if ((before.holder ?? lease) !== lease) return false;
       if (claims && !this.#processes.has(lease)) return false;
+      if (unseen?.some((key) => this.#receipts.get(id)?.has(key))) return false;
       const holder = claims ? lease : null;
       this.#heads.set(id, { seq: seq + 1, stamp, holder, isLost: false });
       this.#moveEvents(id, commit);

@@ -16,7 +16,8 @@ import {
   type StoreOptions,
 } from "../../../ports/store.ts";
 import type { DuePage, FreeActor, Terms } from "../../../ports/coordination.ts";
-import { commitOf, dueOf } from "../append_rows.ts";
+import { CHECKS_UNSEEN, dueOf } from "../append_rows.ts";
+import { commitOf } from "../legacy/copied_appends.ts";
 import { MemoryQueues } from "./memory_queues.ts";
 
 interface Row extends Listed {
@@ -53,6 +54,11 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
       writer,
       ...(head?.stamp ? { head } : {}),
     });
+  }
+
+  /** @internal */
+  get [CHECKS_UNSEEN](): boolean {
+    return this.append === MemoryStore.prototype.append;
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {

@@ -8,7 +8,7 @@
  */
 import { type AppendRow, DataRefused } from "../append_rows.ts";
 
-/** The fields of a row and their types, in the order of `fieldsOf`. */
+/** The fields of a row and their types, in the order of `textOf`. */
 const columns: readonly (readonly [name: keyof AppendRow, type: string])[] = [
   ["id", "text"],
   ["seq", "bigint"],
@@ -25,26 +25,6 @@ const columns: readonly (readonly [name: keyof AppendRow, type: string])[] = [
   ["claims", "boolean"],
 ];
 
-type Field = string | number | boolean | null | undefined;
-
-function fieldsOf(row: AppendRow): readonly Field[] {
-  return [
-    row.id,
-    row.seq,
-    row.state,
-    row.status,
-    row.value,
-    row.writer,
-    row.due,
-    row.changed,
-    row.count,
-    row.steps,
-    row.lease,
-    row.stamp,
-    row.claims,
-  ];
-}
-
 /** SQL for the table `a` of the rows whose fields are in the array `fields`, in their order. */
 export const rowsOfFields: string = `(SELECT ${
   columns.map(([name, type], at) => `fields[at + ${at}]::${type} AS ${name}`)
@@ -54,48 +34,79 @@ export const rowsOfFields: string = `(SELECT ${
 /** JSON never contains these characters, and other text seldom does. */
 const SEPARATOR = "\x1f", NULL = "\x1e";
 
-/**
- * Returns the new rows, the changed rows, their separator, their text for NULL, and as JSON what rows write to other tables.
- *
- * @throws {DataRefused} If the driver would change a text.
- */
+/** Returns the new rows, the changed rows, their separator, their text for NULL, and as JSON what rows write to other tables. */
 export function batchArguments(
   rows: readonly AppendRow[],
 ): readonly (string | null)[] {
-  const added: Field[] = [], changed: Field[] = [];
-  let isPlain = true;
-  for (const row of rows) {
-    for (const field of fieldsOf(row)) {
-      (row.seq === 0 ? added : changed).push(field);
-      if (typeof field !== "string") continue;
-      if (field === NULL || field.includes(SEPARATOR)) isPlain = false;
-      if (field.isWellFormed()) continue;
-      throw new DataRefused(
-        `Cannot store ${
-          JSON.stringify(row.id)
-        }: it contains half a surrogate pair`,
-      );
-    }
-  }
-  const unique = isPlain ? "" : crypto.randomUUID();
+  const unique = rows.every((row) => everyText(row, isPlain))
+    ? ""
+    : crypto.randomUUID();
   const separator = SEPARATOR + unique, none = NULL + unique;
-  const join = (fields: readonly Field[]): string =>
-    fields.map((field) => field ?? none).join(separator);
-  const others = rows.filter(writesOthers).map((row) => ({
-    ...row,
-    state: undefined,
-    steps: undefined,
-  }));
+  let added = "", changed = "";
+  for (const row of rows) {
+    const text = textOf(row, separator, none);
+    if (row.seq === 0) added += added === "" ? text : separator + text;
+    else changed += changed === "" ? text : separator + text;
+  }
+  const others = rows.filter(writesOthers);
   return [
-    join(added),
-    join(changed),
+    added,
+    changed,
     separator,
     none,
-    others.length > 0 ? JSON.stringify(others) : null,
+    others.length > 0 ? JSON.stringify(others.map(othersOf)) : null,
   ];
 }
 
-function writesOthers(row: AppendRow): boolean {
+/** @throws {DataRefused} If the driver would change a text of the row. */
+export function requireWellFormed(row: AppendRow): void {
+  if (everyText(row, (text) => text.isWellFormed())) return;
+  throw new DataRefused(
+    `Cannot store ${JSON.stringify(row.id)}: it contains half a surrogate pair`,
+  );
+}
+
+/** Tests the fields that may be any text. `steps` come from `JSON.stringify`, which escapes what could do harm. */
+function everyText(
+  { id, state, value, writer, lease = "", stamp = "" }: AppendRow,
+  test: (text: string) => boolean,
+): boolean {
+  return test(id) && test(state ?? "") && test(value) && test(writer) &&
+    test(lease) && test(stamp);
+}
+
+function isPlain(text: string): boolean {
+  return text !== NULL && !text.includes(SEPARATOR);
+}
+
+/** Adding strings copies nothing until the driver encodes them; `join` would copy each state once more. */
+function textOf(row: AppendRow, gap: string, none: string): string {
+  return row.id + gap + row.seq + gap + (row.state ?? none) + gap + row.status +
+    gap + row.value + gap + row.writer + gap +
+    (row.due ?? none) + gap + (row.changed ?? none) + gap + row.count + gap +
+    row.steps + gap + (row.lease ?? none) + gap +
+    (row.stamp ?? none) + gap + (row.claims ?? none);
+}
+
+function othersOf(row: AppendRow): Partial<AppendRow> {
+  const { id, status, value, sent, consumed, terms } = row;
+  const { receipts, receiptsKept, tickets, ticketsEnded } = row;
+  return {
+    id,
+    status,
+    value,
+    sent,
+    consumed,
+    terms,
+    receipts,
+    receiptsKept,
+    tickets,
+    ticketsEnded,
+  };
+}
+
+/** Whether the append writes more than the actor's row and its history. */
+export function writesOthers(row: AppendRow): boolean {
   return row.status === "deleted" ||
     (row.consumed ?? row.sent ?? row.receipts ?? row.receiptsKept ??
         row.ticketsEnded ?? row.tickets ?? row.terms) !== undefined;

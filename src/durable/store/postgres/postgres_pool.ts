@@ -5,6 +5,8 @@
  */
 import process from "node:process";
 import { isPermitted } from "../../../ports/permissions.ts";
+import type { Row } from "../sql/sql.ts";
+import { type Limit, queryWithin } from "./postgres_cancel.ts";
 
 /** What a store uses of the `Pool` of the npm package `pg`. */
 export interface PostgresPool {
@@ -19,8 +21,11 @@ export interface PostgresPool {
 
 export type Statement = Parameters<PostgresPool["query"]>[0];
 
-/** A host that vanished must not block the actors for longer than their callers wait. In ms. */
-export const CONNECT_MS = 5_000;
+/** Runs a statement, within `limitMs` or the usual limit. */
+export type Execute = (
+  statement: Statement,
+  limitMs?: number,
+) => Promise<readonly Row[]>;
 
 /** How long the server gets to close a connection, in ms. */
 const END_MS = 200;
@@ -37,7 +42,8 @@ interface DriverPool extends PostgresPool {
 
 interface DriverClient {
   password: unknown;
-  readonly connection: { readonly stream: { destroy(): void } };
+  /** Missing with `pg-native`. */
+  readonly connection?: { readonly stream: { destroy(): void } };
   connect(done: (error?: unknown) => void): void;
   end(done?: () => void): void;
 }
@@ -49,19 +55,21 @@ interface Generation {
 }
 
 /** A pool that follows the name of its server to another one, and that ends in time. Its user limits its size. */
-export class OwnPool implements Pick<PostgresPool, "query"> {
+export class OwnPool {
   readonly #url: string;
+  readonly #connectMs: number;
   readonly #driver: Driver;
   readonly #clients = new Set<DriverClient>();
   #current: Generation | undefined;
 
-  private constructor(url: string, driver: Driver) {
+  private constructor(url: string, connectMs: number, driver: Driver) {
+    this.#connectMs = connectMs;
     this.#url = url;
     this.#driver = driver;
   }
 
   /** Loads the driver. The pool connects when it is used. */
-  static async create(url: string): Promise<OwnPool> {
+  static async create(url: string, connectMs: number): Promise<OwnPool> {
     // Bundlers accept a missing package only if the import handles its failure.
     const { default: driver }: { default: Driver } = await import("pg")
       .catch((cause: Error) => {
@@ -70,14 +78,14 @@ export class OwnPool implements Pick<PostgresPool, "query"> {
           { cause },
         );
       });
-    return new OwnPool(url, driver);
+    return new OwnPool(url, connectMs, driver);
   }
 
-  async query(statement: Statement): ReturnType<PostgresPool["query"]> {
+  async query(statement: Statement, limit: Limit): Promise<readonly Row[]> {
     const used = this.#current ??= { pool: this.#newPool(), running: 0 };
     used.running++;
     try {
-      return await used.pool.query(statement);
+      return await queryWithin(used.pool, statement, limit);
     } catch (error) {
       // The other connections would hang as well, or read old data.
       if (used === this.#current && isServerGone(error)) {
@@ -105,7 +113,7 @@ export class OwnPool implements Pick<PostgresPool, "query"> {
       connectionString: this.#url,
       Client: clientClass(this.#driver, this.#clients),
       max: Infinity,
-      connectionTimeoutMillis: CONNECT_MS,
+      connectionTimeoutMillis: this.#connectMs,
       // A busy connection would stay for ever with a server that still works, but has lost its name.
       maxLifetimeSeconds: 300,
       keepAlive: true,
@@ -171,7 +179,7 @@ function clientClass(
     }
 
     #destroy(): void {
-      this.connection.stream.destroy();
+      this.connection?.stream.destroy();
       open.delete(this);
     }
   }

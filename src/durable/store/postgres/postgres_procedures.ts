@@ -2,7 +2,7 @@
  * The procedures of the PostgreSQL store. A call is one statement and one transaction, and the server keeps its plans, so
  * it needs nothing of a session that a pooler could exchange.
  *
- * They are part of a migration. To change one that was released, replace it in another migration.
+ * Nodes of earlier releases call them too, so never change the text of one that was released. Add another one in `additions`.
  *
  * @module
  */
@@ -86,12 +86,21 @@ const withHistory = `
  * are sorted, and new ones come first, which no update waits for. With `=` in place of `BETWEEN`, a plan for a small table
  * would read all of it, and lock in another order.
  */
-const append = `
-  CREATE PROCEDURE durable_append(place text, added text, changed_rows text, separator text, nothing text, others json,
-    leases text[], author text, history bigint, at_once bigint, INOUT result text)
+const append = (
+  {
+    name = "durable_append",
+    parameter = "",
+    variable = "",
+    condition = "",
+    before = "",
+    after = "",
+  },
+): string => `
+  CREATE PROCEDURE ${name}(place text, added text, changed_rows text, separator text, nothing text, others json,
+    leases text[], author text, history bigint, at_once bigint, ${parameter}INOUT result text)
   LANGUAGE plpgsql AS $body$
-  DECLARE valid text[]; fields text[]; accepted text[] = '{}'; long text[]; actor text;
-  BEGIN ${prelude}
+  DECLARE valid text[]; fields text[]; accepted text[] = '{}'; long text[]; actor text;${variable}
+  BEGIN ${prelude}${before}
     IF leases <> '{}' THEN
       valid = ARRAY(SELECT id FROM durable_lease WHERE id = ANY (leases) FOR KEY SHARE);
     END IF;
@@ -116,7 +125,7 @@ const append = `
             due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END
           FROM ${rowsOfFields}
           WHERE was.id BETWEEN a.id AND a.id AND was.seq = a.seq AND (holder <> a.lease) IS NOT TRUE
-            AND (a.claims IS NOT TRUE OR a.lease = ANY (valid))
+            AND (a.claims IS NOT TRUE OR a.lease = ANY (valid))${condition}
           RETURNING was.id, was.steps AS total, a.count, a.steps),
       ${withHistory}
     END IF;
@@ -125,7 +134,7 @@ const append = `
         DELETE FROM durable_history WHERE id = actor AND last <= (SELECT steps FROM durable_actor WHERE id = actor) - history;
       END LOOP;
     END IF;
-    IF others IS NOT NULL THEN ${appendOthers} END IF;
+    IF others IS NOT NULL THEN ${appendOthers} END IF;${after}
     IF accepted <> '{}' THEN
       INSERT INTO durable_change (lease, ids) VALUES (author, accepted);
     ELSIF added = '' AND changed_rows = '' THEN
@@ -148,6 +157,23 @@ const endLease = `
     END IF;
   END $body$;`;
 
+/** Selects the rows of a table that the snapshot `seen` couldn't see. */
+const newIn = (table: string): string => `
+          SELECT * FROM ${table} WHERE xact >= pg_snapshot_xmax(seen) AND xact < pg_snapshot_xmax(pg_current_snapshot())
+          UNION ALL SELECT * FROM ${table} WHERE xact = ANY (ARRAY(SELECT pg_snapshot_xip(seen)))
+        `;
+
+/** The fields of a `Polled`. */
+const news = `'relayed', ARRAY(SELECT body FROM relayed),
+      'inboxes', ARRAY(
+        SELECT recipient FROM (SELECT DISTINCT recipient FROM waiting WHERE recipient > start ORDER BY 1 OFFSET 0) AS found
+          WHERE (SELECT holder <> me FROM durable_actor WHERE id = recipient) IS NOT TRUE ORDER BY 1 LIMIT most),
+      'changed', ARRAY(
+        SELECT DISTINCT unnest(ids) FROM (${
+  newIn("durable_change")
+}) AS found WHERE lease IS NULL OR is_watching AND lease <> me),
+      'cursor', pg_current_snapshot()::text`;
+
 /**
  * Returns a `Polled`. Transactions don't commit in the order of their ids, so the cursor is a snapshot: new are the changes
  * that it couldn't see.
@@ -160,16 +186,60 @@ const poll = `
     WITH relayed AS (DELETE FROM durable_relay WHERE lease = me RETURNING body),
     waiting AS MATERIALIZED (SELECT recipient FROM durable_inbox WHERE type = ANY (types) AND due <= wall)
     SELECT json_build_object(
-      'relayed', ARRAY(SELECT body FROM relayed),
-      'inboxes', ARRAY(
-        SELECT recipient FROM (SELECT DISTINCT recipient FROM waiting WHERE recipient > start ORDER BY 1 OFFSET 0) AS found
-          WHERE (SELECT holder <> me FROM durable_actor WHERE id = recipient) IS NOT TRUE ORDER BY 1 LIMIT most),
-      'changed', ARRAY(
-        SELECT DISTINCT unnest(ids) FROM (
-          SELECT * FROM durable_change WHERE xact >= pg_snapshot_xmax(seen) AND xact < pg_snapshot_xmax(pg_current_snapshot())
-          UNION ALL SELECT * FROM durable_change WHERE xact = ANY (ARRAY(SELECT pg_snapshot_xip(seen)))
-        ) AS found WHERE lease IS NULL OR is_watching AND lease <> me),
-      'cursor', pg_current_snapshot()::text) INTO result;
+      ${news}) INTO result;
   END $body$;`;
 
-export const procedures: string = append + endLease + poll;
+export const procedures: string = append({}) + endLease + poll;
+
+/**
+ * `durable_append` with `Commit.unseen` and long state values. Reading the receipts first is safe without a lock: only an
+ * append of the same actor adds one, and then this append is outdated anyway. An actor without a row has none.
+ */
+export const extendedAppend: string = append({
+  name: "durable_append_extended",
+  parameter: "unseen json, long_values json, ",
+  variable: " repeated text[];",
+  before: `
+    repeated = ARRAY(SELECT pair ->> 0 FROM json_array_elements(unseen) AS pair
+      WHERE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1));`,
+  condition: " AND a.id <> ALL (repeated)",
+  after: `
+    IF long_values IS NOT NULL THEN
+      FOREACH actor IN ARRAY accepted LOOP
+        UPDATE durable_actor SET long_value = long_values ->> actor WHERE id = actor AND long_values -> actor IS NOT NULL;
+      END LOOP;
+    END IF;`,
+});
+
+/**
+ * `durable_poll` that leaves the inboxes alone while they are known to be empty. As long as any session holds an old
+ * snapshot, as a backup does, a search reads every event that was processed since then.
+ *
+ * A search that finds nothing returns `quietUntilMs`: when the first postponed event is due, and in a minute at the latest,
+ * since a promoted standby may use the ids of transactions again. Until then, only a new row causes the next search.
+ */
+export const quietPoll: string = `
+  CREATE PROCEDURE durable_poll_quiet(place text, me text, types text[], wall bigint, start text, most int, seen pg_snapshot,
+    is_watching boolean, quiet_until bigint, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  BEGIN ${prelude}
+    WITH relayed AS (DELETE FROM durable_relay WHERE lease = me RETURNING body),
+    inbox AS MATERIALIZED (SELECT wall < quiet_until AND pg_snapshot_xmax(seen) <= pg_snapshot_xmax(pg_current_snapshot())
+      AND NOT EXISTS (SELECT FROM (${
+  newIn("durable_inbox")
+} OFFSET 0) AS arrived WHERE type = ANY (types)) AS is_quiet),
+    waiting AS MATERIALIZED (
+      SELECT recipient FROM durable_inbox WHERE NOT (SELECT is_quiet FROM inbox) AND type = ANY (types) AND due <= wall)
+    SELECT json_build_object(${news},
+      'quietUntilMs', CASE WHEN (SELECT is_quiet FROM inbox) THEN quiet_until WHEN EXISTS (SELECT FROM waiting) THEN 0
+        ELSE least(wall + 60000, (SELECT min((SELECT min(due) FROM durable_inbox WHERE type = hosted AND due > wall))
+          FROM unnest(types) AS hosted)) END) INTO result;
+  END $body$;`;
+
+/** Refuses only the appends of the nodes that the trigger is meant for, which start with WITH. A restore uses COPY or INSERT. */
+export const fence: string = `
+  CREATE OR REPLACE FUNCTION durable_fence() RETURNS trigger LANGUAGE plpgsql AS $body$
+  BEGIN
+    IF current_query() ~ '^[[:space:]]*WITH ' THEN RAISE 'a newer version of Rookery has migrated the tables'; END IF;
+    RETURN NULL;
+  END $body$;`;

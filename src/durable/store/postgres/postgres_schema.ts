@@ -5,7 +5,7 @@
  */
 import { procedures } from "./postgres_procedures.ts";
 
-/** Each entry changes the schema from the version before. Never edit one that was released. */
+/** Each entry changes the schema from the version before, and locks out older nodes. New changes are `additions` instead. */
 export const migrations: readonly string[] = [
   // Every append updates a row: free space in its page keeps the new version there.
   `CREATE TABLE durable_actor (

@@ -7,31 +7,47 @@ import type { Letter, Poll, Polled } from "../../../ports/coordination.ts";
 import {
   type Append,
   type DurableStore,
+  type Filter,
   historyDefault,
+  type Listed,
+  type ListQuery,
   type RunStatement,
   type StoreOptions,
 } from "../../../ports/store.ts";
-import { DataRefused, rowOf } from "../append_rows.ts";
+import { type AppendRow, CHECKS_UNSEEN, rowOf } from "../append_rows.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
-import { batchArguments } from "./postgres_batch.ts";
+import { sealWarnings } from "../seal_warning.ts";
+import {
+  type Dialect,
+  type Query,
+  type Row,
+  trimmedAtOnce,
+} from "../sql/sql.ts";
+import { SqlStore } from "../sql/sql_store.ts";
+import {
+  hasLongValue,
+  lengthening,
+  shortened,
+  typeOf,
+  withShortened,
+} from "./long_values.ts";
+import { batchArguments, requireWellFormed } from "./postgres_batch.ts";
+import { type Limit, queryWithin } from "./postgres_cancel.ts";
+import { type DriverError, explained } from "./postgres_errors.ts";
+import { migrate } from "./postgres_migrate.ts";
 import {
   ignoreLostConnection,
   OwnPool,
   type PostgresPool,
   type Statement,
 } from "./postgres_pool.ts";
-import { StatementQueue } from "./postgres_queue.ts";
+import { LIMIT_MS_MAX, StatementQueue } from "./postgres_queue.ts";
 import { migrations } from "./postgres_schema.ts";
-import { findTables, migrate, type Tables } from "./postgres_tables.ts";
+import { SingleAppends } from "./postgres_single.ts";
+import { findTables, grantWarnings, type Tables } from "./postgres_tables.ts";
 import { parseUrl, type PostgresUrl, urlAdvice } from "./postgres_url.ts";
-import { sealWarnings } from "../seal_warning.ts";
-import { type Query, type Row, trimmedAtOnce } from "../sql/sql.ts";
-import {
-  type CoordinationDialect,
-  SqlCoordination,
-} from "../sql/sql_coordination.ts";
 
-const dialect: CoordinationDialect = {
+const dialect: Dialect = {
   finished: "finished",
   now: "floor(extract(epoch FROM clock_timestamp()) * 1000)",
   forEach: (table, rest) =>
@@ -54,6 +70,9 @@ const WIDTH = 8, LEASE_WIDTH = 3;
 /** Longest statement, in ms, unless the URL or the pool has a `query_timeout`. */
 const QUERY_MS = 10_000;
 
+/** Longest wait for a connection, in ms, unless the URL or the pool sets it. A host that vanished must not block the actors for long. */
+const CONNECT_MS = 5_000;
+
 /** Settings of a {@link PostgresStore}. */
 export interface PostgresStoreOptions extends StoreOptions {
   /**
@@ -65,7 +84,11 @@ export interface PostgresStoreOptions extends StoreOptions {
 
 /** What a pool of `pg` shows of its settings. */
 interface PoolSettings {
-  readonly options?: { readonly max?: number; readonly query_timeout?: number };
+  readonly options?: {
+    readonly max?: number;
+    readonly query_timeout?: number;
+    readonly connectionTimeoutMillis?: number;
+  };
 }
 
 /** What an open store has. */
@@ -77,7 +100,7 @@ interface Connection {
 }
 
 /** A {@link DurableStore} in PostgreSQL. */
-export class PostgresStore extends SqlCoordination implements DurableStore {
+export class PostgresStore extends SqlStore implements DurableStore {
   readonly #source: string | PostgresPool;
   readonly #history: number;
   readonly #namedSchema: string | undefined;
@@ -87,7 +110,9 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   #closings = 0;
   /** The quoted name of the schema that has the tables. */
   #schema = "";
-  #lastCharacter: string | undefined;
+  /** Whether the tables have the additions. Commands also use those that don't. */
+  #hasAdditions = false;
+  #singles: SingleAppends | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
   #earlier: number | undefined;
   readonly appendsOverlap: boolean = true;
@@ -113,7 +138,7 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   }
 
   async open(): Promise<void> {
-    await this.#open(migrate);
+    await this.#open(true);
   }
 
   /**
@@ -122,21 +147,26 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
    * @internal
    */
   async openExisting(): Promise<boolean> {
-    const { version } = await this.#open();
+    const { version } = await this.#open(false);
     if (version < migrations.length) this.#earlier = version;
     return version > 0;
   }
 
-  async #open(prepare?: typeof migrate): Promise<Tables> {
+  async #open(migrates: boolean): Promise<Tables> {
     const execute = this.#query.bind(this);
     if (!this.#connection) await this.#connect();
     try {
       const tables = await findTables(execute, this.#namedSchema);
-      await prepare?.(execute, tables);
+      if (migrates) await migrate(execute, tables);
       this.#schema = tables.schema;
-      this.#lastCharacter = tables.lastCharacter;
+      this.#hasAdditions = migrates || tables.missing.length === 0;
+      // The procedure chooses its isolation. A statement can't, and would often have to be repeated at a stricter one.
+      this.#singles = tables.isReadCommitted
+        ? new SingleAppends(execute, tables.schema, this.#history)
+        : undefined;
       this.openWarnings = [
         ...tables.warnings,
+        ...migrates ? await grantWarnings(execute, tables.schema) : [],
         ...schemaWarnings(this.#url?.ignoredSchema, tables.schema),
         ...sealWarnings(this, PostgresStore.prototype),
       ];
@@ -150,24 +180,42 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   async #connect(): Promise<void> {
     const source = this.#source, closings = this.#closings;
     if (typeof source === "string") {
-      const { text, queryMs = QUERY_MS } = this.#url = parseUrl(source);
+      const url = this.#url = parseUrl(source);
+      const { text, queryMs = QUERY_MS } = url;
+      const connectMs = Math.min(url.connectMs ?? CONNECT_MS, LIMIT_MS_MAX);
       // A renewal must neither need a new connection from a full server, nor try the many idle ones of a vanished one.
-      const main = await OwnPool.create(text);
-      const lease = await OwnPool.create(text);
+      const main = await OwnPool.create(text, connectMs);
+      const lease = await OwnPool.create(text, connectMs);
       if (closings !== this.#closings) return;
       this.#connection ??= {
-        main: new StatementQueue(main, WIDTH),
-        lease: new StatementQueue(lease, LEASE_WIDTH),
+        main: new StatementQueue(main.query.bind(main), WIDTH, connectMs),
+        lease: new StatementQueue(
+          lease.query.bind(lease),
+          LEASE_WIDTH,
+          connectMs,
+        ),
         queryMs,
         release: () => Promise.all([main.end(), lease.end()]),
       };
     } else if (typeof source?.query === "function") {
-      const { max = WIDTH, query_timeout } = (source as PoolSettings).options ??
-        {};
+      const { max = WIDTH, query_timeout, connectionTimeoutMillis = 0 } =
+        (source as PoolSettings).options ?? {};
+      const connectMs = Math.min(
+        Math.max(connectionTimeoutMillis, CONNECT_MS),
+        LIMIT_MS_MAX,
+      );
+      const query = (
+        statement: Statement,
+        limit: Limit,
+      ): Promise<readonly Row[]> => queryWithin(source, statement, limit);
       source.on("error", ignoreLostConnection);
       this.#connection = {
-        main: new StatementQueue(source, Math.min(max - 1, WIDTH) || 1),
-        lease: new StatementQueue(source, LEASE_WIDTH),
+        main: new StatementQueue(
+          query,
+          Math.min(max - 1, WIDTH) || 1,
+          connectMs,
+        ),
+        lease: new StatementQueue(query, LEASE_WIDTH, connectMs),
         queryMs: Number(query_timeout) || QUERY_MS,
         release: () => source.removeListener("error", ignoreLostConnection),
       };
@@ -178,6 +226,11 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
     }
   }
 
+  /** @internal */
+  get [CHECKS_UNSEEN](): boolean {
+    return this.append === PostgresStore.prototype.append;
+  }
+
   async append(batch: readonly Append[]): Promise<readonly boolean[]> {
     if (this.#earlier !== undefined) {
       return await appendToEarlier(
@@ -186,22 +239,93 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
         batch,
       );
     }
-    // All stores lock rows in the same order, so their appends can't deadlock.
-    const rows = batch.map((each) => rowOf(each, this.takenLeases)).sort((
-      a,
-      b,
-    ) => a.id < b.id ? -1 : 1);
-    const leases = new Set(rows.map(({ lease }) => lease));
-    const accepted = new Set(
-      await this.#call<string[]>("durable_append", [
-        ...batchArguments(rows),
-        rows.some(({ claims }) => claims) ? [...leases] : [],
-        leases.size === 1 ? rows[0]!.lease ?? null : null,
-        this.#history,
-        trimmedAtOnce(this.#history),
-      ]),
-    );
+    const rows = batch.map((each) => rowOf(each, this.takenLeases));
+    rows.forEach(requireWellFormed);
+    if (rows.length === 1 && !hasLongValue(rows[0]!)) {
+      const isAccepted = await this.#singles?.append(rows[0]!);
+      if (isAccepted !== undefined) return [isAccepted];
+    }
+    const ids = await this.#appendAll(rows);
+    if (ids.length === batch.length) return batch.map(() => true);
+    const accepted = new Set(ids);
     return batch.map(({ id }) => accepted.has(id));
+  }
+
+  /** Returns the ids of the accepted rows. */
+  #appendAll(rows: AppendRow[]): Promise<readonly string[]> {
+    // All stores lock rows in the same order, so their appends can't deadlock.
+    rows.sort((a, b) => a.id < b.id ? -1 : 1);
+    const leases = new Set<string | undefined>();
+    const unseen: [id: string, key: string][] = [];
+    let longValues: Record<string, string> | undefined;
+    rows.forEach((row, at) => {
+      leases.add(row.lease);
+      row.unseen?.forEach((key) => unseen.push([row.id, key]));
+      if (!this.#hasAdditions || !hasLongValue(row)) return;
+      (longValues ??= {})[row.id] = row.value;
+      rows[at] = { ...row, value: shortened(row.value) };
+    });
+    const given = [
+      ...batchArguments(rows),
+      rows.some(({ claims }) => claims) ? [...leases] : [],
+      leases.size === 1 ? rows[0]!.lease ?? null : null,
+      this.#history,
+      trimmedAtOnce(this.#history),
+    ];
+    if (unseen.length === 0 && !longValues) {
+      return this.#call("durable_append", given);
+    }
+    return this.#call("durable_append_extended", [
+      ...given,
+      JSON.stringify(unseen),
+      longValues ? JSON.stringify(longValues) : null,
+    ]);
+  }
+
+  override async list(query: ListQuery): Promise<readonly Listed[]> {
+    const listed = await super.list(withShortened(query));
+    const whole = await this.#lengthening(
+      listed.map(({ id, value }) => [typeOf(id), value]),
+    );
+    return listed.map((actor) => ({ ...actor, value: whole(actor.value) }));
+  }
+
+  override async findValues(type: string): Promise<readonly string[]> {
+    const values = await super.findValues(type);
+    const whole = await this.#lengthening(values.map((value) => [type, value]));
+    return [...new Set(values.map(whole))];
+  }
+
+  override async counts(type: string): ReturnType<DurableStore["counts"]> {
+    const counts = await super.counts(type);
+    const whole = await this.#lengthening(
+      counts.map(({ value }) => [type, value]),
+    );
+    const groups = Map.groupBy(
+      counts,
+      ({ status, value }) => `${status} ${whole(value)}`,
+    );
+    return [...groups.values()].map((group) => ({
+      status: group[0]!.status,
+      value: whole(group[0]!.value),
+      count: group.reduce((sum, { count }) => sum + count, 0),
+    }));
+  }
+
+  override countMatches(
+    type: string,
+    filter: Filter & Pick<ListQuery, "status">,
+  ): Promise<number> {
+    return super.countMatches(type, withShortened(filter));
+  }
+
+  #lengthening(
+    stored: Parameters<typeof lengthening>[1],
+  ): ReturnType<typeof lengthening> {
+    return lengthening(
+      (query) => this.#run(query),
+      this.#hasAdditions ? stored : [],
+    );
   }
 
   async addLetterWithin(
@@ -221,17 +345,27 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
     return this.#call("durable_end_lease", [id, renewals ?? null]);
   }
 
-  pollNews(query: Poll): Promise<Polled> {
+  /** The cursor is a snapshot, the time until which the inboxes are known to be empty, and the types for which that holds. */
+  async pollNews(query: Poll): Promise<Polled> {
     const { lease, types, wallMs, after, limit, cursor, isWatching } = query;
-    return this.#call("durable_poll", [
+    const [seen = null, untilMs, known]: unknown[] = JSON.parse(cursor ?? "[]");
+    const hosted = types.join("/");
+    const { quietUntilMs, ...news } = await this.#call<
+      Polled & { quietUntilMs: number }
+    >("durable_poll_quiet", [
       lease,
       types,
       Math.floor(wallMs),
       after,
       limit,
-      cursor,
+      seen,
       isWatching,
+      known === hosted ? untilMs : 0,
     ]);
+    return {
+      ...news,
+      cursor: JSON.stringify([news.cursor, quietUntilMs, hosted]),
+    };
   }
 
   /** Returns within a second, even if the server doesn't answer. */
@@ -259,7 +393,6 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
   }
 
   #run({ text, values }: Query, queue?: "lease"): Promise<readonly Row[]> {
-    const last = this.#lastCharacter;
     let number = 0;
     return this.#query(
       {
@@ -268,12 +401,7 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
           (found) =>
             found === "?" ? `$${++number}` : `${this.#schema}.${found}`,
         ),
-        // Ranges of ids end with the last character of Unicode, which other encodings lack.
-        values: values.map((value) =>
-          last && typeof value === "string"
-            ? value.replace(/\u{10FFFF}$/u, last.repeat(4))
-            : value
-        ),
+        values: values as unknown[],
       },
       undefined,
       queue,
@@ -291,8 +419,7 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
       try {
         return await open[queue].run(statement, limitMs ?? open.queryMs);
       } catch (error) {
-        // An error about several addresses has only a code.
-        const { message, code = "" } = error as Error & { code?: string };
+        const { code = "" } = error as DriverError;
         if (/^40(001|P01)$/.test(code) && attempt < ATTEMPTS_MAX) continue;
         if (this.#url?.isAmbiguous && this.#schema === "") {
           throw new Error(
@@ -301,12 +428,7 @@ export class PostgresStore extends SqlCoordination implements DurableStore {
             }): the URL seems to be mistyped. ${urlAdvice}`,
           );
         }
-        // Invalid data, a constraint, a limit of size, or an exception of a trigger.
-        const Kind = /^(22|23|54|P0)...$/.test(code) ? DataRefused : Error;
-        const reason = message || code;
-        throw new Kind(`Cannot use PostgreSQL: ${reason}${adviceFor(reason)}`, {
-          cause: error,
-        });
+        throw explained(error as DriverError);
       }
     }
   }
@@ -328,27 +450,4 @@ function schemaWarnings(
   return [
     `?schema= in the URL is ignored: the tables are in the schema ${used}. The setting "schema" chooses another one, but moves no actors`,
   ];
-}
-
-function adviceFor(reason: string): string {
-  if (
-    /self.signed|unable to (verify|get local issuer)|UnknownIssuer/i.test(
-      reason,
-    )
-  ) {
-    return ". Add sslrootcert=FILE to the URL, with the certificate of the server's authority, or use sslmode=no-verify to encrypt without checking the server";
-  }
-  if (/no encryption|SSL (off|required)/.test(reason)) {
-    return ". If the server requires TLS, add sslmode=verify-full to the URL";
-  }
-  if (reason.includes("does not support SSL")) {
-    return ". To connect without TLS, use sslmode=disable in the URL";
-  }
-  if (reason.includes("password must be a string")) {
-    return ". The server asks for a password, but the URL has none";
-  }
-  if (reason.includes("unsupported startup parameter")) {
-    return '. Poolers refuse settings in the URL: use ALTER ROLE, or the setting "schema"';
-  }
-  return "";
 }

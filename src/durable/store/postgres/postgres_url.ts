@@ -13,6 +13,8 @@ export interface PostgresUrl {
   readonly ignoredSchema: string | undefined;
   /** The parameter `query_timeout`. */
   readonly queryMs: number | undefined;
+  /** The parameter `connect_timeout`, which is in seconds. 0 means no limit. */
+  readonly connectMs: number | undefined;
   /** Whether a part of the password may be taken for the host or the database, which errors name. */
   readonly isAmbiguous: boolean;
 }
@@ -47,8 +49,17 @@ export function parseUrl(given: string): PostgresUrl {
   const { searchParams: parameters, hostname, pathname } = url;
   const host = parameters.get("host") || hostname;
   const port = parameters.get("port") || url.port || 5432;
+  const seconds = parameters.get("connect_timeout") || undefined;
+  if (seconds !== undefined && !/^\d+(\.\d+)?$/.test(seconds)) {
+    throw new TypeError(
+      "The URL of PostgreSQL is invalid: connect_timeout must be a number of seconds",
+    );
+  }
   return {
     text,
+    connectMs: seconds === undefined
+      ? undefined
+      : Number(seconds) * 1_000 || Infinity,
     address: /^($|\/|%2f)/i.test(host) ? undefined : `${host}:${port}`,
     ignoredSchema: parameters.get("schema") ?? undefined,
     queryMs: Number(parameters.get("query_timeout")) || undefined,

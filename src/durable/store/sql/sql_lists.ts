@@ -21,7 +21,6 @@ import {
   type Row,
   type Run,
   sql,
-  SqlReads,
   timeOf,
 } from "./sql.ts";
 
@@ -40,16 +39,13 @@ interface Scope {
   others(column: string): Query;
 }
 
-/** @internal */
-export class SqlLists extends SqlReads
-  implements Searches, Pick<DurableStore, "list" | "counts"> {
+export class SqlLists {
   readonly #run: Run;
   readonly #dialect: Dialect;
   /** The latest statement that counts. They run one at a time. */
   #counting: Promise<unknown> = Promise.resolve();
 
   constructor(run: Run, dialect: Dialect) {
-    super(run, dialect);
     this.#run = run;
     this.#dialect = dialect;
   }
@@ -65,7 +61,7 @@ export class SqlLists extends SqlReads
       );
       listed.push(...rows.map(listedOf));
       next = type === undefined
-        ? await this.#typeAfter(endOf(`${next}/`))
+        ? await this.#typeAfter(endOf(next))
         : undefined;
     }
     return listed;
@@ -99,9 +95,8 @@ export class SqlLists extends SqlReads
     );
     return sql`SELECT actor.id, seq, status, value, due, writer, changed FROM (
         SELECT hit.id FROM (${this.#groups(scope, query)}) AS found ${hits}
-          WHERE hit.id > ${after} AND hit.id < ${
-      endOf(start)
-    } ORDER BY hit.id LIMIT ${limit}
+          WHERE hit.id > ${after} AND substr(hit.id, 1, length(${start})) = ${start}
+          ORDER BY hit.id LIMIT ${limit}
       ) AS page CROSS JOIN durable_actor AS actor WHERE actor.id = page.id ORDER BY page.id`;
   }
 
@@ -138,20 +133,8 @@ export class SqlLists extends SqlReads
     return [...new Set(rows.map(({ value }) => String(value)))];
   }
 
-  counts(type: string): ReturnType<DurableStore["counts"]> {
-    return this.#counts(type, {});
-  }
-
-  async countMatches(
-    type: string,
-    filter: Filter & Pick<ListQuery, "status">,
-  ): Promise<number> {
-    const counts = await this.#counts(type, filter);
-    return counts.reduce((sum, { count }) => sum + count, 0);
-  }
-
   /** Counts up to {@link COUNTED_MAX} entries at one moment. With more, it counts each state value apart, in pieces. */
-  async #counts(
+  async counts(
     type: string,
     filter: Partial<ListQuery>,
   ): ReturnType<DurableStore["counts"]> {
@@ -213,7 +196,7 @@ export class SqlLists extends SqlReads
     ...[type, fields, { after, limit }]: Parameters<Searches["findUnindexed"]>
   ): ReturnType<Searches["findUnindexed"]> {
     const among = raw(this.#dialect.among, JSON.stringify(fields));
-    const start = after || `${type}/`, end = endOf(`${type}/`);
+    const start = after || `${type}/`, end = endOf(type);
     const rows = await this.#run(sql`SELECT id, status,
         (SELECT count(*) FILTER (WHERE field ${among}) FROM durable_term WHERE id = actor.id) AS count
       FROM durable_actor AS actor WHERE id > ${start} AND id < ${end} ORDER BY id LIMIT ${limit}`);
@@ -244,9 +227,9 @@ function scopeOf(type: string, { terms = {} }: Filter): Scope {
   };
 }
 
-/** Follows every text that starts with `prefix`. */
-function endOf(prefix: string): string {
-  return `${prefix}\u{10FFFF}`;
+/** Follows all ids of a type, and precedes those of the next one: in the order of text, `0` follows the slash. */
+function endOf(type: string): string {
+  return `${type}0`;
 }
 
 function listedOf(row: Row): Listed {

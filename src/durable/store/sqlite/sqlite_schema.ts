@@ -3,8 +3,16 @@
  *
  * @module
  */
+import { type Addition, additions } from "../sql/additions.ts";
+import type { Row } from "../sql/sql.ts";
 
-/** Each entry changes the schema from the version before. Never edit one that was released. */
+/** The part of a database of `node:sqlite` that migrations use. */
+interface Database {
+  exec(text: string): void;
+  prepare(text: string): { all(...values: string[]): readonly Row[] };
+}
+
+/** Each entry changes the schema from the version before, and locks out older nodes. New changes are `additions` instead. */
 export const migrations: readonly string[] = [
   // The state is last, so that lists don't read it.
   `CREATE TABLE durable_actor (
@@ -62,3 +70,37 @@ export const migrations: readonly string[] = [
     ).join("\n")
   }`,
 ];
+
+/** The version of the tables; 0 if there are none. */
+export function versionOf(database: Database): number {
+  const all = (text: string): readonly Row[] => database.prepare(text).all();
+  const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_schema'";
+  if (all(tables).length === 0) return 0;
+  const [row] = all("SELECT max(version) AS version FROM durable_schema");
+  const version = Number(row?.version ?? 0);
+  if (version <= migrations.length) return version;
+  throw new Error(
+    `a newer version of Rookery wrote it (schema ${version}, this version knows ${migrations.length})`,
+  );
+}
+
+/** Brings the tables up to date. Call it in a transaction. */
+export function migrate(
+  database: Database,
+  wanted: readonly Addition[] = additions,
+): void {
+  const version = versionOf(database);
+  database.exec(`
+    CREATE TABLE IF NOT EXISTS durable_schema (version INTEGER NOT NULL);
+    CREATE TABLE IF NOT EXISTS durable_addition (name TEXT NOT NULL)`);
+  for (const [index, text] of migrations.entries()) {
+    if (index < version) continue;
+    database.exec(`${text}; INSERT INTO durable_schema VALUES (${index + 1})`);
+  }
+  const made = database.prepare("SELECT name FROM durable_addition").all();
+  for (const { name, sqlite } of wanted) {
+    if (sqlite === undefined || made.some((row) => row.name === name)) continue;
+    database.exec(sqlite);
+    database.prepare("INSERT INTO durable_addition VALUES (?)").all(name);
+  }
+}

@@ -5,12 +5,17 @@
  */
 import type { Poll, Polled } from "../../../ports/coordination.ts";
 import type { AppendRow } from "../append_rows.ts";
-import { HELD, type Row, type SqlValue, trimmedAtOnce } from "../sql/sql.ts";
-import type { CoordinationDialect } from "../sql/sql_coordination.ts";
+import {
+  type Dialect,
+  HELD,
+  type Row,
+  type SqlValue,
+  trimmedAtOnce,
+} from "../sql/sql.ts";
 
 type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 
-export const dialect: CoordinationDialect = {
+export const dialect: Dialect = {
   finished: "changed",
   now: "NULL",
   forEach: (table, rest) =>
@@ -58,6 +63,10 @@ function append(run: Run, row: AppendRow, history: number): boolean {
   if (seq !== (known?.seq ?? 0)) return false;
   const before = known?.holder as string | null ?? null;
   if (lease !== undefined && (before ?? lease) !== lease) return false;
+  const isSeen = (key: string): boolean =>
+    run("SELECT 1 FROM durable_receipt WHERE id = ? AND key = ?", id, key)
+      .length > 0;
+  if (row.unseen?.some(isSeen)) return false;
 
   const kept = lease === undefined && status !== "deleted" ? before : null;
   const holder = row.claims ? lease! : kept;

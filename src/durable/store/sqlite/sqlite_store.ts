@@ -5,11 +5,11 @@
  */
 import { Worker } from "node:worker_threads";
 import type { Poll, Polled } from "../../../ports/coordination.ts";
-import { DataRefused, rowOf } from "../append_rows.ts";
+import { CHECKS_UNSEEN, DataRefused, rowOf } from "../append_rows.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
 import { sealWarnings } from "../seal_warning.ts";
 import { migrations } from "./sqlite_schema.ts";
-import { SqlCoordination } from "../sql/sql_coordination.ts";
+import { SqlStore } from "../sql/sql_store.ts";
 import { dialect } from "./sqlite_statements.ts";
 import type {
   SqliteCalls,
@@ -48,7 +48,7 @@ export interface SqliteStoreOptions extends StoreOptions {
  * The file must be on a local disk: SQLite's locks don't work on network file systems. Deno needs `--allow-read` and
  * `--allow-write`.
  */
-export class SqliteStore extends SqlCoordination implements DurableStore {
+export class SqliteStore extends SqlStore implements DurableStore {
   readonly #file: string;
   readonly #options: SqliteStoreOptions;
   readonly #inbox = new WorkerInbox<readonly SqliteRequest[]>();
@@ -70,8 +70,11 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
   }
 
   async open(): Promise<void> {
-    await this.#open(true);
-    this.openWarnings = sealWarnings(this, SqliteStore.prototype);
+    const { warnings } = await this.#open(true);
+    this.openWarnings = [
+      ...warnings,
+      ...sealWarnings(this, SqliteStore.prototype),
+    ];
   }
 
   /**
@@ -80,12 +83,12 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
    * @internal
    */
   async openExisting(): Promise<boolean> {
-    const version = await this.#open(false);
+    const { version } = await this.#open(false);
     if (version < migrations.length) this.#earlier = version;
     return version > 0;
   }
 
-  async #open(migrates: boolean): Promise<number> {
+  async #open(migrates: boolean): Promise<ReturnType<SqliteCalls["open"]>> {
     const { history = historyDefault, lockTimeoutMs = 5000 } = this.#options;
     try {
       const worker = this.#worker = startWorker(this.#inbox.memory);
@@ -107,6 +110,11 @@ export class SqliteStore extends SqlCoordination implements DurableStore {
       await this.#stop();
       throw error;
     }
+  }
+
+  /** @internal */
+  get [CHECKS_UNSEEN](): boolean {
+    return this.append === SqliteStore.prototype.append;
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {

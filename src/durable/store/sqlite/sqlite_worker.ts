@@ -8,8 +8,9 @@ import { parentPort, workerData } from "node:worker_threads";
 import type { Poll, Polled } from "../../../ports/coordination.ts";
 import type { AppendRow } from "../append_rows.ts";
 import type { Query, Row, SqlValue } from "../sql/sql.ts";
-import { migrations } from "./sqlite_schema.ts";
+import { migrate, versionOf } from "./sqlite_schema.ts";
 import { appendAll, endLease, poll } from "./sqlite_statements.ts";
+import { resetBugWarnings } from "./wal_reset.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
 
 /** What the store calls, by name. */
@@ -56,47 +57,21 @@ class SqliteDatabase {
     history: number,
     lockTimeoutMs: number,
     migrates: boolean,
-  ): number {
+  ): { readonly version: number; readonly warnings: readonly string[] } {
+    const warnings = migrates ? resetBugWarnings(new DatabaseSync(file)) : [];
     const database = this.#database = new DatabaseSync(file);
     this.#history = history;
     this.lockTimeoutMs = lockTimeoutMs;
     database.exec(`PRAGMA busy_timeout = ${Math.floor(lockTimeoutMs)}`);
-    database.exec("PRAGMA synchronous = FULL");
+    // On macOS, an ordinary sync leaves the data in the cache of the drive. Other systems ignore `fullfsync`.
+    database.exec("PRAGMA synchronous = FULL; PRAGMA fullfsync = ON");
     if (migrates) {
       database.exec("PRAGMA journal_mode = WAL");
-      this.#transaction(() => this.#migrate(database));
+      this.#transaction(() => migrate(database));
     }
-    const version = this.#version();
+    const version = versionOf(database);
     database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
-    return version;
-  }
-
-  #version(): number {
-    const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_schema'";
-    if (this.#run(tables).length === 0) return 0;
-    const [row] = this.query({
-      text: "SELECT max(version) AS version FROM durable_schema",
-      values: [],
-    });
-    const version = Number(row?.version ?? 0);
-    if (version > migrations.length) {
-      throw new Error(
-        `a newer version of Rookery wrote it (schema ${version}, this version knows ${migrations.length})`,
-      );
-    }
-    return version;
-  }
-
-  #migrate(database: DatabaseSync): void {
-    const version = this.#version();
-    database.exec(
-      "CREATE TABLE IF NOT EXISTS durable_schema (version INTEGER NOT NULL)",
-    );
-    for (const [index, text] of migrations.entries()) {
-      if (index < version) continue;
-      database.exec(text);
-      this.#run("INSERT INTO durable_schema VALUES (?)", index + 1);
-    }
+    return { version, warnings };
   }
 
   query({ text, values }: Query): readonly Row[] {

@@ -1,0 +1,57 @@
+/**
+ * State values that don't fit into an index of PostgreSQL, such as those of 200 parallel regions. The column `value` has their
+ * beginning and a digest, and `long_value` the whole text.
+ *
+ * @module
+ */
+import { digest } from "../../format/receipts.ts";
+import type { Filter } from "../../../ports/store.ts";
+import type { AppendRow } from "../append_rows.ts";
+import { type Run, sql } from "../sql/sql.ts";
+
+/** An entry of an index has at most 2,704 bytes. The rest is for the status, a field and its term. */
+const BYTES_MAX = 2_300;
+
+/** Characters that stay readable. */
+const KEPT = 200;
+
+const MARK = "...#";
+
+export function hasLongValue({ id, value }: AppendRow): boolean {
+  return value.length > KEPT &&
+    new TextEncoder().encode(typeOf(id) + value + id).length > BYTES_MAX;
+}
+
+export function shortened(value: string): string {
+  const start = value.slice(0, KEPT).replace(/[\ud800-\udbff]$/, " ");
+  return start + MARK + digest(value);
+}
+
+/** Finds values in both forms, since the form depends on the length of the id. */
+export function withShortened<Query extends Filter>(query: Query): Query {
+  const { values = [] } = query;
+  const long = values.filter(({ length }) => length > KEPT);
+  if (long.length === 0) return query;
+  return { ...query, values: [...values, ...long.map(shortened)] };
+}
+
+/** Returns a function that gives the whole text for each of these stored values of a type. */
+export async function lengthening(
+  run: Run,
+  stored: readonly (readonly [type: string, value: string])[],
+): Promise<(value: string) => string> {
+  const short = stored.filter(([, value]) => value.startsWith(MARK, KEPT));
+  const rows = short.length === 0 ? [] : await run(
+    sql`SELECT pair ->> 1 AS value, hit.long_value FROM json_array_elements(${
+      JSON.stringify(short)
+    }) AS pair, LATERAL (
+      SELECT long_value FROM durable_actor WHERE type = pair ->> 0 AND status IN ('active', 'done', 'parked')
+        AND value = pair ->> 1 AND long_value IS NOT NULL ORDER BY status, value, id LIMIT 1) AS hit`,
+  );
+  const long = new Map(rows.map((row) => [row.value, String(row.long_value)]));
+  return (value) => long.get(value) ?? value;
+}
+
+export function typeOf(id: string): string {
+  return id.slice(0, id.indexOf("/"));
+}

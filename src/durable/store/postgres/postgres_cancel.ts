@@ -1,0 +1,115 @@
+/**
+ * Ends statements on the server when the store gives them up. Closing the connection doesn't: a backend that waits for a lock
+ * goes on waiting, and new connections would pile up beside it until the server has none left.
+ *
+ * @module
+ */
+import type { Row } from "../sql/sql.ts";
+
+/** How long the server gets to cancel a statement, in ms. After that, `pg` gives up the connection. */
+export const CANCEL_MS = 1_000;
+
+export interface Limit {
+  readonly ms: number;
+  /** Set while the server has the statement. Asks it to cancel that, and resolves within `waitMs`. */
+  cancel?: ((waitMs: number) => Promise<void>) | undefined;
+}
+
+interface Queryable {
+  query(
+    statement: { readonly text: string },
+  ): Promise<{ readonly rows: readonly Row[] }>;
+}
+
+/** The part of a client in a pool of `pg` that is used. */
+interface Client extends Queryable {
+  readonly host: string;
+  readonly port: number;
+  readonly processID: number;
+  readonly secretKey: number;
+  readonly connection?: Connection;
+  /** Only with `pg-native`. */
+  readonly native?: { cancel(done: () => void): void };
+  on(event: "error", listener: () => void): void;
+  removeListener(event: "error", listener: () => void): void;
+  release(isBroken: boolean): void;
+}
+
+interface Connection {
+  readonly stream: { destroy(): void };
+  connect(portOrPath: number | string, host?: string): void;
+  cancel(processID: number, secretKey: number): void;
+  on(event: "connect" | "error" | "end", listener: () => void): void;
+}
+
+/** Runs a statement, and cancels it after the limit. A pool that hides its clients can only give up the connection. */
+export async function queryWithin(
+  pool: Queryable,
+  given: { readonly text: string },
+  limit: Limit,
+): Promise<readonly Row[]> {
+  const timed = (query_timeout: number) => ({ ...given, query_timeout });
+  if (!lendsClients(pool)) return (await pool.query(timed(limit.ms))).rows;
+  const client = await pool.connect();
+  let isAsked = false, isBroken = true;
+  const cancel = limit.cancel = (waitMs): Promise<void> => {
+    isAsked = true;
+    return requestCancel(client, waitMs);
+  };
+  const timer = setTimeout(cancel, limit.ms, CANCEL_MS);
+  // The query rejects with the same error. Without a listener, the process would end.
+  const ignore = (): void => {};
+  client.on("error", ignore);
+  try {
+    const { rows } = await client.query(timed(limit.ms + CANCEL_MS));
+    // A request that comes too late would cancel the next statement on this connection.
+    isBroken = isAsked;
+    return rows;
+  } catch (error) {
+    if (isAsked && (error as { code?: string }).code === "57014") {
+      isBroken = false;
+      (error as Error).message =
+        `query timeout: the statement was cancelled after ${
+          limit.ms / 1_000
+        } s`;
+    }
+    throw error;
+  } finally {
+    clearTimeout(timer);
+    limit.cancel = undefined;
+    client.release(isBroken);
+    client.removeListener("error", ignore);
+  }
+}
+
+/** Whether it is a pool of `pg` whose `query` nobody has replaced, so that using its clients bypasses nothing. */
+function lendsClients(
+  pool: Queryable,
+): pool is Queryable & { connect(): Promise<Client> } {
+  let owner: object = pool;
+  while (owner && !Object.hasOwn(owner, "query")) {
+    owner = Object.getPrototypeOf(owner);
+  }
+  return owner !== pool && owner !== null && Object.hasOwn(owner, "connect") &&
+    "idleCount" in owner;
+}
+
+/** The request has a connection of its own, which a full server takes too. If it fails, the statement's time limit reports that. */
+function requestCancel(client: Client, waitMs: number): Promise<void> {
+  const { host, port, processID, secretKey, connection, native } = client;
+  if (!connection) return new Promise((resolve) => native?.cancel(resolve));
+  const request = new (connection.constructor as new () => Connection)();
+  return new Promise((resolve) => {
+    const end = (): void => {
+      clearTimeout(timer);
+      request.stream.destroy();
+      resolve();
+    };
+    const timer = setTimeout(end, waitMs);
+    request.on("connect", () => request.cancel(processID, secretKey));
+    request.on("error", end);
+    request.on("end", end);
+    if (host.startsWith("/")) request.connect(`${host}/.s.PGSQL.${port}`);
+    else request.connect(port, host);
+  });
+}

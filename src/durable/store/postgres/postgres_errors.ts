@@ -1,0 +1,60 @@
+/**
+ * Turns the errors of the driver into ones that say what to do.
+ *
+ * @module
+ */
+import { DataRefused } from "../append_rows.ts";
+
+/** An error of `pg`. One about several addresses has only a code. */
+export interface DriverError extends Error {
+  readonly code?: string;
+  readonly detail?: string;
+  readonly hint?: string;
+}
+
+/** Their detail quotes the whole row. States don't belong in logs. */
+const rowCodes: readonly string[] = ["23502", "23514"];
+
+export function explained(cause: DriverError): Error {
+  const { message, code = "", detail, hint } = cause;
+  const reason = [message || code, !rowCodes.includes(code) && detail, hint]
+    .filter((part) => typeof part === "string").map((part) =>
+      part.replace(/\.$/, "")
+    ).join(". ");
+  // Invalid data, a constraint, a limit of size, or an exception of a trigger.
+  const Kind = /^(22|23|54|P0)...$/.test(code) ? DataRefused : Error;
+  return new Kind(`Cannot use PostgreSQL: ${reason}${adviceFor(reason)}`, {
+    cause,
+  });
+}
+
+/** The server's code in an error from {@link explained}; empty without one. */
+export function codeOf(error: unknown): string {
+  return ((error as Error).cause as DriverError | undefined)?.code ?? "";
+}
+
+function adviceFor(reason: string): string {
+  if (
+    /self.signed|unable to (verify|get local issuer)|UnknownIssuer/i.test(
+      reason,
+    )
+  ) {
+    return ". Add sslrootcert=FILE to the URL, with the certificate of the server's authority, or use sslmode=no-verify to encrypt without checking the server";
+  }
+  if (/no encryption|SSL (off|required)/.test(reason)) {
+    return ". If the server requires TLS, add sslmode=verify-full to the URL";
+  }
+  if (reason.includes("does not support SSL")) {
+    return ". To connect without TLS, use sslmode=disable in the URL";
+  }
+  if (reason.includes("password must be a string")) {
+    return ". The server asks for a password, but the URL has none";
+  }
+  if (reason.includes("unsupported startup parameter")) {
+    return '. Poolers refuse settings in the URL: use ALTER ROLE, or the setting "schema"';
+  }
+  if (reason.includes("unpublished generated columns")) {
+    return ". Use REPLICA IDENTITY DEFAULT for Rookery's tables, or publish_generated_columns = stored in the publication";
+  }
+  return "";
+}

@@ -1,0 +1,51 @@
+/**
+ * What was added to the tables since the schema that all running nodes must understand. To add something, append an entry.
+ *
+ * Nodes that don't know an addition keep running beside those that do, so an upgrade needs no pause and can be rolled back.
+ * Hence an entry only adds:
+ *
+ * - Tables and routines. Their names start with `durable_`, and they get the grants of `durable_actor`.
+ * - Columns, only to `durable_actor` and `durable_inbox`: older nodes fill other tables by position. A column is optional or
+ *   has a default, and must not rewrite the table. No parameter or variable of a released procedure may have its name.
+ * - Indexes.
+ *
+ * An open store has all additions, except after `openExisting`: commands must work without them.
+ *
+ * @module
+ */
+import * as procedures from "../postgres/postgres_procedures.ts";
+
+export interface Addition {
+  /** Recorded in the table `durable_addition`. Never edit an entry that was released. */
+  readonly name: string;
+  /** Statements that each end with a semicolon. They run in one transaction, and must be quick. */
+  readonly postgres?: string;
+  /** Built afterwards, without blocking writes. `on` follows the name of the table in `CREATE INDEX`. */
+  readonly postgresIndexes?: readonly PostgresIndex[];
+  /** Statements, those for indexes included. SQLite has one writer, so others wait for them. */
+  readonly sqlite?: string;
+}
+
+export interface PostgresIndex {
+  readonly name: string;
+  readonly table: string;
+  readonly on: string;
+}
+
+export const additions: readonly Addition[] = [
+  { name: "fence_lets_restores_pass", postgres: procedures.fence },
+  {
+    name: "extended_append",
+    postgres:
+      `ALTER TABLE durable_actor ADD long_value text; ${procedures.extendedAppend}`,
+  },
+  {
+    name: "quiet_poll",
+    // With the default in ADD, PostgreSQL would rewrite the table.
+    postgres: `ALTER TABLE durable_inbox ADD xact xid8;
+      ALTER TABLE durable_inbox ALTER xact SET DEFAULT pg_current_xact_id(); ${procedures.quietPoll}`,
+    postgresIndexes: [
+      { name: "durable_inbox_xact", table: "durable_inbox", on: "(xact)" },
+    ],
+  },
+];

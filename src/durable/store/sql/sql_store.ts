@@ -1,0 +1,437 @@
+/**
+ * What the SQLite and the PostgreSQL store share: all methods that need no transaction.
+ *
+ * @module
+ */
+import type {
+  DuePage,
+  FreeActor,
+  Head,
+  InboxEntry,
+  Letter,
+  Receipt,
+  StoredLease,
+} from "../../../ports/coordination.ts";
+import type {
+  Ledger,
+  QueuePage,
+  QueueState,
+  WaitingKey,
+  WaitingTicket,
+} from "../../../ports/queues.ts";
+import type {
+  Due,
+  DurableStore,
+  Filter,
+  Listed,
+  ListQuery,
+  Searches,
+  StoredActor,
+} from "../../../ports/store.ts";
+import { groupReads } from "../grouped_reads.ts";
+import {
+  type Dialect,
+  HELD,
+  raw,
+  type Row,
+  type Run,
+  sql,
+  type SqlValue,
+  timeOf,
+} from "./sql.ts";
+import { SqlLists } from "./sql_lists.ts";
+
+/** Receipts that one statement removes. */
+const REMOVED_MAX = 10_000;
+
+/** @internal */
+export class SqlStore {
+  protected readonly takenLeases: Set<string> = new Set();
+  readonly #run: Run;
+  readonly #runForLease: Run;
+  readonly #dialect: Dialect;
+  readonly #lists: SqlLists;
+  readonly #load: (id: string) => Promise<Row | undefined>;
+
+  /** @param runForLease Runs the statements for leases, which must not wait behind others. */
+  constructor(run: Run, dialect: Dialect, runForLease: Run = run) {
+    this.#run = run;
+    this.#runForLease = runForLease;
+    this.#dialect = dialect;
+    this.#lists = new SqlLists(run, dialect);
+    this.#load = groupReads(async (ids) => {
+      // All columns, because commands also read tables of an earlier schema.
+      const text = `SELECT * FROM durable_actor WHERE id ${dialect.among}`;
+      const rows = await run({ text, values: [JSON.stringify(ids)] });
+      const byId = new Map(rows.map((row) => [row.id, row]));
+      return ids.map((id) => byId.get(id));
+    });
+  }
+
+  async load(id: string): Promise<StoredActor | undefined> {
+    const row = await this.#load(id);
+    if (!row) return undefined;
+    return row.stamp ? { ...storedOf(row), head: headOf(row) } : storedOf(row);
+  }
+
+  async done(
+    type: string,
+    beforeMs: number,
+    limit: number,
+  ): ReturnType<DurableStore["done"]> {
+    const rows = await this.#run({
+      text: `SELECT id, seq, state, due, writer FROM durable_actor
+        WHERE type = ? AND status = 'done' AND ${this.#dialect.finished} < ? AND due IS NULL
+        ORDER BY ${this.#dialect.finished} LIMIT ?`,
+      values: [type, Math.floor(beforeMs), limit],
+    });
+    return rows.map((row) => ({ id: String(row.id), ...storedOf(row) }));
+  }
+
+  async due(
+    nowMs: number,
+    limit: number,
+    after: Pick<Due, "dueAtMs" | "id"> = { dueAtMs: -1, id: "" },
+  ): Promise<readonly Due[]> {
+    const now = Math.floor(nowMs);
+    const page = [now, after.dueAtMs, after.id, limit];
+    const rows = await this.#run({
+      text: `SELECT * FROM (SELECT id, due, writer FROM durable_actor
+          WHERE due <= ? AND (due, id) > (?, ?) ORDER BY due, id LIMIT ?) AS free
+        UNION ALL SELECT * FROM (SELECT id, 0, writer FROM durable_actor
+          WHERE due = ${HELD} AND id > ? ORDER BY id LIMIT ?) AS held
+        UNION ALL SELECT * FROM (SELECT recipient, min(due), '' FROM durable_inbox
+          WHERE NOT EXISTS (SELECT 1 FROM durable_actor WHERE id = recipient AND due <= ?) AND due <= ?
+          GROUP BY recipient HAVING (min(due), recipient) > (?, ?) ORDER BY 2, 1 LIMIT ?) AS mail
+        ORDER BY due, id LIMIT ?`,
+      values: [
+        ...page,
+        after.dueAtMs < 0 ? "" : after.id,
+        after.dueAtMs > 0 ? 0 : limit,
+        now,
+        ...page,
+        limit,
+      ],
+    });
+    return rows.map((row) => ({
+      id: String(row.id),
+      dueAtMs: Number(row.due),
+      writer: String(row.writer),
+    }));
+  }
+
+  /** Each row has the steps of one append, and the number of the last one. */
+  async history(
+    id: string,
+    { before = Number.MAX_SAFE_INTEGER, limit }: {
+      before?: number;
+      limit: number;
+    },
+  ): ReturnType<DurableStore["history"]> {
+    const rows = await this.#run({
+      text: `SELECT last, steps FROM durable_history WHERE id = ? AND last <=
+          coalesce((SELECT min(last) FROM durable_history WHERE id = ? AND last >= ?), ?)
+        ORDER BY last DESC LIMIT ?`,
+      values: [id, id, before, before, limit + 1],
+    });
+    return rows.flatMap((row) => {
+      const steps: [number, string, string][] = JSON.parse(String(row.steps));
+      return steps.reverse().map(([atMs, event, value], index) => ({
+        number: Number(row.last) - index,
+        atMs,
+        event,
+        value,
+      }));
+    }).filter(({ number }) => number < before).slice(0, limit);
+  }
+
+  list(query: ListQuery): Promise<readonly Listed[]> {
+    return this.#lists.list(query);
+  }
+
+  findValues(type: string): Promise<readonly string[]> {
+    return this.#lists.findValues(type);
+  }
+
+  counts(type: string): ReturnType<DurableStore["counts"]> {
+    return this.#lists.counts(type, {});
+  }
+
+  async countMatches(
+    type: string,
+    filter: Filter & Pick<ListQuery, "status">,
+  ): Promise<number> {
+    const counts = await this.#lists.counts(type, filter);
+    return counts.reduce((sum, { count }) => sum + count, 0);
+  }
+
+  findUnindexed(
+    ...given: Parameters<Searches["findUnindexed"]>
+  ): ReturnType<Searches["findUnindexed"]> {
+    return this.#lists.findUnindexed(...given);
+  }
+
+  async takeLease(id: string, about: string): Promise<void> {
+    this.takenLeases.add(id);
+    await this.#runForLease(
+      sql`INSERT INTO durable_lease VALUES (${id}, 0, ${about}) ON CONFLICT DO NOTHING`,
+    );
+  }
+
+  async renewLease(id: string, about: string): Promise<readonly StoredLease[]> {
+    await this.#runForLease(
+      sql`UPDATE durable_lease SET renewals = renewals + 1, about = ${about} WHERE id = ${id}`,
+    );
+    const rows = await this.#runForLease(
+      sql`SELECT id, renewals, about FROM durable_lease`,
+    );
+    return rows.map((row) => ({
+      id: String(row.id),
+      renewals: Number(row.renewals),
+      about: String(row.about),
+    }));
+  }
+
+  async findFree(
+    { types, untilMs, limit, after }: DuePage,
+  ): Promise<readonly FreeActor[]> {
+    const rows = await this.#all(
+      `SELECT id, due FROM durable_actor
+        WHERE due <= ? AND (due, id) > (?, ?) AND type ${this.#dialect.among} ORDER BY due, id LIMIT ?`,
+      Math.floor(untilMs),
+      after?.dueAtMs ?? -1,
+      after?.id ?? "",
+      JSON.stringify(types),
+      limit,
+    );
+    return rows.map(({ id, due }) => ({
+      id: String(id),
+      dueAtMs: Number(due),
+    }));
+  }
+
+  async readHeads(
+    ids: readonly string[],
+  ): Promise<readonly (Head | undefined)[]> {
+    const rows = await this.#all(
+      `SELECT id, seq, stamp, holder, lost FROM durable_actor WHERE id ${this.#dialect.among}`,
+      JSON.stringify(ids),
+    );
+    const byId = new Map(rows.map((row) => [row.id, headOf(row)]));
+    return ids.map((id) => byId.get(id));
+  }
+
+  async readReceipts(
+    keys: readonly (readonly [id: string, key: string])[],
+  ): Promise<readonly (Receipt | undefined)[]> {
+    const { among } = this.#dialect;
+    const rows = await this.#all(
+      `SELECT id, key, n, expires, body FROM durable_receipt WHERE id ${among} AND key ${among}`,
+      JSON.stringify([...new Set(keys.map(([id]) => id))]),
+      JSON.stringify([...new Set(keys.map(([, key]) => key))]),
+    );
+    const found = new Map(rows.map((row) => [`${row.id}\0${row.key}`, row]));
+    return keys.map(([id, key]) => {
+      const row = found.get(`${id}\0${key}`);
+      return row && {
+        key,
+        n: Number(row.n),
+        expiresAtMs: row.expires === null ? null : Number(row.expires),
+        body: row.body as string | null,
+      };
+    });
+  }
+
+  async readInboxes(
+    ids: readonly string[],
+    limit: number,
+  ): Promise<readonly (readonly InboxEntry[])[]> {
+    const rows = await this.#all(
+      this.#dialect.inboxes,
+      JSON.stringify([...new Set(ids)]),
+      limit,
+    );
+    const byId = Map.groupBy(rows, ({ recipient }) => recipient);
+    return ids.map((id) =>
+      (byId.get(id) ?? [])
+        .map((row) => ({ number: Number(row.number), body: String(row.body) }))
+        .sort((a, b) => a.number - b.number)
+    );
+  }
+
+  async postponeInboxes(
+    ids: readonly string[],
+    untilMs: number,
+  ): Promise<void> {
+    await this.#all(
+      `UPDATE durable_inbox SET due = ? WHERE recipient ${this.#dialect.among} AND due < ?`,
+      Math.ceil(untilMs),
+      JSON.stringify(ids),
+      Math.ceil(untilMs),
+    );
+  }
+
+  async addLetter({ to, body }: Letter): Promise<void> {
+    await this.#all(
+      "INSERT INTO durable_inbox (recipient, body) VALUES (?, ?)",
+      to,
+      body,
+    );
+  }
+
+  async relayLetters(letters: readonly Letter[]): Promise<void> {
+    await this.#all(
+      `INSERT INTO durable_relay SELECT value ->> 0, value ->> 1 FROM ${this.#dialect.pairs}`,
+      JSON.stringify(letters.map(({ to, body }) => [to, body])),
+    );
+  }
+
+  async removeExpired(wallMs: number): Promise<void> {
+    await this.#all(this.#dialect.forgetChanges);
+    await this.#all(
+      "DELETE FROM durable_relay WHERE lease NOT IN (SELECT id FROM durable_lease)",
+    );
+    let removed: readonly Row[];
+    do {
+      removed = await this.#all(
+        `DELETE FROM durable_receipt WHERE expires < ? AND (id, key) IN (
+          SELECT id, key FROM durable_receipt WHERE expires < ? LIMIT ${REMOVED_MAX}) RETURNING 1`,
+        Math.floor(wallMs),
+        Math.floor(wallMs),
+      );
+    } while (removed.length === REMOVED_MAX);
+  }
+
+  async readLedger(name: string): Promise<Ledger> {
+    const [row] = await this.#run(
+      sql`SELECT body, version AS n FROM durable_ledger WHERE name = ${name}`,
+    );
+    return ledgerOf(row);
+  }
+
+  async writeLedger(
+    name: string,
+    version: number,
+    text: string,
+  ): Promise<boolean> {
+    const rows = await this.#run(
+      version === 0
+        ? sql`INSERT INTO durable_ledger VALUES (${name}, 1, ${text}) ON CONFLICT DO NOTHING RETURNING 1`
+        : sql`UPDATE durable_ledger SET version = version + 1, body = ${text}
+          WHERE name = ${name} AND version = ${version} RETURNING 1`,
+    );
+    return rows.length > 0;
+  }
+
+  /** One statement, so that it sees one moment. */
+  async readQueue(queue: string, wallMs: number): Promise<QueueState> {
+    const now = raw(this.#dialect.now);
+    const rows = await this.#run(sql`
+      WITH waiting AS (SELECT key FROM durable_ticket WHERE queue = ${queue} AND lease IS NULL ORDER BY key LIMIT 1)
+      SELECT 'ledger' AS kind, body, version AS n FROM durable_ledger WHERE name = ${queue}
+      UNION ALL SELECT 'time', '', ${now}
+      UNION ALL SELECT 'lease', id, 0 FROM durable_lease
+      UNION ALL SELECT 'waiting', '', 0 FROM waiting
+      UNION ALL SELECT 'running', key, count(*) FROM durable_ticket WHERE EXISTS (SELECT 1 FROM waiting)
+        AND queue = ${queue} AND lease IS NOT NULL AND lease IN (SELECT id FROM durable_lease) GROUP BY key`);
+    const { ledger, time, lease = [], waiting, running = [] } = Object.groupBy(
+      rows,
+      ({ kind }) => String(kind),
+    );
+    return {
+      ...ledgerOf(ledger?.[0]),
+      nowMs: Number(time?.[0]?.n ?? Math.floor(wallMs)),
+      leases: lease.map(({ body }) => String(body)),
+      hasWaiting: waiting !== undefined,
+      running: new Map(running.map(({ body, n }) => [String(body), Number(n)])),
+    };
+  }
+
+  async countWaiting(queue: string): Promise<number> {
+    const [row] = await this.#run(
+      sql`SELECT count(*) AS n FROM durable_ticket WHERE queue = ${queue} AND lease IS NULL`,
+    );
+    return Number(row!.n);
+  }
+
+  async findQueues(): Promise<readonly string[]> {
+    const rows = await this.#run(sql`WITH RECURSIVE seen (queue) AS (
+        SELECT (SELECT queue FROM durable_ticket WHERE lease IS NULL ORDER BY queue LIMIT 1)
+        UNION ALL SELECT (SELECT queue FROM durable_ticket WHERE lease IS NULL AND queue > seen.queue ORDER BY queue LIMIT 1)
+          FROM seen WHERE queue IS NOT NULL
+      ) SELECT queue FROM seen WHERE queue IS NOT NULL`);
+    return rows.map(({ queue }) => String(queue));
+  }
+
+  async findWaitingKeys(
+    { queue, nowMs, limit }: QueuePage,
+    after: string,
+  ): Promise<readonly WaitingKey[]> {
+    const waiting =
+      sql`durable_ticket WHERE queue = ${queue} AND lease IS NULL`;
+    const rows = await this.#run(sql`WITH RECURSIVE seen (n, key) AS (
+        SELECT 1, (SELECT key FROM ${waiting} AND key > ${after} ORDER BY key LIMIT 1)
+        UNION ALL SELECT n + 1, (SELECT key FROM ${waiting} AND key > seen.key ORDER BY key LIMIT 1)
+          FROM seen WHERE key IS NOT NULL AND n < ${limit}
+      ) SELECT key, (SELECT number FROM ${waiting} AND key = seen.key AND due <= ${nowMs} ORDER BY number LIMIT 1) AS number
+        FROM seen WHERE key IS NOT NULL ORDER BY n`);
+    return rows.map(({ key, number }) => ({
+      key: String(key),
+      order: number === null ? null : Number(number),
+    }));
+  }
+
+  async findTickets(
+    { queue, nowMs, limit }: QueuePage,
+    keys: readonly string[],
+  ): Promise<readonly WaitingTicket[]> {
+    const { pairs, forEach } = this.#dialect;
+    const hits = forEach(
+      "durable_ticket",
+      "WHERE queue = ? AND key = given.value ->> 0 AND lease IS NULL AND due <= ? ORDER BY number LIMIT ?",
+    );
+    const rows = await this.#run({
+      text:
+        `SELECT hit.id, hit.work, hit.key, (SELECT holder FROM durable_actor WHERE id = hit.id) AS holder
+        FROM ${pairs} ${hits} ORDER BY hit.number`,
+      values: [JSON.stringify(keys.map((key) => [key])), queue, nowMs, limit],
+    });
+    return rows as unknown as readonly WaitingTicket[];
+  }
+
+  async postponeTicket(
+    id: string,
+    work: string,
+    untilMs: number,
+  ): Promise<void> {
+    await this.#run(
+      sql`UPDATE durable_ticket SET due = ${untilMs} WHERE id = ${id} AND work = ${work}`,
+    );
+  }
+
+  #all(text: string, ...values: readonly SqlValue[]): Promise<readonly Row[]> {
+    return this.#run({ text, values });
+  }
+}
+
+function headOf(row: Row): Head {
+  return {
+    seq: Number(row.seq),
+    stamp: String(row.stamp ?? ""),
+    holder: row.holder as string | null,
+    isLost: Boolean(row.lost),
+  };
+}
+
+function storedOf(row: Row): StoredActor {
+  return {
+    seq: Number(row.seq),
+    state: String(row.state),
+    dueAtMs: timeOf(row.due),
+    writer: String(row.writer),
+  };
+}
+
+function ledgerOf(row: Row | undefined): Ledger {
+  return { version: Number(row?.n ?? 0), text: row ? String(row.body) : null };
+}

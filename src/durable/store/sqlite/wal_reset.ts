@@ -1,0 +1,40 @@
+/**
+ * Warns of SQLite's "WAL-reset bug" (https://sqlite.org/wal.html#walresetbug): a rare race of two connections that can
+ * corrupt a file.
+ *
+ * @module
+ */
+
+/** The part of a database of `node:sqlite` that the check uses. */
+interface Connection {
+  exec(text: string): void;
+  prepare(text: string): { get(): Record<string, unknown> | undefined };
+  close(): void;
+}
+
+/** 3.51.3 has the fix, and it was ported back to 3.44.6 and 3.50.7. */
+export function hasResetBug(version: string): boolean {
+  const [major, minor = 0, patch = 0] = version.split(".").map(Number);
+  const fixedPatch = { 44: 6, 50: 7, 51: 3 }[minor] ?? Infinity;
+  return major === 3 && minor <= 51 && patch < fixedPatch;
+}
+
+/** Takes a new connection to the file, and closes it. The store's own must not be open yet. */
+export function resetBugWarnings(probe: Connection): readonly string[] {
+  let version = "";
+  try {
+    version = String(probe.prepare("SELECT sqlite_version() AS v").get()?.v);
+    if (!hasResetBug(version)) return [];
+    // Each connection to a file in WAL mode holds a shared lock for as long as it is open.
+    probe.exec("PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE");
+    return [];
+  } catch (error) {
+    // The store's own connection reports any other problem of the file.
+    if (!String(error).includes("database is locked")) return [];
+    return [
+      `Another process has this SQLite file open, and SQLite ${version} has a rare bug that can corrupt a shared file. Use a runtime with SQLite 3.51.3 or later, a single process, or PostgreSQL`,
+    ];
+  } finally {
+    probe.close();
+  }
+}
