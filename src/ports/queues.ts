@@ -73,7 +73,10 @@ export interface WorkQueues {
     page: QueuePage,
     after: string,
   ): Promise<readonly WaitingKey[]>;
-  /** The first `limit` tickets of each key that aren't postponed, in order. */
+  /**
+   * The first `limit` tickets of each key that aren't postponed, in order. Those whose lease has ended wait too, or later
+   * work would take their places before their actors have written them anew.
+   */
   findTickets(
     page: QueuePage,
     keys: readonly string[],

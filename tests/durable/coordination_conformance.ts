@@ -438,6 +438,9 @@ export const coordinationTests: Record<
       1,
     ]]);
     await other.endLease("a", 0);
+    assert.deepEqual(await first(), ["a null", "b null"]);
+    await one.postponeTicket("job/2", "a", 101);
+    assert.deepEqual(await first(), ["b null", "d null"]);
     const { running, leases, hasWaiting, nowMs } = await other.readQueue(
       queue,
       Date.now(),

@@ -87,10 +87,20 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
     page: QueuePage,
     keys: readonly string[],
   ): Promise<readonly WaitingTicket[]> {
+    const leases = this.leaseIds();
+    const interrupted = Map.groupBy(
+      this.#running.values().filter(({ queue, lease, dueAtMs }) =>
+        queue === page.queue && dueAtMs <= page.nowMs &&
+        !leases.includes(lease!)
+      ),
+      ({ key }) => key,
+    );
+    const byOrder = (a: Row, b: Row): number => a.order - b.order;
     return Promise.resolve(
-      keys.flatMap((key) => this.#first(page, key)).sort((a, b) =>
-        a.order - b.order
-      )
+      keys.flatMap((key) =>
+        [...interrupted.get(key) ?? [], ...this.#first(page, key)]
+          .sort(byOrder).slice(0, page.limit)
+      ).sort(byOrder)
         .map(({ id, work, key }) => ({
           id,
           work,

@@ -385,16 +385,24 @@ export class SqlStore {
     { queue, nowMs, limit }: QueuePage,
     keys: readonly string[],
   ): Promise<readonly WaitingTicket[]> {
-    const { pairs, forEach } = this.#dialect;
+    const { among, pairs, forEach } = this.#dialect;
     const hits = forEach(
       "durable_ticket",
       "WHERE queue = ? AND key = given.value ->> 0 AND lease IS NULL AND due <= ? ORDER BY number LIMIT ?",
     );
     const rows = await this.#run({
       text:
-        `SELECT hit.id, hit.work, hit.key, (SELECT holder FROM durable_actor WHERE id = hit.id) AS holder
-        FROM ${pairs} ${hits} ORDER BY hit.number`,
-      values: [JSON.stringify(keys.map((key) => [key])), queue, nowMs, limit],
+        `SELECT id, work, key, (SELECT holder FROM durable_actor WHERE id = ranked.id) AS holder FROM (
+          SELECT *, row_number() OVER (PARTITION BY key ORDER BY number) AS place FROM (
+            SELECT hit.id, hit.work, hit.key, hit.number FROM ${pairs} ${hits}
+            UNION ALL SELECT id, work, key, number FROM durable_ticket WHERE queue = ? AND due <= ?
+              AND lease IS NOT NULL AND lease NOT IN (SELECT id FROM durable_lease) AND key ${among}
+          ) AS found
+        ) AS ranked WHERE place <= ? ORDER BY number`,
+      values: [
+        ...[JSON.stringify(keys.map((key) => [key])), queue, nowMs, limit],
+        ...[queue, nowMs, JSON.stringify(keys), limit],
+      ],
     });
     return rows as unknown as readonly WaitingTicket[];
   }
