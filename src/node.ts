@@ -67,6 +67,7 @@ import {
   resolveSettings,
 } from "./protocol/settings/node.ts";
 import { addressWaitMs, startMsMax, Startup } from "./protocol/startup.ts";
+import type { LoopbackRole } from "./protocol/topology/loopback.ts";
 import { uuidOf } from "./protocol/uuid.ts";
 import { offerDurable } from "./inspector/node/embedded.ts";
 
@@ -90,6 +91,8 @@ export interface NodeHost extends NodeServices {
   readonly world: World;
   readonly onEvent?: (event: NodeEvent) => void;
   readonly signal?: AbortSignal;
+  /** What the topologies of the settings do on the loopback interface. Default: nothing. */
+  readonly loopback?: LoopbackRole | undefined;
 }
 
 /** Starts a node as `startNode` does, for the parts of this project that see more of it than its users. */
@@ -151,7 +154,7 @@ export class RunningNode implements Node {
     settings: ResolvedSettings,
     given: World,
     onEvent: (event: NodeEvent) => void,
-    services: NodeServices,
+    { loopback, ...services }: NodeServices & Pick<NodeHost, "loopback">,
   ) {
     this.meter = new NodeMeter(given, services.compat);
     const world = awake(this.meter.world);
@@ -193,6 +196,7 @@ export class RunningNode implements Node {
     this.topologies = new RunningTopologies({
       parts: this.#parts,
       settings,
+      loopback,
       supervisor: () => childOf(this.#tree.root, "topologies"),
       discovered: (...by) => this.#processes.distribution?.discovered(...by),
       reported: (topology, refusal) =>

@@ -20,6 +20,8 @@ interface BeaconInput {
   readonly isAddressKnown: boolean;
   /** System id of the socket that sends the heartbeats. */
   readonly socket: string;
+  /** Longest interval between two heartbeats, in ms. Default: libcluster's. */
+  readonly heartbeatMsMax?: number;
   readonly ambient: Ambient;
 }
 
@@ -47,7 +49,9 @@ export const beaconMachine = setup({
     tags: {} as "healthy" | "waiting" | "troubled",
   },
   delays: {
-    heartbeat: ({ context }) => 1 + Math.floor(context.random * heartbeatMsMax),
+    heartbeat: ({ context }) =>
+      1 +
+      Math.floor(context.random * (context.heartbeatMsMax ?? heartbeatMsMax)),
   },
   guards: {
     announces: ({ context }) => context.announce,

@@ -15,6 +15,7 @@ import {
   urlOf,
 } from "../api/http.ts";
 import type { DistributionNotification } from "../api/distribution.ts";
+import { endpointText } from "../wire/endpoint_text.ts";
 
 /** `{"at": "<ISO 8601>", "event": "…", …}`. */
 export function jsonLine(event: NodeEvent): string {
@@ -39,8 +40,13 @@ export function tidyLine(event: NodeEvent): string {
   return lineOf(event, sentence(event));
 }
 
-/** Like {@linkcode tidyLine}, but leaves out message and advice if a retry fails for the same reason. */
-export function tidyLines(): (event: NodeEvent) => string {
+/**
+ * Like {@linkcode tidyLine}, but leaves out message and advice if a retry fails for the same reason. A cluster on one
+ * computer (`isLocal`) needs no multicast route, so a missing one gets a single line.
+ */
+export function tidyLines(
+  isLocal = false,
+): (event: NodeEvent) => string | undefined {
   const reasons = new Map<string, string>();
   return (event) => {
     const failure = failureOf(event);
@@ -48,6 +54,14 @@ export function tidyLines(): (event: NodeEvent) => string {
     const reason = "retryInMs" in event ? event.reason : "";
     const isRepeated = reasons.get(failure) === reason;
     reasons.set(failure, reason);
+    if (isLocal && event.type === "socket_refused" && reason === "no_route") {
+      return isRepeated ? undefined : lineOf(
+        event,
+        `${event.topology}  listening only to this computer, because ${
+          causeOf(reason)
+        }`,
+      );
+    }
     return isRepeated && "retryInMs" in event
       ? lineOf(event, `${failure} again. Retrying in ${event.retryInMs} ms`)
       : tidyLine(event);
@@ -143,7 +157,9 @@ export function sentence(event: NodeEvent): string {
     case "heartbeat_received":
       return `${event.topology}  received heartbeat from ${event.node} (${event.address})`;
     case "socket_bound":
-      return `${event.topology}  listening on ${event.address}:${event.port}`;
+      return `${event.topology}  listening on ${
+        endpointText(event.address, event.port)
+      }`;
     case "announcement_refused":
       return `${event.topology}  cannot announce this node: ${event.advice}`;
     case "datagrams_refused":
@@ -228,8 +244,8 @@ function distributionSentence(
       return `cannot connect to ${event.node}: ${event.advice}`;
     case "distribution_listening":
       return `listening for nodes on ${
-        event.address.includes(":") ? `[${event.address}]` : event.address
-      }:${event.port}`;
+        endpointText(event.address, event.port)
+      }`;
     case "epmd_registered":
       return `registered port ${event.port} with EPMD`;
     case "epmd_serving":
@@ -262,7 +278,9 @@ function overlaySentence(event: Exclude<OverlayNotification, Retried>): string {
     case "overlay_warning":
       return `${overlay}  warning: ${event.setting}: ${event.message}`;
     case "overlay_socket_bound":
-      return `${overlay}  ${event.socket} socket listening on ${event.address}:${event.port}`;
+      return `${overlay}  ${event.socket} socket listening on ${
+        endpointText(event.address, event.port)
+      }`;
     case "digest_forwarded":
       return `${overlay}  ${event.digest} ${event.id} to ${
         event.to.join(", ")
@@ -278,8 +296,8 @@ function overlaySentence(event: Exclude<OverlayNotification, Retried>): string {
       return `${overlay}  rate limit: dropped ${datagrams} datagrams and ${copies} copies from ${event.sender} in the last minute`;
     }
     default:
-      return `${overlay}  ${event.type} ${event.member} (${event.address}:${event.port}${
-        event.local ? ", local" : ""
-      })`;
+      return `${overlay}  ${event.type} ${event.member} (${
+        endpointText(event.address, event.port)
+      }${event.local ? ", local" : ""})`;
   }
 }

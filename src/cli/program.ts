@@ -130,7 +130,7 @@ function commandLine(
 ): Command {
   const program = new Command("rookery")
     .description(
-      "Start a node and print what happens to it, until you press Ctrl+C. It discovers other nodes with libcluster Gossip, connects to them over the Erlang distribution, and joins gossiperl overlays.",
+      "Start a node and print what happens to it, until you press Ctrl+C. Start it twice, and the two nodes find each other. A node discovers others with libcluster Gossip, connects to them over the Erlang distribution, and joins gossiperl overlays.",
     )
     .version(config.version, "--version", "print the version")
     .helpOption("--help", "print this help")
@@ -147,7 +147,11 @@ function commandLine(
       "start even if a port or an address is unavailable, and retry",
     )
     .optionsGroup("Discovery with libcluster Gossip:")
-    .option("--announce", "announce this node, so that others connect to it")
+    .option(
+      "--announce",
+      "announce this node to the network (default: with --cookie; otherwise only to this computer)",
+    )
+    .option("--no-announce", "only listen for other nodes")
     .option(
       "--secret <secret>",
       "encrypt every packet; @FILE reads the secret from a file, - from standard input",
@@ -158,7 +162,10 @@ function commandLine(
       collectList,
     )
     .option("--port <port>", "UDP port of the groups (default: 45892)", number)
-    .option("--if-addr <address>", "address to bind (default: 0.0.0.0)")
+    .option(
+      "--if-addr <address>",
+      "address to bind, which also chooses the interface (default: 0.0.0.0)",
+    )
     .option(
       "--multicast-if <address>",
       "address of the interface for multicast (default: the system's choice)",

@@ -5,6 +5,8 @@
  * @module
  */
 import { codecOf } from "../overlays/codec.ts";
+import { groupSocket, ownSocket } from "../overlays/tree.ts";
+import { withZone } from "../protocol/overlay/interface.ts";
 import type { UdpOptions, World } from "../ports/world.ts";
 import type { MemberCheck, OverlayCheck } from "../protocol/doctor/overlay.ts";
 import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";
@@ -12,9 +14,6 @@ import { sideOf } from "../protocol/overlay/side.ts";
 import type { Digest } from "../wire/gossiperl/digests.ts";
 import { ReplayGuard } from "../wire/gossiperl/mod.ts";
 import { openSocket, pause } from "./socket.ts";
-
-/** UDP's own limit. */
-const datagramBytesMax = 65_507;
 
 /** Members remembered: enough to know that the overlay works. */
 const membersMax = 1_024;
@@ -24,11 +23,11 @@ export async function checkOverlay(
   settings: ResolvedOverlay,
   seconds: number,
 ): Promise<OverlayCheck> {
-  const { name } = settings;
+  const { name, family } = settings;
   const members = new Map<string, MemberCheck>();
   const undecryptable = new Set<string>();
   const { codec, release } = codecOf(settings, world, new ReplayGuard());
-  const opening = await openSocket(world, optionsOf(settings), {
+  const opening = await openSocket(world, optionsOf(settings, world), {
     datagram(bytes, from) {
       const { multicast, port } = settings;
       // Ignores a client on this host that uses the overlay's own port.
@@ -45,7 +44,7 @@ export async function checkOverlay(
       members.set(digest.name, memberOf(digest, address, settings, world));
     },
   });
-  const nothing = { name, seconds, members: [], undecryptable: [] };
+  const nothing = { name, family, seconds, members: [], undecryptable: [] };
   if (!opening.ok) {
     release();
     return { ...nothing, failure: opening.failure };
@@ -78,26 +77,8 @@ function memberOf(
   };
 }
 
-function optionsOf(settings: ResolvedOverlay): UdpOptions {
-  const common = { port: settings.port, receiveBytesMax: datagramBytesMax };
-  if (!settings.multicast) {
-    const address = settings.ip ?? "0.0.0.0";
-    return { ...common, address, shared: false, broadcast: false };
-  }
-  const { ip: group, ttl, local_iface_address: interfaceAddress } =
-    settings.multicast;
-  const isIpv6 = settings.family === "ipv6";
-  const wildcard = isIpv6 ? "::" : "0.0.0.0";
-  const multicast = {
-    groups: [group],
-    ttl,
-    ...(interfaceAddress !== wildcard && { interfaceAddress }),
-  };
-  return {
-    ...common,
-    address: wildcard,
-    shared: true,
-    broadcast: !isIpv6,
-    multicast,
-  };
+function optionsOf(settings: ResolvedOverlay, world: World): UdpOptions {
+  return settings.multicast
+    ? groupSocket(withZone(settings, world))
+    : ownSocket(settings.ip ?? "0.0.0.0", settings.port);
 }

@@ -41,6 +41,7 @@ import { refusalText } from "../protocol/advice.ts";
 import { uuidOf } from "../protocol/uuid.ts";
 import { ReplayGuard, type ThriftField } from "../wire/gossiperl/mod.ts";
 import { completeWorld, type PartialWorld } from "../ports/legacy_world.ts";
+import { endpointText } from "../wire/endpoint_text.ts";
 
 /** The id of the client's actor, to which its socket sends datagrams. */
 const clientId = "client";
@@ -281,8 +282,9 @@ class RunningClient implements OverlayClient {
     const why = this.#lostFor === "clock_off"
       ? "its clock differs from ours by more than 5 s"
       : "no answer. Check that the node is running, and check port, symmetric_key, member_name and secret";
-    const message =
-      `Cannot join the overlay at ${host}:${port} within ${answer_within} s: ${why}`;
+    const message = `Cannot join the overlay at ${
+      endpointText(host, port)
+    } within ${answer_within} s: ${why}`;
     return new OverlayError(message, this.#lostFor ?? "unanswered");
   }
 

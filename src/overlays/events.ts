@@ -25,7 +25,7 @@ export type EmittedInOverlay =
 /** The public event for an event of the actor `socket`. Undefined if it has none. */
 export function publicEventOf(
   emitted: EmittedInOverlay,
-  overlay: string,
+  { name: overlay, family }: Pick<ResolvedOverlay, "name" | "family">,
   socket: string,
 ): OverlayNotification | undefined {
   switch (emitted.type) {
@@ -40,8 +40,11 @@ export function publicEventOf(
     case "socket.refused": {
       const { type: _, ...rest } = emitted;
       const advice = adviceFor(
-        emitted.reason,
-        "multicast.local_iface_address",
+        // Only the socket `multicast` sends to a group.
+        emitted.reason === "no_route" && socket !== "multicast"
+          ? "unreachable"
+          : emitted.reason,
+        { setting: "multicast.local_iface_address", family },
       );
       const type = "overlay_socket_refused";
       return { type, overlay, socket, ...rest, advice };

@@ -283,7 +283,7 @@ export class RunningOverlay {
   }
 
   #report(event: EmittedInOverlay, actor: string): void {
-    const publicEvent = publicEventOf(event, this.name, actor);
+    const publicEvent = publicEventOf(event, this.parts.state.settings, actor);
     if (publicEvent) this.#host.publish(publicEvent);
   }
 }

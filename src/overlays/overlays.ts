@@ -219,7 +219,7 @@ export class RunningOverlays implements Overlays {
   #resolve(name: string, given: unknown): ResolvedOverlay {
     const { ambient, world } = this.#host;
     const settings = resolveOverlaySettings(name, given, ambient.uuid());
-    return withInterface(settings, (iface) => world.interfaceAddress?.(iface));
+    return withInterface(settings, world);
   }
 
   #warn({ parts: { state } }: RunningOverlay): void {

@@ -162,7 +162,8 @@ function multicastChild(parts: OverlayParts): ChildSpec {
   return { id: "multicast", logic, input: parts.input };
 }
 
-function groupSocket(
+/** Options of the socket on an overlay's group. */
+export function groupSocket(
   { family, port, multicast }: ResolvedMulticast,
 ): UdpOptions {
   const isIpv6 = family === "ipv6";

@@ -1,11 +1,11 @@
 /**
- * Looks up the address of a network interface.
+ * Looks up the address of a network interface, and the interface of an address.
  *
  * @module
  */
 import { networkInterfaces } from "node:os";
 import { isPermitted } from "./permissions.ts";
-import type { InterfaceAddress } from "./world.ts";
+import type { InterfaceAddress, World } from "./world.ts";
 
 /** The first address of the interface `name`, IPv4 before IPv6. Never prompts for a permission. */
 export function interfaceAddress(name: string): InterfaceAddress {
@@ -20,4 +20,23 @@ export function interfaceAddress(name: string): InterfaceAddress {
   // A link-local address needs its zone.
   const zone = /^fe80:/i.test(first.address) ? `%${name}` : "";
   return { address: first.address + zone };
+}
+
+/** The name of the interface with the IPv6 address `wanted`. Never prompts for a permission. */
+export function interfaceName(
+  wanted: string,
+): ReturnType<Required<World>["interfaceName"]> {
+  if (!isPermitted({ name: "sys", kind: "networkInterfaces" })) {
+    return { refused: "permission_denied" };
+  }
+  // A URL has each address in one spelling.
+  const spelt = (address: string): string =>
+    new URL(`http://[${address.split("%")[0]}]`).host;
+  const [name] =
+    Object.entries(networkInterfaces()).find(([, own = []]) =>
+      own.some(({ address, family }) =>
+        family === "IPv6" && spelt(address) === spelt(wanted)
+      )
+    ) ?? [];
+  return name === undefined ? { refused: "not_there" } : { name };
 }

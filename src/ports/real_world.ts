@@ -8,7 +8,7 @@ import { ciphers } from "./cipher.ts";
 import { realClock } from "./clock.ts";
 import { systemDns } from "./dns/lookup.ts";
 import { httpNetwork, storeAccess } from "./http/lazy_server.ts";
-import { interfaceAddress } from "./interface_address.ts";
+import { interfaceAddress, interfaceName } from "./interface_address.ts";
 import { outputOf } from "./output.ts";
 import { realRandom } from "./random.ts";
 import { readFile } from "./read_file.ts";
@@ -29,6 +29,7 @@ export function realWorld(): World {
     http: httpNetwork,
     ciphers: ciphers(realRandom),
     interfaceAddress,
+    interfaceName,
     storeAccess,
     readFile,
     warn,

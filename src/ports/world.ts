@@ -249,6 +249,10 @@ export interface World {
    * the call is refused.
    */
   interfaceAddress?(name: string): InterfaceAddress;
+  /** The name of the interface that has an IPv6 address. Needs the same permission. */
+  interfaceName?(address: string):
+    | { readonly name: string }
+    | { readonly refused: "permission_denied" | "not_there" };
   /**
    * Stores how to reach the node, in a place that only the same user on this host can read. Returns undefined if the
    * runtime doesn't permit it, and never prompts.

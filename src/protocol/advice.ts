@@ -14,7 +14,7 @@ const explanations: ReadonlyMap<string, Explanation> = new Map(
     ],
     address_unavailable: [
       "this host doesn't have the address",
-      "Use 0.0.0.0 or one of the host's addresses",
+      "Use one of the host's own addresses",
     ],
     no_route: [
       "no route leads to the multicast group",
@@ -152,24 +152,40 @@ export function causeOf(reason: string, otherwise = reason): string {
   return explanations.get(reason)?.[0] ?? otherwise;
 }
 
-/** What to do, as a sentence. `setting` is the setting that names the network interface. */
+/** The socket that advice is about. */
+export interface AdvisedSocket {
+  /** The setting that names its network interface. Default: `multicast_if`. */
+  readonly setting?: string;
+  readonly family?: "ipv4" | "ipv6";
+}
+
+/** What to do, as a sentence. */
 export function actionFor(
   reason: string,
-  setting = "multicast_if",
+  { setting = "multicast_if", family }: AdvisedSocket = {},
 ): string | undefined {
-  return explanations.get(reason)?.[1]?.replace("multicast_if", setting);
+  const action = explanations.get(reason)?.[1]?.replace(
+    "multicast_if",
+    setting,
+  );
+  return family === "ipv6"
+    ? action?.replace(
+      "ip route add 224.0.0.0/4",
+      "ip -6 route add ff00::/8 table local",
+    )
+    : action;
 }
 
 /** The cause and what to do, such as `the cookies differ. Start both nodes with the same one`. */
-export function explanationOf(reason: string, setting?: string): string {
-  const action = actionFor(reason, setting);
+export function explanationOf(reason: string, socket?: AdvisedSocket): string {
+  const action = actionFor(reason, socket);
   return causeOf(reason) + (action === undefined ? "" : `. ${action}`);
 }
 
 /** Like {@linkcode explanationOf}, but refers to the event's message if the reason is unknown. */
-export function adviceFor(reason: string, setting?: string): string {
+export function adviceFor(reason: string, socket?: AdvisedSocket): string {
   return explanations.has(reason)
-    ? explanationOf(reason, setting)
+    ? explanationOf(reason, socket)
     : "see the message; the node retries";
 }
 

@@ -16,6 +16,7 @@ import type {
   UdpSocket,
 } from "../ports/world.ts";
 import type { Via } from "./routes.ts";
+import { endpointText } from "../wire/endpoint_text.ts";
 
 export interface SocketHost {
   readonly clock: Clock;
@@ -63,7 +64,7 @@ export class SimSocket implements UdpSocket {
     const refused = this.#host.send(this, this.#local, bytes.slice(), to);
     if (refused) {
       this.#later(() =>
-        this.#fail("send", refused, `to ${to.address}:${to.port}`)
+        this.#fail("send", refused, `to ${endpointText(to.address, to.port)}`)
       );
     }
   }
@@ -117,7 +118,7 @@ export class SimSocket implements UdpSocket {
     const { address, port } = this.options;
     const bound = this.#host.bind(this);
     if (typeof bound === "string") {
-      return this.#fail("bind", bound, `${address}:${port}`);
+      return this.#fail("bind", bound, endpointText(address, port));
     }
     this.#local = bound;
     const refused = this.#join();

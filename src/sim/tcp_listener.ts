@@ -14,6 +14,7 @@ import type {
   TcpListenOptions,
 } from "../ports/world.ts";
 import type { SimTcpSocket } from "./tcp_socket.ts";
+import { endpointText } from "../wire/endpoint_text.ts";
 
 export interface ListenerHost {
   readonly clock: Clock;
@@ -87,7 +88,9 @@ export class SimTcpListener implements TcpListener {
     const reason = during === "tls"
       ? "the simulated network doesn't support TLS"
       : `${code} (simulated)`;
-    const message = `Cannot listen on ${address}:${port}: ${reason}`;
+    const message = `Cannot listen on ${
+      endpointText(address, port)
+    }: ${reason}`;
     this.#handlers.failed({ during, code, message });
   }
 }

@@ -25,6 +25,7 @@ import { DynamicPorts } from "./dynamic_ports.ts";
 import { type ListenerHost, SimTcpListener } from "./tcp_listener.ts";
 import type { Content, Segment } from "./tcp_segment.ts";
 import { type EndHost, SimTcpSocket } from "./tcp_socket.ts";
+import { endpointText } from "../wire/endpoint_text.ts";
 
 export interface TcpHost {
   readonly clock: Clock;
@@ -146,7 +147,7 @@ export class TcpStack implements TcpNetwork, EndHost, ListenerHost {
 
   #dial({ host, port, tls }: TcpConnectOptions, end: SimTcpSocket): void {
     if (!end.isWanted) return;
-    const cannot = `Cannot connect to ${host}:${port}`;
+    const cannot = `Cannot connect to ${endpointText(host, port)}`;
     if (tls) {
       const why =
         `${cannot}, because the simulated network doesn't support TLS`;

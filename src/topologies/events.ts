@@ -7,7 +7,7 @@ import type { BeaconNotification } from "../../actors/topology/beacon.ts";
 import type { PeersNotification } from "../../actors/topology/peers.ts";
 import type { SocketNotification } from "../../actors/socket.ts";
 import type { NodeNotification } from "../api/events.ts";
-import { adviceFor } from "../protocol/advice.ts";
+import { adviceFor, causeOf } from "../protocol/advice.ts";
 
 export type Emitted =
   | BeaconNotification
@@ -25,4 +25,18 @@ export function publicEvent(
     emitted.type === "announcement.refused";
   const advice = isAdvised ? { advice: adviceFor(emitted.reason) } : {};
   return { type, topology, ...rest, ...advice } as NodeNotification;
+}
+
+/** The event for a refusal of the socket `loopback`. */
+export function loopbackWarning(
+  refusal: { readonly reason: string; readonly message: string },
+): NodeNotification {
+  return {
+    type: "distribution_warning",
+    reason: "loopback_refused",
+    message:
+      `nodes on this computer can't find each other on the loopback interface: ${
+        causeOf(refusal.reason, refusal.message)
+      }. With --announce, they use the network`,
+  };
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { NodeNotification } from "../api/events.ts";
-import { type Emitted, publicEvent } from "./events.ts";
+import { type Emitted, loopbackWarning, publicEvent } from "./events.ts";
 import { type AnyRef, childOf, membersOf } from "../otp/mod.ts";
 import {
   type GossipSettings,
@@ -17,12 +17,15 @@ import type { KnownAs, TopologyParts } from "./tree.ts";
 import { type Topologies, TopologyError } from "../api/topologies.ts";
 import type { PeerSnapshot } from "../../actors/topology/peer.ts";
 import type { PeerView } from "../api/node.ts";
+import type { LoopbackRole } from "../protocol/topology/loopback.ts";
 import type { Ambient } from "../protocol/ambient.ts";
 
 /** What the topologies need from their node. */
 interface TopologiesHost {
   readonly parts: TopologyParts;
   readonly settings: ResolvedSettings;
+  /** What the topologies of the settings do on the loopback interface. */
+  readonly loopback: LoopbackRole | undefined;
   /** The supervisor of all topologies, while it runs. */
   readonly supervisor: () => AnyRef | undefined;
   /** Called for each heartbeat. */
@@ -45,7 +48,7 @@ export class RunningTopologies implements Topologies {
     this.#host = host;
     this.#canBeConnectedTo = host.settings.distribution !== undefined;
     for (const [name, settings] of Object.entries(host.settings.topologies)) {
-      this.#running.set(name, this.#make(name, settings));
+      this.#running.set(name, this.#make(name, settings, host.loopback));
     }
   }
 
@@ -142,8 +145,15 @@ export class RunningTopologies implements Topologies {
     const [name, actor, ...deeper] = path;
     // Peers and ports emit no events.
     if (name === undefined || !actor || deeper.length > 0) return;
+    let hasWarned = false;
     ref.on("*", (emitted: Emitted) => {
       const { discovered, reported, publish } = this.#host;
+      // The start and readiness depend only on the socket for the network.
+      if (actor === "loopback" && emitted.type.startsWith("socket.")) {
+        if (emitted.type !== "socket.refused" || hasWarned) return;
+        hasWarned = true;
+        return publish(loopbackWarning(emitted));
+      }
       const topology = this.#running.get(name);
       if (emitted.type === "heartbeat.received") {
         discovered(emitted.node, emitted.address);
@@ -161,7 +171,11 @@ export class RunningTopologies implements Topologies {
     });
   }
 
-  #make(name: string, settings: ResolvedTopology): RunningTopology {
+  #make(
+    name: string,
+    settings: ResolvedTopology,
+    loopback?: LoopbackRole,
+  ): RunningTopology {
     const { parts, supervisor } = this.#host;
     const us = () => {
       if (this.#us) return this.#us;
@@ -169,7 +183,12 @@ export class RunningTopologies implements Topologies {
         "A topology needs the name of the node before it can start",
       );
     };
-    return new RunningTopology(name, settings, { parts, us, supervisor });
+    return new RunningTopology(name, settings, {
+      parts,
+      us,
+      supervisor,
+      loopback,
+    });
   }
 
   #of(name: string): RunningTopology {

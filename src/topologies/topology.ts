@@ -17,13 +17,16 @@ import {
 import type { ResolvedTopology } from "../protocol/settings/node.ts";
 import { topologyDifference } from "../protocol/topology/difference.ts";
 import {
-  beaconChild,
   type KnownAs,
-  socketChild,
+  networkChildren,
   type Topology,
   topologyChild,
   type TopologyParts,
 } from "./tree.ts";
+import {
+  type LoopbackRole,
+  loopbackRoleOf,
+} from "../protocol/topology/loopback.ts";
 import { refusalText } from "../protocol/advice.ts";
 import { TopologyError } from "../api/topologies.ts";
 
@@ -34,6 +37,8 @@ interface TopologyHost {
   readonly us: () => KnownAs;
   /** The supervisor of all topologies, while it runs. */
   readonly supervisor: () => AnyRef | undefined;
+  /** What the topology does on the loopback interface while its settings allow it. */
+  readonly loopback: LoopbackRole | undefined;
 }
 
 export class RunningTopology implements Topology {
@@ -50,6 +55,10 @@ export class RunningTopology implements Topology {
     this.settings = settings;
     this.debug = settings.debug;
     this.#host = host;
+  }
+
+  get loopback(): LoopbackRole | undefined {
+    return loopbackRoleOf(this.settings, this.#host.loopback);
   }
 
   /**
@@ -112,9 +121,11 @@ export class RunningTopology implements Topology {
       this.settings = settings;
       this.debug = settings === before ? debug : settings.debug;
     };
-    if ([...changes.values()].includes("rebind")) {
+    const isRebound = [...changes.values()].includes("rebind") ||
+      this.loopback !== loopbackRoleOf(after, this.#host.loopback);
+    if (isRebound) {
       const rebind = () =>
-        this.#bound(() => this.#replace(["socket", "beacon"]));
+        this.#bound(() => this.#replace(["socket", "loopback", "beacon"]));
       return await this.changes.exchange({ before, after, apply, rebind });
     }
     apply(after);
@@ -127,9 +138,9 @@ export class RunningTopology implements Topology {
     const topology = supervisor && childOf(supervisor, this.name);
     if (!topology) throw this.#ended();
     const { parts, us } = this.#host;
-    const specs = [socketChild(parts, this), beaconChild(parts, us(), this)]
+    const specs = networkChildren(parts, us(), this)
       .filter(({ id }) => ids.includes(id));
-    for (const { id } of specs.toReversed()) stopChild(topology, id);
+    for (const id of ids.toReversed()) stopChild(topology, id);
     for (const spec of specs) startChild(topology, spec);
   }
 

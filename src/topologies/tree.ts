@@ -2,9 +2,10 @@
  * Builds the subtree of a topology, and the actor that decides this node's name.
  *
  *     <topology>  rest_for_one
- *     ├── peers   the nodes whose heartbeats arrive
- *     ├── socket  the UDP socket
- *     └── beacon  announces this node
+ *     ├── peers     the nodes whose heartbeats arrive
+ *     ├── socket    the UDP socket
+ *     ├── loopback  only in the command without options: a socket for the nodes on this host
+ *     └── beacon    announces this node
  *
  * @module
  */
@@ -17,24 +18,24 @@ import {
 } from "../../actors/topology/identity.ts";
 import { peersMachine } from "../../actors/topology/peers.ts";
 import { type ProbeValue, socketMachine } from "../../actors/socket.ts";
-import { type ChildSpec, type Logic, supervisor } from "../otp/mod.ts";
-import { udpPort } from "../ports/udp/port.ts";
-import type { Endpoint, UdpOptions, World } from "../ports/world.ts";
+import { type ChildSpec, supervisor } from "../otp/mod.ts";
+import type { World } from "../ports/world.ts";
 import type { Ambient } from "../protocol/ambient.ts";
 import type {
   ResolvedSettings,
   ResolvedTopology,
 } from "../protocol/settings/node.ts";
 import { hexOf } from "../wire/built_ins.ts";
-import { gossipCodec, type GossipValue } from "../wire/libcluster/codec.ts";
-import type { Codec } from "../wire/codec.ts";
+import { isLoopback } from "../protocol/overlay/addresses.ts";
+import type { LoopbackRole } from "../protocol/topology/loopback.ts";
+import { gossipPort } from "./sockets.ts";
 import { PROBE_ID_BYTES } from "../wire/libcluster/probe.ts";
 import { addressWaitMs } from "../protocol/startup.ts";
 
 export type { KnownAs };
 
-/** Largest datagram to read, in bytes; libcluster has the same limit. */
-const datagramBytesMax = 8_192;
+/** Longest interval between heartbeats on the loopback interface, in ms: a second terminal finds the first at once. */
+const loopbackHeartbeatMsMax = 1_000;
 
 export interface TopologyParts {
   readonly world: World;
@@ -58,7 +59,8 @@ export function identityChild(
     : topology
     ? undefined
     : `${basename}@${loopbackAddress}`;
-  const udp = topology && gossipPort(world, () => topology, { port: 0 });
+  const udp = topology &&
+    gossipPort(world, () => topology, { isPrivate: true });
   const logic = udp
     ? identityMachine.provide({ actors: { udp: udp as AnyActorLogic } })
     : identityMachine;
@@ -70,6 +72,7 @@ export function identityChild(
 export interface Topology {
   readonly name: string;
   settings: ResolvedTopology;
+  readonly loopback: LoopbackRole | undefined;
 }
 
 /** Nodes add and remove topologies at run time. */
@@ -89,8 +92,7 @@ export function topologyChild(
     strategy: "rest_for_one",
     children: [
       peersChild(parts, us, topology),
-      socketChild(parts, topology),
-      beaconChild(parts, us, topology),
+      ...networkChildren(parts, us, topology),
     ],
   });
   return { id: name, logic };
@@ -125,98 +127,75 @@ function peersChild(
   return { id: "peers", logic: peersMachine, input };
 }
 
+/** The sockets and the beacon for the current settings, in order of dependence. */
+export function networkChildren(
+  parts: TopologyParts,
+  us: KnownAs,
+  topology: Topology,
+): readonly ChildSpec[] {
+  return [
+    socketChild(parts, topology),
+    ...topology.loopback ? [loopbackChild(parts, topology)] : [],
+    beaconChild(parts, us, topology),
+  ];
+}
+
 /** The socket of a topology. It reads the current settings whenever it opens. */
-export function socketChild(
+function socketChild(
   { world, ambient, probe }: TopologyParts,
   topology: Topology,
 ): ChildSpec {
   const path = `topologies/${topology.name}`;
   const udp = gossipPort(world, () => topology.settings, {
     listener: `${path}/peers`,
+    // Linux delivers the datagrams of `loopback` here too. They would hide that the network has gone silent.
+    ignores: (from, value) =>
+      topology.loopback !== undefined && isLoopback(from.address) &&
+      value?.type !== "probe",
   }) as AnyActorLogic;
   const logic = socketMachine.provide({ actors: { udp } });
-  const input = { followers: [`${path}/beacon`], probe, ambient };
-  return { id: "socket", logic, input };
+  const followers = topology.loopback ? [] : [`${path}/beacon`];
+  return { id: "socket", logic, input: { followers, probe, ambient } };
 }
 
-export function beaconChild(
-  { ambient }: TopologyParts,
-  us: KnownAs,
+/** A second socket on the same groups, whose datagrams can't leave this host. It needs no multicast route. */
+function loopbackChild(
+  { world, ambient }: TopologyParts,
   topology: Topology,
 ): ChildSpec {
-  const input = {
-    ...us,
-    get announce() {
-      return topology.settings.announce;
-    },
-    socket: `topologies/${topology.name}/socket`,
-    ambient,
-  };
-  return { id: "beacon", logic: beaconMachine, input };
-}
-
-interface PortOptions {
-  /** Port to bind in place of the group's. 0 picks a free one, on which the node receives only its own probe. */
-  readonly port?: number;
-  readonly listener?: string;
-}
-
-/** The port for a socket on the topology's groups. */
-function gossipPort(
-  world: World,
-  inForce: () => ResolvedTopology,
-  { port, listener }: PortOptions,
-): Logic {
-  const { codec, release } = codecOf(world, inForce);
-  return udpPort<GossipValue, GossipValue>({
+  const path = `topologies/${topology.name}`;
+  const udp = gossipPort(
     world,
-    options: () => udpOptions(inForce(), port ?? inForce().port),
-    codec,
-    ...(listener !== undefined && { listener }),
-    isControl: ({ type }) => type === "probe",
-    release,
-    targets: (boundPort): Endpoint[] =>
-      inForce().multicast_addr.map((address) => ({ address, port: boundPort })),
-  });
+    () => ({ ...topology.settings, multicast_if: loopbackAddress }),
+    {
+      listener: `${path}/peers`,
+      ignores: (from) => !isLoopback(from.address),
+    },
+  ) as AnyActorLogic;
+  const logic = socketMachine.provide({ actors: { udp } });
+  const input = { followers: [`${path}/beacon`], ambient };
+  return { id: "loopback", logic, input };
 }
 
-function udpOptions(settings: ResolvedTopology, port: number): UdpOptions {
-  const { multicast_addr: groups, multicast_if } = settings;
-  const multicast = {
-    groups,
-    ttl: settings.multicast_ttl,
-    ...(multicast_if !== undefined && { interfaceAddress: multicast_if }),
-  };
+function beaconChild(
+  { ambient }: TopologyParts,
+  us: KnownAs,
+  { name, settings, loopback }: Topology,
+): ChildSpec {
+  const way = loopback === undefined
+    ? { announce: settings.announce, socket: `topologies/${name}/socket` }
+    : {
+      announce: loopback === "announce",
+      socket: `topologies/${name}/loopback`,
+      // Even a name with the loopback address is right for nodes on this host.
+      isAddressKnown: true,
+      heartbeatMsMax: loopbackHeartbeatMsMax,
+    };
   return {
-    address: settings.if_addr,
-    port,
-    shared: port !== 0,
-    broadcast: true,
-    receiveBytesMax: datagramBytesMax,
-    ...(!settings.broadcast_only && { multicast }),
+    id: "beacon",
+    logic: beaconMachine,
+    input: { ...us, ...way, ambient },
   };
-}
-
-/** A codec for the current secret. A new secret applies from the next datagram on. */
-function codecOf(world: World, inForce: () => ResolvedTopology) {
-  const held = () => {
-    const { secret } = inForce();
-    const cipher = secret && world.ciphers.aes256Cbc(secret.reveal());
-    const codec = gossipCodec(cipher ? { cipher } : {});
-    return { secret, codec, release: () => cipher?.release() };
-  };
-  let now = held();
-  const current = () => {
-    if (now.secret === inForce().secret) return now.codec;
-    now.release();
-    now = held();
-    return now.codec;
-  };
-  const codec: Codec<GossipValue> = {
-    open: (bytes) => current().open(bytes),
-    seal: (value) => current().seal(value),
-  };
-  return { codec, release: () => now.release() };
 }
 
 /** Random bytes in a generated node name. */

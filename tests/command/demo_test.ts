@@ -4,12 +4,13 @@
  * @module
  */
 import assert from "node:assert/strict";
+import type { ActorRow } from "../../src/inspector/watch/frame.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import { patienceMs, program } from "../support/node_process.ts";
+import { NodeProcess, patienceMs, program } from "../support/node_process.ts";
 import { exitCodeOf } from "../support/pty.ts";
 
-const ignore = needs("ip");
+const ignore = needs("ip", "curl");
 
 Deno.test({
   name:
@@ -59,15 +60,59 @@ Deno.test({
 });
 
 Deno.test({
-  name: "two demos can run at once, each with its own EPMD",
+  name: "two demos and a node without options don't disturb each other",
   ignore,
 }, async () => {
   await using host = await loneHost();
+  const bare = NodeProcess.start(host, ["--no-http"]);
+  await bare.waitFor("node_started");
   await started(host);
   const second = await started(host);
   assert.match(second.text, /^ {2}http:\/\/127\.0\.0\.1:8081\/#token=/m);
   assert.match(second.text, /^ {2}ERL_EPMD_PORT=4370 iex /m);
   await seesTheOthers(host, second);
+  const metrics = await host.run([
+    ...["curl", "-sS", "--fail", "http://127.0.0.1:8081/metrics"],
+    ...["-H", `Authorization: Bearer ${second.reader[1]}`],
+  ]);
+  assert.doesNotMatch(metrics, /^rookery_datagrams_refused.*topologies/m);
+  const types = bare.events.map(({ event }) => event);
+  assert.deepEqual(types, ["socket_bound", "node_started"]);
+});
+
+Deno.test({
+  name: "a multicast socket that is crashed in the inspector is restarted",
+  ignore,
+}, async () => {
+  await using host = await loneHost();
+  const demo = await started(host);
+  const [, token] = /#token=(\w+)/.exec(demo.text)!;
+  const origin = "http://127.0.0.1:8080";
+  const curl = ["curl", "-sS", "--fail-with-body"];
+  const login = await host.run([...curl, "-i", `${origin}/?token=${token}`]);
+  const [, cookie] = /^set-cookie: ([^;]+)/m.exec(login)!;
+  const loggedIn = [...curl, "-b", cookie!, "-H", `Origin: ${origin}`];
+  const stream = host.spawn([...loggedIn, "-N", `${origin}/inspector/stream`]);
+  const frame = await stream.waitFor(/^data: .*"all":/);
+  const rows: ActorRow[] = JSON.parse(frame.slice("data: ".length)).all;
+  const idOf = (path: string) =>
+    path.split("/").reduce(
+      (id, name) =>
+        rows.find((row) => row.parent === id && row.name === name)!.id,
+      rows.find(({ parent }) => parent === undefined)!.id,
+    );
+  const restarted = {
+    "topologies/gossip/socket": "topologies/gossip/socket",
+    "overlays/town/multicast/socket": "overlays/town/multicast",
+  };
+  for (const [path, child] of Object.entries(restarted)) {
+    await host.run([
+      ...loggedIn,
+      ...["--json", JSON.stringify({ action: "crash", id: idOf(path) })],
+      `${origin}/inspector/actions`,
+    ]);
+    await demo.process.waitFor(new RegExp(` ${child} restarted .* on north@`));
+  }
 });
 
 Deno.test({

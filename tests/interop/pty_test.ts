@@ -62,7 +62,7 @@ Deno.test({
   ignore,
 }, async () => {
   await using host = await loneHost();
-  await using terminal = onTerminal(host, []);
+  await using terminal = onTerminal(host, ["--no-announce"]);
   // One goes to standard error, the other to standard output, so their order may vary.
   const either = /listening only|rookery-[0-9a-f]{8}@127\.0\.0\.1 started/;
   const first = await terminal.waitFor(either, patienceMs);

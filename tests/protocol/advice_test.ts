@@ -48,3 +48,10 @@ for (
     assert.ok(!error.includes(reason), error);
   });
 }
+
+Deno.test("the advice for a missing route fits the address family", () => {
+  assert.match(adviceFor("no_route"), /ip route add 224\.0\.0\.0\/4/);
+  const advice = adviceFor("no_route", { family: "ipv6" });
+  assert.match(advice, /ip -6 route add ff00::\/8/);
+  assert.doesNotMatch(advice + adviceFor("address_unavailable"), /\d\.\d/);
+});

@@ -11,11 +11,7 @@ import { OverlayError } from "../../api/overlays.ts";
 import { outputOf } from "../../ports/output.ts";
 import { listenToSignals } from "../../ports/signals.ts";
 import { reasonOf } from "../../protocol/reason.ts";
-import {
-  type NodeSettings,
-  resolveSettings,
-  SettingsError,
-} from "../../protocol/settings/node.ts";
+import { SettingsError } from "../../protocol/settings/node.ts";
 import { CommandLog } from "../log/log.ts";
 import { httpOf } from "../options/http.ts";
 import { unlessAborted } from "../interruption.ts";
@@ -25,15 +21,14 @@ import type { SettingsFile } from "../settings_file.ts";
 import {
   checkWithFile,
   flagsOf,
+  loopbackOf,
   settingsOf,
   type UpOptions,
 } from "../options/up.ts";
+import { discoveryHints, isLocalCluster } from "../discovery_hints.ts";
 import { earlierLine } from "../../api/legacy/events.ts";
 
 export type { UpOptions };
-
-const listeningOnly =
-  "listening only: this node discovers others, but they don't discover it. With --announce they do, and libcluster nodes try to connect.";
 
 /** Runs a node until a signal stops it or it fails; returns the exit code. */
 export async function up(options: UpOptions): Promise<number> {
@@ -50,7 +45,8 @@ export async function up(options: UpOptions): Promise<number> {
     ...flagsOf(options),
     ...(option.settings && { http: option.settings }),
   };
-  const line = json ? jsonLine : tidyLines();
+  const loopback = loopbackOf(options);
+  const line = json ? jsonLine : tidyLines(isLocalCluster(settings, loopback));
   const optionLog = loggingOf(options.log, options.logJson);
   await using out = outputOf("stdout", () => json);
   await using err = outputOf("stderr", () => log.isJson);
@@ -59,9 +55,8 @@ export async function up(options: UpOptions): Promise<number> {
     err.line,
   );
   const print = (event: NodeEvent) => {
-    if (!quiet) {
-      out.line(json && compat ? earlierLine(line(event)) : line(event));
-    }
+    const text = quiet ? undefined : line(event);
+    if (text !== undefined) out.line(json && compat ? earlierLine(text) : text);
     log.logEvent(event, compat);
     if (event.type !== "http_listening" || quiet) return;
     // Not with the events, which programs may store: the token has all permissions.
@@ -96,6 +91,7 @@ export async function up(options: UpOptions): Promise<number> {
       onEvent: print,
       signal: ending.signal,
       compat,
+      loopback,
       log,
       ...(file && { rereadSettings: () => file.reread() }),
     });
@@ -103,7 +99,7 @@ export async function up(options: UpOptions): Promise<number> {
     log.follow(running.lifecycle);
     if (isFlipped) setDebug();
     for (const line of option.notices) err.line(line);
-    if (isListeningOnly(settings) && !quiet) err.line(listeningOnly);
+    if (!quiet) discoveryHints(settings, loopback).forEach(err.line);
     if (file) {
       file.follow(node, {
         // Options override the file.
@@ -145,9 +141,4 @@ async function fileOf(options: UpOptions): Promise<SettingsFile | undefined> {
   checkWithFile(options);
   const { SettingsFile } = await import("../settings_file.ts");
   return new SettingsFile(options.config);
-}
-
-function isListeningOnly(settings: NodeSettings): boolean {
-  const topologies = Object.values(resolveSettings(settings).topologies);
-  return topologies.some(({ announce }) => !announce);
 }

@@ -11,6 +11,7 @@ import type {
   GossipSettings,
   NodeSettings,
 } from "../../protocol/settings/node.ts";
+import type { LoopbackRole } from "../../protocol/topology/loopback.ts";
 import type { HttpOptions } from "./http.ts";
 import { overlaysOf } from "./overlay.ts";
 import { readSecret, UsageError } from "./secret.ts";
@@ -55,6 +56,14 @@ export function flagsOf(
     ...(allowChaos && { allow_chaos: true }),
     ...((waitForNetwork || compat) && { wait_for_network: true }),
   };
+}
+
+/** Without a cookie or a settings file, a node that isn't announced to the network meets the nodes on this computer. */
+export function loopbackOf(
+  { announce, cookie, config, compat }: UpOptions,
+): LoopbackRole | undefined {
+  if (cookie !== undefined || config !== undefined || compat) return undefined;
+  return announce === false ? "listen" : "announce";
 }
 
 /** The name of the topology that the options configure. */
@@ -128,7 +137,9 @@ function refuse(
   why: string,
 ): void {
   for (const [flag, key] of Object.entries(flags)) {
-    if (options[key] !== undefined) throw new UsageError(`${flag} ${why}`);
+    if (options[key] === undefined) continue;
+    const written = options[key] === false ? `--no-${flag.slice(2)}` : flag;
+    throw new UsageError(`${written} ${why}`);
   }
 }
 

@@ -12,6 +12,7 @@ import {
   multicastSchema,
   unicastSchema,
 } from "../../protocol/overlay/settings_schema.ts";
+import { familyOf } from "../../protocol/overlay/addresses.ts";
 
 const replies = {
   configuration: configurationOf,
@@ -42,7 +43,7 @@ function configurationOf(
   const { name: _, family: _family, multicast, ...rest } = host.overlays
     .settings(overlay);
   return {
-    ip: multicast?.local_iface_address,
+    ip: multicast && addressOf(multicast),
     rack_name: "default",
     racks: { default: [] },
     ...rest,
@@ -60,7 +61,7 @@ function membershipOf(
 ): readonly object[] {
   const settings = host.overlays.settings(overlay);
   const ip = settings.multicast
-    ? settings.multicast.local_iface_address
+    ? addressOf(settings.multicast)
     : settings.ip ?? "";
   const { member_name: name, port } = settings;
   const self = { name, state: "reachable", ip, port, heartbeat: timestamp };
@@ -72,6 +73,14 @@ function membershipOf(
     heartbeat: Math.floor(member.lastSeenAtMs / 1_000),
   }));
   return [self, ...others];
+}
+
+/** The address of a multicast overlay's interface. If the settings have only its name, the wildcard stands for it. */
+function addressOf(
+  { local_iface_address }: { readonly local_iface_address: string },
+): string {
+  const [address = ""] = local_iface_address.split("%");
+  return familyOf(address) === undefined ? "::" : address;
 }
 
 function subscriptionsOf(

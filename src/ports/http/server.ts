@@ -36,6 +36,7 @@ import { isPermitted } from "../permissions.ts";
 import { SelfProbe } from "../tcp/self_probe.ts";
 import { listenerTls } from "../tcp/tls.ts";
 import type { Endpoint, IncomingConnection, TcpFailure } from "../world.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 /** Limits of a listener; tests lower them. */
 export interface HttpLimits {
@@ -104,7 +105,7 @@ class NodeHttpListener implements HttpListener {
     this.#options = options;
     this.#handlers = handlers;
     this.#limits = limits;
-    this.#where = `${options.address}:${options.port}`;
+    this.#where = endpointText(options.address, options.port);
     queueMicrotask(() => void this.#listen());
   }
 
@@ -123,8 +124,7 @@ class NodeHttpListener implements HttpListener {
 
   async #listen(): Promise<void> {
     const { address, port } = this.#options;
-    const host = address.includes(":") ? `[${address}]:${port}` : this.#where;
-    if (!isPermitted({ name: "net", host })) {
+    if (!isPermitted({ name: "net", host: this.#where })) {
       const reason = "Deno doesn't permit it";
       return this.#refuse("listen", "permission_denied", reason);
     }

@@ -12,6 +12,7 @@ import { connect, type ConnectionOptions } from "node:tls";
 import type { TcpFailure } from "../world.ts";
 import { failure, UNTRUSTED, UNVERIFIED } from "./failure.ts";
 import type { Diagnosis } from "./socket.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 /** Time limit for reading a certificate, in ms. */
 const READING_MS_MAX = 2_000;
@@ -22,7 +23,13 @@ export function tlsDiagnosis(
   { host, port, servername, cert }: ConnectionOptions,
 ): Diagnosis {
   const refusal = (reason: string, advice: string): TcpFailure =>
-    failure("tls", "certificate_refused", `${host}:${port}`, reason, advice);
+    failure(
+      "tls",
+      "certificate_refused",
+      endpointText(String(host), port),
+      reason,
+      advice,
+    );
   const renew = "renew it, or check the clock";
   let unverified: string | undefined;
   let isUnanswered = false;

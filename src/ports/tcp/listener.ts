@@ -6,7 +6,7 @@
  * @module
  */
 
-import { createServer, isIP, isIPv6, type Server, type Socket } from "node:net";
+import { createServer, isIP, type Server, type Socket } from "node:net";
 import { createServer as createTlsServer, type TLSSocket } from "node:tls";
 import { failure, tcpFailure } from "./failure.ts";
 import { isPermitted } from "../permissions.ts";
@@ -21,6 +21,7 @@ import type {
   TcpListenHandlers,
   TcpListenOptions,
 } from "../world.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 export class NetTcpListener implements TcpListener {
   readonly #options: TcpListenOptions;
@@ -37,7 +38,7 @@ export class NetTcpListener implements TcpListener {
   constructor(options: TcpListenOptions, handlers: TcpListenHandlers) {
     this.#options = options;
     this.#handlers = handlers;
-    this.#where = `${options.address}:${options.port}`;
+    this.#where = endpointText(options.address, options.port);
     queueMicrotask(() => this.#listen());
   }
 
@@ -63,8 +64,7 @@ export class NetTcpListener implements TcpListener {
       );
     }
     // node:net would throw where nothing can catch it.
-    const host = isIPv6(address) ? `[${address}]:${port}` : this.#where;
-    if (!isPermitted({ name: "net", host })) {
+    if (!isPermitted({ name: "net", host: this.#where })) {
       return this.#refuse("permission_denied", "Deno doesn't permit it");
     }
     const server = this.#makeServer();
@@ -153,7 +153,7 @@ export class NetTcpListener implements TcpListener {
     // The peer has already disconnected.
     if (this.#isClosed || !remote || !local) return void socket.destroy();
     if (socket.destroyed) return;
-    const peer = `${remote.address}:${remote.port}`;
+    const peer = endpointText(remote.address, remote.port);
     const own = new NetTcpSocket(peer);
     own.place = admitted.place;
     const why =

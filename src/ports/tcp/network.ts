@@ -19,6 +19,7 @@ import { endpoint, NetTcpSocket, socketsSettled } from "./socket.ts";
 import { clientTls, TLS_HANDSHAKE_MS_MAX } from "./tls.ts";
 import type { TcpConnectOptions, TcpHandlers, TcpNetwork } from "../world.ts";
 import { tlsDiagnosis } from "./certificate_dates.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 /**
  * TCP on this host. If the peer doesn't respond, connecting takes until the system gives up, about two minutes on
@@ -26,7 +27,10 @@ import { tlsDiagnosis } from "./certificate_dates.ts";
  */
 export const tcpNetwork: TcpNetwork = {
   connect(options, handlers) {
-    const own = new NetTcpSocket(`${options.host}:${options.port}`, handlers);
+    const own = new NetTcpSocket(
+      endpointText(options.host, options.port),
+      handlers,
+    );
     queueMicrotask(() => {
       if (own.isWanted) dial(options, handlers, own);
     });
@@ -41,7 +45,7 @@ function dial(
   handlers: TcpHandlers,
   own: NetTcpSocket,
 ): void {
-  const peer = `${host}:${port}`;
+  const peer = endpointText(host, port);
   const secured = tls && clientTls(tls, host);
   if (secured?.ok === false) {
     return own.fail(

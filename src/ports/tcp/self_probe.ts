@@ -10,6 +10,7 @@
 import { connect, type Server, type Socket } from "node:net";
 import { isPermitted } from "../permissions.ts";
 import type { Endpoint } from "../world.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 /** Addresses at which this host has reached itself. Where a firewall prevents that, a probe proves nothing. */
 const reached = new Set<string>();
@@ -30,7 +31,7 @@ export class SelfProbe implements Disposable {
     if (!local) return;
     const { port } = local;
     const host = hereOf(local.address);
-    const where = host.includes(":") ? `[${host}]:${port}` : `${host}:${port}`;
+    const where = endpointText(host, port);
     const isAllowed = isPermitted({ name: "net", host: where });
     if (!isAllowed || !reached.has(host)) queueMicrotask(accepted);
     if (!isAllowed) return;

@@ -35,6 +35,7 @@ import type {
 } from "../world.ts";
 import { isGroup, openApart } from "./group_sockets.ts";
 import { platform } from "node:os";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 const DATAGRAM_BYTES_MAX = 65_535;
 
@@ -154,10 +155,12 @@ class DgramSocket implements UdpSocket {
   #failed(error: unknown): void {
     const { address, port } = this.#options;
     if (this.#state === "bound") {
-      this.#report(networkFailure("receive", `on ${address}:${port}`, error));
+      this.#report(
+        networkFailure("receive", `on ${endpointText(address, port)}`, error),
+      );
       return;
     }
-    const failure = networkFailure("bind", `${address}:${port}`, error);
+    const failure = networkFailure("bind", endpointText(address, port), error);
     const mayBeFreed = failure.code === "address_in_use" &&
       this.#secondBind === undefined;
     if (!mayBeFreed) return this.#report(failure);
@@ -221,7 +224,7 @@ class DgramSocket implements UdpSocket {
 
   #transmit({ bytes, to }: WaitingSend, sent: () => void): void {
     const over = (error: unknown) => {
-      const what = `to ${to.address}:${to.port}`;
+      const what = `to ${endpointText(to.address, to.port)}`;
       if (error) this.#report(networkFailure("send", what, error));
       sent();
     };

@@ -37,6 +37,8 @@ interface UdpPortSpec<In extends TypedValue, Out extends TypedValue> {
   readonly kindOf?: (value: Out) => string;
   /** Whether a value goes to the socket's machine instead of the listener. */
   readonly isControl?: (value: In) => boolean;
+  /** Whether a datagram is left to another socket. `value` is missing if the datagram can't be decoded. */
+  readonly ignores?: (from: Endpoint, value?: In) => boolean;
   /** Default destinations, for the bound port. */
   readonly targets: (boundPort: number) => readonly Endpoint[];
   /** Releases the codec's resources when the socket closes. */
@@ -76,6 +78,7 @@ export function udpPort<In extends TypedValue, Out extends TypedValue>(
       const take = (opened: Result<In>, { bytes, from }: Datagram) => {
         // An earlier datagram of the batch may have stopped this port.
         if (!isOpen) return;
+        if (spec.ignores?.(from, opened.ok ? opened.value : undefined)) return;
         if (!opened.ok) return refusals.add(opened.error.code);
         count("in", opened.value.type, bytes);
         const atMs = world.clock.nowMs();

@@ -6,6 +6,7 @@
 import { actionFor, causeOf } from "../advice.ts";
 import { clockFinding } from "./clock.ts";
 import type { Finding } from "./finding.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
 
 export interface EpmdCheck {
   readonly host: string;
@@ -45,7 +46,9 @@ export function epmdFinding(
   return {
     level: "error",
     code: reason,
-    message: `Cannot query EPMD on ${host}:${port}: ${causeOf(reason)}`,
+    message: `Cannot query EPMD on ${endpointText(host, port)}: ${
+      causeOf(reason)
+    }`,
     advice: actionFor(reason) ?? "Check the host and its network",
   };
 }

@@ -104,7 +104,7 @@ function selectedFinding(
 }
 
 function actionIn(reason: string): string {
-  return actionFor(reason, "--multicast-if") ??
+  return actionFor(reason, { setting: "--multicast-if" }) ??
     "Check the network configuration of this host";
 }
 

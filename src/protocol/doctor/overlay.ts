@@ -9,6 +9,7 @@ import type { Finding } from "./finding.ts";
 
 export interface OverlayCheck {
   readonly name: string;
+  readonly family?: "ipv4" | "ipv6";
   /** How long the doctor listened. */
   readonly seconds: number;
   /** Why the overlay's socket could not be opened. */
@@ -28,7 +29,7 @@ export interface MemberCheck {
 }
 
 export function overlayFindings(check: OverlayCheck): readonly Finding[] {
-  const { name, failure, members, undecryptable, seconds } = check;
+  const { name, family, failure, members, undecryptable, seconds } = check;
   if (failure) {
     const { reason, message } = failure;
     return [{
@@ -37,7 +38,10 @@ export function overlayFindings(check: OverlayCheck): readonly Finding[] {
       message: `Overlay ${name}: cannot open its socket: ${
         causeOf(reason, message)
       }`,
-      advice: actionFor(reason, "multicast.local_iface_address") ??
+      advice: actionFor(reason, {
+        setting: "multicast.local_iface_address",
+        family,
+      }) ??
         "Check the network configuration of this host",
     }];
   }

@@ -1,30 +1,28 @@
 /**
- * Finds the address of a unicast overlay whose settings name an interface.
+ * Completes the settings of an overlay with the address of an interface, or with the interface of an address.
  *
  * @module
  */
 import { SettingsError } from "../settings/node.ts";
-import type { ResolvedOverlay } from "./settings.ts";
+import type { World } from "../../ports/world.ts";
+import { interfaceOf, isUnspecified } from "./addresses.ts";
+import type { ResolvedMulticast, ResolvedOverlay } from "./settings.ts";
 
-/** The address of an interface, or why it is unknown. */
-export type InterfaceAddress =
-  /** Its first address. */
-  | { readonly address: string }
-  /** `permission_denied` without `--allow-sys`; `not_there` without such an interface or an address. */
-  | { readonly refused: "permission_denied" | "not_there" };
+type Interfaces = Pick<World, "interfaceAddress" | "interfaceName">;
 
 /**
- * Sets `ip` to the first address of `iface`. Returns other settings unchanged.
+ * Sets `ip` of a unicast overlay to the first address of `iface`. For a multicast overlay, see {@linkcode withZone}.
  *
- * @throws {SettingsError} If the address is unknown.
+ * @throws {SettingsError} If the address or the interface is unknown.
  */
 export function withInterface(
   settings: ResolvedOverlay,
-  ask: (iface: string) => InterfaceAddress | undefined,
+  world: Interfaces,
 ): ResolvedOverlay {
+  if (settings.multicast) return withZone(settings, world);
   const { iface } = settings;
-  if (settings.multicast || iface === undefined) return settings;
-  const answer = ask(iface);
+  if (iface === undefined) return settings;
+  const answer = world.interfaceAddress?.(iface);
   if (answer && "address" in answer) {
     const { address } = answer;
     const family = address.includes(":") ? "ipv6" : "ipv4";
@@ -34,4 +32,26 @@ export function withInterface(
     ? "allowed: an interface of this host that has an address"
     : "reading its address needs a permission: set ip instead, or run with --allow-sys=networkInterfaces";
   throw new SettingsError([`iface: given ${JSON.stringify(iface)}; ${why}`]);
+}
+
+/** Adds the zone to the IPv6 address that names the interface, since sockets join IPv6 groups by its name. */
+export function withZone(
+  settings: ResolvedMulticast,
+  world: Interfaces,
+): ResolvedMulticast {
+  const { family, multicast } = settings;
+  const given = multicast.local_iface_address;
+  const isNamed = interfaceOf(given) !== undefined || isUnspecified(given);
+  if (family === "ipv4" || isNamed) return settings;
+  const answer = world.interfaceName?.(given);
+  if (answer && "name" in answer) {
+    const local_iface_address = `${given}%${answer.name}`;
+    return { ...settings, multicast: { ...multicast, local_iface_address } };
+  }
+  const why = answer?.refused === "not_there"
+    ? "allowed: an address of this host, or the name of an interface"
+    : `finding its interface needs a permission: add the interface's name, as in ${given}%eth0, or run with --allow-sys=networkInterfaces`;
+  throw new SettingsError([
+    `multicast.local_iface_address: given ${JSON.stringify(given)}; ${why}`,
+  ]);
 }

@@ -89,8 +89,8 @@ export interface MulticastSettings {
   readonly ttl?: number;
   /**
    * The interface for joining and sending. Default: `0.0.0.0` or `::`, which lets the system choose. For IPv4, give its
-   * address. For IPv6, give its name or an address with a zone, such as `fe80::1%eth0`; groups up to site scope
-   * (`ff02::` to `ff05::`) require it.
+   * address. For IPv6, give its name or one of its addresses; on Deno, an address without a zone such as `%eth0` needs
+   * `--allow-sys=networkInterfaces`. Groups up to site scope (`ff02::` to `ff05::`) require an interface.
    */
   readonly local_iface_address?: string;
   /** Loopback port for clients on this host. Default: `port` + 1. 0 means the default. */

@@ -8,7 +8,6 @@ import { isKeyId } from "../../wire/gossiperl/authenticated_frame.ts";
 import { hiddenText, notAList, text, whole } from "../settings/checks.ts";
 import {
   familyOf,
-  interfaceOf,
   isGroup,
   isMemberAddress,
   isUnspecified,
@@ -108,7 +107,7 @@ const group = v.pipe(
     v.check(
       ({ ip, local_iface_address: given }) =>
         given === undefined || fitsGroup(ip, given),
-      "allowed: for an IPv4 group, the address of the interface; for an IPv6 group, the interface's name or an address with a zone such as fe80::1%eth0",
+      "allowed: for an IPv4 group, the address of the interface; for an IPv6 group, the interface's name or one of its IPv6 addresses",
     ),
     ["local_iface_address"],
   ),
@@ -117,7 +116,7 @@ const group = v.pipe(
       ({ ip, local_iface_address: given }) =>
         !needsInterface(ip) ||
         given !== undefined && !isUnspecified(given),
-      "allowed: the interface's name, which a group of this scope requires",
+      "allowed: the interface's name or IPv6 address, which a group of this scope requires",
     ),
     ["local_iface_address"],
   ),
@@ -224,9 +223,9 @@ function addressThat(isRight: (given: string) => boolean, allowed: string) {
   );
 }
 
-/** An IPv6 group needs a setting that names an interface, or `::` for any interface. */
+/** An IPv6 group needs an interface's name or address, or `::` for any interface. */
 function fitsGroup(ip: string, given: string): boolean {
   if (!ip.includes(":")) return familyOf(given) === "ipv4" && !isGroup(given);
-  if (familyOf(given) === "ipv4") return false;
-  return given === "::" || interfaceOf(given) !== undefined;
+  return familyOf(given) === undefined ||
+    familyOf(given) === "ipv6" && !isGroup(given);
 }

@@ -39,9 +39,15 @@ export function flag() {
 const octet = "(25[0-5]|2[0-4]\\d|1\\d\\d|[1-9]?\\d)";
 const ipv4Pattern = new RegExp(`^${octet}(\\.${octet}){3}$`);
 
-export const ipv4Address = v.pipe(
-  v.string("allowed: an IPv4 address"),
-  v.regex(ipv4Pattern, "allowed: an IPv4 address such as 192.168.1.10"),
+export function ipv4(allowed: string) {
+  return v.pipe(
+    v.string("allowed: an IPv4 address"),
+    v.regex(ipv4Pattern, allowed),
+  );
+}
+
+export const ipv4Address = ipv4(
+  "allowed: an IPv4 address such as 192.168.1.10",
 );
 
 /** 1 to `charsMax` characters, none of them a control character. */

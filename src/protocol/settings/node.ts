@@ -12,6 +12,7 @@ import type { Secret } from "../../wire/secret.ts";
 import {
   flag,
   hiddenText,
+  ipv4,
   ipv4Address as address,
   namedParts,
   notAList,
@@ -96,7 +97,7 @@ export interface GossipSettings {
   readonly strategy?: "gossip";
   /** UDP port of the group. Default: 45892. */
   readonly port?: number;
-  /** Address to bind. Default: 0.0.0.0. */
+  /** Address to bind. The address of an interface is also the default of `multicast_if`. Default: 0.0.0.0. */
   readonly if_addr?: string;
   /** Address of the interface to join and send on. Default: the system's choice. */
   readonly multicast_if?: string;
@@ -129,6 +130,9 @@ export interface GossipSettings {
 
 const milliseconds = whole(1, 86_400_000);
 
+const groupAllowed = "allowed: an IPv4 group such as 233.252.1.32";
+const group = ipv4(groupAllowed);
+
 /** The schema and the defaults. */
 export const topologySchema = v.pipe(
   notAList("settings of a topology"),
@@ -140,8 +144,8 @@ export const topologySchema = v.pipe(
     multicast_addr: v.optional(
       v.pipe(
         v.union(
-          [address, v.array(address)],
-          "allowed: an IPv4 address, or a list of them",
+          [group, v.array(group)],
+          `${groupAllowed}, or a list of them`,
         ),
         v.transform((given) => typeof given === "string" ? [given] : given),
         v.minLength(1, "allowed: at least one address"),

@@ -84,7 +84,7 @@ Deno.test("settings that a multicast overlay ignores may have any value", () => 
   assert.deepEqual(Object.keys(junk).filter((key) => key in settings), []);
 });
 
-Deno.test("interfaces of IPv6 groups are names, or addresses with a zone", () => {
+Deno.test("interfaces of IPv6 groups are names or IPv6 addresses", () => {
   const trials: [ip: string, given: string | undefined, isTaken: boolean][] = [
     ["ff02::1", "eth0", true],
     ["ff05::1", "fe80::1%eth0", true],
@@ -92,7 +92,8 @@ Deno.test("interfaces of IPv6 groups are names, or addresses with a zone", () =>
     ["ff02::1", undefined, false],
     ["ff05::1", "::", false],
     ["ff0e::1", "10.0.0.1", false],
-    ["ff0e::1", "fd00::1", false],
+    ["ff05::1", "fd00::1", true],
+    ["ff05::1", "ff05::1", false],
     ["239.1.1.1", "10.0.0.1", true],
     ["239.1.1.1", "eth0", false],
     ["239.1.1.1", "239.1.1.1", false],

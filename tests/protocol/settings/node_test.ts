@@ -143,7 +143,12 @@ const wrong: [
     "a list",
     "at most 16 addresses",
   ],
-  ["multicast_addr", 5, "5", "an IPv4 address, or a list of them"],
+  [
+    "multicast_addr",
+    5,
+    "5",
+    "an IPv4 group such as 233.252.1.32, or a list of them",
+  ],
   ["multicast_ttl", 0, "0", "a whole number from 1 to 255"],
   ["multicast_ttl", 256, "256", "a whole number from 1 to 255"],
   ["broadcast_only", "yes", '"yes"', "true or false"],

@@ -1,0 +1,100 @@
+/**
+ * The UDP ports of a topology: which addresses they bind, which groups they join, and how they encrypt.
+ *
+ * @module
+ */
+import type { Logic } from "../otp/mod.ts";
+import { udpPort } from "../ports/udp/port.ts";
+import { withListeners } from "../ports/udp/with_listeners.ts";
+import type { Endpoint, UdpOptions, World } from "../ports/world.ts";
+import { isMemberAddress } from "../protocol/overlay/addresses.ts";
+import type { ResolvedTopology } from "../protocol/settings/node.ts";
+import type { Codec } from "../wire/codec.ts";
+import { gossipCodec, type GossipValue } from "../wire/libcluster/codec.ts";
+
+/** Largest datagram to read, in bytes; libcluster has the same limit. */
+const datagramBytesMax = 8_192;
+
+const wildcard = "0.0.0.0";
+
+interface PortOptions {
+  /** Binds a free port in place of the group's, so that the node receives only its own probe. */
+  readonly isPrivate?: boolean;
+  readonly listener?: string;
+  /** Whether a datagram is left to another socket. `value` is missing if the datagram is invalid. */
+  readonly ignores?: (from: Endpoint, value?: GossipValue) => boolean;
+}
+
+/** The port for a socket on the topology's groups. */
+export function gossipPort(
+  world: World,
+  inForce: () => ResolvedTopology,
+  { isPrivate, ...receiving }: PortOptions,
+): Logic {
+  const udp = isPrivate
+    ? world.udp
+    : withListeners(world.udp, () => listenersOf(inForce()));
+  return udpPort<GossipValue, GossipValue>({
+    world: { clock: world.clock, udp, tally: world.tally },
+    options: () => (isPrivate ? privateOptions : udpOptions)(inForce()),
+    ...codecOf(world, inForce),
+    ...receiving,
+    isControl: ({ type }) => type === "probe",
+    targets: (boundPort): Endpoint[] =>
+      inForce().multicast_addr.map((address) => ({ address, port: boundPort })),
+  });
+}
+
+function udpOptions(settings: ResolvedTopology): UdpOptions {
+  const { if_addr, multicast_addr: groups, multicast_ttl: ttl } = settings;
+  const interfaceAddress = settings.multicast_if ??
+    (isMemberAddress(if_addr) ? if_addr : undefined);
+  const multicast = {
+    groups,
+    ttl,
+    ...(interfaceAddress && { interfaceAddress }),
+  };
+  return {
+    address: if_addr,
+    port: settings.port,
+    shared: true,
+    broadcast: true,
+    receiveBytesMax: datagramBytesMax,
+    ...(!settings.broadcast_only && { multicast }),
+  };
+}
+
+function privateOptions(settings: ResolvedTopology): UdpOptions {
+  return { ...udpOptions(settings), address: wildcard, port: 0, shared: false };
+}
+
+/** A socket that is bound to an interface's own address receives neither multicast nor broadcasts. These sockets do. */
+function listenersOf(settings: ResolvedTopology): readonly UdpOptions[] {
+  if (!isMemberAddress(settings.if_addr)) return [];
+  const addresses = settings.broadcast_only
+    ? settings.multicast_addr
+    : [wildcard];
+  return addresses.map((address) => ({ ...udpOptions(settings), address }));
+}
+
+/** A codec for the current secret. A new secret applies from the next datagram on. */
+function codecOf(world: World, inForce: () => ResolvedTopology) {
+  const held = () => {
+    const { secret } = inForce();
+    const cipher = secret && world.ciphers.aes256Cbc(secret.reveal());
+    const codec = gossipCodec(cipher ? { cipher } : {});
+    return { secret, codec, release: () => cipher?.release() };
+  };
+  let now = held();
+  const current = () => {
+    if (now.secret === inForce().secret) return now.codec;
+    now.release();
+    now = held();
+    return now.codec;
+  };
+  const codec: Codec<GossipValue> = {
+    open: (bytes) => current().open(bytes),
+    seal: (value) => current().seal(value),
+  };
+  return { codec, release: () => now.release() };
+}
