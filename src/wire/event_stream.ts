@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { createParser } from "eventsource-parser";
 
 export interface StreamEvent {
   /** Empty if the event has none. */
@@ -22,35 +23,27 @@ export const lineCharsMax = 1_048_576;
 export async function* eventsOf(
   body: AsyncIterable<Uint8Array>,
 ): AsyncGenerator<StreamEvent, void, void> {
-  let event = { id: "", type: "message", data: "" };
-  for await (const line of linesOf(body)) {
-    if (line === "") {
-      if (event.data !== "") yield event;
-      event = { id: "", type: "message", data: "" };
-      continue;
-    }
-    const [, field, value = ""] = /^([^:]*):? ?(.*)$/s.exec(line)!;
-    if (field === "id") event.id = value;
-    if (field === "event") event.type = value;
-    if (field !== "data") continue;
-    event.data += event.data === "" ? value : `\n${value}`;
-    if (event.data.length > lineCharsMax) throw tooLong();
-  }
-}
-
-async function* linesOf(
-  body: AsyncIterable<Uint8Array>,
-): AsyncGenerator<string, void, void> {
-  const decoder = new TextDecoder();
-  let rest = "";
+  const decoder = new TextDecoder(), events: StreamEvent[] = [];
+  let isTooLong = false, lineChars = 0;
+  const parser = createParser({
+    maxBufferSize: lineCharsMax,
+    onEvent({ id = "", event: type = "message", data }): void {
+      isTooLong ||= data.length > lineCharsMax;
+      if (data !== "" && !isTooLong) events.push({ id, type, data });
+    },
+    // The standard says to ignore the other faults, such as an unknown field.
+    onError({ type }): void {
+      isTooLong ||= type === "max-buffer-size-exceeded";
+    },
+  });
   for await (const chunk of body) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
-    rest = lines.pop()!;
-    if (rest.length > lineCharsMax) throw tooLong();
-    for (const line of lines) yield line.replace(/\r$/, "");
+    const text = decoder.decode(chunk, { stream: true });
+    parser.feed(text);
+    // The parser skips a line that is no field, and would wait for its end for ever.
+    lineChars = text.includes("\n") ? 0 : lineChars + text.length;
+    yield* events.splice(0);
+    if (isTooLong || lineChars > lineCharsMax) {
+      throw new RangeError(`an event has more than ${lineCharsMax} characters`);
+    }
   }
-}
-
-function tooLong(): RangeError {
-  return new RangeError(`an event has more than ${lineCharsMax} characters`);
 }

@@ -360,6 +360,16 @@ export const exceptions: Readonly<
     packages: ["node:buffer"],
     because: "a Buffer arrives as a Buffer",
   },
+  "src/wire/event_stream.ts": {
+    ours: [],
+    packages: ["eventsource-parser"],
+    because: "parsing is a pure function of the text",
+  },
+  "src/wire/digest.ts": {
+    ours: [],
+    packages: ["node:crypto"],
+    because: "a digest is a pure function of bytes",
+  },
   "src/wire/text.ts": {
     ours: [],
     packages: ["node:buffer"],
