@@ -1,13 +1,15 @@
 /**
  * Builds the documentation as a site: `deno task docs`. The pages are those of docs/ and one for each module of the API. The
- * tour is the front page.
+ * front page has the tour and the README.
  *
  * @module
  */
+import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "vitepress";
 import { modulePage, modules } from "./api.ts";
 import { pageList } from "./page_list.ts";
+import { readme } from "./readme.ts";
 
 const docs = new URL("../", import.meta.url);
 const pages = new URL("dist/pages/", import.meta.url);
@@ -36,7 +38,7 @@ await write(
 await build(fileURLToPath(new URL(".", import.meta.url)));
 await buildTour();
 
-/** Builds the tour, and adds the list of pages below it. */
+/** Builds the tour, and adds the README and the list of pages below it. */
 async function buildTour(): Promise<void> {
   const site = new URL("dist/www/", import.meta.url);
   const { success } = await new Deno.Command(Deno.execPath(), {
@@ -46,7 +48,9 @@ async function buildTour(): Promise<void> {
   if (!success) throw new Error("The tour could not be built");
   const front = new URL("index.html", site);
   const html = await Deno.readTextFile(front);
-  await Deno.writeTextFile(front, html.replace("<!--pages-->", pageList));
+  const below = await readme() + pageList();
+  await Deno.writeTextFile(front, html.replace("<!--pages-->", () => below));
+  cpSync(new URL("images", docs), new URL("images", site), { recursive: true });
 }
 
 /** Copies a page or picture, or a folder of them. The site calls the first page of a folder `index.md`. */
