@@ -20,7 +20,8 @@ import { Indexer } from "./host/indexer.ts";
 import { Lists } from "./host/lists.ts";
 import { Lull } from "./lull.ts";
 import type { HostedType } from "./actor/hosted_type.ts";
-import type { Batch, Outcome } from "./format/message.ts";
+import { type Batch, type Outcome, partsOf } from "./format/message.ts";
+import { MissedEvents } from "./xstate/missed_events.ts";
 import { storeReason, type Use } from "./store/health.ts";
 import { StoreAccess } from "./store/store_access.ts";
 import { Dispatcher } from "./host/dispatcher.ts";
@@ -69,6 +70,8 @@ export class Replica implements Local {
   readonly #indexer: Indexer;
   readonly #lull: Lull | undefined;
   readonly #closed = new AbortController();
+  /** The callbacks that were reported for missed events, as the type, a slash and their name. */
+  readonly #reported = new Set<string>();
   #isOpen = false;
 
   constructor(parts: ReplicaParts) {
@@ -130,7 +133,16 @@ export class Replica implements Local {
       receive: (batch) => this.receive(batch),
     });
     const host = this.host = new DurableHost({
-      services: { ...services, access, watchers, mailer },
+      services: {
+        ...services,
+        access,
+        watchers,
+        mailer,
+        report: (id, problem) =>
+          problem.error instanceof MissedEvents
+            ? this.#warnOnce(id, problem.error)
+            : services.report(id, problem),
+      },
       lease,
       links,
       router,
@@ -397,6 +409,14 @@ export class Replica implements Local {
     this.duties.poller.wake();
     this.duties.dispatcher.wake();
     this.duties.indexer.wake();
+  }
+
+  /** A deployment restarts the callbacks of all actors, and each would say the same. */
+  #warnOnce(id: string, { work, message }: MissedEvents): void {
+    const name = `${partsOf(id)[0]}/${work}`;
+    if (this.#reported.has(name)) return;
+    this.#reported.add(name);
+    this.#parts.publish({ type: "store_warning", message });
   }
 
   #warn(what: string, error: unknown): void {

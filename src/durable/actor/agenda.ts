@@ -23,6 +23,9 @@ import { type Input, isPromiseLogic, type Run } from "../xstate/run.ts";
 import { keyOf } from "../xstate/timers.ts";
 import type { AnyEvent } from "../xstate/xstate_internals.ts";
 
+/** Time after which a callback or observable that still runs counts its attempts anew, in ms. */
+const HEALTHY_MS = 300_000;
+
 interface AgendaHost extends Limits {
   wallMs(): number;
   readonly running: ReadonlyMap<string, Run>;
@@ -127,11 +130,22 @@ export class Agenda {
     if (this.isParked) return Infinity;
     let nextMs = this.#nextDelivery()?.atMs ?? Infinity;
     for (const [id, { retryAtMs }] of this.#failures) {
-      if (this.#held.work.has(id) && retryAtMs !== TRYING) {
-        nextMs = Math.min(nextMs, retryAtMs!);
-      }
+      if (!this.#held.work.has(id)) continue;
+      const atMs = retryAtMs === TRYING ? this.#healthyAtMs(id) : retryAtMs!;
+      nextMs = Math.min(nextMs, atMs);
     }
     return nextMs;
+  }
+
+  /**
+   * When the failures before a run are forgotten. Its events prove nothing: a stream may break after its first one every
+   * time. A promise, and work with a timeout, is meant to end, so lasting long is no success for it.
+   */
+  #healthyAtMs(effectId: string): number {
+    const run = this.#host.running.get(effectId);
+    return run?.isActive && !run.isPromise && !run.hasTimeout
+      ? run.startedAtMs + HEALTHY_MS
+      : Infinity;
   }
 
   /** The work that runs, or that only a limit could hold back. */
@@ -164,7 +178,8 @@ export class Agenda {
         !held.work.has(id) || own.output !== undefined ||
         nextAttemptMs(own) > nowMs
       ) continue;
-      this.#failures.set(id, { ...own, retryAtMs: TRYING });
+      if (this.#healthyAtMs(id) <= nowMs) this.#failures.delete(id);
+      else this.#failures.set(id, { ...own, retryAtMs: TRYING });
     }
     const next = this.#nextDelivery();
     if (!next || next.atMs > nowMs) return;
@@ -227,7 +242,7 @@ export class Agenda {
 
   /** The machine has accepted something from this run. */
   succeeded({ effectId }: Run): void {
-    this.#failures.delete(effectId);
+    if (!this.#held.work.has(effectId)) this.#failures.delete(effectId);
   }
 
   /** Plans the next attempt after `input`, or else `continue`, has failed. Returns what to report. */
@@ -291,16 +306,18 @@ export class Agenda {
 
   #inputFailed(error: unknown, { run, change }: Input): Setback {
     const work = run && this.#held.work.get(run.effectId);
-    if (!work) return { type: "action", error };
+    // Only the event is dropped. Starting the work again would repeat its effects, and most likely that event.
+    if (!work || !change || change.status === "active") {
+      return { type: "action", error };
+    }
     const subject = { key: run.effectId, name: work.name };
     this.#held.stopRun(run.effectId);
-    if (change?.status !== "done") {
+    if (change.status !== "done") {
       const attempts = policyOf(this.#host.policies, work.name)?.attempts;
       return this.#count(
         subject,
         error,
-        change?.status === "error" &&
-          (attempts !== undefined || isStorageError(error)),
+        attempts !== undefined || isStorageError(error),
       );
     }
     const output = textOf(change.output, this.#host);

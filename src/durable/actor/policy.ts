@@ -5,6 +5,7 @@
  */
 import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { Clock, Random } from "../../ports/world.ts";
+import { backoffMs } from "../backoff.ts";
 import type { Run } from "../xstate/run.ts";
 
 const PAUSE_MS = 1_000, PAUSE_MS_MAX = 300_000;
@@ -49,7 +50,7 @@ export function pauseAfter(
     });
   }
   if (!isWanted) return undefined;
-  const fullMs = Math.min(pauseMs * 2 ** (failures - 1), pauseMsMax);
+  const fullMs = backoffMs(failures, pauseMs, pauseMsMax);
   return Math.ceil(fullMs * (1 - random.next() / 2));
 }
 

@@ -41,6 +41,8 @@ export interface StoredChild {
   syncSnapshot?: boolean;
   /** Only of running work. */
   effectId?: string;
+  /** Only of a running callback: an event was sent to it, which its next run will lack. */
+  hasReceived?: true;
   isInvoked?: true;
   /** Its parent no longer lists it, but it still runs, or something refers to it. */
   isUnlisted?: true;

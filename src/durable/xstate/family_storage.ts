@@ -9,6 +9,7 @@
 import type { AnyStateMachine } from "xstate";
 import { effectIds } from "./effect_id.ts";
 import { type Family, numberOf, placeOf } from "./family.ts";
+import { recipients } from "./missed_events.ts";
 import { replaceParts } from "./replace_parts.ts";
 import {
   hasEnded,
@@ -185,6 +186,7 @@ function childOf(ref: Ref, key: string, snapshot: StoredSnapshot): StoredChild {
   if (systemId && ref.system.get(systemId) === ref) child.systemId = systemId;
   if (ref._syncSnapshot) child.syncSnapshot = true;
   if (effectIds.has(ref)) child.effectId = effectIds.get(ref)!;
+  if (recipients.has(ref)) child.hasReceived = true;
   return child;
 }
 

@@ -19,8 +19,9 @@ import { Family, numberOf, placeOf } from "./family.ts";
 import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
 import { type Addition, markSettled } from "./machine_changes.ts";
 import { handles } from "./machine_nodes.ts";
+import { MissedEvents, recipients } from "./missed_events.ts";
 import { clocks, useClock } from "./now.ts";
-import { type Input, Run, runs } from "./run.ts";
+import { type Input, isPromiseLogic, Run, runs } from "./run.ts";
 import type { StoredChild, StoredMachine } from "../format/stored_machine.ts";
 import { type Timer, Timers } from "./timers.ts";
 import {
@@ -96,6 +97,8 @@ export class HeldActor {
   readonly #effects: ((mayStart: MayStart) => void)[] = [];
   /** Children whose action has thrown. They do nothing more, and fail in a later step. */
   readonly #failing = new WeakSet<Ref>();
+  /** Callbacks whose next run lacks events. Unlike `recipients`, without those whose first event is still held back. */
+  readonly #behind = new WeakSet<Ref>();
   #phase: "restoring" | "stepping" | "idle" = "restoring";
   /** Whether an actor has ended in this step. */
   #hasEnded = false;
@@ -278,9 +281,10 @@ export class HeldActor {
 
   #start(id: string, work: Work, mayStart: MayStart): void {
     const { ref, logic, name } = work;
-    const { running, input, report } = this.#host;
+    const { running, input, report, wallMs } = this.#host;
     if (running.has(id) || !mayStart(id, work) || this.#isFailing(ref)) return;
-    const run = new Run(ref, logic, { input, report });
+    if (this.#behind.has(ref)) report(new MissedEvents(ref, name));
+    const run = new Run(ref, logic, { input, report, wallMs });
     running.set(id, run);
     this.#host.starting?.(run, name);
     run.start();
@@ -391,7 +395,7 @@ export class HeldActor {
       this.#audience.emit(ref, event as AnyEvent, later);
     };
     this.#hookListeners(ref);
-    if (isWork(ref.logic)) this.#hookWork(ref, stored?.effectId);
+    if (isWork(ref.logic)) this.#hookWork(ref, stored);
   }
 
   /** Within a step, XState itself subscribes, for `onSnapshot`. */
@@ -412,14 +416,18 @@ export class HeldActor {
       }) ?? on.call(ref, type, listener);
   }
 
-  #hookWork(ref: Ref, storedId: string | undefined): void {
+  #hookWork(ref: Ref, stored: StoredChild | undefined): void {
     const { logic, src } = ref;
     const name = typeof src === "string"
       ? src
       : nameOf(ref._parent!.logic as unknown as AnyStateMachine, src) ?? ref.id;
     const work = { ref, logic, name };
-    const id = storedId ?? this.#host.newEffectId();
+    const id = stored?.effectId ?? this.#host.newEffectId();
     effectIds.set(ref, id);
+    if (stored?.hasReceived) {
+      recipients.add(ref);
+      this.#behind.add(ref);
+    }
     // Inherits from the logic, so that its other properties stay visible.
     ref.logic = Object.assign(Object.create(logic) as Logic, {
       start: (): void => {
@@ -430,8 +438,11 @@ export class HeldActor {
         if (event.type === "xstate.stop") {
           return { ...snapshot, status: "stopped" };
         }
+        const isHeard = !isPromiseLogic(logic);
+        if (isHeard) recipients.add(ref);
         this.#later((mayStart) => {
           this.#start(id, work, mayStart);
+          if (isHeard) this.#behind.add(ref);
           const run = this.#host.running.get(id);
           if (run) run.send(event);
           else if (!this.#isFailing(ref)) {

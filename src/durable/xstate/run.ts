@@ -31,6 +31,7 @@ export interface Input {
 interface RunHost {
   input(input: Input): void;
   report(error: unknown): void;
+  wallMs(): number;
 }
 
 interface RunObserver {
@@ -51,6 +52,8 @@ export class Run {
   readonly number: number;
   /** A promise ends by itself. Other work may run until it is stopped. */
   readonly isPromise: boolean;
+  /** By the wall clock. */
+  readonly startedAtMs: number;
   readonly #logic: Logic;
   readonly #scope: Scope;
   readonly #host: RunHost;
@@ -69,6 +72,7 @@ export class Run {
       rejected: (error) => this.#fail(error, true),
     });
     this.#host = host;
+    this.startedAtMs = host.wallMs();
     this.#snapshot = { ...child._snapshot, status: "active" };
     // With `child` as its prototype, each `self` would have a shape of its own, which slows XState down.
     const self: Ref = Object.assign(
@@ -87,6 +91,10 @@ export class Run {
 
   get isActive(): boolean {
     return !this.#isStopped && this.#snapshot.status === "active";
+  }
+
+  get hasTimeout(): boolean {
+    return this.#clearLimit !== undefined;
   }
 
   /** Makes the work fail with `error()`, and aborts it, unless it ends in time. */
