@@ -161,6 +161,9 @@ function isAddedReply(record: object, key: string): boolean {
 
 const UNDEFINED = `{"${MARK}":"undefined"}`;
 
+const SERVICE_ADVICE =
+  ". Give the machine a service, such as a database client, through a closure or machine.provide({ actors, actions })";
+
 /** The text of an object is kept for its next occurrence from this length on. */
 const REUSED_CHARS_MIN = 512;
 
@@ -215,7 +218,9 @@ class Encoder {
       case "function":
       case "symbol":
         return this.#refuse(
-          `it is a ${typeof value}. Use data instead, such as a name for it`,
+          `it is a ${typeof value}. Use data instead, such as a name for it${
+            typeof value === "function" ? SERVICE_ADVICE : ""
+          }`,
         );
     }
     return value === null ? "null" : this.#object(value as object);
@@ -336,6 +341,10 @@ class Encoder {
       return marked("actor", JSON.stringify(reference));
     }
     if ("sessionId" in value && "send" in value) {
+      // As in the JSON of XState's own snapshots.
+      if (this.#options.lenient && "id" in value) {
+        return this.#record({ xstate$$type: 1, id: value.id });
+      }
       return this.#refuse(
         "it is an actor that only its parent can reach. Use its id, `self` of the top machine, or the `ref` of a handle",
       );
@@ -346,7 +355,7 @@ class Encoder {
     return this.#refuse(
       `it is an instance of ${
         nameOf(value)
-      }. Use a plain object, or registerClass()`,
+      }. Use a plain object, or registerClass()${SERVICE_ADVICE}`,
     );
   }
 
