@@ -1,5 +1,5 @@
 /**
- * A duty that a node with a store repeats: renewing its lease, polling, scanning for due actors, or cleaning up.
+ * A duty that a node with a store repeats: renewing its lease, polling, scanning for due actors, starting limited work, indexing, or cleaning up.
  *
  * The lease and the running work are kept beside these machines, so a restart of one ends neither.
  *

@@ -3,7 +3,7 @@
  *
  *     durable         one_for_one
  *     ├── store       whether the store works
- *     ├── lease       renews this process's lease, and revokes those that have run out
+ *     ├── lease       held, doubted or lost; renews it, and revokes those that have run out
  *     ├── poller      fetches messages and changes
  *     ├── scanner     wakes actors that are due
  *     ├── dispatcher  starts work that waits for limits
@@ -14,16 +14,23 @@
  */
 import { fromCallback } from "xstate";
 import { dutyMachine } from "../../actors/durable/duty.ts";
+import { leaseMachine } from "../../actors/durable/lease.ts";
 import { storeMachine } from "../../actors/durable/store.ts";
 import { type ChildSpec, supervisor } from "../otp/mod.ts";
+import type { Lease } from "./cluster/lease.ts";
 import type { Duty } from "./duty.ts";
 import type { Replica } from "./replica.ts";
 import type { StoreHealth } from "./store/health.ts";
 
-export function durableChild({ access, duties }: Replica): ChildSpec {
+export function durableChild({ access, lease, duties }: Replica): ChildSpec {
+  const { lease: renewals, ...others } = duties;
   const children = [
     storeChild(access.health),
-    ...Object.entries(duties).map(([id, duty]) => dutyChild(id, duty)),
+    leaseChild(lease, renewals),
+    ...Object.entries(others).map(([id, duty]) => ({
+      id,
+      logic: dutyLogic(duty),
+    })),
   ];
   return {
     id: "durable",
@@ -45,7 +52,22 @@ function storeChild(known: StoreHealth): ChildSpec {
   return { id: "store", logic: storeMachine.provide({ actors: { health } }) };
 }
 
-function dutyChild(id: string, duty: Duty): ChildSpec {
+function leaseChild(lease: Lease, renewals: Duty): ChildSpec {
+  const condition = fromCallback(({ sendBack }) => {
+    const report = lease.onChange = (): void => {
+      const event = lease.condition;
+      if (event) sendBack(event);
+    };
+    report();
+    return () => {
+      if (lease.onChange === report) lease.onChange = () => {};
+    };
+  });
+  const actors = { condition, renewals: dutyLogic(renewals) };
+  return { id: "lease", logic: leaseMachine.provide({ actors }) };
+}
+
+function dutyLogic(duty: Duty): typeof dutyMachine {
   const rounds = fromCallback(({ receive, sendBack }) => {
     const stopped = new AbortController();
     const wake = duty.wake = (): void => sendBack({ type: "duty.wake" });
@@ -57,5 +79,5 @@ function dutyChild(id: string, duty: Duty): ChildSpec {
       if (duty.wake === wake) duty.wake = () => {};
     };
   });
-  return { id, logic: dutyMachine.provide({ actors: { rounds } }) };
+  return dutyMachine.provide({ actors: { rounds } });
 }

@@ -4,15 +4,24 @@
  * No clocks are compared. A lease is revoked once this process has watched it stay the same for as long as it lasts, and only
  * time in which its own renewals succeeded promptly counts. So after a start, a stall or an outage of the store, every
  * other process gets a whole lease to return. If it stays silent, further slow renewals count like prompt ones, or
- * a slow store would keep a dead process's lease for ever.
+ * a slow store would keep a dead process's lease for ever. A process that starts continues the count of those before it.
+ *
+ * The machine in `actors/durable/lease.ts` shows its condition and runs the renewals.
  *
  * @module
  */
+import type { LeaseEvent } from "../../../actors/durable/lease.ts";
 import type { StoredLease } from "../../ports/coordination.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import { type Links, processOf } from "./links.ts";
 import { ownerOf } from "./placement.ts";
+import {
+  readSilences,
+  silenceKey,
+  type Silences,
+  writeSilences,
+} from "./silences.ts";
 
 /** Time between two renewals, in ms. */
 export const RENEW_MS = 500;
@@ -43,6 +52,8 @@ interface Peer extends About {
   readonly stored: StoredLease;
   /** Since when it is known to be silent. */
   sinceMs: number;
+  /** Its silence before that, which earlier processes have watched. */
+  inheritedMs: number;
   /** Whether its silence was counted anew after a slow renewal. */
   wasExcused: boolean;
   isStale: boolean;
@@ -77,6 +88,7 @@ export class Lease {
   readonly #clock: Clock;
   #number = 1;
   #isHeld = false;
+  #wasLost = false;
   #isEnded = false;
   #peers = new Map<string, Peer>();
   readonly #sharedTypes = new Set<string>();
@@ -88,6 +100,10 @@ export class Lease {
   #sureUntilMs = -Infinity;
   /** Whether another process may have come since the latest renewal started. */
   #hasNews = false;
+  /** What was stored at the first renewal. */
+  #inherited: Silences | undefined;
+  /** Set by the machine of the lease. */
+  onChange: () => void = () => {};
 
   constructor(parts: LeaseParts) {
     this.#parts = parts;
@@ -108,7 +124,17 @@ export class Lease {
     return this.#isHeld && this.#clock.nowMs() < this.#sureUntilMs;
   }
 
-  get others(): readonly About[] {
+  /** For its machine; undefined before it was taken. */
+  get condition(): LeaseEvent | undefined {
+    if (this.#isEnded) return { type: "lease.released" };
+    if (this.#isHeld) {
+      const sureMs = this.#sureUntilMs - this.#clock.nowMs();
+      return { type: "lease.renewed", id: this.id, sureMs };
+    }
+    return this.#wasLost ? { type: "lease.lost" } : undefined;
+  }
+
+  get others(): readonly (About & { readonly isStale: boolean })[] {
     return [...this.#peers.values()];
   }
 
@@ -159,6 +185,7 @@ export class Lease {
       this.#sureUntilMs,
       this.#clock.nowMs() + this.#parts.proofMs,
     );
+    this.onChange();
   }
 
   /** Takes or renews the lease, and revokes those that have run out. */
@@ -181,6 +208,7 @@ export class Lease {
     const about = JSON.stringify(this.#parts.about());
     if (!this.#isHeld) await access.coordination.takeLease(id, about);
     const all = await access.coordination.renewLease(id, about);
+    this.#inherited ??= all.length > 1 ? await readSilences(access.store) : {};
     if (isOver()) return;
     if (!all.some((lease) => lease.id === id)) return this.#lose();
     const wasSure = this.isSure;
@@ -192,9 +220,17 @@ export class Lease {
     const isPrompt = this.#clock.nowMs() - beforeMs <= PROMPT_MS;
     if (!isPrompt) this.#excuse(Math.max(0, startMs - beforeMs - RENEW_MS));
     this.#see(all.filter((lease) => lease.id !== id));
+    const watched: Record<string, number> = {};
     for (const peer of this.#peers.values()) {
-      this.#judge(peer, startMs - peer.sinceMs);
+      const silentMs = peer.inheritedMs + startMs - peer.sinceMs;
+      this.#judge(peer, silentMs);
+      if (peer.isStale) watched[silenceKey(peer.stored)] = Math.floor(silentMs);
     }
+    if (Object.keys(watched).length > 0) {
+      writeSilences(access.store, watched)
+        .catch((error) => access.health.failed("lease", error));
+    }
+    this.onChange();
     this.#announce();
   }
 
@@ -202,6 +238,7 @@ export class Lease {
   async end(): Promise<void> {
     this.#isEnded = true;
     this.#isHeld = false;
+    this.onChange();
     if (!this.#renewal) return;
     // It may be about to take the lease.
     await Promise.allSettled([this.#renewal]);
@@ -217,8 +254,9 @@ export class Lease {
         "The store doesn't show the lease that it has just accepted",
       );
     }
+    this.#wasLost = true;
     this.#parts.lost();
-    this.#parts.hurry();
+    this.onChange();
   }
 
   /** Takes a delay of this process out of the others' silence. It is infinite after a failure. */
@@ -243,6 +281,7 @@ export class Lease {
         ...about,
         stored,
         sinceMs: nowMs,
+        inheritedMs: this.#inherited?.[silenceKey(stored)] ?? 0,
         wasExcused: false,
         isStale: false,
         // Its last renewal may be seen after its connection has closed.
@@ -278,6 +317,7 @@ export class Lease {
     const { access, revoked } = this.#parts;
     const { id, renewals } = peer.stored;
     peer.sinceMs = this.#clock.nowMs();
+    peer.inheritedMs = 0;
     try {
       if (!await access.coordination.endLease(id, renewals)) return;
       this.#peers.delete(id);
