@@ -6,6 +6,7 @@
 import type { Commit } from "../../ports/coordination.ts";
 import type { Ticket } from "../../ports/queues.ts";
 import type { Setback } from "./agenda.ts";
+import { rootOf } from "../xstate/family.ts";
 import type { Work } from "../xstate/held_actor.ts";
 import type { Bookkeeping, StoredTicket } from "../format/record.ts";
 import { shown, termOf } from "../format/term.ts";
@@ -15,6 +16,14 @@ interface TicketHost {
   readonly running: ReadonlyMap<string, unknown>;
   /** The order of a new ticket. */
   nextOrder?(): number;
+}
+
+/** The key of work that has none. */
+const NO_KEY = termOf(null)!;
+
+/** Names the part of a queue that has this key. A grant holds only there. */
+export function keyQueue(queue: string, key: string): string {
+  return `${key}\n${queue}`;
 }
 
 export class Tickets {
@@ -44,14 +53,22 @@ export class Tickets {
     }
   }
 
-  /** Takes the work of the restored actor. Returns whether a deployment has renamed or removed some that has a ticket. */
+  /** Takes the work of the restored actor. Returns whether a deployment has renamed, removed or given a key to some. */
   restore(all: ReadonlyMap<string, Work>): boolean {
-    const { size } = this.#tickets;
+    let isChanged = false;
     for (const work of all.values()) this.#stored.add(work);
-    for (const [work, { name }] of this.#tickets) {
-      if (all.get(work)?.name !== name) this.#tickets.delete(work);
+    for (const [id, ticket] of this.#tickets) {
+      const work = all.get(id);
+      if (work?.name !== ticket.name) isChanged = this.#tickets.delete(id);
+      else if (ticket.key === NO_KEY && ticket.lease === undefined) {
+        // Otherwise a new `perKey` would treat all work that waits already as that of one key.
+        const key = this.#keyOf(work, rootOf(work.ref)._snapshot.context, []);
+        if (key === NO_KEY) continue;
+        this.#tickets.set(id, { ...ticket, key });
+        isChanged = true;
+      }
     }
-    return this.#tickets.size < size;
+    return isChanged;
   }
 
   /** Whether no limit holds this work back. */
@@ -60,12 +77,12 @@ export class Tickets {
       this.#tickets.get(work)?.lease !== undefined;
   }
 
-  /** Lets work run after the next append. Returns whether it was waiting in this queue. */
+  /** Lets work run after the next append. Returns whether it was waiting in this `keyQueue`. */
   admit(work: string, lease: string, queue: string): boolean {
     const ticket = this.#tickets.get(work);
     if (
       !ticket || ticket.lease !== undefined ||
-      queue !== `${this.#type}/${ticket.name}`
+      queue !== keyQueue(`${this.#type}/${ticket.name}`, ticket.key)
     ) return false;
     this.#tickets.set(work, { ...ticket, lease });
     return true;
@@ -121,7 +138,7 @@ export class Tickets {
   }
 
   #keyOf(work: Work, context: unknown, setbacks: Setback[]): string {
-    const { perKey } = policyOf(this.#policies, work.name)!;
+    const perKey = policyOf(this.#policies, work.name)?.perKey;
     const place = `work.${work.name}.perKey.key`;
     try {
       const value = perKey
@@ -138,7 +155,7 @@ export class Tickets {
         type: "action",
         error: new Error(`Cannot compute ${place}`, { cause }),
       });
-      return termOf(null)!;
+      return NO_KEY;
     }
   }
 }

@@ -33,14 +33,16 @@ export class Dispatcher {
     }
   }
 
-  /** Looks for work that still waits for limits that no process has any more. */
-  async #findFormer(): Promise<void> {
+  /** Looks for work that still waits for limits that no process applies any more. */
+  async #findFormer(kept: ReadonlySet<string>): Promise<void> {
     const { clock, lease } = this.#parts;
-    const kept = new Set(lease.others.flatMap(({ limited = [] }) => limited));
-    const about = [...this.#types, ...kept].sort().join(), atMs = clock.nowMs();
+    // A process may add tickets until it has left.
+    const limiting = lease.others.filter(({ limited }) => limited?.length);
+    const about = [...this.#types, ...kept, limiting.length].sort().join();
+    const atMs = clock.nowMs();
     const isKnown = about === this.#searched.about &&
       atMs < this.#searched.atMs + SEARCH_MS / 2;
-    if (isKnown || this.#types.size === 0 || !lease.isHeld) return;
+    if (isKnown || this.#types.size === 0 || !lease.isSure) return;
     for (const queue of await this.#parts.store.findQueues()) {
       if (
         this.#queues.has(queue) || !this.#types.has(partsOf(queue)[0]) ||
@@ -59,11 +61,18 @@ export class Dispatcher {
 
   /** Returns the time until the next call, in ms. */
   async dispatch(intervalMs: number): Promise<number> {
-    await this.#findFormer();
+    // A process that drains or is silent starts nothing, so its limits must not hold work back.
+    const kept = new Set(
+      this.#parts.lease.others.flatMap(({ limited = [], isTaking, isStale }) =>
+        isTaking && !isStale ? limited : []
+      ),
+    );
+    await this.#findFormer(kept);
     if (this.#queues.size === 0) return SEARCH_MS;
     const pauses = await Promise.all(
       [...this.#queues].map(async ([name, queue]) => {
-        const pauseMs = await queue.dispatch();
+        const isLeft = this.#former.has(name) && kept.has(name);
+        const pauseMs = await queue.dispatch(!isLeft);
         if (queue.isIdle && this.#former.delete(name)) {
           this.#queues.delete(name);
         }

@@ -12,6 +12,9 @@ import type { QueueState } from "../../ports/queues.ts";
 /** Most entries for the starts within one rate. Those that are close together count from the last of them. */
 const STEPS = 100;
 
+/** How much the time of the store may seem to go back from one process to the next, in ms. */
+const SKEW_MS = 2_000;
+
 /** Stands for all keys together. */
 const ALL = "";
 
@@ -38,25 +41,51 @@ export class QueueLedger {
   readonly #policy: WorkPolicy;
   /** By key. */
   readonly #starts = new Map<string, Starts>();
+  /** The `perMs` by which the ends of the starts are computed: for all keys together, and for each. */
+  readonly #perMs: (number | undefined)[];
+  /** What need not be written. */
+  readonly #stored: string | undefined;
   grants: Grant[];
   lap: Lap;
 
   constructor(state: QueueState, policy: WorkPolicy) {
     this.#state = state;
     this.#policy = policy;
-    const { grants = [], lap = { after: "", orderMax: 0 }, starts = [] } = JSON
-      .parse(state.text ?? "{}");
+    const {
+      grants = [],
+      lap = { after: "", orderMax: 0 },
+      starts = [],
+      perMs,
+    } = JSON.parse(state.text ?? "{}");
     this.grants = grants;
     this.lap = lap;
+    this.#perMs = [policy, policy.perKey].map((limits, at) =>
+      limits?.rate?.perMs ?? perMs?.[at]
+    );
+    let isGuessed = false;
     for (const [key, all] of starts as [string, Starts][]) {
-      const recent = all.filter(([untilMs]) => untilMs > state.nowMs);
+      // After a change of the rate, starts count for as long as the new one says.
+      const at = Number(key !== ALL), ownMs = this.#perMs[at] ?? Infinity;
+      // Earlier releases don't write `perMs`, but it was at least as long as the latest start still counts.
+      const leastMs = all.at(-1)![0] - state.nowMs - SKEW_MS;
+      const formerMs = perMs?.[at] ?? Math.max(ownMs, leastMs);
+      const shiftMs = ownMs === formerMs ? 0 : ownMs - formerMs;
+      isGuessed ||= shiftMs !== 0 && !perMs?.[at];
+      const recent = all
+        .map(([untilMs, count]): Starts[0] => [untilMs + shiftMs, count])
+        .filter(([untilMs]) => untilMs > state.nowMs);
       if (recent.length > 0) this.#starts.set(key, recent);
     }
+    this.#stored = isGuessed ? undefined : this.text;
   }
 
   get text(): string {
-    const { grants, lap } = this;
-    return JSON.stringify({ grants, lap, starts: [...this.#starts] });
+    const { grants, lap } = this, perMs = this.#perMs;
+    return JSON.stringify({ grants, lap, starts: [...this.#starts], perMs });
+  }
+
+  get isChanged(): boolean {
+    return this.text !== this.#stored;
   }
 
   /** Time until a start no longer counts, in ms. */

@@ -9,6 +9,7 @@
 import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { QueueState, WorkQueues } from "../../ports/queues.ts";
 import type { Clock } from "../../ports/world.ts";
+import { keyQueue } from "../actor/tickets.ts";
 import type { Lease } from "../cluster/lease.ts";
 import { TryAgain } from "../format/message.ts";
 import { nextTickets } from "./next_tickets.ts";
@@ -29,7 +30,7 @@ const UNREADY_MS = 1_000, BROKEN_MS = 30_000;
 export interface QueueParts {
   readonly clock: Clock;
   readonly store: WorkQueues;
-  readonly lease: Pick<Lease, "id" | "others" | "isHeld">;
+  readonly lease: Pick<Lease, "id" | "others" | "isSure">;
   readonly host: {
     readonly isTaking: boolean;
     prepare(id: string): Promise<void>;
@@ -71,20 +72,27 @@ export class WorkQueue {
     this.#parts = parts;
   }
 
-  /** Returns the time after which the next round is needed even if nobody writes to the store, in ms. */
-  async dispatch(): Promise<number> {
+  /** Work that can't start here for now must not step aside for that, or it would lose its turn. */
+  get #isTaking(): boolean {
+    return this.#parts.host.isTaking && this.#parts.lease.isSure;
+  }
+
+  /**
+   * Returns the time after which the next round is needed even if nobody writes to the store, in ms. Without `mayOffer`,
+   * it leaves the work that waits to other processes.
+   */
+  async dispatch(mayOffer: boolean): Promise<number> {
     const { clock, store, host, lease: { id: lease } } = this.#parts;
     const round = ++this.#round;
     // Only what has started before the store is read shows in its tickets and its time.
     const results = new Map(this.#results);
     const state = await store.readQueue(this.#name, clock.wallMs());
     const ledger = new QueueLedger(state, this.#policy);
-    const before = ledger.text;
     await this.#settle(ledger, state, lease, results);
-    const isTaking = host.isTaking && state.leases.includes(lease);
+    const isTaking = this.#isTaking && state.leases.includes(lease);
     // A short round is more likely to win, and others wait for the places that it frees.
-    const isShort = this.#hasLost && ledger.text !== before;
-    if (isTaking && state.hasWaiting && !isShort) {
+    const isShort = this.#hasLost && ledger.isChanged;
+    if (mayOffer && isTaking && state.hasWaiting && !isShort) {
       await this.#offer(ledger, state, lease);
     }
     const taken: Grant[] = [];
@@ -96,11 +104,10 @@ export class WorkQueue {
       taken.push(grant);
       return grant;
     });
-    const { text } = ledger;
     // A round that took too long was given up, and the next one doesn't know its grants.
     if (round !== this.#round) return 0;
-    this.#hasLost = (text !== before || taken.length > 0) &&
-      !await store.writeLedger(this.#name, state.version, text);
+    this.#hasLost = (ledger.isChanged || taken.length > 0) &&
+      !await store.writeLedger(this.#name, state.version, ledger.text);
     if (this.#hasLost || round !== this.#round) return 0;
     for (const [key, result] of results) {
       if (result !== "starting") this.#results.delete(key);
@@ -176,12 +183,13 @@ export class WorkQueue {
   }
 
   async #start(grant: Grant): Promise<void> {
-    const { host, hurry } = this.#parts, { id, work, lease } = grant;
+    const { host, hurry } = this.#parts, { id, work, key, lease } = grant;
     this.#results.set(keyOf(grant), "starting");
     await this.#prepared;
-    const result = await host.permit(id, work, lease, this.#name).then(
+    const queue = keyQueue(this.#name, key);
+    const result = await host.permit(id, work, lease, queue).then(
       (hasStarted): Result =>
-        hasStarted ? "started" : host.isTaking ? UNREADY_MS : 0,
+        hasStarted ? "started" : this.#isTaking ? UNREADY_MS : 0,
       // The host has reported it.
       (error): Result =>
         !(error instanceof TryAgain) ? BROKEN_MS : error.cause ? UNREADY_MS : 0,

@@ -26,6 +26,10 @@ export function placeOf(ref: Ref): string {
   return ref._parent ? `${placeOf(ref._parent)}/${ref.id}` : ref.id;
 }
 
+export function rootOf(ref: Ref): Ref {
+  return ref._parent ? rootOf(ref._parent) : ref;
+}
+
 export class Family {
   readonly #id: string;
   /** By number. */
