@@ -77,7 +77,7 @@ export const layers: Readonly<Record<string, Layer>> = {
       "wire",
       "ports",
     ],
-    packages: ["xstate"],
+    packages: ["valibot", "xstate"],
   },
   // The generated bundles of the page.
   "inspector/bundles": { ours: [], packages: [] },

@@ -38,7 +38,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     `import { never } from "valibot"; export const overlaySchema = never(), multicastSchema = never(), unicastSchema = never();`,
   ],
   // The tour's own options are valid.
-  [/\/host\/option_problems\.ts$/, `export const optionProblems = () => [];`],
+  [/\/option_problems\.ts$/, `export const optionProblems = () => [];`],
   [
     /\/metrics\/open_telemetry\.ts$/,
     `export const tracer = undefined, traceEvent = () => {}, traceStep = traceEvent, exportMetrics = () => traceEvent;`,
