@@ -4,6 +4,8 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { httpLimits } from "../../src/ports/http/server.ts";
+import { TCP_CLOSING_MS_MAX } from "../../src/ports/tcp/world.ts";
 import { needs } from "../support/needs.ts";
 import {
   type RunningProcess,
@@ -17,6 +19,16 @@ import { key, port } from "./overlay_lan.ts";
 const ignore = needs("ip", "curl", "sh");
 
 const cookie = ["--cookie", "monster"];
+
+// The tests below can't measure the promised two seconds, because a busy machine may take any time. They show that a stop
+// ends although clients stay, and this one bounds how long it waits for them.
+Deno.test("a stopping node waits at most a second for HTTP and TCP connections", () => {
+  const limitsMs = {
+    HTTP: httpLimits.closingMsMax,
+    TCP: TCP_CLOSING_MS_MAX,
+  };
+  assert.deepEqual(Object.entries(limitsMs).filter(([, ms]) => ms > 1_000), []);
+});
 
 for (const tls of [[], ["--tls"]]) {
   const scheme = tls.length > 0 ? "https" : "http";
