@@ -158,13 +158,14 @@ Deno.test({
   name: "the doctor distinguishes missing and wrong secrets",
   ignore,
 }, async () => {
-  await using lan = await segment(3);
+  await using lan = await segment(4);
   const [host, hidden, plain] = [lan.host(0), lan.host(1), lan.host(2)];
   await using _hidden = await announcing(hidden, ["--secret", "right"]);
   await using _plain = await announcing(plain);
   const [without, wrong] = await Promise.all([
     examined(host, untilHeartbeat),
-    examined(host, [...untilHeartbeat, "--secret", "wrong"]),
+    // On another host, because a doctor binds the port alone for a moment, in which a second one can't start to listen.
+    examined(lan.host(3), [...untilHeartbeat, "--secret", "wrong"]),
   ]);
   expectFinding(without!.findings, "error", "secret_missing", hidden.address);
   expectFinding(without!.findings, "ok", "peer_found", plain.address);
