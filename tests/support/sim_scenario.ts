@@ -1,13 +1,13 @@
 /**
  * Simulated tests that run with several seeds: `scenario("a name", (seed) => …)`.
  *
- * Each run uses a few constant seeds and some that are derived from the commit. So every commit tests something new,
- * and can repeat it. A failure prints its seed and the command that repeats it. When the bug is fixed, add that seed to
- * the `known` ones of its scenario.
+ * A run uses the known seeds of a scenario and a quarter of its others, which are derived from the commit. So every commit
+ * tests something new, and can repeat it. A failure prints its seed and the command that repeats it. When the bug is fixed,
+ * add that seed to the `known` ones of its scenario.
  *
  * - `ROOKERY_SEED=7` runs only this seed.
- * - `ROOKERY_SEEDS=1` runs this many seeds of each scenario.
- * - `ROOKERY_SEEDS_FROM=text` derives the seeds from this text instead of the commit, as `deno task soak` does.
+ * - `ROOKERY_SEEDS=all` runs all seeds, as `deno task release` does. A number runs at most so many beside the known ones.
+ * - `ROOKERY_SEEDS_FROM=text` derives the seeds from this text instead of the commit and runs all, as `deno task soak` does.
  *
  * @module
  */
@@ -17,13 +17,13 @@ import { forEachSeed } from "../../src/sim/mod.ts";
 export interface Seeds {
   /** Seeds that once failed. */
   readonly known?: readonly number[];
-  /** Number of other seeds. Slow scenarios have fewer than the default. */
+  /** Number of other seeds in a full run. Slow scenarios have fewer than the default. */
   readonly count?: number;
 }
 
 const countDefault = 6;
 
-/** Number of seeds that are the same in every run: 1 and 2, which are easy to type while debugging. */
+/** Number of seeds that are the same in every full run: 1 and 2, which are easy to type while debugging. */
 const fixedCount = 2;
 
 /** Real time for one seed. The largest simulations take about a minute on a busy machine. */
@@ -35,8 +35,9 @@ export function scenario(
   run: (seed: number) => void | Promise<void>,
   seeds: Seeds = {},
 ): void {
+  const file = new Error().stack?.match(/tests\/[\w/]+_test\.ts/) ?? "tests";
   const replay = (seed: number) =>
-    `ROOKERY_SEED=${seed} deno task test --filter "${name}"`;
+    `ROOKERY_SEED=${seed} deno test -A --no-check ${file} --filter "${name}"`;
   const limited = (seed: number) => failIfHanging(run(seed));
   Deno.test(name, () => forEachSeed(seedsOf(name, seeds), limited, replay));
 }
@@ -50,19 +51,23 @@ async function failIfHanging(running: void | Promise<void>): Promise<void> {
   await Promise.race([running, late]).finally(() => clearTimeout(timer));
 }
 
-/**
- * How often to check a property: `count` times, or a tenth of that if few seeds are requested, as in `deno task
- * test:unit`.
- */
+/** How often to check a property: `count` times, or a tenth of that if few seeds are requested, as on Node and Bun. */
 export function tries(count: number): number {
-  return countMax < countDefault ? Math.ceil(count / 10) : count;
+  return Number(requested) < countDefault ? Math.ceil(count / 10) : count;
 }
 
-/** The text from which seeds are derived, and their number. */
-const from = Deno.env.get("ROOKERY_SEEDS_FROM") ?? commit();
-const countMax = Number(Deno.env.get("ROOKERY_SEEDS") ?? Infinity);
+const givenFrom = Deno.env.get("ROOKERY_SEEDS_FROM");
 
-function seedsOf(
+/** The text from which seeds are derived. */
+const from = givenFrom ?? commit();
+
+const requested = Deno.env.get("ROOKERY_SEEDS") ?? (givenFrom && "all");
+if (requested && !/^(all|\d+)$/.test(requested)) {
+  throw new Error(`ROOKERY_SEEDS=${requested}: give a whole number or "all"`);
+}
+
+/** The seeds of a scenario in this run. */
+export function seedsOf(
   name: string,
   { known = [], count = countDefault }: Seeds,
 ): readonly number[] {
@@ -72,7 +77,9 @@ function seedsOf(
     { length: count },
     (_, index) => index < fixedCount ? index + 1 : seedOf(`${name} ${index}`),
   );
-  return [...others, ...known].slice(0, countMax);
+  if (!requested) return [...known, ...others.slice(-Math.ceil(count / 4))];
+  const countMax = requested === "all" ? count : Number(requested);
+  return [...known, ...others.slice(0, countMax)];
 }
 
 /** A seed that depends only on the commit. */
