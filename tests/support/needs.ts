@@ -9,6 +9,9 @@
  * @module
  */
 
+/** What has been reported as missing. */
+const named = new Set<string>();
+
 /**
  * Whether to skip a test: true if one of `programs` is not on PATH. `ip` and `unshare` also need the permission to
  * create namespaces, which only root has, and not in every container.
@@ -26,6 +29,12 @@ export function needs(...programs: string[]): boolean {
         missing.join(", ")
       } not on PATH or not permitted, and ROOKERY_REQUIRE=all forbids leaving it out`,
     );
+  }
+  for (const program of missing) {
+    // tests/runner/run.ts collects these lines for its report.
+    const what = whereIs(program) ? "root" : program;
+    if (!named.has(what)) console.warn(`Skipping the tests that need ${what}`);
+    named.add(what);
   }
   return missing.length > 0;
 }

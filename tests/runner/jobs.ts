@@ -1,0 +1,127 @@
+/**
+ * Runs jobs side by side, each as a process of `deno test`.
+ *
+ * @module
+ */
+import { spawn } from "node:child_process";
+import { once } from "node:events";
+import { closeSync, openSync } from "node:fs";
+import { cpus } from "node:os";
+import { root } from "../architecture/source.ts";
+import type { Job } from "./tiers.ts";
+
+export interface Result {
+  readonly job: Job;
+  readonly passed: number;
+  readonly failed: number;
+  readonly skipped: number;
+  readonly seconds: number;
+  readonly output: string;
+}
+
+/** Ends a job that hangs, so that the report can name it. */
+const jobMsMax = 30 * 60_000;
+
+/** With more, memory becomes the limit. */
+const cores = Math.min(navigator.hardwareConcurrency, 8);
+
+/**
+ * Calls `run` for each job. One job more than there are cores is always running. Many tests mostly wait, so further jobs start
+ * while processors are idle, one a second. A fixed higher number would starve tests that have real time limits.
+ */
+export async function sideBySide(
+  jobs: readonly Job[],
+  run: (job: Job) => Promise<void>,
+): Promise<void> {
+  const waiting = [...jobs], running = new Set<Promise<void>>();
+  const start = (): void => {
+    const ended = run(waiting.shift()!).finally(() => running.delete(ended));
+    running.add(ended);
+  };
+  let before = processorTimes();
+  const timer = setInterval(() => {
+    const now = processorTimes();
+    const idleCores = now.count * (now.idle - before.idle) /
+      (now.all - before.all);
+    before = now;
+    if (idleCores > 0.4 && waiting.length > 0 && running.size < 3 * cores) {
+      start();
+    }
+  }, 1_000);
+  try {
+    while (waiting.length > 0 || running.size > 0) {
+      while (waiting.length > 0 && running.size <= cores) start();
+      await Promise.race(running);
+    }
+  } finally {
+    clearInterval(timer);
+  }
+}
+
+function processorTimes(): { count: number; idle: number; all: number } {
+  const times = cpus().map((cpu) => cpu.times);
+  return {
+    count: times.length,
+    idle: sum(times.map(({ idle }) => idle)),
+    all: sum(times.flatMap(Object.values)),
+  };
+}
+
+export function sum(numbers: readonly number[]): number {
+  return numbers.reduce((total, number) => total + number, 0);
+}
+
+/** @param options More options for `deno test`. */
+export async function runJob(
+  job: Job,
+  options: readonly string[] = [],
+): Promise<Result> {
+  const startedAtMs = performance.now();
+  const folder = await Deno.makeTempDir({ prefix: "rookery-job-" });
+  try {
+    // `deno test` loads each of its arguments apart from the others.
+    const entry = `${folder}/files.js`;
+    const imports = job.paths.map((path) =>
+      `import ${JSON.stringify(new URL(path, root))};\n`
+    );
+    await Deno.writeTextFile(entry, imports.join(""));
+    // Not a pipe, which a server that a failed test has left behind would keep open.
+    const log = openSync(`${folder}/log`, "a");
+    const child = spawn(Deno.execPath(), [
+      ...["test", "--config=deno.json", "--no-check", "--allow-all"],
+      ...["--sanitize-ops", "--sanitize-resources", ...options],
+      job.paths.length === 1 ? job.paths[0]! : entry,
+    ], {
+      cwd: root,
+      env: { ...Deno.env.toObject(), NO_COLOR: "1" },
+      stdio: ["ignore", log, log],
+      timeout: jobMsMax,
+      killSignal: "SIGKILL",
+    });
+    const [code, signal] = await once(child, "exit").finally(() =>
+      closeSync(log)
+    );
+    const output = await Deno.readTextFile(`${folder}/log`);
+    const seconds = Math.round((performance.now() - startedAtMs) / 1_000);
+    return { job, seconds, ...judged(output, signal ?? code) };
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+/** Reads Deno's last summary, such as "ok | 12 passed (3 steps) | 0 failed | 1 ignored (2s)". */
+function judged(
+  output: string,
+  end: number | string,
+): Omit<Result, "job" | "seconds"> {
+  const summary = output.match(/^(ok|FAILED) \| \d+ passed.*/gm)?.at(-1) ?? "";
+  const count = (word: string): number =>
+    Number(new RegExp(`(\\d+) ${word}`).exec(summary)?.[1] ?? 0);
+  const isBroken = count("failed") === 0 && (end !== 0 || summary === "");
+  return {
+    passed: count("passed"),
+    failed: isBroken ? 1 : count("failed"),
+    skipped: count("ignored"),
+    output: isBroken ? `${output}\ndeno test ended with ${end}\n` : output,
+  };
+}

@@ -1,0 +1,105 @@
+/**
+ * Runs tiers of tests, and prints a short report. Failures go to standard error.
+ *
+ *     run.ts TIER,TIER [PATH...] [--filter NAME] [--times]
+ *
+ * Paths select files and folders within the tiers. `--times` prints the duration of each process.
+ *
+ * @module
+ */
+import { parseArgs } from "node:util";
+import { filesUnder, root } from "../architecture/source.ts";
+import { type Result, runJob, sideBySide, sum } from "./jobs.ts";
+import { folderOf, type Job, jobsOf, tiers } from "./tiers.ts";
+
+const { values, positionals: [chosen = "", ...places] } = parseArgs({
+  args: Deno.args,
+  allowPositionals: true,
+  options: {
+    filter: { type: "string" },
+    times: { type: "boolean" },
+    // Has no effect: types are checked by `deno task check`.
+    "no-check": { type: "boolean" },
+  },
+});
+
+const all = jobsOf(
+  filesUnder(["tests"], "")
+    // The names that `deno test` looks for.
+    .filter((path) => /[/_.]test\.(m?[jt]s|[jt]sx)$/.test(path))
+    .filter((path) =>
+      places.length === 0 ||
+      places.some((place) => urlOf(path).startsWith(urlOf(place)))
+    )
+    .map((path) => ({
+      path,
+      text: Deno.readTextFileSync(new URL(path, root)),
+    })),
+);
+const jobs = all.filter(({ tier }) => chosen.split(",").includes(tier));
+const options = values.filter === undefined ? [] : ["--filter", values.filter];
+const results: Result[] = [];
+
+console.log(`Running ${filesText(jobs)} of tests`);
+await sideBySide(jobs, async (job) => {
+  const result = await runJob(job, options);
+  results.push(result);
+  if (values.times) console.log(`${result.seconds} s  ${job.name}`);
+  printIfLast(folderOf(job.name));
+});
+
+for (const { job, output } of results.filter(({ failed }) => failed > 0)) {
+  const passing = /^.*\.\.\. (ok|ignored) \(.*\n/gm;
+  console.error(`\nFAILED ${job.name}\n${output.replace(passing, "")}`);
+}
+printLeftOut();
+console.log(counts(results));
+if (results.some(({ failed }) => failed > 0)) Deno.exit(1);
+if (results.every(({ passed, skipped }) => passed + skipped === 0)) {
+  console.error("error: no test of these tiers matches");
+  Deno.exit(1);
+}
+
+function urlOf(path: string): string {
+  return new URL(path, root).href;
+}
+
+/** Prints a line for a folder once all of its jobs have ended. */
+function printIfLast(folder: string): void {
+  const isInside = ({ name }: Job): boolean => folderOf(name) === folder;
+  const ended = results.filter(({ job }) => isInside(job));
+  if (ended.length < jobs.filter(isInside).length) return;
+  console.log(`  ${folder.padEnd(14)}${counts(ended)}`);
+}
+
+function printLeftOut(): void {
+  console.log();
+  for (const [tier, holds] of Object.entries(tiers)) {
+    const left = all.filter((job) => job.tier === tier && !jobs.includes(job));
+    if (left.length === 0) continue;
+    console.log(`Left out: ${filesText(left)} on ${holds}.`);
+  }
+  if (jobs.length < all.length) {
+    console.log("`deno task test:all` runs all tests.");
+  }
+  const missing = new Set(
+    results.flatMap(({ output }) =>
+      output.match(/(?<=^Skipping the tests that need ).*/gm) ?? []
+    ),
+  );
+  if (missing.size > 0) {
+    console.log(`Skipped for lack of: ${[...missing].sort().join(", ")}.`);
+  }
+}
+
+function filesText(jobs: readonly Job[]): string {
+  const count = sum(jobs.map(({ paths }) => paths.length));
+  return count === 1 ? "1 file" : `${count} files`;
+}
+
+function counts(results: readonly Result[]): string {
+  const [passed, failed, skipped] = (["passed", "failed", "skipped"] as const)
+    .map((kind) => sum(results.map((result) => result[kind])));
+  return `${passed} passed, ${failed} failed` +
+    (skipped === 0 ? "" : `, ${skipped} skipped`);
+}

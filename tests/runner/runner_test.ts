@@ -1,0 +1,119 @@
+import assert from "node:assert/strict";
+import { pathToFileURL } from "node:url";
+import { filesUnder, root } from "../architecture/source.ts";
+import { runJob } from "./jobs.ts";
+import { jobsOf, slow } from "./tiers.ts";
+
+const runner = ["run", "--allow-all", "tests/runner/run.ts"];
+
+Deno.test("each file is in one job, and a new folder is in the tier main", () => {
+  const texts = {
+    "tests/wire/a_test.ts": "",
+    "tests/wire/deep/b_test.ts": "",
+    "tests/wire/peer_test.ts": 'import { needs } from "../support/needs.ts";',
+    "tests/new/a_test.ts": "",
+    "tests/browser/a_test.ts": "",
+    "tests/durable/model_test.ts": "",
+  };
+  const files = Object.entries(texts).map(([path, text]) => ({ path, text }));
+  assert.deepEqual(jobsOf(files).map(({ tier, paths }) => [tier, ...paths]), [
+    ["main", "tests/durable/model_test.ts"],
+    ["quick", "tests/wire/a_test.ts", "tests/wire/deep/b_test.ts"],
+    ["main", "tests/wire/peer_test.ts"],
+    ["main", "tests/new/a_test.ts"],
+    ["rest", "tests/browser/a_test.ts"],
+  ]);
+});
+
+Deno.test("the list of slow files names none that is gone", () => {
+  const files = filesUnder(["tests"]);
+  assert.deepEqual(slow.filter((path) => !files.includes(path)), []);
+});
+
+Deno.test("a job counts the tests of all its files", async () => {
+  const { passed, failed, skipped, output } = await resultOf(
+    'Deno.test("a", () => console.log("\\nok | 7 passed | 0 failed"));',
+    'Deno.test("b", () => { throw new Error("too few rooks"); });',
+    'Deno.test("leaks", () => void setTimeout(() => {}, 60_000));',
+    'Deno.test.ignore("c", () => {});',
+  );
+  assert.deepEqual([passed, failed, skipped], [1, 2, 1]);
+  assert.match(output, /too few rooks/);
+});
+
+for (
+  const [what, text] of Object.entries({
+    "can't be loaded": 'import "./missing.js";',
+    "is killed": 'Deno.test("a", () => Deno.kill(Deno.pid, "SIGKILL"));',
+    "leaves tests out by `only`": 'Deno.test.only("a", () => {});',
+  })
+) {
+  Deno.test(`a job fails if it ${what}`, async () => {
+    const { failed } = await resultOf(text, 'Deno.test("b", () => {});');
+    assert.equal(failed, 1);
+  });
+}
+
+Deno.test("the report counts, and says what it left out", async () => {
+  const places = ["tests/wire/secret_test.ts", "tests/npm/xstate_test.ts"];
+  const { code, out } = await deno([...runner, "quick", ...places]);
+  assert.equal(code, 0);
+  assert.match(out, /^Left out: 1 file on browsers/m);
+  assert.match(out, /\n[1-9]\d* passed, 0 failed\n$/);
+});
+
+Deno.test("a run fails if a test fails, or if none matches", async () => {
+  const run = [...runner, "main", "tests/programs"];
+  const broken = await deno(run, { ROOKERY_SEEDS: "many" });
+  assert.equal(broken.code, 1);
+  assert.match(broken.err, /^FAILED tests\/programs[^]*ROOKERY_SEEDS=many/m);
+  assert.match(broken.out, /\n0 passed, 1 failed\n$/);
+  assert.equal((await deno([...run, "--filter", "no such test"])).code, 1);
+});
+
+Deno.test("known seeds always run, beside a quarter of the others or all", async () => {
+  const program = `
+    import { seedsOf } from "./tests/support/sim_scenario.ts";
+    console.log(JSON.stringify(seedsOf("a name", { known: [77], count: 8 })));`;
+  for (
+    const [env, others] of [
+      [{}, 2],
+      [{ ROOKERY_SEEDS: "1" }, 1],
+      [{ ROOKERY_SEEDS: "all" }, 8],
+      [{ ROOKERY_SEEDS_FROM: "soak" }, 8],
+    ] as const
+  ) {
+    const seeds = JSON.parse((await deno(["eval", program], env)).out);
+    assert(seeds.includes(77));
+    assert.equal(new Set(seeds).size, 1 + others, JSON.stringify(env));
+  }
+});
+
+/** Runs files with these texts as one job. */
+async function resultOf(...texts: string[]) {
+  const folder = await Deno.makeTempDir();
+  try {
+    const paths = texts.map((text, index) => {
+      const url = pathToFileURL(`${folder}/${index}.js`);
+      Deno.writeTextFileSync(url, text);
+      return url.href;
+    });
+    return await runJob({ name: "tests/some/", tier: "main", paths });
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+}
+
+/** Runs a program without the seeds that this run was given. */
+async function deno(args: string[], env: Record<string, string> = {}) {
+  const inherited = Object.entries(Deno.env.toObject())
+    .filter(([name]) => !name.startsWith("ROOKERY_SEED"));
+  const { code, stdout, stderr } = await new Deno.Command(Deno.execPath(), {
+    args,
+    cwd: root,
+    clearEnv: true,
+    env: { ...Object.fromEntries(inherited), ...env },
+  }).output();
+  const text = new TextDecoder();
+  return { code, out: text.decode(stdout), err: text.decode(stderr) };
+}
