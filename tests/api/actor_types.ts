@@ -1,5 +1,5 @@
 /**
- * What the types of actors accept and refuse. Nothing here runs: actor_types_test.ts compiles it.
+ * What the types of actors accept and refuse. Nothing here runs: `deno task check` compiles it.
  *
  * @module
  */

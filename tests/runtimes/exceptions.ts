@@ -20,10 +20,6 @@ const exceptions: readonly Exception[] = [
     because: "they check texts",
   },
   {
-    place: "tests/api/actor_types_test.ts",
-    because: "it checks types with Deno",
-  },
-  {
     place: "tests/cost/",
     because: "it counts what runs, with the profiler of Deno",
   },

@@ -2,7 +2,7 @@
  * A DNS server (dnsmasq) on a test's host, and clients that use it. As in a pod of Kubernetes, the clients complete
  * short names: `web` and `web.default.svc` mean `web.default.svc.cluster.local`.
  *
- * ```ts
+ * ```ts ignore
  * await using lan = await segment(2);
  * await using dns = await DnsServer.start(lan.host(0), [lan.host(1)]);
  * await dns.set("web.default.svc", ["10.77.0.2"]);

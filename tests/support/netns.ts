@@ -9,7 +9,7 @@
  * it and restore it. Everything is disposable: leaving the block kills the programs in the namespaces and removes them,
  * even after a failure.
  *
- * ```ts
+ * ```ts ignore
  * Deno.test({ name: "two hosts reach each other", ignore: needs("ip") }, async () => {
  *   await using lan = await segment(2);
  *   const [a, b] = lan.hosts;

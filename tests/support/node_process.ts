@@ -4,7 +4,7 @@
  * Tests wait for the node's events. The order of the waits doesn't matter, and each event ends one wait: waiting twice
  * for the same event waits for two of them.
  *
- * ```ts
+ * ```ts ignore
  * await using node = NodeProcess.start(lan.host(0), ["--name", "a@10.77.0.1"]);
  * await node.waitFor("node_started");
  * const { address } = await node.waitFor("peer_alive", { node: "b@10.77.0.2" });

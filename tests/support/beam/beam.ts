@@ -2,7 +2,7 @@
  * Runs real BEAM nodes on a test's hosts: `peer.exs` with Debian's Erlang and Elixir. As usual, the VM starts an
  * EPMD, one per network namespace. Tests control the nodes with Elixir expressions.
  *
- * ```ts
+ * ```ts ignore
  * await using lan = await segment(2);
  * await using beam = await Beam.start(lan.host(0), { name: "a" });
  * assert.equal(await beam.eval("1 + 1"), "2");

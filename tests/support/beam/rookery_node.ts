@@ -2,7 +2,7 @@
  * Runs Rookery nodes for the tests with BEAM nodes: `driver.ts`, a program that uses the library, on a test's host
  * with only `--allow-net`. Tests pass functions to run there:
  *
- * ```ts
+ * ```ts ignore
  * await using rookery = await RookeryNode.start(lan.host(1));
  * const names = await rookery.run(({ node }) => node.nodes().map(({ node }) => node));
  * ```

@@ -4,7 +4,7 @@
  * At the end of each visit, `Visit` checks that the page requested nothing from other origins, that each document had
  * the strict content security policy without violations, and that the console has no errors.
  *
- * ```ts
+ * ```ts ignore
  * const browser = openBrowser();
  *
  * Deno.test({ name: "the tree is shown", ignore: noBrowser }, async () => {

@@ -1,9 +1,12 @@
-import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+/**
+ * The compiler refuses wrong uses of actors, in words that people understand. tests/check_types.ts compiles them.
+ *
+ * @module
+ */
 import { root } from "../architecture/source.ts";
 
 /** Mistakes, and the first line of what the compiler says. */
-const mistakes: Readonly<Record<string, string>> = {
+export const mistakes: Readonly<Record<string, string>> = {
   'counter.send({ type: "ad", n: 1 });':
     `Type '"ad"' is not assignable to type '"add"'.`,
   'counter.send({ type: "add", n: "1" });':
@@ -31,7 +34,8 @@ const mistakes: Readonly<Record<string, string>> = {
     "Type 'number' is not assignable to type '\"this event has no `reply`\"'.",
 };
 
-const program = `
+/** A program with all the mistakes, each on a line of its own. */
+export const mistakenProgram = `
   import { type Node, reply } from "rookery";
   import { t } from "rookery/erlang";
   import { setup } from "xstate";
@@ -40,30 +44,5 @@ const program = `
   const types = { events: {} as { type: "close" } };
   const counter = node.actor("counter"), jobs = node.actor("jobs");
   const stock = node.process("stock@shop@10.0.0.1", { left: { article: t.text } });
+${Object.keys(mistakes).join("\n")}
 `;
-
-Deno.test("the compiler refuses wrong uses of actors, in words that people understand", async () => {
-  const folder = await Deno.makeTempDir();
-  try {
-    const file = `${folder}/mistakes.ts`;
-    const code = Object.keys(mistakes).join("\n");
-    await Deno.writeTextFile(file, `${program}\n${code}\n`);
-    const cases = fileURLToPath(new URL("actor_types.ts", import.meta.url));
-    const config = fileURLToPath(new URL("deno.json", root));
-    const { stderr } = await new Deno.Command(Deno.execPath(), {
-      args: ["check", "--quiet", "--config", config, file, cases],
-      env: { NO_COLOR: "1" },
-      stdout: "null",
-      stderr: "piped",
-    }).output();
-    const text = new TextDecoder().decode(stderr);
-    // The message, more lines that explain it, the code, and a mark below that.
-    const errors = text.matchAll(
-      /^TS\d+ \[ERROR\]: (\S.*)\n(?: .*\n)*(\S.*)\n *[~^]/gm,
-    );
-    const found = [...errors].map(([, message, line]) => [line, message]);
-    assert.deepEqual(Object.fromEntries(found), mistakes, text);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
-  }
-});
