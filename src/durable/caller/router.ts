@@ -38,6 +38,10 @@ export interface Watch {
 export class Router {
   readonly #links: Links;
   readonly #local: () => Local | undefined;
+  /** Connected nodes that have had a lease in this node's store. Undefined until the leases are known. */
+  #sharing: Set<string> | undefined;
+  /** For each connected host of a type without such a lease, after how many renewals in a row that was so. */
+  #strangers = new Map<string, number>();
 
   constructor(links: Links, local: () => Local | undefined) {
     this.#links = links;
@@ -47,9 +51,44 @@ export class Router {
   /** Where messages for an actor go first; undefined if nothing hosts its type. That process knows of a holder. */
   entryOf(id: string): Address | undefined {
     const [type] = partsOf(id);
-    return ownerOf(id, this.#links.takersOf(type)) ??
+    const links = this.#links;
+    return ownerOf(id, this.#onThisStore(type, links.takersOf(type))) ??
       this.#local()?.lease.ownerOf(id, type) ??
-      ownerOf(id, this.#links.hostsOf(type));
+      ownerOf(id, this.#onThisStore(type, links.hostsOf(type)));
+  }
+
+  /**
+   * Notes which connected hosts of these types share this node's store. Call it after each renewal of the lease. Returns a
+   * warning for each that has newly turned out to use another store.
+   */
+  compareStores(types: readonly string[]): readonly string[] {
+    const links = this.#links, before = this.#strangers;
+    const leased = this.#local()!.lease.others.map(({ node }) => node);
+    // A node that is paused loses its lease, but stays connected.
+    const connected = types.flatMap((type) => links.hostsOf(type));
+    const kept = connected.filter((node) => this.#sharing?.has(node));
+    const sharing = this.#sharing = new Set([links.node, ...leased, ...kept]);
+    this.#strangers = new Map();
+    return types.flatMap((type) =>
+      links.takersOf(type).filter((node) => {
+        if (sharing.has(node)) return false;
+        const key = `${type}/${node}`, count = (before.get(key) ?? 0) + 1;
+        this.#strangers.set(key, count);
+        // The first renewal may have read the leases just before the node took its own.
+        return count === 2;
+      }).map((node) =>
+        `${node} hosts ${type} too, but on another store, so the two nodes have separate actors with the same keys. Give all nodes that host a type the same store`
+      )
+    );
+  }
+
+  /** On another store, an actor of a type that this node hosts would start from nothing. */
+  #onThisStore(type: string, nodes: readonly string[]): readonly string[] {
+    const sharing = this.#sharing;
+    if (!sharing || nodes.every((node) => sharing.has(node))) return nodes;
+    return this.#links.hostsOf(type).includes(this.#links.node)
+      ? nodes.filter((node) => sharing.has(node))
+      : nodes;
   }
 
   /** Rejects if the messages must be sent again. */

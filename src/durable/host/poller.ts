@@ -18,6 +18,12 @@ const BUSY_MS = 15;
 /** Time without a poll after which the store may have forgotten changes, in ms. */
 const GAP_MS = 45_000;
 
+/**
+ * Time between two checks of all watched actors, in ms. A crash of PostgreSQL erases its list of changes, and behind a pooler
+ * no poll need fail then. Without these checks, a subscriber could wait for ever.
+ */
+const SWEEP_MS = 15_000;
+
 /** Time without traffic after which the node is idle, in ms. */
 const IDLE_AFTER_MS = 6_000;
 
@@ -47,6 +53,7 @@ export class Poller {
   #inboxes = "";
   #trafficAtMs = -Infinity;
   #nextAtMs = 0;
+  #sweepAtMs = 0;
 
   constructor(parts: PollerParts) {
     this.#parts = parts;
@@ -92,7 +99,9 @@ export class Poller {
     const isComplete = cursor !== null &&
       clock.wallMs() - last!.wallMs < GAP_MS;
     const watched = news.changed.filter((id) => watchers.has(id));
-    for (const id of isComplete && isWatching ? watched : watchers.ids) {
+    const sweeps = !isComplete || !isWatching || startMs >= this.#sweepAtMs;
+    if (sweeps) this.#sweepAtMs = startMs + SWEEP_MS;
+    for (const id of sweeps ? watchers.ids : watched) {
       void watchers.check(id);
     }
     for (const id of isComplete ? news.changed : host.loaded) host.check(id);

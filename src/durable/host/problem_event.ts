@@ -27,13 +27,12 @@ export function eventOf(
       return crashed(`parked until retry() is called: ${reason}`);
     case "action":
       return crashed(`an action failed: ${reason}`);
+    case "scan":
     case "store":
       return {
         type: "store_warning",
         message: `The store fails for ${id}: ${storeReason(error)}`,
       };
-    case "scan":
-      return crashed(`Cannot read the store: ${reason}`);
     case "unreadable":
       return crashed(reason);
   }

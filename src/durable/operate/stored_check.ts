@@ -193,8 +193,8 @@ export async function storedTypes(
 ): Promise<readonly string[]> {
   const types: string[] = [];
   while (true) {
-    // Follows all ids of the last type.
-    const after = types.length > 0 ? `${types.at(-1)}/\u{10FFFF}` : "";
+    // Follows all ids of the last type: in the order of text, `0` follows the slash.
+    const after = types.length > 0 ? `${types.at(-1)}0` : "";
     const [next] = await store.list({ limit: 1, after });
     if (!next) return types;
     types.push(next.id.slice(0, next.id.indexOf("/")));
