@@ -203,7 +203,6 @@ export const layers: Readonly<Record<string, Layer>> = {
   "npm": { ours: ["deno.json"], packages: ["esbuild"] },
   "mod.ts": {
     ours: [
-      "compat",
       "node.ts",
       "processes",
       "overlays",
@@ -225,6 +224,11 @@ export const layers: Readonly<Record<string, Layer>> = {
 export const exceptions: Readonly<
   Record<string, Layer & { readonly because: string }>
 > = {
+  "mod.ts": {
+    ours: ["src/compat/exports.ts"],
+    packages: [],
+    because: "it still exports the deprecated names",
+  },
   "src/durable/store/open_store.ts": {
     ours: ["src/ports/permissions.ts"],
     packages: ["node:fs"],
