@@ -2,6 +2,11 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { DatabaseSync } from "node:sqlite";
 import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
+import { migrate } from "../../src/durable/store/sqlite/sqlite_schema.ts";
+import {
+  hasResetBug,
+  resetBugWarnings,
+} from "../../src/durable/store/sqlite/wal_reset.ts";
 import { needs } from "../support/needs.ts";
 import { appendOf, testStore } from "./store_conformance.ts";
 
@@ -150,4 +155,38 @@ Deno.test("SQLite: limits can be infinite, and a store can be closed twice at on
   const steps = await store.history("order/x", { limit: 9 });
   await Promise.all([1, 2].map(() => store[Symbol.asyncDispose]()));
   assert.equal(steps.length, 1);
+});
+
+Deno.test("SQLite: an addition is made once, and a version that doesn't know it opens the file", () => {
+  using database = new DatabaseSync(":memory:");
+  const added = [{
+    name: "test",
+    sqlite: "ALTER TABLE durable_actor ADD rank",
+  }];
+  for (const wanted of [[], added, added, []]) migrate(database, wanted);
+  const { rank, version } = database.prepare(
+    "SELECT count(rank) AS rank, (SELECT max(version) FROM durable_schema) AS version FROM durable_actor",
+  ).get()!;
+  assert.deepEqual([rank, version], [0, 2]);
+});
+
+Deno.test("SQLite: a version with the WAL-reset bug warns only while the file is shared", async () => {
+  const buggy = ["3.44.5", "3.45.9", "3.50.6", "3.51.2"];
+  const fixed = ["3.44.6", "3.50.7", "3.51.3", "3.52.0", "4.0.0"];
+  assert.deepEqual([...buggy, ...fixed].filter(hasResetBug), buggy);
+  await using folder = await temporaryFolder();
+  const file = `${folder.path}/a.db`;
+  const warnings = (version: string) => {
+    const probe = new DatabaseSync(file);
+    probe.function("sqlite_version", () => version);
+    return resetBugWarnings(probe).join();
+  };
+  {
+    await using store = new SqliteStore(file);
+    await store.open();
+    assert.match(warnings("3.50.4"), /Another process.*SQLite 3.50.4/);
+    assert.equal(warnings("3.51.3"), "");
+    assert.deepEqual(await store.append([appendOf("order/x")]), [true]);
+  }
+  assert.equal(warnings("3.50.4"), "");
 });
