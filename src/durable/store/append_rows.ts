@@ -10,7 +10,10 @@ import { commitOf, type Leases } from "./legacy/copied_appends.ts";
 export { underWay } from "./legacy/copied_appends.ts";
 
 /** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
-export class DataRefused extends Error {}
+export class DataRefused extends Error {
+  /** Keeps `serve` from showing this error to a page: see `hostError`. */
+  readonly isHostError = true;
+}
 
 /** An append as plain data for a database. */
 export interface AppendRow
