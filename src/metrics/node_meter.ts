@@ -14,6 +14,7 @@ import { exposition } from "./exposition.ts";
 import { datagramTally } from "./datagram_tally.ts";
 import { NodeCounters } from "./node_counters.ts";
 import { type Drops, sampledFamilies } from "./node_samples.ts";
+import { registered } from "./registered.ts";
 import type { Family } from "./registry.ts";
 import {
   OverlayStatistics,
@@ -32,9 +33,6 @@ interface AnsweredRequest {
   readonly status: number;
   readonly durationMs: number;
 }
-
-/** Where OpenTelemetry's API keeps its exporters. Without any, it needs no loading. */
-const exporters = Symbol.for("opentelemetry.js.api.1");
 
 /** Matches the ports of an overlay. */
 const overlayPattern = /^overlays\/([^/]+)\//;
@@ -75,7 +73,7 @@ export class NodeMeter {
       () => this.#clock.nowMs(),
       (step) => this.#stepped(step),
     );
-    if (exporters in globalThis) this.loading = this.#loadTelemetry();
+    if (registered()) this.loading = this.#loadTelemetry();
     const stop = () => {
       this.#hasEnded = true;
       this.#stopExport();

@@ -9,13 +9,10 @@
 import {
   type Attributes,
   type BatchObservableResult,
-  createNoopMeter,
   type Meter,
-  metrics,
   type Observable,
   SpanKind,
   SpanStatusCode,
-  trace,
 } from "@opentelemetry/api";
 import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
@@ -26,10 +23,10 @@ import {
   type Histogram,
   type Sample,
 } from "./registry.ts";
+import { registered } from "./registered.ts";
+import { apiTracer } from "./tracer.ts";
 
 export { tracer } from "./tracer.ts";
-
-const scope = "rookery";
 
 /** Records a connection attempt as a span. */
 export function traceEvent(event: NodeEvent): void {
@@ -39,7 +36,7 @@ export function traceEvent(event: NodeEvent): void {
   const { atMs, durationMs, node } = event;
   const startTime = atMs - durationMs;
   const options = { kind: SpanKind.CLIENT, startTime, attributes: { node } };
-  const span = trace.getTracer(scope).startSpan("connect", options);
+  const span = apiTracer().startSpan("connect", options);
   if (event.type === "connect_node_error") {
     span.setStatus({ code: SpanStatusCode.ERROR, message: event.detail });
   }
@@ -56,7 +53,7 @@ export function traceStep(
     startTime: atMs - durationMs,
     attributes: { actor: withoutMember(path) },
   };
-  trace.getTracer(scope).startSpan("round", options).end(atMs);
+  apiTracer().startSpan("round", options).end(atMs);
 }
 
 /**
@@ -71,8 +68,8 @@ export function exportMetrics(
   families: () => readonly Family[],
   refresh: () => Promise<void>,
 ): () => void {
-  const meter = metrics.getMeter(scope);
-  if (meter === createNoopMeter()) return () => {};
+  const meter = registered()?.metrics?.getMeter("rookery");
+  if (!meter) return () => {};
   for (const histogram of histograms) exportHistogram(meter, histogram);
   const observables = new Map<string, Observable>();
   for (const family of families()) {

@@ -6,6 +6,7 @@
 import {
   type Context,
   context,
+  type ContextManager,
   createTraceState,
   isSpanContextValid,
   ROOT_CONTEXT,
@@ -13,8 +14,10 @@ import {
   SpanKind,
   SpanStatusCode,
   trace,
+  type Tracer as ApiTracer,
 } from "@opentelemetry/api";
 import type { Span, Tracer } from "../protocol/tracing.ts";
+import { registered } from "./registered.ts";
 
 const tracePattern = /^00-([\da-f]{32})-([\da-f]{16})-([\da-f]{2})(?: (.*))?$/;
 
@@ -24,9 +27,9 @@ interface OwnSpan extends Span {
 }
 
 export const tracer: Tracer = {
-  current: () => textOf(trace.getSpanContext(context.active())),
+  current: () => textOf(trace.getSpanContext(contexts().active())),
   start(name, { kind, parent, links = [], attributes }): OwnSpan {
-    const span = trace.getTracer("rookery").startSpan(name, {
+    const span = apiTracer().startSpan(name, {
       kind: SpanKind[kind ?? "INTERNAL"],
       links: links.flatMap((link) => parsed(link) ?? []).map((context) => ({
         context,
@@ -51,11 +54,20 @@ export const tracer: Tracer = {
     };
   },
   within: (span, run) =>
-    context.with(
+    contexts().with(
       typeof span === "object" ? (span as OwnSpan).context : contextOf(span),
       run,
     ),
 };
+
+/** Does nothing if the program has registered no provider. */
+export function apiTracer(): ApiTracer {
+  return (registered()?.trace ?? trace).getTracer("rookery");
+}
+
+function contexts(): Pick<ContextManager, "active" | "with"> {
+  return registered()?.context ?? context;
+}
 
 function contextOf(text: unknown): Context {
   const parent = parsed(text);

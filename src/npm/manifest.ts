@@ -29,7 +29,7 @@ export const nodeMin = 22;
 
 const peerDependencies = { xstate: `^${xstateMin}`, pg: "^8.11.0" };
 
-// The range includes old versions, because a newer copy than the program's ignores its exporter.
+// The range includes old versions, so that most programs need no second copy. src/metrics/registered.ts copes with one.
 const dependencies = { "@opentelemetry/api": "^1.7.0" };
 
 /** Packages that must be the program's own copies. */
