@@ -153,6 +153,10 @@ export type NodeNotification =
     readonly reason: string;
     /** How often it was thrown since the last report. */
     readonly count: number;
+    /** Set if a request to `serve` has failed. `reason` then begins with its operation and its actor. */
+    readonly source?: "serve";
+    /** With `source`, where the error was thrown, such as `at authorize (file:///api.ts:7:11)`. */
+    readonly stack?: readonly string[];
   }
   | DistributionNotification
   | HttpNotification

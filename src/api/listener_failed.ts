@@ -20,7 +20,7 @@ const reasonsMax = 16;
 /** Makes a function that takes what listeners throw, and has it reported. */
 export function listenerErrors(
   nowMs: () => number,
-  report: (failed: ListenerFailed) => void,
+  report: (failed: ListenerFailed, error: unknown) => void,
 ): (error: unknown) => void {
   /** The latest reports by their reasons, oldest first, and how often each error came again. */
   const latest = new Map<string, { atMs: number; again: number }>();
@@ -37,6 +37,6 @@ export function listenerErrors(
     }
     latest.set(reason, { atMs: nowMs(), again: 0 });
     const count = 1 + (last?.again ?? 0);
-    report({ type: "listener_failed", reason, count });
+    report({ type: "listener_failed", reason, count }, error);
   };
 }

@@ -31,12 +31,19 @@ export function warnings(
   const problems = new Map<string, { problem: string; atMs: number }>();
   let minuteAtMs = -Infinity;
   let lines = 0;
-  const writeLine = (text: string, atMs: number) => {
+  const writeLine = (
+    text: string,
+    atMs: number,
+    stack: readonly string[] = [],
+  ) => {
     if (Math.abs(atMs - minuteAtMs) >= minuteMs) {
       minuteAtMs = atMs;
       lines = 0;
     }
-    if (++lines < linesPerMinuteMax) write(printable(`rookery: ${text}`));
+    if (++lines < linesPerMinuteMax) {
+      write(printable(`rookery: ${text}`));
+      for (const frame of stack) write(`    ${frame}`);
+    }
     if (lines === linesPerMinuteMax) {
       write("rookery: too many warnings; node.events has the rest");
     }
@@ -57,7 +64,8 @@ export function warnings(
     }
     const isKnown = before?.problem === problem &&
       atMs - before.atMs < repeatAfterMs;
-    if (!isKnown) writeLine(`${subject}: ${problem}`, atMs);
+    const stack = event.type === "listener_failed" ? event.stack : undefined;
+    if (!isKnown) writeLine(`${subject}: ${problem}`, atMs, stack);
   };
 }
 
@@ -147,7 +155,7 @@ function stateOf(event: NodeEvent): State | undefined {
     case "supervisor_gave_up":
       return ["supervisor", event.reason];
     case "listener_failed":
-      return ["an event listener", `failed: ${event.reason}`];
+      return [event.source ?? "an event listener", `failed: ${event.reason}`];
   }
 }
 

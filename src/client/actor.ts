@@ -10,13 +10,8 @@ import type {
   Update,
   Wanted,
 } from "../protocol/served.ts";
-import {
-  type Connection,
-  mayPass,
-  observerOf,
-  type Topic,
-} from "./connection.ts";
-import { ClientError, isTransient } from "./error.ts";
+import { type Connection, observerOf, type Topic } from "./connection.ts";
+import { ClientError, isTransient, mayPass } from "./error.ts";
 import { type Snapshot, snapshotOf } from "./snapshot.ts";
 import { newId, type Outgoing, type Transport } from "./transport.ts";
 import type { ClientObserver, SendOptions, WaitOptions } from "./types.ts";
@@ -247,8 +242,9 @@ export class RemoteActor implements Topic {
     if (
       epoch === knownEpoch && number < known
     ) return false;
-    const isSame = epoch === knownEpoch && number === known && this.#snapshot &&
-      !this.#isDoubted;
+    const isSame = snapshot === this.#snapshot ||
+      (epoch === knownEpoch && number === known && this.#snapshot &&
+        !this.#isDoubted);
     this.#version = version;
     this.#isDoubted = false;
     if (

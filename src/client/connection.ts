@@ -4,9 +4,14 @@
  *
  * @module
  */
-import { KEEP_ALIVE_MS, type Update, type Wanted } from "../protocol/served.ts";
+import {
+  KEEP_ALIVE_MS,
+  REVISION,
+  type Update,
+  type Wanted,
+} from "../protocol/served.ts";
 import { eventsOf } from "../wire/event_stream.ts";
-import { ClientError, clientErrorOf, isTransient } from "./error.ts";
+import { ClientError, clientErrorOf, mayPass } from "./error.ts";
 import { ATTEMPT_MS, pauseMs, type Transport } from "./transport.ts";
 import type { ClientObserver, ConnectionState, Observable } from "./types.ts";
 
@@ -67,21 +72,28 @@ export class Connection implements Observable<ConnectionState> {
     this.#next = undefined;
     const { signal } = this.#stream = new AbortController();
     const topics = [...this.topics];
+    // An answer may have brought a topic another snapshot since, so `isSame` refers to these.
+    const snapshots: Update["snapshot"][] = [];
     try {
       this.#expect(ATTEMPT_MS);
       const body = JSON.stringify({
+        revision: REVISION,
         subscriptions: topics.map((topic) => topic.wanted()),
       });
       const response = await this.#transport.post("stream", body, signal);
       for await (const { data } of eventsOf(this.#chunks(response, signal))) {
         if (signal.aborted) return;
         const update: Update = JSON.parse(data);
-        const topic = topics[update.at]!, { failure } = update;
-        if (!failure) topic.update(update);
-        else {
+        const { at, failure, isSame, isExcess } = update;
+        if (!isSame) snapshots[at] = update.snapshot;
+        if (!failure) {
+          topics[at]!.update({ ...update, snapshot: snapshots[at] });
+        } else {
           const error = new ClientError(failure.code, failure.detail);
           if (mayPass(error)) this.#retry();
-          topic.fail(error);
+          for (const topic of topics.slice(at, isExcess ? undefined : at + 1)) {
+            topic.fail(error);
+          }
         }
       }
       throw new ClientError("unavailable", "The server has ended the stream");
@@ -153,11 +165,6 @@ export class Connection implements Observable<ConnectionState> {
       this.#transport.notify(() => next?.(this.#state));
     }
   }
-}
-
-/** Reading again does no harm, so it is also tried after a failure of the server. */
-export function mayPass(error: ClientError): boolean {
-  return isTransient(error) || error.code === "internal";
 }
 
 /** Returns a new object, so that the same observer can subscribe twice. */

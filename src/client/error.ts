@@ -47,6 +47,11 @@ export function isTransient({ code }: ClientError): boolean {
   return code === "unavailable" || code === "timeout";
 }
 
+/** Whether the request has got no clear answer. Reading again does no harm, so a stream then tries again. */
+export function mayPass(error: ClientError): boolean {
+  return isTransient(error) || error.code === "internal";
+}
+
 export function clientErrorOf(error: unknown): ClientError {
   return error instanceof ClientError ? error : new ClientError(
     "unavailable",

@@ -5,8 +5,14 @@
  */
 import { realClock } from "../ports/clock.ts";
 import type { Clock } from "../ports/world.ts";
-import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
-import { ClientError, clientErrorOf, isServed, isTransient } from "./error.ts";
+import { BODY_BYTES, CALL_MS_MAX, type Result } from "../protocol/served.ts";
+import {
+  ClientError,
+  clientErrorOf,
+  isServed,
+  isTransient,
+  mayPass,
+} from "./error.ts";
 import type { ConnectOptions, WaitOptions } from "./types.ts";
 
 /** Default time limit, in ms. It covers a fail-over. */
@@ -108,15 +114,24 @@ export class Transport {
     );
     const text = JSON.stringify({ ...body, timeoutMs }, refuseLoss);
     const login = operation === "snapshot" ? undefined : this.login;
-    const attempt = async (signal: AbortSignal): Promise<Result> =>
-      (await this.post(operation, text, signal, id, login)).json();
-    let unanswered = 0, last: ClientError | undefined;
+    const bytes = new TextEncoder().encode(text).length;
+    let failures = 0, unanswered = 0, last: ClientError | undefined;
+    const attempt = async (signal: AbortSignal): Promise<Result> => {
+      if (bytes > BODY_BYTES) await this.#checkSize(bytes, signal);
+      unanswered++;
+      try {
+        return await (await this.post(operation, text, signal, id, login))
+          .json();
+      } catch (error) {
+        if (!signal.aborted && !mayPass(clientErrorOf(error))) unanswered--;
+        throw error;
+      }
+    };
     try {
       return await this.within(options, async (signal) => {
         await after;
         while (true) {
           signal.throwIfAborted();
-          unanswered++;
           try {
             return await (repeats
               ? this.within({ timeoutMs: ATTEMPT_MS, signal }, attempt)
@@ -124,10 +139,9 @@ export class Transport {
           } catch (error) {
             signal.throwIfAborted();
             last = clientErrorOf(error);
-            if (!isTransient(last) && last.code !== "internal") unanswered--;
             if (!repeats || !isTransient(last)) throw last;
           }
-          await this.#pause(pauseMs(unanswered), signal);
+          await this.#pause(pauseMs(++failures), signal);
         }
       });
     } catch (error) {
@@ -185,6 +199,23 @@ export class Transport {
   close(): void {
     this.isClosed = true;
     for (const wait of this.#waits) wait.abort(closed());
+  }
+
+  /** A server that refuses a body may close the connection during the upload, which would look like a failure of the network. */
+  async #checkSize(bytes: number, signal: AbortSignal): Promise<void> {
+    let bodyBytes = Infinity;
+    try {
+      ({ bodyBytes } = await (await this.post("limits", "{}", signal)).json());
+    } catch (error) {
+      // Earlier releases answer 404, and other refusals recur with the request itself.
+      if (isTransient(clientErrorOf(error))) throw error;
+    }
+    if (bytes > bodyBytes) {
+      throw new ClientError(
+        "invalid",
+        `The body is larger than ${bodyBytes} bytes`,
+      );
+    }
   }
 
   #pause(ms: number, signal: AbortSignal): Promise<void> {

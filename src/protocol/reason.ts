@@ -7,6 +7,9 @@
 /** Causes included in a text. */
 const causesMax = 8;
 
+/** Lines included of a stack. */
+const framesMax = 10;
+
 /** Longest text, in characters: errors that a remote peer provokes must not fill the log. */
 const reasonCharsMax = 500;
 
@@ -20,6 +23,15 @@ export function reasonOf(error: unknown): string {
  */
 export function causesOf(error: unknown): readonly string[] {
   return [...textsOf(error)].map(bounded);
+}
+
+/** The lines of an error's stack that name a place, as safe to print as a reason. */
+export function framesOf(error: unknown): readonly string[] {
+  const stack = error instanceof Error
+    ? String(error.stack).replace(error.message, "")
+    : "";
+  return stack.split("\n").filter((line) => /^\s+at /.test(line))
+    .slice(0, framesMax).map((line) => bounded(line.trim()));
 }
 
 function* textsOf(error: unknown): Generator<string, void, void> {

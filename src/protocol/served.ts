@@ -1,11 +1,11 @@
 /**
  * The messages between `rookery/client` and `rookery/serve`. Each request is a POST with JSON to `create`, `ask`, `send`,
- * `snapshot` or `stream`. No request depends on an earlier one, so any replica can take it.
+ * `snapshot`, `stream` or `limits`. No request depends on an earlier one, so any replica can take it.
  *
  * @module
  */
 
-/** Why a call or a subscription failed. The guide to browsers explains each. */
+/** Why a call or a subscription failed. docs/reference/serve.md explains each. */
 export type ServedErrorCode =
   | "invalid"
   | "unauthenticated"
@@ -35,7 +35,7 @@ export interface Shown {
   readonly snapshot?: {
     readonly status: string;
     readonly possibleEvents: readonly string[];
-  };
+  } | undefined;
 }
 
 /** The response to a call. It shows the actor only to a caller that may read it. */
@@ -61,10 +61,20 @@ export interface Update extends Partial<Shown> {
   readonly at: number;
   /** Ends the subscription. */
   readonly failure?: Failure;
+  /** The failure also ends all later subscriptions, which are past the limit. Needs {@linkcode REVISION} 2. */
+  readonly isExcess?: true;
+  /** The snapshot is left out, since this stream has brought the same one last. Needs {@linkcode REVISION} 2. */
+  readonly isSame?: true;
   readonly events?: readonly { readonly type: string }[];
   readonly cursor?: Position;
   readonly hasGap?: boolean;
 }
+
+/** Sent as `revision` in the request for a stream, to say which updates the client understands. The first clients send none. */
+export const REVISION = 2;
+
+/** The default of `limits.bodyBytes`. Before a client sends more, it asks `limits`. */
+export const BODY_BYTES = 131_072;
 
 /** Longest silence of a stream, in ms. `Bun.serve` closes a connection after 8 to 12 s, and proxies later. */
 export const KEEP_ALIVE_MS = 5_000;

@@ -14,16 +14,17 @@ import type { Result, Shown, Wanted } from "../protocol/served.ts";
 import type { Feeds } from "./feeds.ts";
 import type { Caller, Spec } from "./options.ts";
 import { Refusal } from "./refusal.ts";
+import type { Report } from "./report.ts";
 import type { ServeLimits, Viewer } from "./types.ts";
 
 /** Shared by all requests of a handler. */
 export interface Service {
   readonly node: Pick<Node, "actor">;
   readonly specs: ReadonlyMap<string, Spec>;
-  readonly limits: ServeLimits;
+  readonly limits: Required<ServeLimits>;
   readonly feeds: Feeds;
   readonly clock: Clock;
-  readonly report: (error: unknown) => void;
+  readonly report: Report;
 }
 
 export interface Session {

@@ -12,7 +12,10 @@ import {
   Observation,
   type ObservedSnapshot,
 } from "../processes/typed/observation.ts";
-import { NotCreated } from "../processes/typed/request_errors.ts";
+import {
+  isMachineError,
+  NotCreated,
+} from "../processes/typed/request_errors.ts";
 import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
 import {
   Access,
@@ -22,7 +25,7 @@ import {
   type Service,
   type Session,
 } from "./access.ts";
-import { parsed } from "./json.ts";
+import { parsed, parsedLater } from "./json.ts";
 import { Refusal } from "./refusal.ts";
 
 const ID_CHARS_MAX = 255;
@@ -67,7 +70,7 @@ export class Call {
     }
     let input = create === true
       ? this.#body.input
-      : parsed(this.#body.input, create);
+      : await parsedLater(this.#body.input, create);
     const added = await this.#authorize({ operation: "create", input });
     if (added) {
       if (input !== undefined && !isRecord(input)) {
@@ -120,7 +123,7 @@ export class Call {
       throw new Refusal("forbidden", "Clients can't send events of this type");
     }
     const event = accepts
-      ? { ...parsed(given, accepts) as object, type }
+      ? { ...await parsedLater(given, accepts) as object, type }
       : given;
     const added = await this.#authorize({ operation: "send", event });
     return { ...event, ...added, type };
@@ -170,16 +173,27 @@ export class Call {
     try {
       return await request;
     } catch (error) {
-      if (error instanceof NotCreated) throw new Refusal("noproc");
-      if (error instanceof ActorError) {
-        const { code } = error;
-        const isFinal = code === "unhandled" || code === "parked" ||
-          (code === "exit" && !this.#access.spec.spawned);
-        throw isFinal ? new Refusal(code) : error;
-      }
-      const message = this.#access.explained(error);
-      if (message === undefined) this.#service.report(error);
-      throw new Refusal("refused", message);
+      throw this.#refusalOf(error);
+    }
+  }
+
+  #refusalOf(error: unknown): unknown {
+    if (error instanceof NotCreated) return new Refusal("noproc");
+    if (error instanceof ActorError) {
+      const { code } = error;
+      if (code === "parked") return new Refusal(code).hiding(error);
+      const isFinal = code === "unhandled" ||
+        (code === "exit" && !this.#access.spec.spawned);
+      return isFinal ? new Refusal(code) : error;
+    }
+    try {
+      const message = isMachineError(error)
+        ? this.#access.explained(error)
+        : undefined;
+      const refusal = new Refusal("refused", message);
+      return message === undefined ? refusal.hiding(error) : refusal;
+    } catch (ofView) {
+      return new Refusal("internal").hiding(error, ofView);
     }
   }
 }

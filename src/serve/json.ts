@@ -5,7 +5,11 @@
  */
 import type { StandardSchema } from "../api/actors.ts";
 import { jsonOfValue } from "../http/bodies/value_json.ts";
-import { check } from "../processes/typed/validated.ts";
+import {
+  check,
+  type Checked,
+  checkedOf,
+} from "../processes/typed/validated.ts";
 import { MARK } from "../wire/values/encode.ts";
 import { Refusal } from "./refusal.ts";
 
@@ -43,9 +47,20 @@ export function parsed<Value>(
   given: unknown,
   schema: StandardSchema<Value>,
 ): Value {
-  const { value, problems } = check(given, schema);
+  return accepted(check(given, schema)) as Value;
+}
+
+/** Like {@linkcode parsed}, for the program's schemas, which may be asynchronous. */
+export async function parsedLater(
+  given: unknown,
+  schema: StandardSchema,
+): Promise<unknown> {
+  return accepted(checkedOf(await schema["~standard"].validate(given)));
+}
+
+function accepted({ value, problems }: Checked): unknown {
   if (problems) throw new Refusal("invalid", problems.slice(0, 10).join("; "));
-  return value as Value;
+  return value;
 }
 
 /** Writes what a view has returned: of errors only name and message, and no references to actors. */

@@ -6,13 +6,13 @@
  */
 import type { EventStream } from "../api/event_stream.ts";
 import type { NodeEvent } from "../api/events.ts";
-import { listenerErrors } from "../api/listener_failed.ts";
 import type { Node } from "../api/node.ts";
 import { realClock } from "../ports/clock.ts";
 import type { Service } from "./access.ts";
 import { Feeds } from "./feeds.ts";
 import { Handler } from "./handler.ts";
 import { resolve } from "./options.ts";
+import { reporter } from "./report.ts";
 import { Streams } from "./streams.ts";
 import { listenerOf, type Respond, responseOf } from "./transports.ts";
 import type {
@@ -58,26 +58,16 @@ export function serve<
 > {
   const events = node.events as EventStream<NodeEvent>;
   const { clock = realClock } = options;
-  const publish = listenerErrors(
-    () => clock.nowMs(),
-    (failed) => events.publish({ atMs: clock.wallMs(), ...failed }),
-  );
-  const report = (error: unknown): void => {
-    // `onError` may throw or reject too.
-    new Promise((resolve) => resolve((options.onError ?? publish)(error)))
-      .catch(publish);
-  };
   const service: Service = {
     ...resolve(actors, options),
     node: node as unknown as Node,
     feeds: new Feeds(),
     clock,
-    report,
+    report: reporter(events, clock, options.onError),
   };
   const streams = new Streams(service);
   const handler = new Handler(service, streams, options);
-  const respond: Respond = (request, context) =>
-    handler.respond(request, context);
+  const respond: Respond = (arrival) => handler.respond(arrival);
   const unlisten = events.listen(({ type }) => {
     if (type === "store_failed") streams.dismiss();
     if (type === "node_draining") close();
@@ -89,7 +79,7 @@ export function serve<
   node.closed.then(close, close);
   return Object.assign(
     async (request: Request, context?: unknown) =>
-      responseOf(await respond(request, context)),
-    { listener: listenerOf(respond, report), close },
+      responseOf(await respond({ request, context })),
+    { listener: listenerOf(respond, service), close },
   );
 }

@@ -6,6 +6,7 @@
 import * as v from "valibot";
 import type { AnyActors } from "../api/actors.ts";
 import { check } from "../processes/typed/validated.ts";
+import { BODY_BYTES } from "../protocol/served.ts";
 import type { Exposed, Identity, ServeLimits, Views } from "./types.ts";
 
 export type Caller = Identity | undefined;
@@ -59,7 +60,9 @@ const amount = v.pipe(v.number(), v.safeInteger(), v.minValue(1));
 
 const limits = v.optional(
   v.strictObject({
-    bodyBytes: v.optional(amount, 131_072),
+    bodyBytes: v.optional(amount, BODY_BYTES),
+    bodyMs: v.optional(amount, 30_000),
+    identifyMs: v.optional(amount, 10_000),
     subscriptions: v.optional(amount, 256),
     streams: v.optional(amount, 10_000),
     streamsPerCaller: v.optional(amount, 32),
@@ -87,7 +90,7 @@ const options = v.strictObject({
 export function resolve(
   actors: object,
   given: { readonly limits?: unknown },
-): { specs: ReadonlyMap<string, Spec>; limits: ServeLimits } {
+): { specs: ReadonlyMap<string, Spec>; limits: Required<ServeLimits> } {
   const problems = [check(actors, exposure), check(given, options)].flatMap((
     { problems = [] },
   ) => problems);

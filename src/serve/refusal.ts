@@ -5,6 +5,7 @@
  */
 import { ActorError } from "../api/actor_error.ts";
 import { Problem } from "../http/bodies/problem.ts";
+import type { Clock } from "../ports/world.ts";
 import type { Failure, ServedErrorCode } from "../protocol/served.ts";
 
 const standard: Readonly<
@@ -26,6 +27,8 @@ const standard: Readonly<
 export class Refusal extends Error {
   readonly failure: Failure;
   readonly status: number;
+  /** Errors for the server's log, which the client doesn't see. */
+  readonly hidden: unknown[] = [];
 
   constructor(
     code: ServedErrorCode,
@@ -36,6 +39,11 @@ export class Refusal extends Error {
     this.failure = { code, detail };
     this.status = status;
   }
+
+  hiding(...errors: readonly unknown[]): this {
+    this.hidden.push(...errors);
+    return this;
+  }
 }
 
 /** Reports the error unless the client learns all of it. */
@@ -43,7 +51,10 @@ export function refusalOf(
   error: unknown,
   report: (error: unknown) => void,
 ): Refusal {
-  if (error instanceof Refusal) return error;
+  if (error instanceof Refusal) {
+    for (const hidden of error.hidden) report(hidden);
+    return error;
+  }
   if (error instanceof Problem) {
     return new Refusal("invalid", error.message, error.status);
   }
@@ -52,4 +63,17 @@ export function refusalOf(
   return new Refusal(
     code === undefined ? "internal" : code === "timeout" ? code : "unavailable",
   );
+}
+
+/** Waits for `work`, and rejects with the result of `late` after that time. */
+export function within<Value>(
+  clock: Clock,
+  ms: number,
+  work: Promise<Value>,
+  late: () => Refusal,
+): Promise<Value> {
+  return new Promise((resolve, reject) => {
+    const timer = clock.setTimeout(() => reject(late()), ms);
+    work.finally(() => clock.clearTimeout(timer)).then(resolve, reject);
+  });
 }

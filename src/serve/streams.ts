@@ -5,18 +5,22 @@
  */
 import { AsyncLocalStorage } from "node:async_hooks";
 import * as v from "valibot";
-import { KEEP_ALIVE_MS, type Update, type Wanted } from "../protocol/served.ts";
+import { KEEP_ALIVE_MS, type Update } from "../protocol/served.ts";
 import { lineCharsMax } from "../wire/event_stream.ts";
 import { idOf, type Service, type Session } from "./access.ts";
 import { jsonText, parsed } from "./json.ts";
-import { Refusal } from "./refusal.ts";
+import { Refusal, refusalOf } from "./refusal.ts";
 import { type Outlet, Subscription } from "./subscription.ts";
 import type { Sink, Source } from "./transports.ts";
 
 /** How long a stream goes on while `identify` runs again, in ms. */
 const IDENTIFY_MS_MAX = 5_000;
 
+/** How many subscriptions past the limit are refused in a second, for a client that needs an update for each. */
+const REFUSALS_MAX = 100;
+
 const streamBody = v.object({
+  revision: v.optional(v.number(), 1),
   subscriptions: v.pipe(
     v.array(v.object({
       type: v.string(),
@@ -33,6 +37,21 @@ const streamBody = v.object({
   ),
 });
 
+interface Asked extends v.InferOutput<typeof streamBody> {
+  /** The number of subscriptions, including those past the limit. */
+  readonly total: number;
+}
+
+/** Doesn't look at the subscriptions past the limit. */
+function askedIn(body: unknown, limit: number): Asked {
+  const { subscriptions: all, revision } = Object(body);
+  const subscriptions = Array.isArray(all) ? all.slice(0, limit) : all;
+  return {
+    ...parsed({ subscriptions, revision }, streamBody),
+    total: all.length,
+  };
+}
+
 export class Streams {
   readonly #service: Service;
   readonly #open = new Set<Stream>();
@@ -45,8 +64,7 @@ export class Streams {
 
   /** @throws {Refusal} If there are too many. */
   open(session: Session, body: unknown): Source {
-    const { subscriptions } = parsed(body, streamBody);
-    const { streams, streamsPerCaller } = this.#service.limits;
+    const { streams, streamsPerCaller, subscriptions } = this.#service.limits;
     if (this.#isClosed || this.#open.size >= streams) {
       throw new Refusal("unavailable", "This server takes no more streams");
     }
@@ -58,7 +76,8 @@ export class Streams {
         429,
       );
     }
-    const stream = new Stream(this.#service, session, subscriptions, () => {
+    const asked = askedIn(body, subscriptions);
+    const stream = new Stream(this.#service, session, asked, () => {
       this.#open.delete(stream);
       const left = this.#counts.get(id)! - 1;
       if (left > 0) this.#counts.set(id, left);
@@ -84,8 +103,9 @@ class Stream implements Outlet, Source {
   readonly service: Service;
   readonly session: Session;
   readonly inRequest: Outlet["inRequest"] = AsyncLocalStorage.snapshot();
+  readonly revision: number;
   isReady = true;
-  readonly #wanted: readonly Wanted[];
+  readonly #asked: Asked;
   readonly #ended: () => void;
   readonly #subscriptions: Subscription[] = [];
   /** Counts the turns of subscriptions, so that a busy actor can't keep the others from a slow client. */
@@ -95,16 +115,18 @@ class Stream implements Outlet, Source {
   #keepAlive: unknown;
   #expiry: unknown;
   #stall: unknown;
+  #refusals: unknown;
 
   constructor(
     service: Service,
     session: Session,
-    wanted: readonly Wanted[],
+    asked: Asked,
     ended: () => void,
   ) {
     this.service = service;
     this.session = session;
-    this.#wanted = wanted;
+    this.revision = asked.revision;
+    this.#asked = asked;
     this.#ended = ended;
   }
 
@@ -113,17 +135,17 @@ class Stream implements Outlet, Source {
     this.#sink = sink;
     this.#beat();
     this.#expireLater();
-    this.#wanted.forEach((wanted, at) => {
-      const subscription = new Subscription(this, at);
-      if (at < this.service.limits.subscriptions) {
-        this.#subscriptions.push(subscription);
-      }
-      void subscription.start(wanted);
+    const { subscriptions } = this.#asked;
+    subscriptions.forEach((wanted, at) => {
+      const subscription = new Subscription(this, at, wanted);
+      this.#subscriptions.push(subscription);
+      void subscription.start();
     });
+    this.#refuseFrom(subscriptions.length);
   }
 
-  write(update: Update): void {
-    const text = `data: ${jsonText(update)}\n\n`;
+  write(update: Update, snapshot?: string): void {
+    const text = textOf(update, snapshot);
     if (text.length > lineCharsMax) {
       throw new RangeError(
         `Cannot send a view of ${text.length} characters: the limit is ${lineCharsMax}`,
@@ -145,7 +167,14 @@ class Stream implements Outlet, Source {
   end(): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
-    for (const timer of [this.#keepAlive, this.#expiry, this.#stall]) {
+    for (
+      const timer of [
+        this.#keepAlive,
+        this.#expiry,
+        this.#stall,
+        this.#refusals,
+      ]
+    ) {
       this.service.clock.clearTimeout(timer);
     }
     for (const subscription of this.#subscriptions) subscription.stop();
@@ -158,6 +187,30 @@ class Stream implements Outlet, Source {
     const { clock, limits } = this.service;
     this.isReady = false;
     this.#stall = clock.setTimeout(() => this.end(), limits.stallMs);
+  }
+
+  /** Refuses the subscriptions past the limit. */
+  #refuseFrom(first: number): void {
+    const { clock, limits } = this.service, { total } = this.#asked;
+    if (first === total) return;
+    const failure = {
+      code: "invalid",
+      detail:
+        `A client can subscribe to ${limits.subscriptions} actors at most`,
+    } as const;
+    if (this.revision >= 2) {
+      return this.write({ at: first, failure, isExcess: true });
+    }
+    const length = this.isReady ? Math.min(REFUSALS_MAX, total - first) : 0;
+    this.#refusals = clock.setTimeout(
+      () => this.#refuseFrom(first + length),
+      1_000,
+    );
+    const texts = Array.from(
+      { length },
+      (_, at) => textOf({ at: first + at, failure }),
+    );
+    if (length > 0) this.#write(texts.join(""));
   }
 
   #beat(): void {
@@ -183,11 +236,18 @@ class Stream implements Outlet, Source {
     try {
       session.caller = await session.identify();
     } catch (error) {
-      if (!(error instanceof Refusal)) report(error);
+      refusalOf(error, (hidden) => report(hidden, { operation: "stream" }));
       this.end();
     }
     if (this.#hasEnded) return;
     this.#expireLater();
     for (const subscription of this.#subscriptions) subscription.expire();
   }
+}
+
+function textOf(update: Update, snapshot?: string): string {
+  const json = jsonText(update);
+  return `data: ${
+    snapshot ? `${json.slice(0, -1)},"snapshot":${snapshot}}` : json
+  }\n\n`;
 }

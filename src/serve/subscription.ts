@@ -6,13 +6,18 @@
  */
 import type { Observation } from "../processes/typed/observation.ts";
 import type { Position, Update, Wanted } from "../protocol/served.ts";
+import { digestOf } from "../wire/digest.ts";
 import { Access, type Service, type Session } from "./access.ts";
 import type { Follower } from "./feeds.ts";
+import { jsonText } from "./json.ts";
 import { Refusal, refusalOf } from "./refusal.ts";
+import { actorIn } from "./report.ts";
 
 export interface Outlet {
   readonly service: Service;
   readonly session: Session;
+  /** Which updates the client understands. */
+  readonly revision: number;
   /** Whether the client has read enough of what was written. */
   readonly isReady: boolean;
   /**
@@ -20,7 +25,8 @@ export interface Outlet {
    * of the actor's first subscriber.
    */
   readonly inRequest: (work: () => void) => void;
-  write(update: Update): void;
+  /** `snapshot` is JSON. */
+  write(update: Update, snapshot?: string): void;
   end(): void;
 }
 
@@ -29,11 +35,14 @@ const reading = { operation: "read" } as const;
 export class Subscription implements Follower {
   readonly #outlet: Outlet;
   readonly #at: number;
+  readonly #wanted: Wanted;
   #access!: Access;
   #listens = false;
   #cursor: Position | undefined;
   #latest: Observation | undefined;
   #sent: Observation | undefined;
+  /** The digest of the view that was sent last, if the client can do without a repetition. */
+  #digest: string | undefined;
   /** The one state for which the permission holds, if `authorize` has read it. */
   #allowed: Observation | "all" | "none" = "none";
   #isExpired = false;
@@ -41,21 +50,16 @@ export class Subscription implements Follower {
   #isStopped = false;
   #unfollow: (() => void) | undefined;
 
-  constructor(outlet: Outlet, at: number) {
+  constructor(outlet: Outlet, at: number, wanted: Wanted) {
     this.#outlet = outlet;
     this.#at = at;
+    this.#wanted = wanted;
   }
 
-  async start(wanted: Wanted): Promise<void> {
+  async start(): Promise<void> {
     const { service, session } = this.#outlet;
-    const { feeds, limits } = service;
+    const { feeds } = service, wanted = this.#wanted;
     try {
-      if (this.#at >= limits.subscriptions) {
-        throw new Refusal(
-          "invalid",
-          `A client can subscribe to ${limits.subscriptions} actors at most`,
-        );
-      }
       const { handle, spec } = this.#access = new Access(
         service,
         session,
@@ -114,7 +118,7 @@ export class Subscription implements Follower {
   fail(error: unknown): void {
     if (this.#isStopped) return;
     this.stop();
-    const { failure } = refusalOf(error, this.#outlet.service.report);
+    const { failure } = refusalOf(error, (hidden) => this.#report(hidden));
     this.#outlet.write({ at: this.#at, failure });
   }
 
@@ -146,14 +150,31 @@ export class Subscription implements Follower {
     this.#sent = seen;
     try {
       const { version, snapshot } = this.#access.shown(seen);
-      const update = { at: this.#at, version, snapshot };
-      this.#outlet.write(
-        this.#listens ? { ...update, ...this.#news(seen) } : update,
-      );
+      const text = snapshot && jsonText(snapshot);
+      const isSame = this.#isRepeated(text);
+      this.#outlet.write({
+        at: this.#at,
+        version,
+        ...(isSame && { isSame }),
+        ...(this.#listens && this.#news(seen)),
+      }, isSame ? undefined : text);
       if (seen.isLast) this.stop();
     } catch (error) {
       this.fail(error);
     }
+  }
+
+  /** Notes the view that is about to be sent. The first clients would take an update without one for `noproc`. */
+  #isRepeated(view: string | undefined): boolean {
+    if (this.#outlet.revision < 2) return false;
+    const before = this.#digest;
+    this.#digest = view && digestOf(view);
+    return before !== undefined && before === this.#digest;
+  }
+
+  #report(error: unknown): void {
+    const actor = actorIn(this.#wanted);
+    this.#outlet.service.report(error, { operation: "stream", actor });
   }
 
   #news(seen: Observation): Partial<Update> {
@@ -166,7 +187,7 @@ export class Subscription implements Follower {
         return this.#access.emitted(event) ?? [];
       } catch (error) {
         // If the subscription failed, the client would come back for the same event.
-        this.#outlet.service.report(error);
+        this.#report(error);
         hasGap = true;
         return [];
       }

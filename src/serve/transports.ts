@@ -3,8 +3,10 @@
  *
  * @module
  */
-import type { IncomingMessage, ServerResponse } from "node:http";
-import { requestOf } from "../ports/http/request.ts";
+import type { IncomingMessage } from "node:http";
+import { type Exchange, exchangeOf } from "../ports/http/node_listener.ts";
+import type { Service } from "./access.ts";
+import type { Arrival } from "./body.ts";
 
 export interface Sink {
   /** Returns false if more should be written only after `drained`. */
@@ -26,7 +28,7 @@ export interface Answer {
 }
 
 /** Never rejects. */
-export type Respond = (request: Request, context: unknown) => Promise<Answer>;
+export type Respond = (arrival: Arrival) => Promise<Answer>;
 
 /** Unread bytes from which on a client is behind. */
 const BUFFER_BYTES = 16_384;
@@ -66,44 +68,35 @@ export function responseOf({ body, ...init }: Answer): Response {
   return new Response(stream, init);
 }
 
-/** With what Express adds. */
-type Incoming = IncomingMessage & {
-  readonly originalUrl?: string;
-  readonly protocol?: string;
-  readonly body?: unknown;
-};
-
 export function listenerOf(
   respond: Respond,
-  report: (error: unknown) => void,
+  service: Service,
 ): (request: object, response: object) => void {
-  return (request, response) => {
-    const outgoing = response as ServerResponse;
-    answer(respond, request as Incoming, outgoing).catch((error) => {
-      outgoing.destroy();
-      report(error);
-    });
+  return (context, response) => {
+    const exchange = exchangeOf(context, response);
+    if (!exchange) return;
+    respond({ ...exchange, context })
+      .then((answer) => write(answer, exchange, service))
+      .catch((error) => {
+        exchange.outgoing.destroy();
+        service.report(error, {});
+      });
   };
 }
 
-async function answer(
-  respond: Respond,
-  incoming: Incoming,
-  outgoing: ServerResponse,
-): Promise<void> {
-  const left = new AbortController();
-  outgoing.once("close", () => left.abort());
-  const request = webRequest(incoming, left.signal);
-  if (!request) return void outgoing.writeHead(400).end();
-  const { status, headers, body } = await respond(request, incoming);
+function write(
+  { status, headers, body }: Answer,
+  { request, incoming, outgoing }: Exchange,
+  service: Service,
+): void {
   if (body === null || typeof body === "string") {
-    // The rest of a refused body would block the connection.
     if (!incoming.complete && incoming.httpVersionMajor === 1) {
-      outgoing.setHeader("connection", "close");
+      if (status === 408) outgoing.setHeader("connection", "close");
+      else discardRest(incoming, service);
     }
     return void outgoing.writeHead(status, headers).end(body ?? undefined);
   }
-  if (left.signal.aborted || outgoing.destroyed) return body.end();
+  if (request.signal.aborted || outgoing.destroyed) return body.end();
   outgoing.on("drain", () => body.drained());
   outgoing.on("close", () => body.end());
   outgoing.writeHead(status, headers);
@@ -113,24 +106,23 @@ async function answer(
   });
 }
 
-function webRequest(
-  incoming: Incoming,
-  signal: AbortSignal,
-): Request | undefined {
-  const { originalUrl: url, protocol, socket, body } = incoming;
-  const request = requestOf(incoming, {
-    ...(url !== undefined && { url }),
-    isSecure: protocol === "https" ||
-      (socket as { encrypted?: boolean }).encrypted === true,
-    read: () => {},
-    signal,
-  });
-  if (
-    request?.method !== "POST" || !incoming.readableEnded || body === undefined
-  ) return request;
-  // Middleware such as `express.json()` has read it.
-  const isRaw = typeof body === "string" || body instanceof Uint8Array;
-  return new Request(request, {
-    body: isRaw ? String(body) : JSON.stringify(body),
-  });
+/** If the connection were closed while the client still sends, the client would see a failure of the network, not the refusal. */
+function discardRest(
+  incoming: IncomingMessage,
+  { clock, limits }: Service,
+): void {
+  const { socket } = incoming;
+  if (socket.destroyed) return;
+  const timer = clock.setTimeout(() => socket.destroy(), limits.bodyMs);
+  const done = (): void => {
+    clock.clearTimeout(timer);
+    socket.off("close", done);
+  };
+  socket.on("close", done);
+  // `resume` does nothing while there is another listener for `readable`.
+  const discard = (): void => {
+    while (incoming.read() !== null);
+  };
+  incoming.once("end", done).on("readable", discard);
+  discard();
 }

@@ -83,7 +83,7 @@ export interface Views<Entry, Caller> {
       viewer: Viewer<Caller>,
     ) => object | undefined;
   };
-  /** Returns a message for an error with which the actor has refused an event or its input. */
+  /** Returns a message for an error with which the machine has refused an event or its input. It gets no error of the store. */
   readonly error?: (
     error: unknown,
     viewer: Viewer<Caller>,
@@ -118,6 +118,10 @@ export type Exposure<Actors, Caller> = {
 export interface ServeLimits {
   /** Size of a request's body; 131,072. */
   readonly bodyBytes: number;
+  /** Time in which a request's body must arrive; 30,000. */
+  readonly bodyMs?: number;
+  /** Time in which `identify` must return; 10,000. */
+  readonly identifyMs?: number;
   /** Actors in one stream; 256. */
   readonly subscriptions: number;
   /** Open streams; 10,000. */
@@ -134,7 +138,7 @@ export interface ServeLimits {
 export interface ServeOptions<Caller> {
   /**
    * Returns the user of a request; without one, the response is 401. `context` is the second argument of the handler, or the
-   * request of node:http. Annotate the parameters, so that TypeScript infers the type of `caller`.
+   * request of node:http, Express or Fastify. Annotate the parameters, so that TypeScript infers the type of `caller`.
    */
   identify?(
     request: Request,
@@ -143,8 +147,17 @@ export interface ServeOptions<Caller> {
   /** Other origins whose pages may call, with their users' cookies, such as `https://app.example.com`. */
   readonly origins?: readonly string[];
   readonly limits?: Partial<ServeLimits>;
-  /** Gets the errors that clients don't see. By default, the node reports them as `listener_failed`. */
-  readonly onError?: (error: unknown) => void;
+  /**
+   * Gets the errors that clients don't see, and, as far as the request has named them, its operation and its actor, such as
+   * `ask` and `door/front`. By default, the node reports them as `listener_failed`.
+   */
+  readonly onError?: (
+    error: unknown,
+    during?: {
+      readonly operation?: string | undefined;
+      readonly actor?: string | undefined;
+    },
+  ) => void;
   /** For tests with simulated time. */
   readonly clock?: Clock;
 }
@@ -153,7 +166,7 @@ export interface ServeOptions<Caller> {
 export interface Served<Contracts> {
   // deno-lint-ignore no-explicit-any -- frameworks check this parameter against a type of their own
   (request: Request, context?: any): Promise<Response>;
-  /** The same for node:http, node:http2 and Express. */
+  /** The same for node:http, node:http2, Express and Fastify. */
   readonly listener: (request: object, response: object) => void;
   /** Ends all streams and refuses new ones, so that a server can close. Stopping the node does that too. */
   close(): void;

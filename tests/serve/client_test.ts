@@ -1,24 +1,7 @@
 import assert from "node:assert/strict";
-import { createServer } from "node:http";
-import http2 from "node:http2";
-import type { AddressInfo } from "node:net";
-import { json } from "node:stream/consumers";
-import { Hono } from "hono";
-import { startNode } from "rookery";
-import { connect } from "rookery/client";
-import { MemoryStore } from "rookery/durable";
 import { matchesState, type StateValue } from "xstate";
 import { snapshotOf } from "../../src/client/snapshot.ts";
-import { account } from "../support/account.ts";
-import { webServer } from "../support/web_server.ts";
-import {
-  accounts,
-  type Actors,
-  type Api,
-  deposit,
-  follow,
-  served,
-} from "./world.ts";
+import { deposit, follow, served } from "./world.ts";
 
 const eventStream = { headers: { "content-type": "text/event-stream" } };
 
@@ -251,67 +234,4 @@ Deno.test("matches agrees with XState", () => {
       );
     }
   }
-});
-
-Deno.test("it works over sockets: in Hono, in node:http, and after middleware that has read the body", async () => {
-  const node = await startNode<Actors>({
-    topologies: {},
-    durable: { store: new MemoryStore() },
-  });
-  node.host("account", account, { requireCreate: true });
-  // Each client gets its stream only if the server has noticed that the previous one has left.
-  const api = accounts(node, { limits: { streams: 1 } });
-  await using hono = await webServer(
-    new Hono().all("/api/*", (c) => api(c.req.raw, c)).fetch,
-  );
-  await using plain = createServer(async (request, response) => {
-    if (request.url!.startsWith("/parsed")) {
-      Object.assign(request, { body: await json(request) });
-    }
-    api.listener(request, response);
-  });
-  await using _ = node;
-  await new Promise<void>((resolve) => plain.listen(0, "127.0.0.1", resolve));
-  const url = `http://127.0.0.1:${(plain.address() as AddressInfo).port}`;
-  for (const place of [url, `${url}/parsed/`, `${hono.url}/api`]) {
-    const client = connect<Api>(place, {
-      headers: { user: "ann" },
-    });
-    const actor = client.actor("account", place),
-      text = "<b>é\n\ndata: 🐦\u2028";
-    await actor.create({});
-    const noted = new Promise((resolve) => actor.on("noted", resolve));
-    await actor.send({ type: "note", text });
-    assert.deepEqual(await noted, { type: "noted", text });
-    client.close();
-  }
-});
-
-Deno.test("the listener takes calls and streams over HTTP/2", async () => {
-  await using node = await startNode<Actors>({
-    topologies: {},
-    durable: { store: new MemoryStore() },
-  });
-  node.host("account", account);
-  await using server = http2.createServer(accounts(node).listener);
-  await new Promise<void>((resolve) => server.listen(0, "127.0.0.1", resolve));
-  const origin = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
-  const session = http2.connect(origin);
-  using _ = { [Symbol.dispose]: () => session.destroy() };
-  const post = (operation: string, body: object): http2.ClientHttp2Stream =>
-    session.request({
-      ":method": "POST",
-      ":path": `/api/${operation}`,
-      "content-type": "application/json",
-      user: "ann",
-      origin,
-    }).end(JSON.stringify(body));
-  const wanted = { type: "account", key: "1" };
-  const stream = post("stream", { subscriptions: [wanted] });
-  assert.deepEqual(await json(post("send", { ...wanted, event: deposit })), {});
-  let received = "";
-  for await (const chunk of stream) {
-    if ((received += chunk).includes('"cents":5')) break;
-  }
-  assert.match(received, /"cents":5/);
 });

@@ -190,7 +190,7 @@ Deno.test("the process survives a schema that rejects, as Zod's does if a transf
   });
   assert.equal((await world.post("send", { event: deposit })).status, 500);
   await world.pass();
-  assert.match(String(world.errors), /asynchronous schema/);
+  assert.match(String(world.errors), /SyntaxError: no number/);
 });
 
 Deno.test("the functions of a stream see its own request in an AsyncLocalStorage, as with cookies() of Next", async () => {

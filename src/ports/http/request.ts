@@ -43,14 +43,18 @@ export function requestOf(
 /** All headers. Undefined if `host` occurs twice, because a proxy could use the other one. */
 function headersOf({ rawHeaders }: IncomingMessage): Headers | undefined {
   const headers = new Headers();
+  const cookies: string[] = [];
   let authority: string | undefined;
   for (let i = 0; i + 1 < rawHeaders.length; i += 2) {
     const [name, value] = [rawHeaders[i]!, rawHeaders[i + 1]!];
     if (name.toLowerCase() === "host" && headers.has("host")) return undefined;
     // HTTP/2 has the request line in headers such as `:path`.
     if (name === ":authority") authority = value;
+    else if (name.toLowerCase() === "cookie") cookies.push(value);
     else if (!name.startsWith(":")) headers.append(name, value);
   }
+  // HTTP/2 has a field for each cookie (RFC 9113, 8.2.3), and Deno's `append` would join them with commas.
+  if (cookies.length > 0) headers.set("cookie", cookies.join("; "));
   if (authority !== undefined) headers.set("host", authority);
   return headers;
 }

@@ -4,6 +4,13 @@
  * @module
  */
 import type { StandardSchema } from "../../api/actors.ts";
+import { hostError } from "./request_errors.ts";
+
+/** The value as the schema returns it, or its problems, each with its place. */
+export interface Checked {
+  readonly value?: unknown;
+  readonly problems?: readonly string[];
+}
 
 interface Issue {
   readonly message: string;
@@ -26,24 +33,35 @@ export function validated<Event extends { readonly type: string }>(
   throw new TypeError(`Invalid event ${type}: ${result.problems.join("; ")}`);
 }
 
-/** Returns the value as the schema returns it, or its problems, each with its place. */
-export function check(
-  value: unknown,
-  schema: StandardSchema,
-): { readonly value?: unknown; readonly problems?: readonly string[] } {
-  const result = schema["~standard"].validate(value) as {
+/**
+ * Checks a value where nothing can wait.
+ *
+ * @throws {TypeError} If the schema is asynchronous.
+ */
+export function check(value: unknown, schema: StandardSchema): Checked {
+  const standard = schema["~standard"], result = standard.validate(value);
+  // Not `instanceof`: under Jest, a promise may come from another realm.
+  if (typeof (result as Promise<unknown>).then !== "function") {
+    return checkedOf(result);
+  }
+  // Zod returns a rejected promise if a transform throws, which would end the process.
+  Promise.resolve(result).catch(() => {});
+  throw hostError(
+    new TypeError(
+      `The schemas of host and spawn must be synchronous, but this one, of ${standard.vendor}, has returned a promise. ` +
+        "Yup's always do, and Zod's do if a transform throws. Only serve takes an asynchronous schema",
+    ),
+  );
+}
+
+/** Takes what the `validate` of a schema has returned or resolved to. */
+export function checkedOf(result: unknown): Checked {
+  const { value, issues } = result as {
     readonly value?: unknown;
     readonly issues?: readonly Issue[];
   };
-  if (result instanceof Promise) {
-    // Zod returns a rejected promise if a transform throws, which would end the process.
-    result.catch(() => {});
-    throw new TypeError(
-      "Cannot use an asynchronous schema, or one that throws",
-    );
-  }
-  if (!result.issues) return { value: result.value };
-  const problems = result.issues.map(({ message, path = [] }) => {
+  if (!issues) return { value };
+  const problems = issues.map(({ message, path = [] }) => {
     const keys = path.map((step) => typeof step === "object" ? step.key : step);
     return keys.length === 0 ? message : `${keys.join(".")}: ${message}`;
   });

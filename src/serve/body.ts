@@ -1,0 +1,66 @@
+/**
+ * Reads the body of a request, with the same checks whether or not middleware has read or parsed it before.
+ *
+ * @module
+ */
+import { readJson } from "../http/bodies/body.ts";
+import type { Taken } from "../ports/http/node_listener.ts";
+import type { Service } from "./access.ts";
+import { checkPlain } from "./json.ts";
+import { Refusal, within } from "./refusal.ts";
+
+/** A request as its server has passed it on. */
+export interface Arrival {
+  readonly request: Request;
+  readonly context: unknown;
+  readonly taken?: Taken | undefined;
+}
+
+/** @throws {Refusal | Problem} Unless the body is plain JSON within the limits. */
+export async function bodyOf(
+  arrival: Arrival,
+  { clock, limits: { bodyBytes, bodyMs } }: Service,
+): Promise<unknown> {
+  const body = await within(
+    clock,
+    bodyMs,
+    unread(arrival).then((request) => readJson(request, bodyBytes)),
+    () =>
+      new Refusal("timeout", `The body didn't arrive within ${bodyMs} ms`, 408),
+  );
+  checkPlain(body);
+  return body;
+}
+
+/** The request, or a copy with the body that middleware has kept. */
+async function unread({ request, context, taken }: Arrival): Promise<Request> {
+  if (!taken && !request.bodyUsed && !request.body?.locked) return request;
+  const kept = taken ? taken.body : await keptByHono(context);
+  if (kept === undefined) throw consumed();
+  const isRaw = typeof kept === "string" || kept instanceof Uint8Array;
+  // `JSON.stringify` would turn 1e999 into null, and overflow the stack on a deep value.
+  if (!isRaw) checkPlain(kept);
+  return new Request(request.url, {
+    method: "POST",
+    headers: request.headers,
+    body: isRaw ? kept as BodyInit : JSON.stringify(kept),
+  });
+}
+
+/** Hono keeps what `c.req` has read, but not what was read from `c.req.raw`. */
+async function keptByHono(context: unknown): Promise<string | undefined> {
+  const { req }: { req?: { text?(): Promise<string> } } = Object(context);
+  try {
+    return await req?.text?.();
+  } catch (cause) {
+    throw consumed({ cause });
+  }
+}
+
+function consumed(options?: ErrorOptions): Error {
+  return new Error(
+    "Other middleware has consumed the body. Mount serve before that middleware, or pass on what it has kept: " +
+      "api(c.req.raw, c) in Hono, api.listener(request, reply) in Fastify, request.body in Express",
+    options,
+  );
+}

@@ -1,0 +1,129 @@
+import assert from "node:assert/strict";
+import { createMachine } from "xstate";
+import * as yup from "yup";
+import { warnings } from "../../src/api/warnings.ts";
+import { DataRefused } from "../../src/durable/store/append_rows.ts";
+import { account, secret } from "../support/account.ts";
+import { deposit, follow, served } from "./world.ts";
+
+const fail = (): never => {
+  throw new Error(secret);
+};
+
+/** Shows a page whatever it gets. */
+const view = {
+  snapshot: () => ({}),
+  error: (error: unknown) => (error as Error).message,
+};
+
+const refused = {
+  code: "refused",
+  message: "The actor has refused the request",
+  isUncertain: false,
+};
+
+Deno.test("an error of the store reaches the owner and not view.error, from any replica", async () => {
+  await using world = await served({}, { view });
+  const actor = world.client().actor("account", "1");
+  await assert.rejects(world.settle(actor.ask({ type: "fail" })), {
+    message: secret,
+  });
+  const { store } = world.all, append = store.append.bind(store);
+  store.append = (batch) =>
+    batch.some(({ state }) => state.includes("odd"))
+      ? Promise.reject(new DataRefused("rule 12"))
+      : append(batch);
+  for (const _ of world.apis) {
+    await assert.rejects(
+      world.settle(actor.ask({ type: "give", owner: "odd" })),
+      refused,
+    );
+  }
+  assert.deepEqual(world.errors.map(String), Array(2).fill("Error: rule 12"));
+});
+
+Deno.test("an event that the server itself can't send doesn't reach view.error", async () => {
+  await using world = await served({}, {
+    view,
+    authorize: () => ({ add: { by: fail } }),
+  });
+  await assert.rejects(
+    world.settle(world.client().actor("account", "1").ask(deposit)),
+    refused,
+  );
+  assert.match(String(world.errors), /Cannot send.*by/);
+});
+
+Deno.test("if view.error throws, the owner gets both errors", async () => {
+  await using world = await served({}, { view: { ...view, error: fail } });
+  const { status } = await world.post("ask", { event: { type: "fail" } });
+  assert.deepEqual([status, world.errors.map(String)], [500, [
+    `RangeError: ${secret}`,
+    `Error: ${secret}`,
+  ]]);
+});
+
+Deno.test("onError learns the operation and the actor, and which origin was refused", async () => {
+  const log: string[] = [];
+  await using world = await served({
+    onError: (error, during) =>
+      log.push(`${during?.operation} ${during?.actor} ${error}`),
+  }, { authorize: fail });
+  await world.post("ask", { event: deposit });
+  await world.post("send", {}, { origin: "https://other.example" }, "OPTIONS");
+  assert.equal(log.length, 2);
+  assert.equal(log[0], `ask account/1 Error: ${secret}`);
+  assert.match(log[1]!, /^send undefined .*"https:..other.example".*origins/);
+});
+
+Deno.test("without onError, or if it throws, the node's log names the operation, the actor, the cause and its stack", async () => {
+  for (
+    const onError of [undefined, () => Promise.reject(new Error("no log"))]
+  ) {
+    await using world = await served({ onError }, {
+      view: function brokenView(): never {
+        throw new Error("no view\n    at forged", { cause: "no disk" });
+      },
+    });
+    follow(world.client().actor("account", "1"));
+    await world.pass(100);
+    const lines: string[] = [];
+    world.all.events.forEach(warnings({ warn: (line) => lines.push(line) }));
+    assert.equal(
+      lines[0],
+      "rookery: serve: failed: stream account/1: no view\\u000a    at forged: no disk",
+    );
+    assert.match(lines[1]!, /^ {4}at .*brokenView/);
+    assert.equal(lines.join().includes("onError: no log"), Boolean(onError));
+  }
+});
+
+const cents = yup.object({ cents: yup.number().required().positive() });
+
+Deno.test("serve awaits asynchronous schemas for events and input", async () => {
+  await using world = await served({}, { accepts: cents, create: cents });
+  const actor = world.client().actor("account", "2");
+  const invalid = { code: "invalid", message: /^cents: .*positive/ };
+  const create = (cents: number) => actor.create({ cents } as never);
+  await assert.rejects(world.settle(create(-1)), invalid);
+  assert.equal((await world.settle(create(1))).existed, false);
+  await assert.rejects(
+    world.settle(actor.ask({ ...deposit, cents: -1 })),
+    invalid,
+  );
+  const cast = actor.ask({ ...deposit, cents: "7" as never });
+  assert.equal((await world.settle(cast))?.context.cents, 7);
+});
+
+Deno.test("the first use of an asynchronous schema by host or spawn says that it must be synchronous", async () => {
+  await using world = await served({}, { view });
+  const [node] = world.nodes, accepts = cents as never;
+  const message = /must be synchronous, but this one, of yup,/;
+  node.host("other" as never, createMachine({}) as never, { accepts } as never);
+  const hosted = node.actor("other" as "hidden", "1");
+  await assert.rejects(world.settle(hosted.ask(deposit)), { message });
+  node.spawn("till", account, { accepts });
+  await assert.rejects(world.settle(node.actor("till").ask(deposit)), {
+    message,
+  });
+});

@@ -1,0 +1,128 @@
+import assert from "node:assert/strict";
+import { deposit, follow, served } from "./world.ts";
+
+/** Collects the updates of a stream as a client of an earlier release gets them. */
+function updatesOf({ body }: Response): Record<string, unknown>[] {
+  const updates: Record<string, unknown>[] = [];
+  void (async () => {
+    for await (const text of body!.pipeThrough(new TextDecoderStream())) {
+      for (const [, data] of text.matchAll(/^data: (.*)/gm)) {
+        updates.push(JSON.parse(data!));
+      }
+    }
+  })();
+  return updates;
+}
+
+Deno.test("one update refuses all subscriptions past the limit, for good", async () => {
+  await using world = await served({ limits: { subscriptions: 1 } });
+  const client = world.client();
+  const seen = Array.from(
+    { length: 2_000 },
+    (_, at) => follow(client.actor("account", `${at + 1}`)),
+  );
+  await world.pass(20_000);
+  assert.deepEqual(seen, [[0], ...Array(1_999).fill(["invalid"])]);
+  assert.equal(world.requests.length, 1);
+  assert.ok(world.received.length < 1_000, world.received);
+});
+
+Deno.test("an earlier client gets a refusal for each of them, slowly, and only while it reads", async () => {
+  await using world = await served({ limits: { subscriptions: 1 } });
+  const subscriptions = Array(1_001).fill({ type: "account", key: "1" });
+  const response = await world.post("stream", { subscriptions });
+  await world.pass(20_000);
+  const updates = updatesOf(response);
+  const refused = () =>
+    updates.filter(({ failure }) => failure).map(({ at }) => at);
+  await world.pass(10);
+  assert.ok(refused().length <= 300, `${refused().length}`);
+  await world.pass(15_000);
+  assert.deepEqual(refused(), [...subscriptions.keys()].slice(1));
+});
+
+Deno.test("an event that is too large fails for certain, without being uploaded", async () => {
+  await using world = await served({ limits: { bodyBytes: 300_000 } });
+  const actor = world.client().actor("account", "1");
+  const note = (length: number) =>
+    world.settle(actor.send({ type: "note", text: "é".repeat(length) }));
+  const operations = () =>
+    world.requests.splice(0).map(({ url }) => url.split("/").at(-1));
+  world.network = (_, pass) =>
+    world.requests.length > 1 ? pass() : Promise.reject(new Error("reset"));
+  await assert.rejects(note(150_000), { code: "invalid", isUncertain: false });
+  assert.deepEqual(operations(), ["limits", "limits"]);
+
+  world.network = (_, pass) => pass();
+  await note(10);
+  await note(100_000);
+  assert.deepEqual(operations(), ["send", "limits", "send"]);
+
+  world.network = async ({ url }, pass) =>
+    url.endsWith("limits") ? new Response("", { status: 404 }) : await pass();
+  await note(100_000);
+  assert.deepEqual(operations(), ["limits", "send"], "an earlier server");
+});
+
+Deno.test("reading a body and identify have time limits", async () => {
+  await using world = await served({ identify: () => new Promise(() => {}) });
+  const init = {
+    method: "POST",
+    headers: { "content-type": "application/json" },
+    body: new ReadableStream(),
+    duplex: "half",
+  };
+  const slow = world.apis[0]!(new Request("http://localhost/send", init));
+  assert.equal((await world.settle(slow)).status, 408);
+  assert.deepEqual(world.errors, []);
+  assert.equal((await world.post("snapshot")).status, 503);
+  assert.match(String(world.errors), /identify didn't return within 10000 ms/);
+});
+
+Deno.test("an unchanged view isn't sent again, except to earlier clients", async () => {
+  await using world = await served();
+  const actor = world.client().actor("account", "1");
+  const seen = follow(actor);
+  actor.on("noted", ({ text }) => seen.push(text));
+  const earlier = updatesOf(
+    await world.post("stream", {
+      subscriptions: [{ type: "account", key: "1", listens: true }],
+    }),
+  );
+  await world.pass();
+  const note = { type: "note", text: "hi" } as const;
+  for (const event of [note, deposit, note]) {
+    world.own.send(event);
+    await world.pass();
+  }
+  assert.deepEqual(seen, [0, "hi", 5, "hi"]);
+  assert.deepEqual(world.received.match(/"cents":\d/g), [
+    '"cents":0',
+    '"cents":5',
+  ]);
+  assert.equal(earlier.flatMap(({ events }) => events).length, 3);
+  assert.ok(earlier.every(({ snapshot, isSame }) => snapshot && !isSame));
+});
+
+Deno.test("a view that returns to what the stream has sent replaces what an answer has shown meanwhile", async () => {
+  let held = Promise.resolve(true);
+  await using world = await served({}, {
+    view: ({ context: { cents } }) => ({ context: { cents } }),
+    authorize: async ({ request, snapshot }) =>
+      await snapshot() && (!request.url.endsWith("stream") || held),
+  });
+  const actor = world.client().actor("account", "1"), seen = follow(actor);
+  await world.pass();
+  // While the stream waits for `authorize`, it skips states.
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  held = promise;
+  world.own.send({ ...deposit, cents: 0 });
+  await world.pass();
+  await world.settle(actor.ask(deposit));
+  world.own.send({ ...deposit, cents: -5 });
+  await world.pass();
+  resolve(true);
+  await world.pass();
+  assert.deepEqual(seen, [0, 5, 0]);
+  assert.equal(world.received.match(/"cents":0/g)!.length, 1);
+});
