@@ -361,8 +361,8 @@ Deno.test("host lists all bad options with their places", async () => {
     ({ message }: Error) => {
       assert.equal(
         message.split("\n- ").slice(1).map((line) => line.split(":")[0]).join(),
-        "work.rnu,work.rnu.retryIf,work.run.attempts,work.run.timeout,work.run.rate.count,work.run.rate.perMs," +
-          "work.run.perKey.key,work.run,index.a b,index.a b,index.a b,deleteDoneAfterMs",
+        "work.run.attempts,work.run.rate.count,work.run.rate.perMs,work.run.perKey.key,work.run.timeout," +
+          "index.a b,index.a b,work.rnu,work.rnu.retryIf,work.run,index.a b,deleteDoneAfterMs",
       );
       return /doesn't support limits/.test(message);
     },

@@ -6,7 +6,7 @@
 import type { AnyStateMachine } from "xstate";
 import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
-import { optionProblems } from "../host/option_problems.ts";
+import { optionProblems } from "./option_problems.ts";
 import { problemsOf } from "../xstate/machine_problems.ts";
 import { versionOf } from "../xstate/machine_version.ts";
 

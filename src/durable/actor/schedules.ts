@@ -4,6 +4,7 @@
  * @module
  */
 import { Cron } from "croner";
+import * as v from "valibot";
 import type { Recurrence } from "../../api/durable.ts";
 import type { Bookkeeping, StoredSchedule } from "../format/record.ts";
 import { shown } from "../format/term.ts";
@@ -13,32 +14,39 @@ const SCHEDULES_MAX = 100, LENGTH_MAX = 4_096;
 
 export type Declared = Omit<StoredSchedule, "nextAtMs">;
 
+const NO_PATTERN = 'pass a pattern, such as { cron: "0 9 * * MON" }';
+
+const recurrence = v.strictObject(
+  {
+    // The library takes a text with a colon for a single date.
+    cron: v.pipe(v.string(NO_PATTERN), v.excludes(":", NO_PATTERN)),
+    zone: v.optional(
+      v.custom<string>(
+        isZone,
+        ({ input }) =>
+          `unknown zone ${shown(input)}. Use a name such as "Europe/Berlin"`,
+      ),
+      "UTC",
+    ),
+  },
+  ({ expected, input }) =>
+    expected === "never"
+      ? `unknown option ${shown(input)}. Use cron and zone`
+      : NO_PATTERN,
+);
+
 /** @throws {TypeError | RangeError} If it is invalid. */
 export function declared(
   name: string,
   when: Recurrence,
   event: string,
 ): Declared {
-  const { cron, zone = "UTC", ...unknown } = Object(when) as Recurrence;
   if (typeof name !== "string" || name === "") {
     throw invalid(name, "its name must be a string that isn't empty");
   }
-  // The library takes a text with a colon for a single date.
-  if (typeof cron !== "string" || cron.includes(":")) {
-    throw invalid(name, 'pass a pattern, such as { cron: "0 9 * * MON" }');
-  }
-  const [option] = Object.keys(unknown);
-  if (option !== undefined) {
-    throw invalid(name, `unknown option ${shown(option)}. Use cron and zone`);
-  }
-  try {
-    new Intl.DateTimeFormat("en", { timeZone: zone });
-  } catch {
-    throw invalid(
-      name,
-      `unknown zone ${shown(zone)}. Use a name such as "Europe/Berlin"`,
-    );
-  }
+  const result = v.safeParse(recurrence, when);
+  if (!result.success) throw invalid(name, result.issues[0].message);
+  const { cron, zone } = result.output;
   const length = name.length + cron.length + event.length;
   if (length <= LENGTH_MAX) return { name, cron, zone, event };
   throw new RangeError(
@@ -125,6 +133,15 @@ function occurrenceAfter(
       ?.getTime();
   } catch (error) {
     throw invalid(name, (error as Error).message.replace(/^Cron\w+: /, ""));
+  }
+}
+
+function isZone(zone: unknown): boolean {
+  try {
+    new Intl.DateTimeFormat("en", { timeZone: zone as string });
+    return true;
+  } catch {
+    return false;
   }
 }
 

@@ -1,0 +1,187 @@
+/**
+ * Finds what is wrong with the options of `node.host`.
+ *
+ * @module
+ */
+import * as v from "valibot";
+import type { AnyStateMachine } from "xstate";
+import type { HostOptions } from "../../api/durable.ts";
+import type { WorkPolicy } from "../../api/durable_work.ts";
+import type { DurableStore } from "../../ports/store.ts";
+import { nodesOf } from "../xstate/machine_nodes.ts";
+import {
+  isMachine,
+  isWork,
+  type Logic,
+  logicOf,
+} from "../xstate/xstate_internals.ts";
+import { shown } from "../format/term.ts";
+import { check } from "../../processes/typed/validated.ts";
+import { isLimited } from "./policy.ts";
+
+const DAY_MS = 24 * 3_600_000;
+
+const isCount = (value: unknown): boolean =>
+  Number.isSafeInteger(value) && Number(value) > 0;
+const count = expect("a whole number from 1", isCount);
+const callable = expect("a function", (value) => typeof value === "function");
+// For valibot, an array is an object too.
+const object = expect<Record<string, unknown>>(
+  "an object",
+  (value) => typeof value === "object" && !!value && !Array.isArray(value),
+);
+const limits = {
+  concurrency: v.optional(count),
+  rate: v.optional(fields({ count, perMs: time(366) })),
+};
+const policyFields = {
+  attempts: v.optional(expect(
+    "a whole number from 1, or Infinity",
+    (value) => isCount(value) || value === Infinity,
+  )),
+  retryIf: v.optional(callable),
+  pauseMs: v.optional(time(366)),
+  pauseMsMax: v.optional(time(366)),
+  // Timers of runtimes overflow after that.
+  timeoutMs: v.optional(time(24)),
+  ...limits,
+  perKey: v.optional(fields({ key: callable, ...limits })),
+};
+const fieldName = v.pipe(
+  v.string(),
+  v.regex(
+    /^[a-z][\w.-]{0,63}$/i,
+    "a name starts with a letter, and has up to 64 letters, digits and _ . -",
+  ),
+  v.regex(/^(?!rookery\.)/, 'names that start with "rookery." are reserved'),
+);
+const schema = v.object({
+  requireCreate: v.optional(
+    expect("true or false", (value) => typeof value === "boolean"),
+  ),
+  work: v.optional(
+    v.pipe(object, v.record(v.string(), v.optional(fields(policyFields)))),
+  ),
+  index: v.optional(v.pipe(object, v.record(fieldName, callable))),
+});
+
+const optionNames = Object.keys(
+  {
+    accepts: true,
+    context: true,
+    deleteDoneAfterMs: true,
+    erlang: true,
+    index: true,
+    input: true,
+    migrate: true,
+    requireCreate: true,
+    work: true,
+  } satisfies Record<keyof HostOptions | "input", true>,
+);
+
+/** Lists all problems, each with its place. With a `store`, also what that can't support. */
+export function optionProblems(
+  machine: AnyStateMachine,
+  options: HostOptions & { readonly input?: unknown },
+  store?: DurableStore,
+): readonly string[] {
+  const found = [
+    ...unknownOptions(options),
+    ...check(options, schema).problems ?? [],
+  ];
+  const add = (isWrong: unknown, place: string, problem: string): void => {
+    if (isWrong) found.push(`${place}: ${problem}`);
+  };
+  const lacks = (method: keyof DurableStore): boolean =>
+    store !== undefined && !(store.renewLease && store[method]);
+  const advice = "Use SQLite, PostgreSQL or MemoryStore";
+  add(
+    options.requireCreate && options.input,
+    "input",
+    "is never used, since requireCreate is set. Remove one of them",
+  );
+  const names = [...new Set(workIn(machine, new Set()))];
+  for (const [name, given] of entriesOf(options.work)) {
+    const place = `work.${name}`, policy: WorkPolicy = Object(given);
+    add(
+      !names.includes(name),
+      place,
+      `setup({ actors }) has no promise, callback or observable with this name. It has: ${
+        names.join(", ") || "none"
+      }`,
+    );
+    for (const option of ["retryIf", "pauseMs", "pauseMsMax"] as const) {
+      const isIdle = policy.attempts === undefined && policy[option];
+      add(isIdle, `${place}.${option}`, "has no effect without attempts");
+    }
+    const isInverted = Number(policy.pauseMs) > Number(policy.pauseMsMax);
+    add(isInverted, `${place}.pauseMsMax`, "is less than pauseMs");
+    const isUnfit = isLimited(policy) && lacks("readQueue");
+    add(isUnfit, place, `this store doesn't support limits. ${advice}`);
+  }
+  for (const [name] of lacks("findUnindexed") ? entriesOf(options.index) : []) {
+    found.push(`index.${name}: this store doesn't support indexes. ${advice}`);
+  }
+  return found;
+}
+
+/** Released programs may pass other properties, which are ignored. But none of them uses or means the newer options. */
+function unknownOptions(options: object): readonly string[] {
+  const names = Object.keys(options);
+  const isStrict = names.some((name) =>
+    /^(works?|index(es)?|indices|require_?created?)$/i.test(name) ||
+    Object.hasOwn(policyFields, name)
+  );
+  return names.filter((name) => isStrict && !optionNames.includes(name)).map(
+    (name) => `${name}: unknown option. Use ${optionNames.join(", ")}`,
+  );
+}
+
+/** The names of the work of a machine and of its child machines. */
+function workIn(
+  machine: AnyStateMachine,
+  seen: Set<object>,
+): readonly string[] {
+  if (seen.has(machine)) return [];
+  seen.add(machine);
+  const named = Object.keys(machine.implementations.actors);
+  const invoked = nodesOf(machine).flatMap(({ invoke }) =>
+    invoke.map(({ src }) => src)
+  );
+  return [...named, ...invoked].flatMap((name) => {
+    const logic: Logic | undefined = logicOf(machine, name);
+    if (logic && isMachine(logic)) return workIn(logic, seen);
+    return logic && isWork(logic) && named.includes(name) ? [name] : [];
+  });
+}
+
+function entriesOf(value: unknown): readonly [string, unknown][] {
+  return v.is(object, value) ? Object.entries(value) : [];
+}
+
+function expect<Value>(
+  what: string,
+  isValid: (value: unknown) => boolean,
+): v.GenericSchema<Value> {
+  return v.custom<Value>(
+    isValid,
+    ({ input }) => `expected ${what}, got ${shown(input)}`,
+  );
+}
+
+function time(daysMax: number): v.GenericSchema {
+  return expect(
+    `milliseconds from 1 up to ${daysMax} days`,
+    (value) =>
+      typeof value === "number" && value >= 1 && value <= daysMax * DAY_MS,
+  );
+}
+
+/** Unlike `strictObject`, it lists every unknown field. */
+function fields(entries: v.ObjectEntries): v.GenericSchema {
+  const unknown = `unknown option. Use ${Object.keys(entries).join(", ")}`;
+  return v.pipe(
+    object,
+    v.objectWithRest(entries, v.never(unknown), "is missing"),
+  );
+}
