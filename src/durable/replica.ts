@@ -342,6 +342,12 @@ export class Replica implements Local {
       }
     }
     await this.lease.renew();
+    if (this.access.isCoordinated) {
+      const types = [...this.host.types.keys()];
+      for (const message of this.#parts.router.compareStores(types)) {
+        publish({ type: "store_warning", message });
+      }
+    }
     this.relay.review();
     return this.access.isCoordinated ? this.#pace(RENEW_MS) : ALONE_MS;
   }
