@@ -40,8 +40,8 @@ class Chats extends Replicas {
         });
         later(() => self.send({ type: "break" }));
       }),
-      "a promise": fromPromise(({ self }) => {
-        self._parent!.send({ type: "token" });
+      "a promise": fromPromise(({ self, system }) => {
+        (system as any)._relay(self, self._parent, { type: "token" });
         return new Promise((_, reject) => later(reject));
       }),
     };
