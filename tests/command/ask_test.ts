@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { lchownSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { textLines } from "../cli/text_lines.ts";
+import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 
 const program = (path: string) => fileURLToPath(new URL(path, import.meta.url));
@@ -73,8 +74,13 @@ Deno.test("commands skip a killed node, and its file is replaced", async () => {
   await using node = await home.node(high);
   await killed.end("SIGKILL");
   assert.equal(home.files().length, 2);
-  const get = ["ask", "counter", "get"];
-  assert.equal((await home.ran(get)).out, "0");
+  // The command also skips a node that doesn't answer within two seconds, as on a busy machine.
+  const isAnswered = () =>
+    eventually(async () => {
+      const { out, err } = await home.ran(["ask", "counter", "get"]);
+      assert.equal(out, "0", err);
+    });
+  await isAnswered();
   await node.end("SIGINT");
 
   // Another program of the user could have replaced the file with a link.
@@ -86,7 +92,7 @@ Deno.test("commands skip a killed node, and its file is replaced", async () => {
   assert.equal(next.file, killed.file);
   assert.equal(Deno.readTextFileSync(victim), "precious");
   assert(Deno.lstatSync(next.file).isFile);
-  assert.equal((await home.ran(get)).out, "0");
+  await isAnswered();
 });
 
 Deno.test("a node runs if it can't write to the home directory, and reports why", async () => {

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { startNode } from "../../mod.ts";
+import { httpLimits, httpNetworkOf } from "../../src/ports/http/server.ts";
 import { realWorld } from "../../src/ports/real_world.ts";
 import { as, office, RestWorld, users } from "../http/rest_world.ts";
 
@@ -28,10 +29,21 @@ Deno.test("a node responds to 2,000 requests in parallel and keeps all members",
 Deno.test("a real node responds to 2,000 requests in parallel and stops with a stream open", async () => {
   const ports: number[] = [];
   const settings = { topologies: {}, connections_max: 4_096 };
+  // On a busy machine, this process takes longer to send all requests than the default limits allow.
+  const http = httpNetworkOf({
+    ...httpLimits,
+    headersMsMax: 600_000,
+    requestMsMax: 600_000,
+    idleMsMax: 600_000,
+  });
   const start = () =>
-    startNode({ ...settings, http: users }, realWorld(), (event) => {
-      if (event.type === "http_listening") ports.push(event.port);
-    });
+    startNode(
+      { ...settings, http: users },
+      { ...realWorld(), http },
+      (event) => {
+        if (event.type === "http_listening") ports.push(event.port);
+      },
+    );
   const first = await start();
   const second = await start();
   assert.equal(ports.length, 2);

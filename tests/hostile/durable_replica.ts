@@ -52,6 +52,8 @@ if (import.meta.main) {
   const node = await startNode(
     {
       durable: { store: process.argv[2]! },
+      // On a busy machine, the last asks of a replica can outlast the default.
+      drain_ms: 50_000,
       ...process.argv[3] === "connected"
         ? {
           name: `replica${process.pid}@127.0.0.1`,

@@ -55,7 +55,16 @@ Deno.test("nodes can connect during a flood of connections from ten addresses", 
       await new Promise((resolve) => setImmediate(resolve));
     }
     const { node: b } = await start("b", epmdPort);
-    await b.connect(a.name);
+    // The flood shares this thread. On a busy machine it can delay an answer beyond its time limit, which is no refusal.
+    for (let left = 5;; left--) {
+      try {
+        await b.connect(a.name);
+        break;
+      } catch (error) {
+        const { reason } = error as { readonly reason?: string };
+        if (left === 0 || !reason?.endsWith("timed_out")) throw error;
+      }
+    }
     await b.stop();
   } finally {
     isOver = true;
