@@ -24,9 +24,9 @@ if (import.meta.main) {
       `\n## [${version}] - unreleased\n`,
       `\n## [${version}] - ${today}\n`,
     ));
-  // Includes a dry run of publishing to JSR.
-  await task("ok");
-  await task("npm");
+  await deno("task", "ok");
+  await deno("publish", "--dry-run", "--allow-dirty");
+  await deno("task", "npm");
   console.log(await steps());
 }
 
@@ -38,14 +38,17 @@ async function change(
   await Deno.writeTextFile(file, edit(await Deno.readTextFile(file)));
 }
 
-async function task(name: string): Promise<void> {
-  const args = ["task", name];
+async function deno(...args: string[]): Promise<void> {
   const { success } = await new Deno.Command(Deno.execPath(), {
     args,
     cwd: root,
+    // Other runs of the tests use a quarter of the random seeds.
+    env: { ROOKERY_SEEDS: "all" },
   }).spawn().status;
   if (!success) {
-    console.error(`error: deno task ${name} failed. Fix it and start again.`);
+    console.error(
+      `error: deno ${args.join(" ")} failed. Fix it and start again.`,
+    );
     Deno.exit(1);
   }
 }
