@@ -14,6 +14,7 @@ Deno.test("each file is in one job, and a new folder is in the tier main", () =>
     "tests/new/a_test.ts": "",
     "tests/browser/a_test.ts": "",
     "tests/durable/model_test.ts": "",
+    "tests/durable/model_mutations_test.ts": "",
   };
   const files = Object.entries(texts).map(([path, text]) => ({ path, text }));
   assert.deepEqual(jobsOf(files).map(({ tier, paths }) => [tier, ...paths]), [
@@ -22,6 +23,7 @@ Deno.test("each file is in one job, and a new folder is in the tier main", () =>
     ["main", "tests/wire/peer_test.ts"],
     ["main", "tests/new/a_test.ts"],
     ["rest", "tests/browser/a_test.ts"],
+    ["rest", "tests/durable/model_mutations_test.ts"],
   ]);
 });
 

@@ -9,7 +9,7 @@
 export const tiers = {
   quick: "pure code, machines, and durable actors in memory",
   main: "simulated clusters, real sockets and stores, and the command",
-  rest: "browsers, real peers, faults, packages and other runtimes",
+  rest: "browsers, real peers, faults, examples, packages and other runtimes",
 } as const;
 
 export type Tier = keyof typeof tiers;
@@ -40,8 +40,18 @@ const quick = [
   "wire",
 ];
 
-/** The folders of the tier `rest`. */
-const rest = ["browser", "hostile", "interop", "npm", "runtimes"];
+/** The folders and files of the tier `rest`. */
+const rest = [
+  "tests/browser/",
+  "tests/examples/",
+  "tests/hostile/",
+  "tests/interop/",
+  "tests/npm/",
+  "tests/runtimes/",
+  "tests/compat/examples_test.ts",
+  "tests/compat/upgrade_test.ts",
+  "tests/durable/model_mutations_test.ts",
+];
 
 /**
  * The files of each of these folders share a process. Loading and compiling Rookery again for each file would take longer
@@ -69,13 +79,15 @@ export const slow: readonly string[] = [
   "tests/npm/xstate_test.ts",
   "tests/runtimes/units_test.ts",
   "tests/interop/doctor_test.ts",
+  "tests/interop/gossip_test.ts",
+  "tests/hostile/durable_replicas_test.ts",
   "tests/programs/programs_test.ts",
   "tests/durable/model_test.ts",
   "tests/durable/load_test.ts",
   "tests/sim/reconfiguration_test.ts",
   "tests/sim/large/overlay_formation_test.ts",
   "tests/sim/large/overlay_traffic_test.ts",
-  // It replaces a function of XState, which would affect the other files.
+  // It also replaces a function of XState, which would affect other files.
   "tests/sim/pure_transitions_test.ts",
 ];
 
@@ -83,7 +95,7 @@ export const slow: readonly string[] = [
 export function jobsOf(files: readonly TestFile[]): readonly Job[] {
   const groups = Map.groupBy(files, ({ path, text }) => {
     const isAlone = !shared.includes(folderOf(path)) || slow.includes(path) ||
-      needsOwnProcess.test(text);
+      isInRest(path) || needsOwnProcess.test(text);
     return isAlone ? path : `tests/${folderOf(path)}/`;
   });
   const jobs = [...groups].map(([name, group]): Job => ({
@@ -97,10 +109,14 @@ export function jobsOf(files: readonly TestFile[]): readonly Job[] {
 }
 
 function tierOf(name: string): Tier {
-  if (rest.includes(folderOf(name))) return "rest";
+  if (isInRest(name)) return "rest";
   return quick.includes(folderOf(name)) && name.endsWith("/")
     ? "quick"
     : "main";
+}
+
+function isInRest(path: string): boolean {
+  return rest.some((place) => path.startsWith(place));
 }
 
 /** The name of the folder in `tests/` that a path is in. */
