@@ -26,7 +26,7 @@ export function tlsDiagnosis(
     failure(
       "tls",
       "certificate_refused",
-      endpointText(String(host), port),
+      endpointText(host!, port!),
       reason,
       advice,
     );
