@@ -42,11 +42,11 @@ export function tidyLine(event: NodeEvent): string {
 
 /**
  * Like {@linkcode tidyLine}, but leaves out message and advice if a retry fails for the same reason. A cluster on one
- * computer (`isLocal`) needs no multicast route, so a missing one gets a single line.
+ * computer (`isLocal`) needs no multicast route, so a missing one gets a single line; the text of its retries is empty.
  */
 export function tidyLines(
   isLocal = false,
-): (event: NodeEvent) => string | undefined {
+): (event: NodeEvent) => string {
   const reasons = new Map<string, string>();
   return (event) => {
     const failure = failureOf(event);
@@ -55,7 +55,7 @@ export function tidyLines(
     const isRepeated = reasons.get(failure) === reason;
     reasons.set(failure, reason);
     if (isLocal && event.type === "socket_refused" && reason === "no_route") {
-      return isRepeated ? undefined : lineOf(
+      return isRepeated ? "" : lineOf(
         event,
         `${event.topology}  listening only to this computer, because ${
           causeOf(reason)

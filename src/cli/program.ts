@@ -16,6 +16,8 @@ import { invocation } from "./invocation.ts";
 import { withHttpOptions } from "./options/http.ts";
 import { collect, collectList, number } from "./options/values.ts";
 import { withoutPassword } from "../protocol/password.ts";
+import { printable } from "../protocol/reason.ts";
+import { problemWithOption } from "./options/refusals.ts";
 import { UsageError } from "./options/secret.ts";
 import type { UpOptions } from "./options/up.ts";
 
@@ -73,7 +75,10 @@ export async function run(
     }
     if (error instanceof SettingsError || error instanceof UsageError) {
       for (const line of error.message.split("\n")) {
-        console.error(`error: ${line}`);
+        const text = error instanceof SettingsError
+          ? problemWithOption(line)
+          : line;
+        console.error(`error: ${printable(text)}`);
       }
       return exitCodes.usage;
     }
@@ -247,7 +252,8 @@ function commandLine(
       getErrHelpWidth: () => helpColumns,
       writeOut: (text) => console.log(text.trimEnd()),
       writeErr: (text) => console.error(text.trimEnd()),
-      outputError: (text, write) => write(withoutPassword(text)),
+      outputError: (text, write) =>
+        write(withoutPassword(text).split("\n").map(printable).join("\n")),
     })
     .configureHelp({ subcommandTerm: (command) => command.name() })
     .action(action);

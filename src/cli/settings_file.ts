@@ -9,12 +9,6 @@ import {
   nodeSettingsOf,
 } from "../protocol/settings/configuration.ts";
 import type { ChangeKind } from "../protocol/settings/changes.ts";
-import {
-  type Problem,
-  problemsMax,
-  readText,
-  textCharsMax,
-} from "../protocol/settings/configuration_text.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { readConfiguration } from "../protocol/settings/read_configuration.ts";
 import type { Output } from "../ports/output.ts";
@@ -25,56 +19,8 @@ import {
   type ReconfigurationResult,
   type SettingsTakers,
 } from "../http/reconfiguration.ts";
+import { problemLine, readSettingsText } from "./json_input.ts";
 import { readFile, UsageError } from "./options/secret.ts";
-
-/** A UTF-16 code unit takes up to three bytes in UTF-8. */
-const fileBytesMax = 3 * textCharsMax;
-
-/** Reads the file, and warns about another encoding and about variables in it. */
-export function readSettingsText(path: string): string {
-  const text = readFile(path, "the settings", fileBytesMax);
-  const warn = (problem: Problem): void =>
-    console.error(`warning: ${problemLine(path, problem)}`);
-  const misread = text.search(/[\0\uFFFD]/);
-  if (misread >= 0) {
-    const lines = text.slice(0, misread).split("\n");
-    warn({
-      line: lines.length,
-      column: lines.at(-1)!.length + 1,
-      message: "this is not UTF-8, so it is misread. Save the file as UTF-8",
-    });
-  }
-  const read = readText(text);
-  if (!read.ok) return text;
-  const { value, placeOf } = read.value;
-  for (const setting of variablesIn(value, []).slice(0, problemsMax)) {
-    const message = `${
-      setting.join(".")
-    } looks like an environment variable, but Rookery uses the text as it is. Write the value into the file`;
-    warn({ ...placeOf(setting), message });
-  }
-  return text;
-}
-
-/** `${NAME}`, `$(NAME)`, `$NAME` and `%NAME%`. */
-const variable =
-  /\$\{[A-Za-z_][^{}]*\}|\$\(\w+\)|(?:^|@)\$[A-Z_][A-Z\d_]*$|^%[A-Z_]\w*%$/;
-
-/** The paths of the settings that look like variables. */
-function variablesIn(value: unknown, path: string[]): string[][] {
-  if (typeof value === "string") return variable.test(value) ? [path] : [];
-  return Object.entries(value ?? {}).flatMap(([key, inner]) =>
-    variablesIn(inner, [...path, key])
-  );
-}
-
-/** `office.json:3:16 topologies.gossip.port: given 0; …`. */
-export function problemLine(
-  path: string,
-  { line, column, message }: Problem,
-): string {
-  return printable(`${path}:${line}:${column} ${message}`);
-}
 
 /** Lists the ignored settings of a file, if there are any. */
 export function ignoredLine(

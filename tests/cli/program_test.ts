@@ -71,12 +71,12 @@ const mistakes: [string, readonly string[], RegExp][] = [
   [
     "a port above 65535",
     ["--port", "65536"],
-    /^error: topologies\.gossip\.port: given 65536; allowed: a whole number from 1 to 65535$/,
+    /^error: topologies\.gossip\.port: given 65536; allowed: a whole number from 1 to 65535\. Change --port$/,
   ],
   [
     "a TTL of 0",
     ["--multicast-ttl", "0"],
-    /^error: topologies\.gossip\.multicast_ttl: given 0; allowed: a whole number from 1 to 255$/,
+    /^error: topologies\.gossip\.multicast_ttl: given 0; allowed: a whole number from 1 to 255\. Change --multicast-ttl$/,
   ],
   ["a name with a space", ["--name", "a b"], /^error: name: given "a b"; /],
   [
@@ -87,7 +87,7 @@ const mistakes: [string, readonly string[], RegExp][] = [
   [
     "an empty secret",
     ["--secret", ""],
-    /^error: topologies\.gossip\.secret: allowed: a text that is not empty$/,
+    /^error: topologies\.gossip\.secret: allowed: a text that is not empty\. Change --secret$/,
   ],
   [
     "a missing secret file",

@@ -164,7 +164,9 @@ Deno.test("a secret or a settings file that isn't UTF-8 gets a warning", async (
   assert.equal(latin1.code, 0);
   assert.match(latin1.err, /^warning: FILE:2:43 this is not UTF-8/);
   const utf16 = await check(Buffer.from(`\uFEFF${settings}`, "utf16le"));
-  assert.equal(utf16.code, 1);
-  assert.match(utf16.err, /^warning: FILE:1:1 this is not UTF-8/);
+  assert.deepEqual([utf16.code, utf16.err], [
+    0,
+    "note: reading FILE as UTF-16",
+  ]);
   assert.equal((await check(Buffer.from(settings))).err, "");
 });

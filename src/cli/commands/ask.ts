@@ -15,7 +15,8 @@ import type { ClientOptions } from "../client/options.ts";
 import type { RestClient } from "../client/rest.ts";
 import { UsageError } from "../options/secret.ts";
 import { number } from "../options/values.ts";
-import { jsonArgument, printJson } from "../options/json.ts";
+import { jsonArgument } from "../json_input.ts";
+import { printJson } from "../options/json.ts";
 
 const sent = v.object({ ready: v.boolean() });
 const stored = v.object({ stored: v.literal(true) });

@@ -10,7 +10,8 @@ import {
   answerOf,
   type ClientSetting,
 } from "../client/command.ts";
-import { jsonArgument, printJson } from "../options/json.ts";
+import { jsonArgument } from "../json_input.ts";
+import { printJson } from "../options/json.ts";
 
 const replyAnswer = v.object({ reply: v.unknown(), term: v.string() });
 

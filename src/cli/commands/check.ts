@@ -6,11 +6,10 @@
  * @module
  */
 import { readConfiguration } from "../../protocol/settings/read_configuration.ts";
-import {
-  ignoredLine,
-  problemLine,
-  readSettingsText,
-} from "../settings_file.ts";
+import { printable } from "../../protocol/reason.ts";
+import { problemLine, readSettingsText } from "../json_input.ts";
+import { printJson } from "../options/json.ts";
+import { ignoredLine } from "../settings_file.ts";
 
 export interface CheckOptions {
   readonly json?: boolean;
@@ -21,14 +20,14 @@ export function check(path: string, { json = false }: CheckOptions): number {
   const read = readConfiguration(readSettingsText(path));
   const problems = read.ok ? [] : read.problems;
   if (json) {
-    console.log(JSON.stringify({ file: path, ok: read.ok, problems }));
+    printJson({ file: path, ok: read.ok, problems });
   } else if (read.ok) {
     const { topologies, overlays } = read.value.configuration;
     const names = (parts: object) => Object.keys(parts).join(", ") || "none";
     console.log(
-      `${path} is valid. Topologies: ${names(topologies)}. Overlays: ${
-        names(overlays)
-      }.`,
+      `${printable(path)} is valid. Topologies: ${
+        names(topologies)
+      }. Overlays: ${names(overlays)}.`,
     );
     const ignored = ignoredLine(path, read.value.ignored);
     if (ignored) console.log(ignored);

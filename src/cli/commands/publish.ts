@@ -4,12 +4,14 @@
  * @module
  */
 import * as v from "valibot";
+import { printable } from "../../protocol/reason.ts";
 import {
   addClientCommand,
   answerOf,
   type ClientSetting,
 } from "../client/command.ts";
-import { jsonArgument, printJson } from "../options/json.ts";
+import { jsonArgument } from "../json_input.ts";
+import { printJson } from "../options/json.ts";
 
 const published = v.object({ id: v.string() });
 
@@ -38,7 +40,7 @@ export function addPublish(setting: ClientSetting): void {
       const answer = await client.post(path, { [String(type)]: fields });
       const { id } = answerOf(published, answer);
       if (json) printJson({ id });
-      else console.log(`published ${type} as ${id}`);
+      else console.log(printable(`published ${type} as ${id}`));
     },
   });
 }

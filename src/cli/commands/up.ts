@@ -14,6 +14,7 @@ import { reasonOf } from "../../protocol/reason.ts";
 import { SettingsError } from "../../protocol/settings/node.ts";
 import { CommandLog } from "../log/log.ts";
 import { httpOf } from "../options/http.ts";
+import { eventWithOption, reasonWithOption } from "../options/refusals.ts";
 import { unlessAborted } from "../interruption.ts";
 import { loggingOf } from "../options/log.ts";
 import { inspectorUrl, jsonLine, tidyLines } from "../event_text.ts";
@@ -55,8 +56,10 @@ export async function up(options: UpOptions): Promise<number> {
     err.line,
   );
   const print = (event: NodeEvent) => {
-    const text = quiet ? undefined : line(event);
-    if (text !== undefined) out.line(json && compat ? earlierLine(text) : text);
+    const text = quiet
+      ? ""
+      : line(json || file ? event : eventWithOption(event));
+    if (text !== "") out.line(json && compat ? earlierLine(text) : text);
     log.logEvent(event, compat);
     if (event.type !== "http_listening" || quiet) return;
     // Not with the events, which programs may store: the token has all permissions.
@@ -127,7 +130,7 @@ export async function up(options: UpOptions): Promise<number> {
     if (ending.signal.aborted && !node) return 0;
     const { message } = error as Error;
     const reason = error instanceof OverlayError ? message : reasonOf(error);
-    err.line(`error: ${reason}`);
+    err.line(`error: ${file ? reason : reasonWithOption(reason)}`);
     return 1;
   } finally {
     stopListening();

@@ -10,7 +10,7 @@ import {
 } from "../../protocol/overlay/settings.ts";
 import { printable } from "../../protocol/reason.ts";
 import { ofOverlay, SettingsError } from "../../protocol/settings/checks.ts";
-import { jsonArgument } from "./json.ts";
+import { jsonArgument } from "../json_input.ts";
 import { UsageError } from "./secret.ts";
 
 /**

@@ -7,6 +7,7 @@ import { readFileSync } from "node:fs";
 import process from "node:process";
 import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/reason.ts";
+import { shellWord } from "../shell_word.ts";
 import { readBytes } from "../../wire/bytes.ts";
 
 /** The command line is wrong. */
@@ -59,25 +60,34 @@ export async function readText(
   argument: string,
   what: string,
 ): Promise<string> {
-  if (argument === "-") return await readStdin(what);
+  if (argument === "-") {
+    return new TextDecoder().decode(await readStdinBytes(what));
+  }
   if (argument.startsWith("@")) return readFile(argument.slice(1), what);
   return argument;
 }
 
+/** Like {@linkcode readFileBytes}, for UTF-8. */
+export function readFile(path: string, what: string): string {
+  return new TextDecoder().decode(readFileBytes(path, what));
+}
+
 /**
- * Reads a text file. Errors call it `what`.
+ * Reads a file. Errors call it `what`.
  *
  * @throws {UsageError} If the file can't be read or is too long.
  */
-export function readFile(
+export function readFileBytes(
   path: string,
   what: string,
   bytesMax = textBytesMax,
-): string {
+): Uint8Array {
   // Without the permission, reading would open a prompt.
   if (!isPermitted({ name: "read", path })) {
     throw new UsageError(
-      `Cannot read ${what} from ${path}: run with --allow-read=${path}`,
+      `Cannot read ${what} from ${path}: run with --allow-read=${
+        shellWord(path)
+      }`,
     );
   }
   try {
@@ -85,14 +95,15 @@ export function readFile(
     if (bytes.length > bytesMax) {
       throw new Error(`it has more than ${bytesMax} bytes`);
     }
-    return new TextDecoder().decode(bytes);
+    return bytes;
   } catch (cause) {
     const { message } = cause as Error;
     throw new UsageError(`Cannot read ${what} from ${path}: ${message}`);
   }
 }
 
-async function readStdin(what: string): Promise<string> {
+/** Reads all of standard input. Errors call it `what`. */
+export async function readStdinBytes(what: string): Promise<Uint8Array> {
   if (stdinReader !== undefined) {
     throw new UsageError(
       `Cannot read ${what} from standard input: already used for ${stdinReader}`,
@@ -100,7 +111,7 @@ async function readStdin(what: string): Promise<string> {
   }
   stdinReader = what;
   const bytes = await readBytes(process.stdin, textBytesMax);
-  if (bytes) return new TextDecoder().decode(bytes);
+  if (bytes) return bytes;
   throw new UsageError(
     `Cannot read ${what} from standard input: it has more than ${textBytesMax} bytes`,
   );

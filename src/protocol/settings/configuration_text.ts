@@ -1,5 +1,5 @@
 /**
- * Parses the text of a settings file: JSON with comments and trailing commas. Finds the line and column of each
+ * Parses the text of a settings file or of an argument: JSON with comments and trailing commas. Finds the line and column of each
  * setting.
  *
  * Never throws. Refuses invalid text, duplicate names (parsers disagree on which one counts), and text that is too long
@@ -27,10 +27,20 @@ export interface Problem extends Place {
   readonly message: string;
 }
 
-interface ConfigurationText {
+export interface ConfigurationText {
   readonly value: unknown;
+  /** Names that an object has twice, if that is allowed. */
+  readonly duplicates: readonly Problem[];
+  /** The values that are neither objects nor lists, each with the text that it was read from. */
+  scalars(): Iterable<Scalar>;
   /** The position of the setting at `path`, or where it would be. */
   placeOf(path: readonly string[]): Place;
+}
+
+interface Scalar {
+  readonly path: readonly string[];
+  readonly value: unknown;
+  readonly written: string;
 }
 
 type ReadText =
@@ -53,7 +63,10 @@ const openBrace = 1,
   closeBracket = 4,
   end = 17;
 
-export function readText(given: string): ReadText {
+export function readText(
+  given: string,
+  limits = { depthMax, allowsDuplicates: false },
+): ReadText {
   const text = given.replace(/^\uFEFF/, " ");
   const placeAt = placesIn(text);
   const refuse = (message: string, offset = 0): ReadText => ({
@@ -63,9 +76,9 @@ export function readText(given: string): ReadText {
   if (text.length > textCharsMax) {
     return refuse(`the file is longer than ${textCharsMax} characters`);
   }
-  const tooDeep = offsetTooDeep(text);
+  const tooDeep = offsetTooDeep(text, limits.depthMax);
   if (tooDeep !== undefined) {
-    return refuse(`nested deeper than ${depthMax} levels`, tooDeep);
+    return refuse(`nested deeper than ${limits.depthMax} levels`, tooDeep);
   }
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true });
@@ -73,24 +86,60 @@ export function readText(given: string): ReadText {
     return refuse("the file is empty: write at least {}");
   }
   if (!tree || errors.length > 0) {
-    return { ok: false, problems: problemsOf(errors, placeAt) };
+    return { ok: false, problems: problemsOf(errors, text, placeAt) };
   }
-  const twice = namesTwice(tree, placeAt);
-  if (twice.length > 0) return { ok: false, problems: twice };
+  const duplicates = namesTwice(tree, placeAt);
+  if (duplicates.length > 0 && !limits.allowsDuplicates) {
+    return { ok: false, problems: duplicates };
+  }
   const placeOf = (path: readonly string[]) => placeAt(offsetOf(tree, path));
-  return { ok: true, value: { value: valueOf(tree), placeOf } };
+  const scalars = () => scalarsOf(tree, text, []);
+  return {
+    ok: true,
+    value: { value: valueOf(tree), duplicates, scalars, placeOf },
+  };
 }
+
+function* scalarsOf(
+  node: Node,
+  text: string,
+  path: readonly string[],
+): Generator<Scalar, void, void> {
+  const { type, children = [], offset, length, value } = node;
+  if (type === "object") {
+    for (const [name, inner] of propertiesOf(node)) {
+      yield* scalarsOf(inner, text, [...path, name.value]);
+    }
+  } else if (type === "array") {
+    for (const [index, inner] of children.entries()) {
+      yield* scalarsOf(inner, text, [...path, String(index)]);
+    }
+  } else yield { path, value, written: text.slice(offset, offset + length) };
+}
+
+/** What people write in place of JSON, by the character at a parser's error. */
+const mistakes: readonly (readonly [RegExp, string])[] = [
+  [/['\u2018\u2019\u201c-\u201e]/, "use straight double quotes"],
+  [/[$%]/, "environment variables aren't expanded"],
+  [/#/, "comments start with //"],
+  [/[\u00a0\u200b\u202f\u3000\ufeff]/, "remove the invisible character"],
+];
 
 /** The first problem of each line. Others on the same line mostly follow from it. */
 function problemsOf(
   errors: readonly ParseError[],
+  text: string,
   placeAt: PlaceAt,
 ): readonly Problem[] {
   const byLine = new Map<number, Problem>();
   for (const { error, offset } of errors) {
     const place = placeAt(offset);
     if (byLine.has(place.line)) continue;
-    const message = sentenceOf(printParseErrorCode(error));
+    const [, advice] = mistakes.find(([start]) =>
+      start.test(text.charAt(offset))
+    ) ?? [];
+    const message = sentenceOf(printParseErrorCode(error)) +
+      (advice === undefined ? "" : `; ${advice}`);
     byLine.set(place.line, { ...place, message });
     if (byLine.size === problemsMax) break;
   }
@@ -108,7 +157,7 @@ function sentenceOf(code: string): string {
 }
 
 /** The position at which the text exceeds the depth limit. */
-function offsetTooDeep(text: string): number | undefined {
+function offsetTooDeep(text: string, depthMax: number): number | undefined {
   const scanner = createScanner(text, true);
   let depth = 0;
   for (;;) {
@@ -182,7 +231,7 @@ function propertiesOf({ children = [] }: Node): readonly [Node, Node][] {
 type PlaceAt = (offset: number) => Place;
 
 /** Finds lines and columns. The line starts are computed once. */
-function placesIn(text: string): PlaceAt {
+export function placesIn(text: string): PlaceAt {
   let starts: number[] | undefined;
   return (offset) => {
     starts ??= [

@@ -42,6 +42,11 @@ export function readConfiguration(text: string): ReadConfiguration {
     const ignored = ignoredIn(value);
     return { ok: true, value: { configuration, placeOf, ignored } };
   }
+  if (Object.hasOwn(Object(value), "symmetric_key")) {
+    const message =
+      'these are the settings of one overlay. Pass them with --overlay NAME=@FILE, or put them into {"overlays": {"NAME": …}}';
+    return { ok: false, problems: [{ ...placeOf([]), message }] };
+  }
   const problems = checked.findings.slice(0, problemsMax)
     .map(({ path, text: message }) => ({ ...placeOf(path), message }))
     .toSorted((one, other) =>

@@ -1,0 +1,147 @@
+/**
+ * Reads all JSON that the command takes: settings, overlays, events and published fields, from files, arguments and
+ * standard input.
+ *
+ * Comments, trailing commas, a byte order mark and UTF-16 are fine. What is probably not read as its author meant it gets
+ * a warning with its place, and no refusal: running nodes may depend on it, for example in a key. No message shows a
+ * value, for the same reason.
+ *
+ * @module
+ */
+import { printable } from "../protocol/reason.ts";
+import {
+  type ConfigurationText,
+  placesIn,
+  type Problem,
+  problemsMax,
+  readText,
+  textCharsMax,
+} from "../protocol/settings/configuration_text.ts";
+import { readFileBytes, readStdinBytes, UsageError } from "./options/secret.ts";
+
+/** A UTF-16 code unit takes up to three bytes in UTF-8. */
+const settingsBytesMax = 3 * textCharsMax;
+
+/** Events may be nested deeper than settings. The parser is recursive, so it has a limit, too. */
+const lenient = { depthMax: 500, allowsDuplicates: true };
+
+/** `office.json:3:16 topologies.gossip.port: given 0; …`. */
+export function problemLine(
+  source: string,
+  { line, column, message }: Problem,
+): string {
+  return printable(`${source}:${line}:${column} ${message}`);
+}
+
+/** Returns the text of a settings file, and prints its warnings. The caller reports what is invalid. */
+export function readSettingsText(path: string): string {
+  const bytes = readFileBytes(path, "the settings", settingsBytesMax);
+  const text = decoded(bytes, path);
+  const read = readText(text);
+  if (read.ok) warnAbout(read.value, path);
+  return text;
+}
+
+/**
+ * Parses an argument: JSON, `@FILE`, or `-` for standard input. Messages call it `what`.
+ *
+ * @throws {UsageError} If it can't be read or is not JSON.
+ */
+export async function jsonArgument(
+  argument: string,
+  what: string,
+): Promise<unknown> {
+  const path = argument.startsWith("@") ? argument.slice(1) : undefined;
+  const source = path ?? (argument === "-" ? "standard input" : "argument");
+  const text = argument === "-"
+    ? decoded(await readStdinBytes(what), source)
+    : path === undefined
+    ? argument
+    : decoded(readFileBytes(path, what), source);
+  const refuse = (why: string): UsageError =>
+    new UsageError(printable(`Cannot parse ${what}: ${why}`));
+  if (text.trim() === "") throw refuse(`${path ?? `the ${source}`} is empty`);
+  const read = readText(text, lenient);
+  if (read.ok) {
+    warnAbout(read.value, source);
+    return read.value.value;
+  }
+  try {
+    // Valid JSON can only have been too deep or too long.
+    return JSON.parse(text);
+  } catch {
+    const { line, column, message } = read.problems[0]!;
+    const advice = /\.jsonc?$/i.test(text)
+      ? ". To read a file, write @FILE"
+      : "";
+    throw refuse(`${message} (${source}:${line}:${column})${advice}`);
+  }
+}
+
+function warn(source: string, problem: Problem): void {
+  console.error(`warning: ${problemLine(source, problem)}`);
+}
+
+/** Decodes UTF-8, and the UTF-16 that Windows PowerShell writes. */
+function decoded(bytes: Uint8Array, source: string): string {
+  const encoding = encodingOf(bytes);
+  const text = new TextDecoder(encoding).decode(bytes);
+  // Editors don't show the encoding, and curl or a node of an earlier release would refuse this one.
+  if (encoding !== "utf-8") {
+    console.error(printable(`note: reading ${source} as UTF-16`));
+  }
+  // UTF-32 looks like UTF-16 with zeros, and single bytes such as Windows-1252's become U+FFFD.
+  const misread = text.search(isValid(bytes, encoding) ? /\0/ : /[\0\uFFFD]/);
+  if (misread >= 0) {
+    const message = "this is not UTF-8, so it is misread. Save it as UTF-8";
+    warn(source, { ...placesIn(text)(misread), message });
+  }
+  return text;
+}
+
+/** JSON starts with an ASCII character. So UTF-16 starts with a byte order mark, or one of its first two bytes is zero. */
+function encodingOf([first, second]: Uint8Array): string {
+  if (first === 0xff && second === 0xfe || second === 0) return "utf-16le";
+  return first === 0xfe && second === 0xff || first === 0
+    ? "utf-16be"
+    : "utf-8";
+}
+
+function isValid(bytes: Uint8Array, encoding: string): boolean {
+  try {
+    new TextDecoder(encoding, { fatal: true }).decode(bytes);
+    return true;
+  } catch {
+    return false;
+  }
+}
+
+/** `${NAME}`, `$(NAME)`, `$NAME` and `%NAME%`. */
+const variable =
+  /\$\{[A-Za-z_][^{}]*\}|\$\(\w+\)|(?:^|@)\$[A-Z_][A-Z\d_]*$|^%[A-Z_]\w*%$/;
+
+function warnAbout(text: ConfigurationText, source: string): void {
+  const problems = text.duplicates.map((problem): Problem => ({
+    ...problem,
+    message: `${problem.message}, so only its last value counts`,
+  }));
+  for (const { path, value, written } of text.scalars()) {
+    if (problems.length >= problemsMax) break;
+    const doubt = typeof value === "string" && variable.test(value)
+      ? "looks like an environment variable, but Rookery uses the text as it is. Write the value in its place"
+      : typeof value === "number" &&
+          digitsOf(written) !== digitsOf(String(value))
+      ? "is a number that JavaScript can't hold exactly, so it is changed. Write it as a string"
+      : undefined;
+    if (doubt === undefined) continue;
+    const name = path.join(".").slice(0, 200) || "this";
+    problems.push({ ...text.placeOf(path), message: `${name} ${doubt}` });
+  }
+  for (const problem of problems) warn(source, problem);
+}
+
+/** The significant digits of a number: `15` for both `-0.0150` and `1.5e21`. */
+function digitsOf(number: string): string {
+  const digits = number.replace(/e.*|[-.]/gi, "");
+  return /[^0](.*[^0])?/.exec(digits)?.[0] ?? "";
+}

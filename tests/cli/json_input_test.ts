@@ -1,0 +1,204 @@
+/**
+ * Every command reads JSON in the same way, and its refusals name the cause in the command's own words.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { spawnSync } from "node:child_process";
+import { writeFile } from "node:fs/promises";
+import { overlaysOf } from "../../src/cli/options/overlay.ts";
+import {
+  eventWithOption,
+  reasonWithOption,
+} from "../../src/cli/options/refusals.ts";
+import { sentence } from "../../src/cli/event_text.ts";
+import { shellWord } from "../../src/cli/shell_word.ts";
+import { needs } from "../support/needs.ts";
+import { ran } from "./client_world.ts";
+
+async function withFile<Result>(
+  content: string | Uint8Array,
+  use: (file: string) => Promise<Result>,
+): Promise<Result> {
+  const file = await Deno.makeTempFile();
+  await writeFile(file, content);
+  return await use(file).finally(() => Deno.remove(file));
+}
+
+/** Runs a command, in whose arguments FILE is a file with this content. Returns the body that it has sent. */
+function run(args: readonly string[], content: string | Uint8Array = "") {
+  return withFile(content, async (file) => {
+    let body: unknown;
+    const { code, err } = await ran(
+      args.map((arg) => arg.replace("FILE", file)),
+      async (request) => {
+        body = await request.json();
+        return Response.json({ id: "1", ready: true, reply: 1, term: "1" });
+      },
+    );
+    return { code, body, err: err.replaceAll(file, "FILE") };
+  });
+}
+
+const utf16 = (text: string) => Buffer.from(text, "utf16le");
+
+const cleanForms: Record<string, (json: string) => string | Uint8Array> = {
+  "comments": (json) => `// ours\r\n${json.replace(/}$/, ", /* more */ }")}`,
+  "a byte order mark": (json) => `\uFEFF${json}`,
+  "UTF-16": (json) => utf16(`\uFEFF${json}\r\n`),
+  "UTF-16, big end first": (json) => utf16(`\uFEFF${json}`).swap16(),
+  "UTF-16 without a mark": utf16,
+  "UTF-16 without a mark, big end first": (json) => utf16(json).swap16(),
+};
+
+for (const [form, saved] of Object.entries(cleanForms)) {
+  Deno.test(`JSON with ${form} gives the clean result everywhere`, async () => {
+    const value = { type: "José \uFFFD 😀" };
+    const content = saved(JSON.stringify(value));
+    const note = form.includes("UTF-16") ? "note: reading FILE as UTF-16" : "";
+    for (const command of ["ask", "send", "call"]) {
+      const result = await run([command, "desk", "@FILE"], content);
+      assert.deepEqual(result, { code: 0, body: value, err: note });
+    }
+    const published = await run(["publish", "o", "chat", "@FILE"], content);
+    assert.deepEqual(published.body, { chat: value });
+    const office = { ip: "10.0.0.1", port: 1, symmetric_key: "Schlüssel" };
+    assert.deepEqual(
+      await withFile(
+        saved(JSON.stringify(office)),
+        (file) => overlaysOf([`office=@${file}`]),
+      ),
+      { office },
+    );
+    const file = saved(JSON.stringify({ overlays: { office } }));
+    const { code, err } = await run(["check", "FILE"], file);
+    assert.deepEqual([code, err], [0, note]);
+  });
+}
+
+Deno.test("what is read differently than it was meant is sent, with a warning about the place", async () => {
+  const trials: [string | Uint8Array, unknown, RegExp][] = [
+    [Buffer.from('{\n"a": "é"}', "latin1"), "\uFFFD", /2:7 this is not UTF-8/],
+    ['{"a": ["${HORSE}"]}', ["${HORSE}"], /1:8 a\.0 looks like an environment/],
+    ['{"a": 9007199254740993}', 2 ** 53, /1:2 a is a number that/],
+    ['{"a": 0.12345678901234567890123}', 0.12345678901234568, /a is a number/],
+    ['{"a": 1e999}', null, /1:2 a is a number/],
+    ['{"a": 1e-999}', 0, /1:2 a is a number/],
+    ['{"a": 1, "a": 2}', 2, /1:10 a: duplicate name, so only its last/],
+  ];
+  for (const [content, a, warning] of trials) {
+    const { code, body, err } = await run(["send", "desk", "@FILE"], content);
+    assert.deepEqual([code, body], [0, { a }]);
+    assert.match(err, /^warning: FILE:[^\n]*$/);
+    assert.match(err, warning);
+    assert.doesNotMatch(err, /HORSE/);
+  }
+});
+
+Deno.test("exact numbers in any spelling, and deep values, get no warning", async () => {
+  const numbers = "[0, -0.0, 0.10, 1E3, 1.5e+21, 12e-8, -9007199254740991]";
+  const deep = (levels: number) => "[".repeat(levels) + "]".repeat(levels);
+  for (const text of [numbers, deep(500), deep(501)]) {
+    const { code, body, err } = await run(["call", "desk", text]);
+    assert.deepEqual([code, err], [0, ""]);
+    assert.equal(JSON.stringify(body), JSON.stringify(JSON.parse(text)));
+  }
+});
+
+Deno.test("invalid JSON is refused with its cause and its place", async () => {
+  const causes = {
+    "{'type': 'get'}": /use straight double quotes \(argument:1:2\)$/,
+    '{"type": “get”}': /use straight double quotes \(argument:1:10\)$/,
+    '{\n"n": ${COUNT}}': /variables aren't expanded \(argument:2:6\)$/,
+    "# ours\n{}": /comments start with \/\/ \(argument:1:1\)$/,
+    '{"n":\u00a01}': /invisible character \(argument:1:6\)$/,
+    "./event.json": /To read a file, write @FILE$/,
+    " ": /the argument is empty$/,
+  };
+  for (const [text, cause] of Object.entries(causes)) {
+    const { code, body, err } = await run(["send", "desk", text]);
+    assert.deepEqual([code, body], [2, undefined]);
+    assert.match(err, cause);
+  }
+});
+
+Deno.test("`check` recognises the file of one overlay", async () => {
+  const office = '{"port": 6666, "symmetric_key": "tea"}';
+  const { code, err } = await run(["check", "FILE"], office);
+  assert.equal(code, 1);
+  assert.match(err, /^FILE:1:1 these are the settings of one overlay\. .*$/);
+});
+
+Deno.test("a refused value is named by its option", async () => {
+  const cookie = ["--cookie", "a-cookie-of-some-length"];
+  const trials = [
+    ["--name", "a b"],
+    ["--port", "0"],
+    ["--if-addr", "eth0"],
+    ["--multicast-if", "eth0"],
+    ["--multicast-addr", "ff02::1"],
+    ["--multicast-ttl", "0"],
+    ["--secret", "x".repeat(2_000)],
+    ["--cookie", "x".repeat(2_000)],
+    ["--dist-port", "70000", ...cookie],
+    ["--dist-address", "eth0", ...cookie],
+    ["--epmd-port", "0", ...cookie],
+    ["--net-ticktime", "0", ...cookie],
+    ["--connect", "nobody", ...cookie],
+    ["--http", "70000"],
+    ["--http-host", "a b"],
+    ["--trusted-proxy", "proxy"],
+    ["--superuser", `a:${"x".repeat(2_000)}`],
+  ];
+  for (const args of trials) {
+    const { code, err } = await run(args);
+    assert.equal(code, 2);
+    assert(err.endsWith(`. Change ${args[0]}`), err);
+  }
+  assert.match((await run(["--http", "0.0.0.0:8080"])).err, /Add --tls, /);
+  assert.match(
+    (await run(["--multicast-addr", "10.0.0.255"])).err,
+    /unless --broadcast-only is given/,
+  );
+  assert.match(
+    (await run(["--no-gossip", "--no-announce"])).err,
+    /--no-announce can't be used/,
+  );
+});
+
+Deno.test("advice about sockets names options", () => {
+  assert.equal(
+    reasonWithOption("Choose another with topologies.gossip.port"),
+    "Choose another with topologies.gossip.port (--port)",
+  );
+  const refused = eventWithOption({
+    ...{ type: "socket_refused", topology: "gossip", reason: "no_route" },
+    ...{ atMs: 0, message: "", advice: "", retryInMs: 1 },
+  });
+  assert.match(sentence(refused), /interface with --multicast-if, /);
+});
+
+Deno.test("errors and results show no control character of an argument", async () => {
+  for (
+    const args of [["ask", "a", "@\x1b[31m"], ["--\x1b[31m"], ["check", "\x1b"]]
+  ) {
+    const { err } = await run(args);
+    assert(err.includes("\\u001b") && !err.includes("\x1b"), err);
+  }
+});
+
+Deno.test({
+  name: "a shell reads a quoted word as the original text",
+  ignore: needs("bash"),
+}, () => {
+  assert.equal(shellWord("order/17"), "order/17");
+  for (
+    const text of ["", "a b", "it's $(x) *", "é\x1b[31m\nb'\\!", "\u202eabc"]
+  ) {
+    const word = shellWord(text);
+    assert.doesNotMatch(word, /[\p{Cc}\p{Bidi_Control}]/u);
+    const { stdout } = spawnSync("bash", ["-c", `printf '<%s>' ${word}`]);
+    assert.equal(String(stdout), `<${text}>`);
+  }
+});
