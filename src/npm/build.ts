@@ -34,7 +34,7 @@ const anyNode = ["otp", "etf", "client"];
 function nodeCheck(refuse: string): string {
   return `const version = globalThis.process?.versions?.node;
 if (parseInt(version) < ${nodeMin}) {
-  const message = "Rookery needs Node ${nodeMin} or later, but this is Node " + version;
+  const message = "Rookery needs Node ${nodeMin}.18 or later, but this is Node " + version;
   ${refuse}
 }
 `;

@@ -47,7 +47,7 @@ export function manifestOf(folder: string): object {
     keywords: ["actor", "cluster", "erlang", "otp", "supervisor", "xstate"],
     license: config.license,
     type: "module",
-    engines: { node: `>=${nodeMin}` },
+    engines: { node: `>=${nodeMin}.18` },
     bin: { [name]: `${folder}rookery.js` },
     exports: Object.fromEntries(modules.map(({ path, file, source }) => [path, {
       types: `./${folder}types/${source.slice(2).replace(/\.ts$/, ".d.ts")}`,

@@ -235,7 +235,7 @@ Deno.test({
   const cwd = await installed(), node = whereIs("node20")!;
   await assert.rejects(run([node, "node_modules/.bin/rookery", "demo"], cwd), {
     message:
-      /^.*\nerror: Rookery needs Node 22 or later, but this is Node 20\S+\n$/,
+      /^.*\nerror: Rookery needs Node 22\.18 or later, but this is Node 20\S+\n$/,
   });
   await assert.rejects(
     run([node, "tools/app.js"], cwd),
