@@ -4,7 +4,18 @@ import {
   openBrowser,
 } from "../support/browser/browser.ts";
 import { startInspectedDemo } from "../support/browser/nodes.ts";
-import { chartOf, openPart, panelOf, search } from "../support/browser/page.ts";
+import {
+  chartOf,
+  confirm,
+  isWithin,
+  openPart,
+  panelOf,
+  rowOf,
+  search,
+  selectActor,
+  waitForState,
+  waitUntilEqual,
+} from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -15,7 +26,7 @@ Deno.test({
   name:
     "the demo opens with one of its own actors, and half of the page is its chart",
   ignore,
-  fn: async () => {
+  fn: async (test) => {
     await using demo = await startInspectedDemo();
     await using visit = await browser.visit(demo.loginAddress);
     const { page } = visit;
@@ -34,6 +45,46 @@ Deno.test({
       name: /^17 paying.*The bank does not answer/,
     }).waitFor();
     await visit.screenshot("demo-orders");
+
+    const socket = "topologies/gossip/socket";
+    const row = rowOf(page, socket);
+    await test.step("the selected actor stays visible in the tree", async () => {
+      await selectActor(page, socket);
+      await page.locator(".chart-map").waitFor();
+      const tree = page.getByRole("tree", { name: "Infrastructure" });
+      const isVisible = () =>
+        waitUntilEqual(page, () => isWithin(row, tree), () => true);
+      await isVisible();
+      await page.setViewportSize({ width: 1_280, height: 500 });
+      await isVisible();
+      await page.setViewportSize({ width: 390, height: 844 });
+      await openPart(page, "Actors", "phone");
+      await isVisible();
+      await page.goBack();
+      await chartOf(page).waitFor();
+      await page.setViewportSize({ width: 1_280, height: 800 });
+    });
+
+    await test.step("the toolbar is below the chart", async () => {
+      const chart = (await page.locator(".chart-viewport").boundingBox())!;
+      const tools = (await page.locator(".chart-tools").boundingBox())!;
+      assert(tools.y >= chart.y + chart.height - 1);
+    });
+
+    await test.step("a healthy socket shows no refusal and no functions", async () => {
+      const context = panelOf(page).getByRole("region", { name: "Context" });
+      await context.getByText("dropped").waitFor();
+      assert.doesNotMatch((await context.textContent())!, /refusal|ambient/);
+    });
+
+    await test.step("its supervisor restarts a crashed socket", async () => {
+      await confirm(page, "Crash");
+      await row.filter({ hasText: "restarted 1 time" }).waitFor();
+      await waitForState(page, socket, "open.bound.live");
+      await panelOf(page).locator(".event", { hasText: "restarted" })
+        .getByText(/\d\d:\d\d:\d\d\.\d{3}$/).waitFor();
+      await visit.screenshot("demo-socket-restarted");
+    });
   },
 });
 
@@ -114,6 +165,7 @@ Deno.test({
       chartOf(page).getByRole("heading", { level: 2, name }).waitFor();
     // Events confirm that the server has received the selection.
     await panelOf(page).locator(".event").first().waitFor();
+    const first = page.url();
     await others.getByRole("button", { name: /pong west/ }).click();
     await shown("pong");
     assert.match(page.url(), /node=west/);
@@ -130,5 +182,23 @@ Deno.test({
     await page.getByRole("button", { name: "Pause" }).click();
     await state.waitFor({ state: "detached" });
     await others.getByRole("button", { name: /pong west/ }).waitFor();
+
+    // Each click has added one entry to the history, and the page itself none.
+    await page.getByRole("button", { name: "Go live" }).click();
+    await openPart(page, "Cluster", "desktop");
+    await page.getByRole("button", { name: /^overlay/ }).click();
+    await page.goBack();
+    await page.getByRole("button", { name: /^Nodes/, pressed: true }).waitFor();
+    await page.goBack();
+    await shown("lights");
+    await page.goBack();
+    await shown("pong");
+    await page.goBack();
+    await others.getByRole("button", { name: /pong west/ }).waitFor();
+    assert.equal(page.url(), first);
+    assert.equal(await page.evaluate("history.length"), 6, "with about:blank");
+    await page.goForward();
+    await shown("pong");
+    await rowOf(page, "actors/pong").waitFor();
   },
 });

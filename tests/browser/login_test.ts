@@ -81,6 +81,10 @@ Deno.test({
     );
     await page.reload();
     await start.waitFor();
+    // The link can name an actor. The tree shows it, also if the program has none of its own.
+    await page.goto(`${shown.loginAddress}#path=http/server`);
+    await page.getByRole("treeitem", { name: /^server/, selected: true })
+      .waitFor();
   },
 });
 

@@ -67,6 +67,9 @@ Deno.test({
     await selectActor(page, "lamp");
     await waitForState(page, "lamp", "on, has crashed");
     assert(!page.url().includes("elsewhere"), "a reload would ask for it");
+    await selectActor(page, "radio");
+    await page.goBack();
+    await chartOf(page).getByRole("heading", { name: "lamp" }).waitFor();
 
     await crashesOf(page).click();
     await panelOf(page).getByText("glass is brittle").waitFor();

@@ -6,7 +6,13 @@ import {
   openBrowser,
 } from "../support/browser/browser.ts";
 import { startInspectedNode } from "../support/browser/nodes.ts";
-import { chartOf, panelOf, selectActor } from "../support/browser/page.ts";
+import {
+  chartOf,
+  isWithin,
+  panelOf,
+  selectActor,
+  waitUntilEqual,
+} from "../support/browser/page.ts";
 import { BreakableStore, hostOrders } from "../support/stuck_orders.ts";
 
 const browser = openBrowser();
@@ -89,6 +95,35 @@ Deno.test({
       await page.setViewportSize(size);
     });
 
+    await test.step("it fills its box and has the numbers inside the states, also on a phone", async () => {
+      const size = page.viewportSize()!;
+      const box = page.locator(".durable-chart");
+      const drawn = box.locator(".chart-state.root > .box");
+      for (const [width, height] of [[1_920, 1_080], [390, 844], [844, 390]]) {
+        await page.setViewportSize({ width: width!, height: height! });
+        await waitUntilEqual(page, async () => {
+          const [a, b] = [await drawn.boundingBox(), await box.boundingBox()];
+          return Math.max(a!.width / b!.width, a!.height / b!.height) > 0.88;
+        }, () => true);
+        for (const pile of await piles.all()) {
+          assert(await isWithin(pile, pile.locator(".durable-place")));
+        }
+      }
+      await page.setViewportSize(size);
+    });
+
+    await test.step("Back returns to the list with its search", async () => {
+      await page.getByRole("searchbox").fill("w");
+      await keys.getByText("limit").waitFor({ state: "detached" });
+      await keys.getByText("work").click();
+      await says(/print/);
+      await page.goBack();
+      await keys.getByText("work").waitFor();
+      assert.deepEqual(await keys.allTextContents(), ["work"]);
+      assert.equal(await page.getByRole("searchbox").inputValue(), "w");
+      await page.getByRole("searchbox").clear();
+    });
+
     const reasons = {
       event: /^Waits for the event "pay", "print", "cool" or "quote"$/,
       timer: /^Waits for the timer "cooling", which fires in 3 d/,
@@ -112,7 +147,10 @@ Deno.test({
     }
 
     await test.step("Retry now works before it is parked", async () => {
-      await panelOf(page).getByText("attempt failed").waitFor();
+      await panelOf(page).getByRole("button", {
+        name:
+          /^attempt failed \d+ \w+.*, \d\d:\d\d:\d\d charge, attempt 1: no <b>bank<\/b>$/,
+      }).waitFor();
       await panelOf(page).getByText("paying done").waitFor();
       bank.isOpen = true;
       await page.getByRole("button", { name: "Retry now" }).click();

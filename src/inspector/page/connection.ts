@@ -23,6 +23,7 @@ import { firstActor } from "./own_actors.ts";
 import { scheduleUpdate } from "./pacing.ts";
 import { addressOf, askAbout, refusalOf, sendOptions } from "./requests.ts";
 import { server, type ServerStream } from "./server.ts";
+import { redirect } from "./shell/fragment.ts";
 import { record, recordAfresh } from "./timeline/playhead.ts";
 import { upgradeFacts } from "../legacy/frames.ts";
 
@@ -149,6 +150,7 @@ function selectFirst(): void {
   seenNode = shownNode;
   if (selected.peek() !== undefined || durableId.peek() !== undefined) return;
   if (selectedPath.peek() !== undefined && !isOtherNode) return;
+  redirect();
   select(firstActor(moment.peek()));
 }
 

@@ -35,7 +35,7 @@ const seen = (at: Point, { x, y, scale }: View) => ({
 });
 const isNear = (a: number, b: number) => Math.abs(a - b) < 1e-6;
 
-/** Whether a box is in the pane, above the tools. */
+/** Whether a box is in the pane. */
 const isVisible = (
   { x, y, width, height }: Box,
   view: View,
@@ -44,7 +44,7 @@ const isVisible = (
   const start = seen({ x, y }, view);
   const end = seen({ x: x + width, y: y + height }, view);
   return start.x >= -1e-6 && start.y >= -1e-6 &&
-    end.x <= size.width + 1e-6 && end.y <= size.height - 60 + 1e-6;
+    end.x <= size.width + 1e-6 && end.y <= size.height + 1e-6;
 };
 
 Deno.test("a fitted drawing is completely visible, and not larger than 120%", () => {
@@ -90,7 +90,7 @@ Deno.test("a box is revealed by the smallest move, and one that is visible by no
   const box = { x: 100, y: 100, width: 80, height: 40 };
   assert.deepEqual(revealing(start, box, pane), start);
   const below = revealing(start, { ...box, y: 500 }, pane);
-  assert.deepEqual([below.x, below.y + 540], [0, pane.height - 62]);
+  assert.deepEqual([below.x, below.y + 540], [0, pane.height - 16]);
   assert.equal(revealing(start, { ...box, x: -300 }, pane).x, 324);
   const large = revealing(start, { ...box, width: 2_000, x: 50 }, pane);
   assert.equal(large.x, -26, "shows the start of what is too large");

@@ -7,6 +7,7 @@ import {
   foldedOf,
   kindOf,
   summaryOf,
+  withoutFunctions,
 } from "../../../src/inspector/page/actor/json_text.ts";
 import { Names } from "../../../src/inspector/page/names.ts";
 import { Rates } from "../../../src/inspector/page/rates.ts";
@@ -20,11 +21,16 @@ import {
   delayText,
   durationText,
   rateText,
+  timeText,
 } from "../../../src/inspector/page/words/durations.ts";
 import {
   eventText,
   isOwnEvent,
 } from "../../../src/inspector/page/words/event_text.ts";
+import { failureText } from "../../../src/inspector/page/words/failure_text.ts";
+import { jsonOf } from "../../../src/inspector/watch/json_value.ts";
+import { payloadOf } from "../../../src/inspector/watch/payload.ts";
+import { encodeValue } from "../../../src/wire/values/encode.ts";
 import { stateOf } from "../../../src/inspector/page/words/state_text.ts";
 import { isTroubled, toneOf } from "../../../src/inspector/page/words/tone.ts";
 import { momentOf, rowOf } from "./rows.ts";
@@ -211,4 +217,41 @@ Deno.test("a map and a set are told as what they are", () => {
   assert.deepEqual(entriesOf({ "Set(1)": ["x"] }), [["0", "x"]]);
   assert.equal(summaryOf({ "Map(0)": {} }), "Map(0)");
   assert.deepEqual(entriesOf({ "Map(1)": 7 }), [["Map(1)", 7]]);
+});
+
+Deno.test("a time has hours and seconds, and as much of its date as differs from today", () => {
+  const nowMs = new Date(2026, 11, 26, 12).getTime();
+  const textOf = (year: number, day: number) =>
+    timeText(new Date(year, 11, day, 0, 3, 7, 50).getTime(), nowMs);
+  assert.equal(textOf(2026, 26), "00:03:07.050");
+  assert.equal(textOf(2026, 5), "5 Dec, 00:03:07.050");
+  assert.equal(textOf(2025, 26), "26 Dec 2025, 00:03:07.050");
+});
+
+Deno.test("events that report a failure have its reason, whatever was thrown", () => {
+  const textOf = (event: object) => failureText(payloadOf(event));
+  const type = "xstate.error.actor.charge", error = new TypeError("no bank");
+  assert.equal(textOf({ type, error }), "TypeError: no bank");
+  const stored = JSON.parse(encodeValue({ type, error }));
+  assert.equal(textOf(stored), "TypeError: no bank");
+  assert.equal(textOf({ type, error: { message: "late" } }), "late");
+  assert.equal(textOf({ type, error: { code: 5 } }), '{"code":5}');
+  assert.equal(textOf({ type, error: null }), "null");
+  assert.equal(textOf({ type, error: undefined }), "undefined");
+  assert.equal(textOf({ type: "xstate.promise.reject", data: "no" }), "no");
+  assert.equal(
+    textOf({ type: "rookery.parked", name: "pay", attempt: 3, error: "no" }),
+    "pay, attempt 3: no",
+  );
+  assert.equal(textOf({ type: "report", error }), undefined);
+});
+
+Deno.test("a context is shown without functions, and without objects that have nothing else", () => {
+  const ambient = { nowMs: () => 0 };
+  const kept = { empty: {}, list: [Math.abs], map: new Map([[1, Math.abs]]) };
+  const context = { ambient, parts: [{ ambient, port: 1 }], ...kept };
+  assert.deepEqual(
+    withoutFunctions(jsonOf(context)),
+    jsonOf({ parts: [{ port: 1 }], ...kept }),
+  );
 });

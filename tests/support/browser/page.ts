@@ -6,6 +6,10 @@
 import assert from "node:assert/strict";
 import { isDeepStrictEqual } from "node:util";
 import type { Locator, Page } from "playwright-core";
+import {
+  fragmentOf,
+  placeIn,
+} from "../../../src/inspector/page/shell/fragment_text.ts";
 import { patienceMs } from "./visit.ts";
 
 /** The row of the actor at this path in the tree. A root has its name as the path. */
@@ -31,9 +35,11 @@ export async function showInfrastructure(page: Page): Promise<void> {
 export async function selectActor(page: Page, path: string): Promise<Locator> {
   const row = rowOf(page, path);
   if (await row.count() > 0) await row.click();
-  else {await page.evaluate(
-      `location.hash = ${JSON.stringify(`#path=${path}`)}`,
-    );}
+  else {
+    const { node } = placeIn(new URL(page.url()).hash);
+    const fragment = JSON.stringify(fragmentOf({ node, path }));
+    await page.evaluate(`location.hash = ${fragment}`);
+  }
   const name = path.split("/").at(-1)!.replaceAll(/[.\\]/g, "\\$&");
   await chartOf(page)
     .getByRole("heading", { level: 2, name: new RegExp(`(^|/ )${name}$`) })
@@ -101,6 +107,16 @@ export async function waitUntilEqual<Value>(
     if (isLate) return assert.deepEqual(await shown(), actual());
     await page.evaluate("new Promise(requestAnimationFrame)");
   }
+}
+
+/** Whether one element is completely within the box of another. */
+export async function isWithin(
+  inner: Locator,
+  outer: Locator,
+): Promise<boolean> {
+  const [a, b] = [await inner.boundingBox(), await outer.boundingBox()];
+  return a !== null && b !== null && a.x >= b.x - 1 && a.y >= b.y - 1 &&
+    a.x + a.width <= b.x + b.width + 1 && a.y + a.height <= b.y + b.height + 1;
 }
 
 /** The chart of the selected actor. */

@@ -4,13 +4,12 @@
  * @module
  */
 import type { JSX } from "preact";
-import type { ActorRow, Json } from "../../watch/frame.ts";
-import { wordsOf } from "../../watch/json_placeholder.ts";
+import type { ActorRow } from "../../watch/frame.ts";
 import { detail, past, stored } from "../model.ts";
 import { crashShown, stepsShown } from "../timeline/steps.ts";
 import { valuesOf } from "./changes.ts";
 import { contextShown } from "./context_shown.ts";
-import { entriesOf } from "./json_text.ts";
+import { entriesOf, withoutFunctions } from "./json_text.ts";
 import { JsonTree } from "./json_tree.tsx";
 import { Sparkline } from "./sparkline.tsx";
 
@@ -57,15 +56,4 @@ function missingText(): string {
   return past.value
     ? "Not recorded, because another actor was selected at this time."
     : "Loading…";
-}
-
-/** Functions never change, and say little. */
-function withoutFunctions(context: Json): Json {
-  if (context === null || typeof context !== "object") return context;
-  if (Array.isArray(context) || wordsOf(context) !== undefined) return context;
-  return Object.fromEntries(
-    Object.entries(context).filter(([, value]) =>
-      !wordsOf(value)?.startsWith("function")
-    ),
-  );
 }

@@ -14,11 +14,12 @@ import { maySend, prepare } from "../send/send_state.ts";
 import { copy } from "../shell/clipboard.ts";
 import { Icon, type IconName } from "../shell/icons.tsx";
 import { stopAt } from "../timeline/playhead.ts";
-import { dateText, shortTimeText, timeText } from "../words/durations.ts";
+import { dateText, timeText, zoneText } from "../words/durations.ts";
 import { eventText, isOwnEvent } from "../words/event_text.ts";
+import { failureText } from "../words/failure_text.ts";
 import { movesOf } from "./changes.ts";
 import type { EventRow } from "./event_rows.ts";
-import { summaryOf } from "./json_text.ts";
+import { foldedOf, summaryOf } from "./json_text.ts";
 import { Before, JsonTree } from "./json_tree.tsx";
 import { triggerName } from "./next.ts";
 
@@ -77,8 +78,8 @@ export function EventItem(
           <span class="mono">{titleOf(row, transitions)}</span>{" "}
           <Origin row={row} transitions={transitions} />
         </span>
-        <time title={timeText(atMs)}>
-          {stored.value ? dateText(atMs) : shortTimeText(atMs)}
+        <time title={`${timeText(atMs)} ${zoneText(atMs)}`}>
+          {stored.value ? dateText(atMs) : timeText(atMs)}
         </time>
         <Effects row={row} />
       </button>
@@ -107,7 +108,7 @@ function iconOf({ step, crash }: EventRow): IconName {
   if (crash) return "died";
   if (!step) return "restart";
   if (step.type.startsWith("xstate.after.")) return "timer";
-  if (step.type.startsWith("xstate.error.")) return "died";
+  if (failureText(step) !== undefined) return "died";
   return step.type.startsWith("xstate.done.") ? "done" : "event";
 }
 
@@ -137,8 +138,15 @@ function Effects({ row }: { readonly row: EventRow }): JSX.Element {
   const { step, before, crash } = row;
   const moves = movesOf(before, step?.value);
   const changes = step?.changes ?? [];
+  // A crash has the same error.
+  const failure = step && !crash ? failureText(step) : undefined;
   return (
     <>
+      {failure && (
+        <span class="event-effect event-failure">
+          {foldedOf(failure) ?? failure}
+        </span>
+      )}
       {moves.map(({ from, to }) => (
         <span key={`${from} ${to}`} class="event-effect mono">
           {from} <span class="hint">→</span> {to}

@@ -45,6 +45,27 @@ export function foldedOf(text: string): string | undefined {
   return `${text.slice(0, foldedCharsMax)}…`;
 }
 
+/** Leaves out fields that are functions, and objects with nothing else in them: they never change, and say little. */
+export function withoutFunctions(value: Json): Json {
+  if (Array.isArray(value)) return value.map(withoutFunctions);
+  if (!entriesOf(value)) return value;
+  const entries = Object.entries(value as object);
+  // The name of a map or set has the number of its entries.
+  if (isCollection(entries)) return value;
+  return Object.fromEntries(
+    entries.filter(([, inner]) => !isOnlyFunctions(inner))
+      .map(([key, inner]) => [key, withoutFunctions(inner)]),
+  );
+}
+
+function isOnlyFunctions(value: Json): boolean {
+  if (!entriesOf(value)) return /^function\b/.test(wordsOf(value) ?? "");
+  const entries = Object.entries(value as object);
+  return entries.length > 0 && !Array.isArray(value) &&
+    !isCollection(entries) &&
+    entries.every(([, inner]) => isOnlyFunctions(inner));
+}
+
 /** Whether this is a map or a set, which is an object with one key such as `Map(3)`. */
 function isCollection(entries: readonly [string, Json][]): boolean {
   const [first] = entries;

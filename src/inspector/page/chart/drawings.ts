@@ -27,7 +27,7 @@ let elk: ElkThread | undefined;
 export function drawingOf(chart: ChartNode, way: Way): Promise<Drawing> {
   const known = drawings.get(chart) ?? new Map<string, Promise<Drawing>>();
   drawings.set(chart, known);
-  const key = [way.direction, ...[...way.folded].sort()].join("\n");
+  const key = JSON.stringify({ ...way, folded: [...way.folded].sort() });
   const drawing = known.get(key) ?? layout(chart, way);
   known.set(key, drawing);
   drawing.catch(() => known.delete(key));

@@ -9,6 +9,7 @@ import { type Arrow, arrowsOf } from "./arrows.ts";
 import type { SizedLine } from "./drawing.ts";
 import type { ElkEdge, ElkLabel, ElkNode } from "./elk_graph.ts";
 import * as measures from "./measures.ts";
+import type { Size } from "./view.ts";
 import { type Line, rowsOf } from "./words.ts";
 
 /** How to lay out a chart. */
@@ -17,6 +18,8 @@ export interface Way {
   readonly direction: "DOWN" | "RIGHT";
   /** Ids of the states whose inside isn't drawn. */
   readonly folded: ReadonlySet<string>;
+  /** Space to leave free at the bottom of each state that shows no states in it. */
+  readonly footer?: Size;
 }
 
 export interface Graph {
@@ -47,7 +50,7 @@ const regionDistance = 9_000;
 export function graphOf(
   chart: ChartNode,
   measure: measures.Measure,
-  { direction, folded }: Way,
+  { direction, folded, footer = { width: 0, height: 0 } }: Way,
   listed: ReadonlySet<ChartTransition>,
 ): Graph {
   const tree = new StateTree(chart);
@@ -85,9 +88,13 @@ export function graphOf(
     if (node.history) {
       return { id, width: measures.historySize, height: measures.historySize };
     }
-    if (isFolded) return { id, width, height: measures.foldedHeight };
-    if (node.states.length === 0) {
-      return { id, width, height: heightOf(rows) };
+    if (isFolded || node.states.length === 0) {
+      const height = isFolded ? measures.foldedHeight : heightOf(rows);
+      return {
+        id,
+        width: Math.max(width, footer.width),
+        height: height + footer.height,
+      };
     }
     const hasRing = drawn.some((arrow) => isFromInside(arrow, node));
     return {

@@ -26,7 +26,7 @@ export function useDrawing(chart: ChartNode, way: Way): {
         setFailures(({ count }) => ({ count, hasFailed: true })),
     );
     return () => isCurrent = false;
-  }, [chart, way.direction, way.folded, failures.count]);
+  }, [chart, way.direction, way.folded, way.footer, failures.count]);
   return {
     ...(drawing && { drawing }),
     hasFailed: failures.hasFailed,

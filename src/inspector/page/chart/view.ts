@@ -21,8 +21,8 @@ const scaleMin = 0.05, scaleMax = 4, fitScaleMax = 1.2;
 /** Smallest scales at which a drawing, one of its parts and the active states are shown without being asked. */
 const readable = { all: 0.85, part: 0.75, active: 0.85 } as const;
 
-/** Space around what is shown, in px. The tools are at the bottom. */
-const margin = { top: 16, bottom: 62, side: 24 } as const;
+/** Space around what is shown, in px. */
+const margin = { x: 24, y: 16 } as const;
 
 /** The part of the pane that an active state may move in before the view follows. */
 const calmShare = 0.7;
@@ -197,12 +197,10 @@ function filled({ x, y, scale }: View, drawing: Size, pane: Size): View {
 }
 
 function roomIn({ width, height }: Size): Box {
-  const { top, bottom, side } = margin;
   return {
-    x: side,
-    y: top,
-    width: Math.max(1, width - 2 * side),
-    height: Math.max(1, height - top - bottom),
+    ...margin,
+    width: Math.max(1, width - 2 * margin.x),
+    height: Math.max(1, height - 2 * margin.y),
   };
 }
 

@@ -3,10 +3,11 @@
  *
  * @module
  */
-import { computed, type Signal, signal } from "@preact/signals";
+import { computed } from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeFacts } from "../../watch/frame.ts";
 import { link, moment } from "../model.ts";
+import { clusterSubject } from "../shell/places.ts";
 import { countText, timeText } from "../words/durations.ts";
 import { Connections } from "./connections.tsx";
 import { staleAtMs } from "./facts_now.ts";
@@ -22,9 +23,6 @@ interface Subject {
   readonly count: number;
   readonly content: () => JSX.Element;
 }
-
-/** Key of the open subject. */
-const chosen: Signal<string | undefined> = signal(undefined);
 
 const subjects = computed((): readonly Subject[] => {
   const { facts } = moment.value;
@@ -43,8 +41,9 @@ const subjects = computed((): readonly Subject[] => {
 });
 
 export function ClusterView(): JSX.Element {
-  const shown = subjects.value.find(({ key }) => key === chosen.value) ??
-    subjects.value[0];
+  const shown =
+    subjects.value.find(({ key }) => key === clusterSubject.value) ??
+      subjects.value[0];
   if (!shown) return <Nothing />;
   return (
     <div class="cluster">
@@ -55,7 +54,7 @@ export function ClusterView(): JSX.Element {
             key={key}
             class="quiet"
             aria-pressed={key === shown.key}
-            onClick={() => chosen.value = key}
+            onClick={() => clusterSubject.value = key}
           >
             {kind && <span class="hint">{kind}</span>}
             {name}

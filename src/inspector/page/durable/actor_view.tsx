@@ -11,6 +11,7 @@ import { ChartView } from "../chart/chart_view.tsx";
 import { chartOf, durableId, node, selectDurable, stored } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { sentToStored } from "../send/send_state.ts";
+import { redirect } from "../shell/fragment.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { playhead, record, recording } from "../timeline/playhead.ts";
 import { valueShown } from "../timeline/steps.ts";
@@ -78,8 +79,11 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
           {actor.value && (
             <Changes
               actor={actor.value}
-              onChange={(what) =>
-                what === "delete" ? selectDurable(type) : update()}
+              onChange={(what) => {
+                if (what === "retry") return update();
+                redirect();
+                selectDurable(type);
+              }}
             />
           )}
         </div>

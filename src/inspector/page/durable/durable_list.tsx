@@ -12,7 +12,7 @@ import { node } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { DurableRow } from "./durable_row.tsx";
 import { type Loaded, nothingLoaded, withPage } from "./loaded.ts";
-import { isNarrow } from "./narrow.ts";
+import { isNarrow } from "../shell/narrow.ts";
 import { useUpdates } from "./updates.ts";
 
 interface Query {

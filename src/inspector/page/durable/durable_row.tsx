@@ -10,7 +10,7 @@ import { ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
 import { agoText, durationText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
-import { isNarrow } from "./narrow.ts";
+import { isNarrow } from "../shell/narrow.ts";
 
 export function DurableRow(props: {
   readonly actor: DurableActor;

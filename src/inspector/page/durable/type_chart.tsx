@@ -12,15 +12,24 @@ import type { DrawnState } from "../chart/drawing.ts";
 import { DrawingParts } from "../chart/drawing_svg.tsx";
 import { foldedFirst } from "../chart/fold.ts";
 import type { Lit } from "../chart/lit.ts";
+import { paddingX } from "../chart/measures.ts";
 import { useChart } from "../chart/use_chart.ts";
 import { useDrawing } from "../chart/use_drawing.ts";
 import { countText, durationText } from "../words/durations.ts";
 import { stateValueOf } from "./state_value.ts";
 import { type Pile, pilesOf } from "./piles.ts";
+import { totalsOf } from "./type_state.ts";
+import { isNarrow } from "../shell/narrow.ts";
 import { nowSlow } from "../shell/ticks.ts";
 
-/** The chart shrinks to fit. Below this scale its numbers would be unreadable, so it scrolls. */
-const scaleMin = 0.75;
+/** The chart grows or shrinks to fill its box. Below the smaller scale its numbers would be unreadable, so it scrolls. */
+const scaleMin = 0.75, scaleMax = 2;
+
+/** The numbers at the bottom of a state, in px: a row of badges, and the age of the oldest actor below it. */
+const footerHeight = 40, badgeHeight = 17, badgeGap = 4;
+
+/** Fits `oldest 59 min`, in px. */
+const ageWidth = 76;
 
 const none: ReadonlySet<string> = new Set();
 const unlit: Lit = {
@@ -57,7 +66,13 @@ function CountedChart(
 ): JSX.Element | null {
   const tree = useMemo(() => new StateTree(chart), [chart]);
   const folded = useMemo(() => foldedFirst(tree, none), [tree]);
-  const { drawing } = useDrawing(chart, { direction: "RIGHT", folded });
+  const footerWidth = footerWidthOf(type);
+  const footer = useMemo(
+    () => ({ width: footerWidth, height: footerHeight }),
+    [footerWidth],
+  );
+  const direction = isNarrow.value ? "DOWN" : "RIGHT";
+  const { drawing } = useDrawing(chart, { direction, folded, footer });
   if (!drawing) return null;
   const { width, height, states } = drawing;
   const piles = pilesOf(
@@ -69,22 +84,23 @@ function CountedChart(
     <svg
       class="drawing"
       style={{
-        maxWidth: `${width}px`,
-        maxHeight: `${height}px`,
+        maxWidth: `${width * scaleMax}px`,
+        maxHeight: `min(${height * scaleMax}px, 60vh)`,
         minWidth: `${width * scaleMin}px`,
         minHeight: `${height * scaleMin}px`,
       }}
       viewBox={`0 0 ${width} ${height}`}
     >
       <DrawingParts drawing={drawing} tree={tree} lit={unlit} />
-      {states.filter(({ inside }) => inside !== "open").map((state) => (
-        <Count
-          key={state.node.id}
-          state={state}
-          pile={piles.get(state.node)}
-          choose={choose}
-        />
-      ))}
+      {states.filter(({ node, inside }) => inside !== "open" && !node.history)
+        .map((state) => (
+          <Count
+            key={state.node.id}
+            state={state}
+            pile={piles.get(state.node)}
+            choose={choose}
+          />
+        ))}
     </svg>
   );
 }
@@ -93,12 +109,11 @@ function Count(
   { state: { x, y, width, height }, pile, choose }:
     & Pick<TypeChartProps, "choose">
     & { readonly state: DrawnState; readonly pile: Pile | undefined },
-): JSX.Element | null {
-  if (!pile) return null;
+): JSX.Element {
+  const left = x + paddingX, top = y + height - footerHeight - 3;
+  if (!pile) return <text x={left} y={top + 12.5}>no actors</text>;
   const { count, stuck, oldest } = pile;
-  const values = [...pile.values],
-    all = countText(count),
-    right = x + width + 8;
+  const values = [...pile.values], all = countText(count);
   return (
     <g class="durable-pile">
       <g onClick={() => choose(values, false)}>
@@ -110,23 +125,20 @@ function Count(
           rx={9}
           class="durable-place"
         />
-        <Badge kind="all" text={all} right={right} y={y} />
+        <Badge kind="all" text={all} x={left} y={top} />
         {oldest && (
-          <Badge
-            kind="oldest"
-            text={`oldest ${durationText(nowSlow.value - oldest.changedAtMs)}`}
-            right={right}
-            y={y + height + 3}
-          />
+          <text x={left} y={top + badgeHeight + 15}>
+            oldest {durationText(nowSlow.value - oldest.changedAtMs)}
+          </text>
         )}
       </g>
       {stuck > 0 && (
         <g onClick={() => choose(values, true)}>
           <Badge
             kind="stuck"
-            text={`${countText(stuck)} stuck`}
-            right={right - widthOf(all) - 3}
-            y={y}
+            text={stuckText(stuck)}
+            x={left + widthOf(all) + badgeGap}
+            y={top}
           />
         </g>
       )}
@@ -135,26 +147,32 @@ function Count(
 }
 
 function Badge(
-  { kind, text, right, y }: {
-    readonly kind: "all" | "stuck" | "oldest";
+  { kind, text, x, y }: {
+    readonly kind: "all" | "stuck";
     readonly text: string;
-    readonly right: number;
+    readonly x: number;
     readonly y: number;
   },
 ): JSX.Element {
-  const widthPx = widthOf(text);
+  const width = widthOf(text);
   return (
     <g class={`durable-count ${kind}`}>
-      <rect
-        x={right - widthPx}
-        y={y - 9}
-        width={widthPx}
-        height={17}
-        rx={8.5}
-      />
-      <text x={right - widthPx / 2} y={y + 3.5}>{text}</text>
+      <rect x={x} y={y} width={width} height={badgeHeight} rx={8.5} />
+      <text x={x + width / 2} y={y + 12.5}>{text}</text>
     </g>
   );
+}
+
+/** Wide enough for all actors of the type, so that the layout stays while they move between states. */
+function footerWidthOf(type: DurableType): number {
+  const { all, stuck } = totalsOf(type);
+  const badges = widthOf(countText(all)) +
+    (stuck > 0 ? badgeGap + widthOf(stuckText(stuck)) : 0);
+  return Math.ceil(Math.max(ageWidth, badges)) + 2 * paddingX;
+}
+
+function stuckText(count: number): string {
+  return `${countText(count)} stuck`;
 }
 
 function widthOf(text: string): number {

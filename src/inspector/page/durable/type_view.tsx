@@ -3,14 +3,13 @@
  *
  * @module
  */
-import { type Signal, useSignal } from "@preact/signals";
+import { type Signal, signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useEffect } from "preact/hooks";
+import { useEffect, useRef } from "preact/hooks";
 import type { DurableOldest, DurableType } from "../../watch/durable.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { agoText, countOf, countText } from "../words/durations.ts";
 import { DurableList } from "./durable_list.tsx";
-import { isNarrow } from "./narrow.ts";
 import { TypeChart } from "./type_chart.tsx";
 import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
 import { pilesOf } from "./piles.ts";
@@ -32,16 +31,32 @@ const statesMax = 10;
 /** Pause in typing after which the search begins, in ms. */
 const typingMs = 200;
 
+interface Search {
+  readonly choice: Signal<Choice>;
+  /** The beginning of a key. */
+  readonly typed: Signal<string>;
+}
+
+/** Searches by the name of their type. They outlast the view, so that Back returns to the same list. */
+const searches = new Map<string, Search>();
+
+function searchOf(name: string): Search {
+  const search = searches.get(name) ??
+    { choice: signal({}), typed: signal("") };
+  searches.set(name, search);
+  return search;
+}
+
 export function TypeView({ name }: { readonly name: string }): JSX.Element {
-  const choice = useSignal<Choice>({});
-  const typed = useSignal("");
-  const keyPrefix = useSignal("");
+  const { choice, typed } = searchOf(name);
+  const keyPrefix = useSignal(typed.peek());
   useEffect(() => {
     const timer = setTimeout(() => keyPrefix.value = typed.value, typingMs);
     return () => clearTimeout(timer);
   }, [typed.value]);
   const oldest = useSignal<DurableOldest | undefined>(undefined);
   const retries = useSignal(0);
+  const field = useRef<HTMLLabelElement>(null);
   useUpdates(async () => {
     const found = await askForDurable<DurableOldest | null>(node.peek(), {
       what: "oldest",
@@ -111,14 +126,16 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
           }}
         />
       </header>
-      {!isNarrow.value && (
-        <TypeChart
-          type={type}
-          oldest={oldest.value}
-          choose={(values, isStuck) => choice.value = { values, isStuck }}
-        />
-      )}
-      <label class="durable-search">
+      <TypeChart
+        type={type}
+        oldest={oldest.value}
+        choose={(values, isStuck) => {
+          choice.value = { values, isStuck };
+          // On a small screen, the list is below the fold.
+          field.current!.scrollIntoView();
+        }}
+      />
+      <label class="durable-search" ref={field}>
         <Icon name="search" />
         <input
           type="search"
@@ -126,6 +143,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
           placeholder="Beginning of a key"
           autocomplete="off"
           spellcheck={false}
+          value={typed.value}
           onInput={({ currentTarget }) => typed.value = currentTarget.value}
         />
       </label>

@@ -5,8 +5,10 @@
  */
 import { useSignalEffect } from "@preact/signals";
 import type { JSX } from "preact";
+import { useLayoutEffect, useRef } from "preact/hooks";
 import type { DurableType } from "../../watch/durable.ts";
 import { durableId, selectDurable, selectedRow } from "../model.ts";
+import { redirect } from "../shell/fragment.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
 import { countText } from "../words/durations.ts";
@@ -17,7 +19,9 @@ export function DurableTypes(): JSX.Element | null {
   useUpdates(loadTypes);
   useSignalEffect(() => {
     const row = selectedRow.value;
-    if (row && typeActors.value.has(row.id)) selectDurable(row.name);
+    if (!row || !typeActors.value.has(row.id)) return;
+    redirect();
+    selectDurable(row.name);
   });
   const types = durableTypes.value ?? [];
   if (types.length === 0) return null;
@@ -32,8 +36,13 @@ export function DurableTypes(): JSX.Element | null {
 function Type({ type }: { readonly type: DurableType }): JSX.Element {
   const { all, stuck } = totalsOf(type);
   const isSelected = durableId.value?.split("/")[0] === type.name;
+  const button = useRef<HTMLButtonElement>(null);
+  useLayoutEffect(() => {
+    if (isSelected) button.current!.scrollIntoView({ block: "nearest" });
+  }, [isSelected, part.value]);
   return (
     <button
+      ref={button}
       type="button"
       class="quiet"
       aria-current={isSelected}

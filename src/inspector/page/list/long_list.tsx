@@ -20,6 +20,10 @@ interface LongListProps<Item> {
   readonly heightPx?: number | undefined;
   /** A row that stays in the document, because it has the focus. */
   readonly kept?: number;
+  /** A row that stays in view while rows come and go and the list is resized, until the viewer scrolls or clicks. */
+  readonly followed?:
+    | { readonly key: string; readonly index: number }
+    | undefined;
   /** Attributes of the element that scrolls. */
   readonly outer: HTMLAttributes<HTMLDivElement>;
   /** Receives a function that scrolls to a row. */
@@ -27,7 +31,7 @@ interface LongListProps<Item> {
 }
 
 export function LongList<Item>(props: LongListProps<Item>): JSX.Element {
-  const { items, row, kept, outer, reveal } = props;
+  const { items, row, kept, followed, outer, reveal } = props;
   const element = useRef<HTMLDivElement>(null);
   const [view, setView] = useState({ scrollPx: 0, heightPx: 600 });
   const height = props.heightPx ?? rowPx.value;
@@ -46,18 +50,27 @@ export function LongList<Item>(props: LongListProps<Item>): JSX.Element {
     observer.observe(element.current!);
     return () => observer.disconnect();
   }, []);
-  if (reveal) {
-    reveal.current = (index) => {
-      if (!element.current) return;
-      const { scrollTop, clientHeight } = element.current;
-      element.current.scrollTop = scrollTo(
-        index,
-        height,
-        clientHeight,
-        scrollTop,
-      );
-    };
-  }
+  const show = (index: number) => {
+    if (!element.current) return;
+    const { scrollTop, clientHeight } = element.current;
+    element.current.scrollTop = scrollTo(
+      index,
+      height,
+      clientHeight,
+      scrollTop,
+    );
+  };
+  if (reveal) reveal.current = show;
+  /** Key of the row that the viewer has moved away from. */
+  const left = useRef<string | undefined>(undefined);
+  const leave = () => left.current = followed?.key;
+  useLayoutEffect(() => {
+    // A phone hides the list while it shows another part of the page.
+    if (left.current !== followed?.key || view.heightPx === 0) {
+      left.current = undefined;
+    }
+    if (followed && left.current === undefined) show(followed.index);
+  }, [followed?.key, followed?.index, view.heightPx, height]);
   const { first, end } = windowOf(
     items.length,
     height,
@@ -74,6 +87,9 @@ export function LongList<Item>(props: LongListProps<Item>): JSX.Element {
       ref={element}
       class={`long-list ${outer.class ?? ""}`}
       onScroll={measure}
+      onWheel={leave}
+      onPointerDown={leave}
+      onKeyDownCapture={leave}
     >
       <div
         role="presentation"

@@ -1,40 +1,87 @@
 /**
- * Keeps the selected actor in the page's address, so that it can be bookmarked and shared.
+ * Keeps what the page shows in its address, so that it can be bookmarked and shared, and so that Back and Forward work.
  *
  * @module
  */
-import { effect } from "@preact/signals";
+import { computed, effect } from "@preact/signals";
 import {
   durableId,
   link,
+  moment,
   node,
+  select,
   selectDurable,
   selectedPath,
   selectPath,
 } from "../model.ts";
+import { firstActor } from "../own_actors.ts";
 import { fragmentOf, placeIn } from "./fragment_text.ts";
+import { isNarrow } from "./narrow.ts";
+import { clusterSubject, part } from "./places.ts";
+
+/** The fragment of what the page shows. */
+const shown = computed(() =>
+  fragmentOf({
+    node: node.value,
+    path: selectedPath.value,
+    durable: durableId.value,
+    // A large screen shows the other parts all at once.
+    view: part.value === "cluster" || isNarrow.value && part.value !== "chart"
+      ? part.value
+      : undefined,
+    subject: part.value === "cluster" ? clusterSubject.value : undefined,
+  })
+);
+
+/** In a frame, entries would stay in the history of the page around it after the frame has closed. */
+const isFramed = globalThis.top !== globalThis.self;
+
+let isRedirected = false;
 
 /** Follows the address, and keeps it up to date. */
 export function followFragment(): void {
   go(location.hash);
   // The event arrives later, when a selection may have replaced the address.
   addEventListener("hashchange", ({ newURL }) => go(new URL(newURL).hash));
-  effect(() => {
-    // An address can't lead to a recording.
-    if (link.value === "file") return;
-    const fragment = fragmentOf({
-      node: node.value,
-      path: selectedPath.value,
-      durable: durableId.value,
-    });
-    if (fragment === location.hash) return;
-    history.replaceState(null, "", fragment || location.pathname);
+  addEventListener("popstate", ({ state }) => {
+    if (link.peek() === "file" && state !== null) go(state);
   });
+  effect(() => {
+    shown.value;
+    // One click can change several signals, and must add only one entry.
+    queueMicrotask(write);
+  });
+  isNarrow.subscribe(redirect);
+}
+
+/**
+ * Lets the changes of the current task replace the entry in the browser's history. Call it when the page moves on by
+ * itself: Back would otherwise lead to a place that the page leaves again at once.
+ */
+export function redirect(): void {
+  isRedirected = true;
+  queueMicrotask(write);
+}
+
+function write(): void {
+  const fragment = shown.peek();
+  const method = isRedirected || isFramed ? "replaceState" : "pushState";
+  isRedirected = false;
+  if (link.peek() === "file") {
+    // An address can't lead to a recording, so only the entry has the place.
+    if (fragment !== history.state) history[method](fragment, "");
+  } else if (fragment !== location.hash) {
+    history[method](null, "", location.pathname + location.search + fragment);
+  }
 }
 
 function go(fragment: string): void {
   const place = placeIn(fragment);
-  if (place.node !== undefined) node.value = place.node;
+  redirect();
+  if (link.peek() !== "file") node.value = place.node;
+  part.value = place.view ?? "chart";
+  if (place.view === "cluster") clusterSubject.value = place.subject;
   if (place.path !== undefined) selectPath(place.path);
-  else if (place.durable !== undefined) selectDurable(place.durable);
+  else if (place.durable === undefined) select(firstActor(moment.peek()));
+  else if (place.durable !== durableId.peek()) selectDurable(place.durable);
 }

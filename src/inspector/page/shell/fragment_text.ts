@@ -1,20 +1,30 @@
 /**
- * The fragment of the page's address, which has the node and the selected actor.
+ * The fragment of the page's address, which has the node, the selected actor and the open part of the page.
  *
  * @module
  */
+
+const views = ["actors", "events", "cluster"] as const;
 
 interface Place {
   readonly node?: string | undefined;
   readonly path?: string | undefined;
   /** The selected durable actor, or a type of them. */
   readonly durable?: string | undefined;
+  /** The open part of the page, unless that is the chart. */
+  readonly view?: typeof views[number] | undefined;
+  /** The open tab of the cluster. */
+  readonly subject?: string | undefined;
 }
 
 /** For example `#path=overlays/office`, `#node=b%40host&path=overlays/office`, or an empty text. */
-export function fragmentOf({ node, path, durable }: Place): string {
+export function fragmentOf(
+  { node, path, durable, view, subject }: Place,
+): string {
   const parts = [
     ...node === undefined ? [] : [`node=${encodeURIComponent(node)}`],
+    ...view === undefined ? [] : [`view=${view}`],
+    ...subject === undefined ? [] : [`subject=${encodePath(subject)}`],
     ...path === undefined ? [] : [`path=${encodePath(path)}`],
     ...durable === undefined ? [] : [`durable=${encodePath(durable)}`],
   ];
@@ -23,14 +33,19 @@ export function fragmentOf({ node, path, durable }: Place): string {
 
 /** Reads a fragment. Ignores what it does not know. */
 export function placeIn(fragment: string): Place {
-  const fields = new URLSearchParams(fragment.replace(/^#/, ""));
+  // In a login link, a second `#` can follow the token.
+  const fields = new URLSearchParams(fragment.replaceAll("#", "&"));
   const node = fields.get("node");
   const path = fields.get("path");
   const durable = fields.get("durable");
+  const view = views.find((one) => one === fields.get("view"));
+  const subject = fields.get("subject");
   return {
     ...(node && { node }),
     ...(path && { path }),
     ...(durable && { durable }),
+    ...(view && { view }),
+    ...(subject && { subject }),
   };
 }
 

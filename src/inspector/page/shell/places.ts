@@ -9,3 +9,6 @@ import { type Signal, signal } from "@preact/signals";
 export type Part = "actors" | "chart" | "events" | "cluster";
 
 export const part: Signal<Part> = signal("chart");
+
+/** Key of the tab that is open in the cluster, such as `overlay town`; undefined for the first. */
+export const clusterSubject: Signal<string | undefined> = signal(undefined);

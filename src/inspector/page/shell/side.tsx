@@ -4,9 +4,10 @@
  * @module
  */
 import type { JSX } from "preact";
+import { useLayoutEffect } from "preact/hooks";
 import { ChartMap } from "../chart/chart_map.tsx";
 import { DurableTypes } from "../durable/types.tsx";
-import { about, link, moment } from "../model.ts";
+import { about, link, moment, selected } from "../model.ts";
 import { isPaletteOpen } from "../palette/palette_state.ts";
 import { otherNodes, RemoteActors } from "../tree/remote_actors.tsx";
 import { Tree } from "../tree/tree.tsx";
@@ -14,6 +15,7 @@ import {
   infrastructure,
   infrastructureLines,
   isInfrastructureOpen,
+  openTowards,
   ownLines,
 } from "../tree/tree_state.ts";
 import { countOf, countText } from "../words/durations.ts";
@@ -22,6 +24,9 @@ import { NodeMenu } from "./node_menu.tsx";
 import { part } from "./places.ts";
 
 export function Side(): JSX.Element {
+  useLayoutEffect(() => {
+    if (selected.value !== undefined) openTowards(selected.value);
+  }, [selected.value]);
   return (
     <nav class="side" aria-label="Actors">
       <NodeMenu />

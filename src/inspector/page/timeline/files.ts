@@ -20,6 +20,7 @@ import {
 } from "../model.ts";
 import { firstActor } from "../own_actors.ts";
 import { announce } from "../shell/announcements.ts";
+import { redirect } from "../shell/fragment.ts";
 import { apply, emptyMoment } from "../world.ts";
 import { opened, recordAfresh, recording, show } from "./playhead.ts";
 
@@ -49,7 +50,7 @@ export async function saveRecording(): Promise<void> {
   });
   const stamp = new Date().toISOString().slice(0, 19).replaceAll(":", "");
   const name = (of ?? title).replace(/[^\w.@-]+/g, "_");
-  saveAs(`${name}-${stamp}.rookery.json`, "application/json", text);
+  saveAs(`${name}-${stamp}Z.rookery.json`, "application/json", text);
   announce(`Saved ${(text.length / 1e6).toFixed(1)} MB`);
 }
 
@@ -78,6 +79,7 @@ export async function openRecording(file: File): Promise<void> {
 
 /** Connects to the server again. */
 export function closeRecording(): void {
+  redirect();
   batch(() => {
     recordAfresh();
     node.value = nodeBefore;
@@ -114,6 +116,7 @@ function showRecording(fileName: string, text: string): string | undefined {
   const read = readRecording(text);
   if (!read.ok) return read.reason;
   const { title, node: of, charts } = read.about;
+  redirect();
   hangUp();
   begin();
   learnAll(read.recording);

@@ -9,7 +9,7 @@ import { useRef } from "preact/hooks";
 import { useChart } from "../chart/use_chart.ts";
 import { detail, selectedRow, stored } from "../model.ts";
 import { ToneMark } from "../shell/icons.tsx";
-import { durationText, timeText } from "../words/durations.ts";
+import { clockText, durationText, timeText } from "../words/durations.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
 import { playhead } from "./playhead.ts";
 import {
@@ -31,6 +31,9 @@ const charWidth = 6.6, barPadding = 15;
 
 /** Smallest distance between two labels of the scale, in px. */
 const labelWidth = 110;
+
+/** From the middle of a label to its end, in px. */
+const labelHalfWidth = 28;
 
 /** Smallest width of a pause with a label, in px. */
 const pauseWidth = 40;
@@ -158,8 +161,11 @@ function useLabels(
 ): readonly { readonly ms: number; readonly text: string }[] {
   const { placeOf, pauses } = barTime.value;
   if (!stored.value) {
+    // A time that the edge cuts off would read as minutes and seconds.
+    const edgeMs = labelHalfWidth / pxPerMs(window);
     return scaleOf(window, labelWidth)
-      .map((ms) => ({ ms, text: timeText(ms).slice(0, -4) }));
+      .filter((ms) => ms > window.fromMs + edgeMs && ms < window.toMs - edgeMs)
+      .map((ms) => ({ ms, text: clockText(ms) }));
   }
   return pauses.flatMap(({ fromMs, toMs }) => {
     const [from, to] = [placeOf(fromMs), placeOf(toMs)];

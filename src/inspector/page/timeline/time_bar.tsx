@@ -9,7 +9,12 @@ import { useRef } from "preact/hooks";
 import { link, selectedPath, stored } from "../model.ts";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
 import { nowFast, nowSlow } from "../shell/ticks.ts";
-import { timeText } from "../words/durations.ts";
+import {
+  clockText,
+  millisText,
+  timeText,
+  zoneText,
+} from "../words/durations.ts";
 import { Film } from "./film.tsx";
 import { closeRecording, openRecording, saveRecording } from "./files.ts";
 import {
@@ -90,14 +95,17 @@ export function TimeBar(): JSX.Element {
 
 /** The shown time, and buttons to go to other events. */
 function Deck({ atMs }: { readonly atMs: number }): JSX.Element {
-  const time = timeText(atMs);
   const isMoving = isPlaying.value || playhead.value === undefined;
   const crashes = history.peek()?.crashes.map(({ atMs }) => atMs) ?? [];
   return (
     <div class="time-deck">
-      <time class="mono">
-        {time.slice(0, -4)}
-        {playhead.value !== undefined && <small>{time.slice(-4)}</small>}
+      <time class="mono" title={`${timeText(atMs)} ${zoneText(atMs)}`}>
+        {clockText(atMs)}
+        <small>
+          {playhead.value === undefined
+            ? ` ${zoneText(atMs)}`
+            : millisText(atMs)}
+        </small>
       </time>
       <div role="group" aria-label="Playback">
         <Tool

@@ -7,6 +7,7 @@ import { type ReadonlySignal, useSignal } from "@preact/signals";
 import type { JSX, RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { LongList } from "../list/long_list.tsx";
+import { rowPx } from "../list/row_height.ts";
 import { select, selected } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
 import { part } from "../shell/places.ts";
@@ -14,7 +15,10 @@ import { stateOf } from "../words/state_text.ts";
 import { moveOf } from "./tree_keys.ts";
 import type { TreeLine } from "./tree_lines.ts";
 import { TreeRow } from "./tree_row.tsx";
-import { openTowards, setOpen } from "./tree_state.ts";
+import { setOpen } from "./tree_state.ts";
+
+/** Lines that stay in view, however long the other lists of the column are. */
+const rowsMin = 3;
 
 interface TreeProps {
   readonly label: string;
@@ -29,9 +33,15 @@ export function Tree({ label, lines }: TreeProps): JSX.Element {
     <LongList
       items={all}
       kept={place.current}
+      followed={place.chosen < 0
+        ? undefined
+        : { key: selected.value!, index: place.chosen }}
       reveal={reveal}
       outer={{
         class: "tree",
+        style: {
+          minHeight: `${Math.min(all.length, rowsMin) * rowPx.value}px`,
+        },
         role: "tree",
         "aria-label": label,
         onKeyDown: (event) => handleKey(event, all, place),
@@ -74,16 +84,12 @@ function usePlace(
   const all = lines.value;
   const key = useSignal<string | undefined>(undefined);
   const hasFocus = useRef(false);
+  const chosen = all.findIndex((line) => isOf(line, selected.value));
   useLayoutEffect(() => {
     const id = selected.value;
-    if (id !== undefined) openTowards(id);
     key.value = lines.peek().find((line) => isOf(line, id))?.key;
-  }, [selected.value]);
-  const chosen = all.findIndex((line) => isOf(line, selected.value));
-  const current = Math.max(0, all.findIndex((line) => line.key === key.value));
-  useLayoutEffect(() => {
-    if (chosen >= 0) reveal.current!(chosen);
   }, [selected.value, chosen >= 0]);
+  const current = Math.max(0, all.findIndex((line) => line.key === key.value));
   useLayoutEffect(() => {
     if (!hasFocus.current) return;
     reveal.current!(current);

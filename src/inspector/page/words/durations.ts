@@ -35,29 +35,41 @@ export function agoText(ms: number): string {
   return ms < 1_500 ? "just now" : `${durationText(ms)} ago`;
 }
 
-/** `14:03:07.250`, in the time zone of the browser. */
-export function timeText(atMs: number): string {
+/** `14:03:07`, in the time zone of the browser, as are the following. */
+export function clockText(atMs: number): string {
+  return new Date(atMs).toTimeString().slice(0, 8);
+}
+
+/** `.250`: the milliseconds of a time. */
+export function millisText(atMs: number): string {
+  return `.${String(new Date(atMs).getMilliseconds()).padStart(3, "0")}`;
+}
+
+/** `17 Dec, 14:03:07`; with the year if it isn't the current one. */
+export function dateText(atMs: number, nowMs: number = Date.now()): string {
   const at = new Date(atMs);
-  const two = (part: number) => String(part).padStart(2, "0");
-  const ms = String(at.getMilliseconds()).padStart(3, "0");
-  return `${two(at.getHours())}:${two(at.getMinutes())}:${
-    two(at.getSeconds())
-  }.${ms}`;
+  const [, month, day, year] = at.toDateString().split(" ");
+  const isThisYear = at.getFullYear() === new Date(nowMs).getFullYear();
+  const date = `${Number(day)} ${month}${isThisYear ? "" : ` ${year}`}`;
+  return `${date}, ${clockText(atMs)}`;
 }
 
-/** `03:07.250`: minutes, seconds and milliseconds. */
-export function shortTimeText(atMs: number): string {
-  return timeText(atMs).slice(3);
+/** `14:03:07.250`; with the date if it isn't today. */
+export function timeText(atMs: number, nowMs: number = Date.now()): string {
+  const isToday =
+    new Date(atMs).toDateString() === new Date(nowMs).toDateString();
+  return (isToday ? clockText(atMs) : dateText(atMs, nowMs)) + millisText(atMs);
 }
 
-/** `17 Dec, 14:03`. */
-export function dateText(atMs: number): string {
-  return new Date(atMs).toLocaleString("en-GB", {
-    day: "numeric",
-    month: "short",
-    hour: "2-digit",
-    minute: "2-digit",
-  });
+/** `UTC`, `UTC+1`, `UTC-3:30`: the time zone of the browser at this time. */
+export function zoneText(atMs: number): string {
+  const west = new Date(atMs).getTimezoneOffset();
+  if (west === 0) return "UTC";
+  const [hours, minutes] = [
+    Math.abs(Math.trunc(west / 60)),
+    Math.abs(west % 60),
+  ];
+  return `UTC${west < 0 ? "+" : "-"}${hours}${minutes ? `:${minutes}` : ""}`;
 }
 
 /** `0.3/s`, `12/s`, `1.2k/s`. */
