@@ -33,6 +33,7 @@ import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
 import { type HostedType, hostedType } from "./actor/hosted_type.ts";
+import { NO_SENDER } from "./format/codes.ts";
 import { decodeEvent, partsOf, typeIn } from "./format/message.ts";
 import { Replica } from "./replica.ts";
 import { NodeStore } from "./store/node_store.ts";
@@ -91,7 +92,7 @@ export class NodeDurable {
       running,
       process,
       connect,
-      receive: (batch) => this.#replica!.receive(batch),
+      receive: (batch) => this.#replica!.host.receive(batch),
       changed: () => this.#replica!.linksChanged(),
     });
     const router = new Router(links, () => this.#replica);
@@ -231,7 +232,9 @@ export class NodeDurable {
     );
     await enqueue(replica.access.store, to, event, options);
     // The hint that inboxes have new events.
-    await outsideTraces(() => replica.receive({ to, from: "", messages: [] }));
+    await outsideTraces(() =>
+      replica.host.receive({ to, from: NO_SENDER, messages: [] })
+    );
   }
 
   #withStore(purpose: string): Replica {

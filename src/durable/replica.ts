@@ -130,7 +130,7 @@ export class Replica implements Local {
       lease,
       expect,
       renew,
-      receive: (batch) => this.receive(batch),
+      receive: (batch) => this.host.receive(batch),
     });
     const host = this.host = new DurableHost({
       services: {
@@ -227,19 +227,6 @@ export class Replica implements Local {
     }
     this.#offer();
     this.duties.cleaner.wake();
-  }
-
-  receive(batch: Batch): Promise<readonly Outcome[]> {
-    return this.host.receive(batch);
-  }
-
-  watch(
-    id: string,
-    seq: number,
-    waitMs: number,
-    signal?: AbortSignal,
-  ): Promise<Outcome> {
-    return this.host.watch(id, seq, waitMs, signal);
   }
 
   /** Connected nodes host other types than before. */

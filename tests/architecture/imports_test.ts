@@ -95,6 +95,7 @@ Deno.test("a program loads nothing at the start that few nodes use", () => {
     [
       // A step of a machine can't wait for an import.
       "croner",
+      "node:async_hooks",
       "node:buffer",
       "node:crypto",
       "node:dgram",

@@ -30,6 +30,7 @@ export const layers: Readonly<Record<string, Layer>> = {
   "ports": {
     ours: ["wire", "otp"],
     packages: [
+      "node:async_hooks",
       "node:crypto",
       "node:dgram",
       "node:dns",

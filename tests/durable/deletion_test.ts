@@ -104,7 +104,7 @@ Deno.test("messages of a deleted actor arrive, and those of the next one too", a
   const { context } = await world.settle(second.snapshot("log/1"));
   assert.deepEqual(context.seen, [1, 2, 3]);
   await world.settle(second.delete("m/1"));
-  await world.pass(10_000);
+  await world.pass(40_000);
   assert.deepEqual(second.host.loaded, []);
   assert.deepEqual(await world.store.due(Infinity, 9), []);
 });

@@ -106,7 +106,7 @@ for (const isInline of [false, true]) {
     assert.deepEqual(ids, [ids[0], ids[0]]);
     const { value, context } = await world.settle(second.snapshot("m/1"));
     assert.deepEqual([value, context.paid], ["paid", 42]);
-    await world.pass(20_000);
+    await world.pass(40_000);
     assert.equal(ids.length, 2);
     assert.deepEqual(second.host.loaded, []);
   });

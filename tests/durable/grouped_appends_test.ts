@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
+import { groupAppends } from "./grouped.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
 import type { Append } from "../../src/ports/store.ts";
 import { appendOf } from "./store_conformance.ts";
 
@@ -68,4 +69,30 @@ Deno.test("text that a database can't store is refused before it fails a group",
     await assert.rejects(append(appendOf(id)), /Cannot store/);
   }
   assert.deepEqual(store.groups, []);
+});
+
+Deno.test("groups on connections that hang hold up others only briefly, and their number is limited", async () => {
+  const clock = new VirtualClock();
+  let groups = 0;
+  const append = groupAppends(
+    {
+      appendsOverlap: true,
+      append: ([first]) => {
+        groups++;
+        return first!.id === "order/hangs"
+          ? new Promise(() => {})
+          : Promise.resolve([true]);
+      },
+    },
+    limits,
+    clock,
+  );
+  void append(appendOf("order/hangs"));
+  await clock.advanceAsync(1);
+  const startMs = clock.nowMs();
+  assert.equal(await clock.settle(append(appendOf("order/b"))), true);
+  assert.equal(clock.nowMs() - startMs, 250);
+  for (let n = 0; n < 10; n++) void append(appendOf("order/hangs"));
+  await clock.advanceAsync(10_000);
+  assert.equal(groups, 1 + 4);
 });

@@ -87,12 +87,15 @@ for (const kind of ["request", "deletion"]) {
       peers: () => [],
       deliver: () => assert.fail("it has no peers"),
     });
-    const receive = node.replica.receive.bind(node.replica);
-    node.replica.receive = async (batch) => {
-      const outcomes = await receive(batch);
-      if (++answers === 2) throw new Error("The answer was lost");
-      return outcomes;
-    };
+    const accept = node.host.accept.bind(node.host);
+    node.host.accept = (batch, reply) =>
+      accept(batch, {
+        ...reply,
+        resolve: (outcomes) =>
+          ++answers === 2
+            ? reply.reject(new Error("The answer was lost"))
+            : reply.resolve(outcomes),
+      });
     await clock.advanceAsync(10);
     const id = `${counter.id}/1`;
     await clock.settle(node.ask(id, { type: "add" }));

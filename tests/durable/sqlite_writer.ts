@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
+import { groupAppends } from "./grouped.ts";
 import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { appendOf } from "./store_conformance.ts";
 

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { groupAppends } from "../../src/durable/store/grouped_appends.ts";
+import { groupAppends } from "./grouped.ts";
 import type {
   Append,
   DurableStore,

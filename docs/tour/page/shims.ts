@@ -1,5 +1,5 @@
 /**
- * Bundles a node for browsers. A simulated node uses five modules of Node, which `shims/` replaces.
+ * Bundles a node for browsers. A simulated node uses six modules of Node, which `shims/` replaces.
  *
  * @module
  */
@@ -16,11 +16,10 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   without("durable/caller/enqueue", "enqueue"),
   without("durable/erlang_calls", "ErlangCalls"),
   without("durable/store/legacy/by_connections", "ByConnections"),
-  without("durable/activation/grants", "Permits"),
   without("durable/actor/tickets", "Tickets"),
   without("durable/host/work_queue", "WorkQueue"),
   without("durable/store/open_store", "storeOf"),
-  without("durable/activation/actor_spans", "ActorSpans"),
+  without("durable/actor/actor_spans", "ActorSpans"),
   without("overlays/overlay", "RunningOverlay"),
   without("processes/cluster/lookups", "lookupIn"),
   without("processes/erlang/erlang_process", "ErlangProcessHandle"),
@@ -67,7 +66,7 @@ export function forBrowsers(resolveDir: string): Plugin {
     name: "for-browsers",
     setup(build) {
       build.onResolve(
-        { filter: /^node:(buffer|crypto|net|timers|zlib)$/ },
+        { filter: /^node:(async_hooks|buffer|crypto|net|timers|zlib)$/ },
         ({ path }) => ({ path: `${resolveDir}shims/${path.slice(5)}.ts` }),
       );
       // Tables of codecs that the tour doesn't use can be left out.

@@ -1,52 +1,54 @@
 /**
- * Runs one durable actor on this node: takes what waits as a batch, stores the new state, and only then performs effects and
- * answers.
+ * One durable actor while it is in this replica's memory, as a state machine that never waits. Each state says what it needs
+ * next; the driver does that, and passes the result to `handle`. docs/internals/durable.md explains the states.
  *
- * Several nodes may run an actor without work at the same time: the store accepts one append for each state, and the others
- * load the result. Work starts only after an append has made this process the holder, and nobody else can append then.
+ * The rule behind all others: effects and answers leave only after the store has accepted their turn. Several replicas may run
+ * an actor without work at once, since the store accepts one append for each `seq`, and the losers load the result.
  *
  * @module
  */
-import type { Address } from "../cluster/links.ts";
-import type { Run } from "../xstate/run.ts";
-import {
-  type Batch,
-  type Outcome,
-  partsOf,
-  TryAgain,
-} from "../format/message.ts";
+import { Actor, type Intake } from "../actor/actor.ts";
+import { OpenBatch } from "../actor/open_batch.ts";
 import { failure } from "../actor/replies.ts";
-import { DataRefused } from "../store/append_rows.ts";
-import { type Committed, INBOX_PAGE } from "../store/store_access.ts";
-import { Permits } from "./grants.ts";
-import { limitTime } from "../actor/policy.ts";
-import type { ActivationHost, Problem } from "./activation_host.ts";
-import { ActorRow, type RowUser } from "./actor_row.ts";
-import { Claim } from "./claim.ts";
-import { LoadedActor } from "../actor/loaded_actor.ts";
-import { Outbox } from "./outbox.ts";
 import {
-  consumedBy,
-  isAsked,
+  type GrantItem,
+  inboxItem,
   isDeletion,
   type Item,
-  letterOf,
-  OpenBatch,
-  Queue,
-  type Received,
-  wantedBy,
-} from "./mailbox.ts";
-import { tracing } from "../../protocol/tracing.ts";
-import { ActorSpans } from "./actor_spans.ts";
-import { recoveryNote } from "../actor/notes.ts";
+  type MessageItem,
+  type Row,
+  staysInInbox,
+  type Turn,
+} from "../actor/turn.ts";
+import { receive } from "../actor/messages.ts";
+import { backoffMs } from "../backoff.ts";
+import type { Address } from "../cluster/links.ts";
+import {
+  type Batch,
+  isRead,
+  type Outcome,
+  partsOf,
+  type Reply,
+  TryAgain,
+} from "../format/message.ts";
+import type { DataRefused } from "../store/append_rows.ts";
+import { INBOX_PAGE } from "../store/store_access.ts";
+import type { ActivationHost } from "./activation_host.ts";
+import { Mailbox } from "./mailbox.ts";
+import { Outbox } from "./outbox.ts";
+import { whyRejected } from "./rejection.ts";
+import type { Call, End, Input, Read, State, Write } from "./states.ts";
 
-/** Lost races in a row after which messages go to the process that keeps winning. */
+/** Lost races in a row after which messages go to the replica that keeps winning. */
 const CONFLICTS_MAX = 2;
 
-/** Longest sleep, in ms. Timers of runtimes overflow after 24 days. */
-const SLEEP_MS_MAX = 24 * 3_600_000;
+/** Time between two attempts of a call or a refused step, in ms. It doubles each time, up to the maximum. */
+const RETRY_MS = 20, RETRY_MS_MAX = 5_000;
 
-/** Another process runs the actor. */
+/** Calls of `tidy` without a caller that an actor always outlasts, and those that it outlasts while there is room. */
+const IDLE_TICKS = 2, IDLE_TICKS_MAX = 16;
+
+/** Another replica runs the actor. */
 export class Elsewhere extends TryAgain {
   readonly address: Address;
   readonly isHolder: boolean;
@@ -58,661 +60,748 @@ export class Elsewhere extends TryAgain {
   }
 }
 
-/** What to store, and what to report once that is done. */
-interface Step {
-  readonly next: Committed | undefined;
-  readonly problem?: Problem | undefined;
+/** How far the row in memory can be trusted. A write checks that anyway; this decides about turns that write nothing. */
+type Trust =
+  /** It was read after all waiting items had arrived, so it is new enough for them. */
+  | "fresh"
+  /** It was right once. Answers that rest on it must be verified. */
+  | "known"
+  /** Someone may have written since, so it must be verified even without items. */
+  | "suspect";
+
+interface StepOptions extends Partial<Pick<Intake, "isDue" | "unseen">> {
+  /** Whether a read was skipped: that of the row, or that of the `unseen` receipts. */
+  readonly isGuess?: boolean;
 }
 
-export class Activation implements RowUser {
-  readonly #id: string;
+export class Activation {
+  readonly id: string;
   readonly #host: ActivationHost;
-  readonly #queue = new Queue();
-  readonly #row: ActorRow;
-  readonly #claim: Claim;
-  readonly #outbox: Outbox;
-  readonly #spans: ActorSpans | undefined;
-  #actor!: LoadedActor;
-  #permits: Permits | undefined;
-  #running = new Map<string, Run>();
-  /** The items of the current turn. */
-  #taken: readonly Item[] = [];
-  /** Whether its inbox in the store may have events. */
-  #hasMail = false;
-  /** Whether someone else may have written to it. */
-  #isDoubted = false;
-  /** Whether the state was read after everything that waits had arrived. */
-  #isFresh = false;
-  /** Whether the previous turn was for timers, so that the next one is for messages. */
+  readonly #entered: (state: State) => void;
+  readonly #actor: Actor;
+  readonly #mailbox = new Mailbox();
+  #outbox: Outbox | undefined;
+  #state: State = { type: "starting" };
+  #trust: Trust = "known";
+  /** Whether the inbox in the store may have events. */
+  #hasInbox = false;
+  /** Whether the latest turn was for timers. Timers and items take turns, so that neither starves the other. */
   #wasDue = false;
+  /** Set after a wrong guess, until the turn is done. */
+  #mustRead = false;
+  /** Set once the lease is lost or the replica closes. The activation ends after the call that is under way. */
+  #isAbandoned = false;
+  /** Lost races in a row, and pauses of `backing_off` since the actor last rested. */
   #conflicts = 0;
-  /** Whether the first attempt of an append is under way. */
-  #isAppending = false;
-  /** Whether the next append is the first since its work was interrupted. */
-  #isRecovery = false;
-  /** Why the next append parks it. */
-  #verdict: Error | undefined;
-  /** Calls of `tidy` until it leaves the memory. Only callers keep it there. */
-  #credit = 0;
-  #resting: { readonly untilMs: number; wake(): void } | undefined;
-  /** Resolves at the end of a turn. */
-  #turned: PromiseWithResolvers<void> | undefined;
-  #handedOver: PromiseWithResolvers<void> | undefined;
-  isAbandoned = false;
-  hasEnded = false;
+  #refusals = 0;
+  /** Calls of `tidy` since a caller came. Only callers keep an actor without work in memory. */
+  #idleTicks = Infinity;
+  #afterTurn: (() => void)[] | undefined;
+  #afterHandOver: (() => void) | undefined;
 
-  constructor(id: string, host: ActivationHost) {
-    this.#id = id;
+  /** `entered` gets each state after `starting`. */
+  constructor(
+    id: string,
+    host: ActivationHost,
+    entered: (state: State) => void,
+  ) {
+    this.id = id;
     this.#host = host;
-    this.#row = new ActorRow(id, host, this);
-    this.#claim = new Claim(host);
-    this.#spans = tracing.tracer &&
-      new ActorSpans(tracing.tracer, id, host.node);
-    this.#outbox = new Outbox(
-      id,
-      host,
-      (confirmed) => this.#add({ confirmed }),
-    );
+    this.#entered = entered;
+    this.#actor = new Actor(id, host, (event) => {
+      if (this.#state.type === "ended") return false;
+      this.#add({ type: "work_event", event });
+      return true;
+    });
+  }
+
+  get state(): State {
+    return this.#state;
   }
 
   get isHeld(): boolean {
-    return this.#claim.isHeld;
+    return this.#actor.claim.isHeld;
+  }
+
+  /** Whether a caller came lately. Such actors go ahead of those that woke by themselves. */
+  get isCalled(): boolean {
+    return this.#idleTicks < IDLE_TICKS;
+  }
+
+  get hasPromise(): boolean {
+    return this.#actor.hasPromise;
   }
 
   /** The number of pieces of work that run. */
   get runs(): number {
-    return [...this.#running.values()].filter(({ isActive }) => isActive)
-      .length;
-  }
-
-  /** Why the store fails for it, if it does. */
-  get storeError(): unknown {
-    return this.#row.failure?.cause;
-  }
-
-  /** Whether a promise runs, or its result is not stored yet. */
-  get hasPromise(): boolean {
-    return this.#running.values().some(({ isPromise }) => isPromise);
-  }
-
-  /**
-   * Processes messages.
-   *
-   * @throws {TryAgain} If they must be sent again.
-   * @throws {Error} If the stored state can't be restored.
-   */
-  receive(given: Batch): Promise<readonly Outcome[]> {
-    this.#row.endBackOff();
-    if (this.#row.failure) return Promise.reject(this.#row.failure);
-    if (this.#queue.isFull) {
-      return Promise.reject(new TryAgain("Too many messages wait"));
-    }
-    const batch = new OpenBatch(given);
-    this.#credit = 2;
-    this.#isFresh = false;
-    // The process that passed it on can't take the events in the inbox either.
-    if (given.isFinal) this.#hasMail = true;
-    given.messages.forEach((message, at) =>
-      this.#add({ message, batch, at, slot: undefined })
+    return this.#actor.running.values().reduce(
+      (count, { isActive }) => count + Number(isActive),
+      0,
     );
-    return batch.outcomes;
   }
 
-  /** Looks at the store: at the inbox, or else for a newer state. Resolves after the next turn. */
-  wake(hasMail: boolean): Promise<void> | undefined {
-    if (hasMail) this.#hasMail = true;
-    else this.#isDoubted = true;
-    this.#isFresh = false;
-    this.#resting?.wake();
-    return this.#row.failure
-      ? undefined
-      : (this.#turned ??= Promise.withResolvers()).promise;
+  /** The characters of its stored state. */
+  get length(): number {
+    return this.#actor.row?.state.length ?? 0;
   }
 
-  /** Resolves once it is loaded, and keeps it in memory for a moment. */
-  prepare(): Promise<void> | undefined {
-    this.#credit = 2;
-    return this.#resting ? undefined : this.wake(false);
-  }
-
-  /** Lets work start that waits for a limit. Resolves to whether it has. */
-  permit(work: string, lease: string, queue: string): Promise<boolean> {
-    if (this.#row.failure) return Promise.reject(this.#row.failure);
-    void this.wake(false);
-    return (this.#permits ??= new Permits()).add(work, lease, queue);
+  /** Set while it waits for the next attempt, since the store fails for it. */
+  get failure(): TryAgain | undefined {
+    const state = this.#state;
+    return state.type === "stalled" || state.type === "backing_off"
+      ? state.error
+      : undefined;
   }
 
   /** Whether it continues by itself at this time. */
   knowsOf(dueAtMs: number): boolean {
-    return !this.#resting || this.#resting.untilMs <= dueAtMs;
+    return this.#state.type !== "resting" || this.#state.untilMs <= dueAtMs;
   }
 
   /** The stored snapshot, if that is at hand and newer. */
   viewAfter(seq: number): Outcome | undefined {
-    return this.#resting && this.#row.seq > seq
-      ? this.#actor.observed()
+    return this.#state.type === "resting" && this.#actor.seq > seq
+      ? this.#actor.loaded.observed()
       : undefined;
   }
 
-  /** Whether a watcher of this state need not ask the store: a newer one is being stored here, or there is none. */
+  /** Whether a watcher of this `seq` need not ask the store: a newer state is being stored here, or there is none. */
   notifiesAfter(seq: number): boolean {
-    return this.isHeld && (this.#row.seq === seq || this.#isAppending);
+    return this.isHeld && (this.#actor.seq === seq || isWrite(this.#state));
   }
 
-  /** Ends it if nobody has called it for a while. Wakes it if the date has run ahead of its timer. */
-  tidy(): void {
-    const isIdle = --this.#credit <= 0 && !this.isHeld;
-    if (isIdle || this.#isPast(this.#resting?.untilMs ?? Infinity)) {
-      this.#resting?.wake();
+  /** Takes messages. `reply` gets a `TryAgain` if they must be sent again, or the error that ends the activation. */
+  receive(given: Batch, reply: Reply): void {
+    if (this.#state.type === "stalled") return reply.reject(this.#state.error);
+    if (this.#mailbox.isFull) {
+      return reply.reject(new TryAgain("Too many messages wait"));
+    }
+    const batch = new OpenBatch(given, reply);
+    this.#idleTicks = 0;
+    this.#outdate();
+    // The replica that passed these on lacks the actor's version, so it has left the inbox alone too.
+    if (given.isFinal) this.#hasInbox = true;
+    given.messages.forEach((message, at) =>
+      this.#add({ type: "message", message, batch, at })
+    );
+    // The store may well take the step of a message.
+    if (this.#state.type === "backing_off") this.#enter({ type: "ready" });
+  }
+
+  /** Lets work start that waits for a limit. */
+  grant(grant: GrantItem): void {
+    if (this.failure) return grant.reject(this.failure);
+    this.#outdate();
+    this.#add(grant);
+  }
+
+  /** Makes it look at the store: at its inbox, or for a newer row. */
+  wake(reason: "inbox" | "row"): void {
+    if (reason === "inbox") this.#hasInbox = true;
+    else this.#trust = "suspect";
+    this.#outdate();
+    this.#stopResting();
+  }
+
+  /** Keeps it in memory as a caller would. */
+  keep(): void {
+    this.#idleTicks = 0;
+  }
+
+  /** Calls `done` once the current turn is over or has failed; at once if there is none. */
+  afterTurn(done: () => void): void {
+    if (this.failure || this.#state.type === "resting") done();
+    else (this.#afterTurn ??= []).push(done);
+  }
+
+  /** Called every few seconds. Unloads an idle actor, and wakes one whose timer the date has overtaken. */
+  tidy(hasRoom: boolean): void {
+    if (++this.#idleTicks >= IDLE_TICKS && !hasRoom) this.#idleTicks = Infinity;
+    if (this.#state.type !== "resting") return;
+    if (!this.#isNeeded || this.#isPast(this.#state.untilMs)) {
+      this.#stopResting();
     }
   }
 
-  /** Resolves once it holds nothing any more. The host must be draining. */
-  drain(): Promise<void> | undefined {
-    this.#resting?.wake();
-    return this.hasEnded
-      ? undefined
-      : (this.#handedOver ??= Promise.withResolvers()).promise;
+  /** Calls `done` once it holds nothing any more. The host must be draining. */
+  drain(done: () => void): void {
+    this.#afterHandOver = done;
+    this.#stopResting();
   }
 
   /** Stops its work at once, and ends after the call of the store that is under way. */
   abandon(): void {
-    this.isAbandoned = true;
-    this.#stopWork();
-    this.#resting?.wake();
+    this.#isAbandoned = true;
+    this.#actor.stopWork();
+    if (this.failure || this.#state.type === "doubting") {
+      this.handle({ type: "time" });
+    } else this.#stopResting();
   }
 
-  stalled(error: TryAgain): void {
-    if (this.#isAppending) void this.#host.watchers.check(this.#id);
-    this.#isAppending = false;
-    for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
-      if (isAsked(item)) item.batch.fail(error);
+  /** Takes what the current state waits for. Never throws. */
+  handle(input: Input): void {
+    try {
+      this.#handle(input);
+    } catch (error) {
+      this.#giveUp(error);
+    }
+  }
+
+  #handle(input: Input): void {
+    const state = this.#state;
+    switch (state.type) {
+      case "starting":
+        return this.#start();
+      case "ready":
+        return this.#beginTurn();
+      case "loading":
+        return this.#loaded(state, input);
+      case "writing":
+        return this.#written(state, input);
+      case "comparing":
+        if (input.type !== "row") return this.#stall(state, input);
+        return this.#compare(state, input.row);
+      case "verifying":
+        if (input.type !== "head") return this.#readFailed(state, input);
+        if (input.seq === this.#actor.seq) return this.#answer(state.turn);
+        return this.#reload();
+      case "doubting":
+        return this.#release(state.turn);
+      case "resting":
+        return this.#stopResting();
+      case "backing_off":
+        return this.#continue();
+      case "stalled":
+        if (this.#isAbandoned) return this.#fail(state.error);
+        return this.#call(state.call);
+      case "giving_up":
+        if ("error" in input) return this.#stall(state, input);
+        return this.#fail(state.error);
+      case "ended":
+        return;
+      default:
+        state satisfies never;
+    }
+  }
+
+  /** Loads the row, unless the actor is probably new: then the store checks that with the first append. */
+  #start(): void {
+    if (this.#isAbandoned) return this.#unload();
+    const { isCoordinated, mayClaim, guesses } = this.#host;
+    if (
+      !isCoordinated || !mayClaim || !this.#isCreating ||
+      !guesses.isNew(this.id)
+    ) return this.#load({ type: "row" });
+    this.#actor.restore();
+    this.#mailbox.take();
+    this.#step({ isGuess: true });
+  }
+
+  /** Whether only messages wait, of which the first would create the actor. */
+  get #isCreating(): boolean {
+    const [first] = this.#mailbox.waiting;
+    return first?.type === "message" && !this.#hasInbox &&
+      this.#trust !== "suspect" &&
+      (first.message.control ?? "create") === "create";
+  }
+
+  #loaded(state: Call & { readonly read: Read }, input: Input): void {
+    if (input.type === "failed") return this.#readFailed(state, input);
+    if (this.#isAbandoned) return this.#unload();
+    const { read } = state;
+    if (input.type === "row") {
+      if (!this.#actor.loaded && this.#isCreating) {
+        this.#host.guesses.learn(this.id, input.row === undefined);
+      }
+      return this.#adopt(input.row);
+    }
+    if (input.type === "receipts" && read.type === "receipts") {
+      this.#actor.addReceipts(read.missing, input.found);
+      // The receipts may belong to a newer state than ours, whose snapshot a repeated message must get.
+      this.#outdate();
+      return this.#step({});
+    }
+    if (input.type === "head" && input.seq !== this.#actor.seq) {
+      // The actor may no longer be parked.
+      this.#hasInbox = true;
+      return this.#reload();
+    }
+    if (input.type === "inbox") {
+      this.#hasInbox ||= input.entries.length === INBOX_PAGE &&
+        this.#host.phase === "running";
+      for (const { number, body } of input.entries) {
+        this.#mailbox.add(inboxItem(number, body));
+      }
+    }
+    this.#takeItems();
+  }
+
+  /** Continues from a row that was read from the store. */
+  #adopt(row: Row | undefined): void {
+    const actor = this.#actor, { lease, isCoordinated, mayClaim } = this.#host;
+    const holder = row?.head.holder ?? undefined;
+    // Our work belongs to a state that someone else has replaced. Without coordination, every other write means that.
+    if (this.isHeld && (holder !== actor.claim.lease || !isCoordinated)) {
+      this.#forgetWork();
+    }
+    actor.setRow(row);
+    const isOurs = holder === lease && (isCoordinated || mayClaim);
+    actor.claim.set(isOurs ? lease : undefined);
+    if (holder !== undefined && holder !== lease) {
+      this.#answerReads();
+      return this.#fail(new Elsewhere(holder, true));
+    }
+    // Whoever wrote the row may have consumed the inbox events that wait here.
+    if (this.#mailbox.remove("inbox_event").length > 0) this.#hasInbox = true;
+    actor.restore();
+    // The command has retried a parked actor. Polls still leave its inbox out, since that was postponed.
+    if (actor.loaded.isRetried) this.#hasInbox = true;
+    this.#release(undefined);
+  }
+
+  /** Answers from the row of an actor that another replica holds, if nothing else waits. That saves the way there. */
+  #answerReads(): void {
+    const { waiting } = this.#mailbox, actor = this.#actor;
+    const isReading = waiting.length > 0 && this.#trust === "fresh" &&
+      waiting.every((item) => item.type === "message" && isRead(item.message));
+    if (!isReading) return;
+    actor.restore();
+    for (const { batch, at, message } of this.#mailbox.remove("message")) {
+      batch.settle(at, receive(actor.loaded, batch, message).outcome);
+    }
+  }
+
+  /** Decides what follows a load or a turn. */
+  #continue(): void {
+    if (!this.#restIfIdle()) this.#enter({ type: "ready" });
+  }
+
+  /** Rests or ends unless a turn is needed. Returns whether it has. */
+  #restIfIdle(): boolean {
+    if (!this.#isAbandoned && this.#host.phase !== "running") this.#drain();
+    const untilMs = this.#dueAtMs;
+    const hasWork = !this.#mailbox.isEmpty || this.#hasInbox ||
+      this.#trust === "suspect" || this.#actor.loaded.isChanged ||
+      this.#isPast(untilMs);
+    if (hasWork && !this.#isAbandoned) return false;
+    if (this.#isAbandoned || !this.#isNeeded) this.#unload();
+    else {
+      this.#refusals = 0;
+      this.#enter({ type: "resting", untilMs });
+      this.#endTurn();
+    }
+    return true;
+  }
+
+  /** A draining replica hands the actor over as soon as its last promise has been stored. */
+  #drain(): void {
+    if (!this.isHeld) return this.#afterHandOver?.();
+    // Events that wait may be for its callbacks.
+    const mailbox = this.#mailbox;
+    if (
+      this.hasPromise || this.#hasInbox || mailbox.has("message") ||
+      mailbox.has("inbox_event")
+    ) return;
+    this.#actor.stopWork();
+    this.#actor.claim.leave();
+  }
+
+  #beginTurn(): void {
+    if (this.#restIfIdle()) return;
+    // A reader may have taken the first step of an absent actor long ago. An event must take it anew, at its own time.
+    if (!this.#actor.loaded.exists) this.#actor.restore();
+    if (!this.#hasInbox || this.#mailbox.has("inbox_event")) {
+      return this.#takeItems();
+    }
+    this.#hasInbox = false;
+    const { loaded: { isParked }, seq } = this.#actor;
+    this.#load(isParked ? { type: "parked_inbox", seq } : { type: "inbox" });
+  }
+
+  /** Chooses between what is due and the waiting items, and gets the receipts that show which messages are repeats. */
+  #takeItems(): void {
+    const actor = this.#actor, mailbox = this.#mailbox;
+    this.#wasDue = this.#isPast(actor.loaded.nextDueAtMs) &&
+      (!this.#wasDue || mailbox.isEmpty);
+    if (this.#wasDue) return this.#step({ isDue: true });
+    mailbox.take();
+    const missing = actor.missingReceipts(mailbox.taken);
+    if (!missing) return this.#step({});
+    // Most ids of requests are new, and the store can check that with the append.
+    const mayGuess = this.#host.checksUnseen && !this.#mustRead &&
+      missing.values().every((wanted) => "id" in wanted);
+    if (mayGuess) this.#step({ isGuess: true, unseen: [...missing.keys()] });
+    else this.#load({ type: "receipts", missing });
+  }
+
+  #step({ isDue = false, isGuess = false, unseen }: StepOptions): void {
+    const items = this.#mailbox.taken, trust = this.#trust;
+    this.#trust = "known";
+    const wasParked = this.#actor.loaded.isParked;
+    let turn: Turn | undefined;
+    try {
+      turn = this.#actor.step({ items, isDue, unseen });
+    } catch (error) {
+      if (!isGuess) throw error;
+    }
+    // Polls leave the inbox of a parked actor out for a while.
+    if (wasParked && !this.#actor.loaded.isParked) this.#hasInbox = true;
+    if (turn?.append) return this.#write(turn, isGuess ? "guess" : "read");
+    // No append will check the guess, and the outcome may be wrong for the actor as it is stored.
+    if (isGuess) return this.#retract();
+    if (!turn) {
+      this.#mailbox.separate();
+      return this.#continue();
+    }
+    const isTrusted = trust === "fresh" ||
+      trust === "known" && items.length === 0;
+    if (isTrusted) this.#answer(turn);
+    else this.#call({ type: "verifying", turn, failures: 0 });
+  }
+
+  #write(turn: Turn, basis: Write["basis"]): void {
+    this.#actor.spans?.appending();
+    const write = turn as Write["turn"];
+    this.#call({ type: "writing", turn: write, basis, failures: 0 });
+  }
+
+  #written(state: Call & Write, input: Input): void {
+    const { turn, basis, failures } = state;
+    switch (input.type) {
+      case "accepted":
+        return this.#stored(turn, turn.append.commit.claims);
+      case "rejected": {
+        const wasUnanswered = input.wasUnanswered || failures > 0;
+        const type = "comparing";
+        return this.#call({ type, turn, basis, wasUnanswered, failures: 0 });
+      }
+      case "refused":
+        if (basis === "guess") return this.#retract();
+        return this.#refused(state, input.error);
+      default:
+        // The same append is sent again, stamp and all. If this attempt was stored, the next one is rejected, and
+        // `comparing` finds our stamp in the row.
+        return this.#stall(state, input);
+    }
+  }
+
+  #compare(
+    { turn, basis, wasUnanswered }: State & { readonly type: "comparing" },
+    row: Row | undefined,
+  ): void {
+    const rejection = whyRejected(turn.append, row, {
+      wasUnanswered,
+      hasStamps: this.#host.isCoordinated,
+    });
+    if (rejection.type === "stored") {
+      return this.#stored(turn, rejection.isHeld);
+    }
+    this.#actor.spans?.end("conflict");
+    // A repeated message is recognised by its receipt. Work events have none, and would count twice.
+    this.#mailbox.putBack(
+      rejection.type === "conflict" && rejection.mayBeStored
+        ? turn.items.filter(({ type }) => type !== "work_event")
+        : turn.items,
+    );
+    void this.#host.watchers.check(this.id);
+    if (basis === "guess") {
+      // A wrong guess explains the rejection, and is no race.
+      this.#distrustGuess();
+    } else if (rejection.type === "lease_gone") {
+      this.#host.doubtLease();
+      return this.#fail(new TryAgain("The store has refused the claim"));
+    } else if (++this.#conflicts >= CONFLICTS_MAX && !row?.head.holder) {
+      return this.#fail(new Elsewhere(rejection.winner, false));
+    }
+    this.#adopt(row);
+  }
+
+  /** The turn is stored. `isHeld` if the store names us as the holder now. */
+  #stored(turn: Write["turn"], isHeld: boolean): void {
+    const { append, problems, isRecovery } = turn, host = this.#host;
+    const actor = this.#actor;
+    actor.spans?.end();
+    actor.accepted(append, isHeld ? append.commit.lease : undefined);
+    this.#conflicts = 0;
+    // Our lease has ended between the append and the read that found it, so another replica may run the work already.
+    if (append.commit.claims && !isHeld) {
+      this.#isAbandoned = true;
+      actor.stopWork();
+    }
+    if (isRecovery) {
+      host.counters?.repeats.add([partsOf(this.id)[0], "recovery"]);
+    }
+    for (const problem of problems) host.report(this.id, problem);
+    // Keeping all finished actors for a while would cost more in garbage collection than loading the few that are read.
+    if (append.status === "done") this.#idleTicks = Infinity;
+    if (append.status === "deleted") {
+      // Deleting an actor removes its tickets.
+      if (actor.loaded.tickets) host.dispatch();
+      // The next event creates a new actor. Nothing of the deleted one may reach it.
+      this.#forgetWork();
+      actor.restore();
+    }
+    this.#release(turn);
+  }
+
+  /** Performs the effects of the stored state, and then answers the turn that led to it. */
+  #release(turn: Turn | undefined): void {
+    const host = this.#host, { loaded, seq } = this.#actor;
+    // Only the holder starts work and delivers the outbox. Work that one turn has started and cancelled needs no holder.
+    const mayStart = (this.isHeld || !loaded.isBusy) && !this.#isAbandoned &&
+      host.phase === "running";
+    if (!loaded.release(mayStart, () => host.isLeaseSure)) {
+      // The answer of the store may be so late that another replica has taken the actor over, and has run this work.
+      host.doubtLease();
+      return this.#enter({ type: "doubting", turn });
+    }
+    if (mayStart && loaded.outbox.length > 0) {
+      this.#outbox ??= new Outbox(
+        this.id,
+        host,
+        (n) => this.#add({ type: "confirmation", n }),
+      );
+      this.#outbox.post(loaded.outbox);
+    }
+    if (!turn) return this.#continue();
+    const { sent, tickets, ticketsEnded } = turn.append!.commit;
+    if (sent) host.sent(sent);
+    host.watchers.stored(this.id, seq, () => loaded.observed());
+    if (tickets || ticketsEnded) host.dispatch();
+    this.#answer(turn);
+  }
+
+  #answer({ items, answers }: Turn): void {
+    this.#actor.spans?.end();
+    items.forEach((item, at) => {
+      const answer = answers[at]!;
+      if (item.type === "message") item.batch.settle(item.at, answer.outcome);
+      else if (item.type === "grant") {
+        item.resolve(this.#actor.running.has(item.work));
+      } else if (
+        item.type === "inbox_event" && answer.outcome.type === "failure" &&
+        !staysInInbox(answer)
+      ) this.#host.refused(this.id, item.message.event, answer.outcome);
+    });
+    this.#mailbox.finish();
+    this.#mustRead = false;
+    this.#continue();
+    this.#endTurn();
+  }
+
+  /** Finds the item whose effect the database refuses. A message fails alone, and anything else waits. */
+  #refused({ turn, basis }: Write, error: DataRefused): void {
+    void this.#host.watchers.check(this.id);
+    this.#actor.restore();
+    const [item, other] = turn.items;
+    if (other) this.#mailbox.separate();
+    else if (item?.type !== "message") return this.#setAside(item, error);
+    // A deletion that arrives again would take the receipt of its refusal for a success.
+    else if (basis !== "refusal" && !isDeletion(item)) {
+      const refusal = this.#actor.refusal(item, error);
+      if (refusal.append) return this.#write(refusal, "refusal");
+      this.#failMessage(item, error);
+    } else this.#failMessage(item, error);
+    this.#continue();
+  }
+
+  /** Fails a message without a stored refusal. That is safe only if no later message and no other delivery can follow. */
+  #failMessage({ batch, at }: MessageItem, error: DataRefused): void {
+    this.#mailbox.finish();
+    const later = this.#mailbox.remove(
+      "message",
+      (item) => item.batch === batch,
+    );
+    if (later.length > 0 || batch.isRepeated) batch.fail(storeFailure(error));
+    else batch.settle(at, failure("error", this.#host.references, error));
+  }
+
+  /** Nobody can be refused a timer, a work event or an inbox event. It waits, and lets messages pass. */
+  #setAside(item: Item | undefined, cause: DataRefused): void {
+    const mailbox = this.#mailbox, error = storeFailure(cause);
+    mailbox.defer();
+    // Inbox events keep their order, so all of them stay in the store behind the refused one.
+    if (item?.type === "inbox_event") {
+      mailbox.remove("inbox_event");
+      this.#hasInbox = true;
+    }
+    for (const grant of mailbox.remove("grant")) grant.reject(error);
+    // An earlier attempt, whose answer was lost, may still be stored.
+    this.#trust = "suspect";
+    if (mailbox.has("message") || this.#isAbandoned) this.#continue();
+    else {
+      if (this.#refusals === 0) this.#host.storeFailed(this.id, cause);
+      const pauseMs = backoffMs(++this.#refusals, RETRY_MS, RETRY_MS_MAX);
+      this.#enter({ type: "backing_off", error, pauseMs });
     }
     this.#endTurn();
   }
 
-  /**
-   * Runs the actor until it has nothing to do, or another process does. Returns when it must continue by itself, by the wall
-   * clock.
-   *
-   * @throws {TryAgain} If another process runs the actor, or the store failed.
-   * @throws {Error} If the stored state can't be restored.
-   */
-  async run(): Promise<number> {
-    try {
-      // The cause of the activation arrives first.
-      await Promise.resolve();
-      this.#isFresh = true;
-      await this.#row.load();
-      this.#adopt();
-      while (!this.isAbandoned) {
-        this.#leaveIfDrained();
-        if (this.#hasWork) await this.#turn();
-        else if (this.#isNeeded) await this.#rest();
-        else break;
+  /** Takes back a turn that rests on a guess, and makes the reads that it has skipped. */
+  #retract(): void {
+    this.#distrustGuess();
+    this.#reload();
+  }
+
+  #distrustGuess(): void {
+    this.#mustRead = true;
+    if (!this.#actor.row) this.#host.guesses.learn(this.id, false);
+  }
+
+  /** Processes the items of this turn again, from the row as it is now. */
+  #reload(): void {
+    this.#mailbox.putBack();
+    void this.#host.watchers.check(this.id);
+    this.#load({ type: "row" });
+  }
+
+  #load(read: Read): void {
+    this.#call({ type: "loading", read, failures: 0 });
+  }
+
+  #call(call: Call): void {
+    if (call.type === "loading" && call.read.type === "row") {
+      this.#trust = "fresh";
+    }
+    this.#enter(call);
+  }
+
+  /** Running work must outlast an outage of the store. Any other actor is simply loaded again later. */
+  #readFailed(call: Call, input: Input): void {
+    if (this.isHeld) return this.#stall(call, input);
+    this.#host.storeFailed(this.id, errorIn(input));
+    this.#fail(storeFailure(errorIn(input)));
+  }
+
+  /** Repeats the call later, and not the step that led to it. Callers learn why now, instead of waiting. */
+  #stall(call: Call, input: Input): void {
+    const failures = call.failures + 1, error = storeFailure(errorIn(input));
+    if (this.#isAbandoned) return this.#fail(error);
+    // One lost connection is not worth a warning.
+    if (failures === 2) this.#host.storeFailed(this.id, error.cause);
+    if (isWrite(call)) void this.#host.watchers.check(this.id);
+    const pauseMs = backoffMs(failures, RETRY_MS, RETRY_MS_MAX);
+    this.#enter({
+      type: "stalled",
+      error,
+      pauseMs,
+      call: { ...call, failures },
+    });
+    this.#failMessages(error);
+    this.#endTurn();
+  }
+
+  /** The stored state can't be restored, or can't be stored again. */
+  #giveUp(error: unknown): void {
+    if (this.#state.type === "ended") {
+      return this.#host.report(this.id, { type: "action", error });
+    }
+    this.#actor.stopWork();
+    const append = this.#actor.handOver();
+    if (append) this.#call({ type: "giving_up", append, error, failures: 0 });
+    else this.#fail(error);
+  }
+
+  #fail(error: unknown): void {
+    this.#actor.claim.set(undefined);
+    void this.#host.watchers.check(this.id);
+    this.#end({ type: "failed", error });
+  }
+
+  #unload(): void {
+    this.#mailbox.putBack();
+    this.#actor.claim.set(undefined);
+    this.#end({ type: "unloaded", dueAtMs: this.#dueAtMs });
+  }
+
+  #end(end: End): void {
+    const actor = this.#actor, mailbox = this.#mailbox;
+    actor.spans?.end("abandoned");
+    actor.stopWork();
+    this.#outbox?.cancel();
+    this.#enter({ type: "ended", end });
+    for (const { event } of mailbox.remove("work_event")) {
+      actor.loaded.sendOn(event);
+    }
+    if (mailbox.taken.length + mailbox.waiting.length > 0) {
+      const error = end.type === "failed"
+        ? end.error
+        : new TryAgain("The actor is not in memory any more");
+      this.#failMessages(error);
+      for (const item of [...mailbox.taken, ...mailbox.waiting]) {
+        if (item.type === "grant") item.reject(error);
       }
-      this.#end();
-      return this.#dueAtMs;
-    } catch (error) {
-      try {
-        this.#stopWork();
-        if (this.isHeld && !(error instanceof TryAgain)) {
-          await this.#row.release();
-        }
-      } finally {
-        this.#end(error);
-      }
-      throw error;
+    }
+    this.#endTurn();
+    this.#afterHandOver?.();
+  }
+
+  /** Messages of the current turn may still be stored, so they stay in it. Their receipts protect the repetition. */
+  #failMessages(error: unknown): void {
+    const mailbox = this.#mailbox;
+    for (const item of [...mailbox.taken, ...mailbox.remove("message")]) {
+      if (item.type === "message") item.batch.fail(error);
     }
   }
 
+  #forgetWork(): void {
+    this.#actor.forgetWork();
+    this.#mailbox.remove("work_event");
+  }
+
+  #add(item: Item): void {
+    this.#mailbox.add(item);
+    this.#stopResting();
+  }
+
+  /** Something has arrived that is newer than the latest read. */
+  #outdate(): void {
+    if (this.#trust === "fresh") this.#trust = "known";
+  }
+
+  #stopResting(): void {
+    if (this.#state.type === "resting") this.#enter({ type: "ready" });
+  }
+
+  #endTurn(): void {
+    const waiting = this.#afterTurn;
+    this.#afterTurn = undefined;
+    waiting?.forEach((done) => done());
+  }
+
+  #enter(state: State): void {
+    this.#state = state;
+    this.#entered(state);
+  }
+
+  /** A replica that stops leaves the timers of free actors to others. */
   get #dueAtMs(): number {
     const isLeft = this.#host.phase !== "running" && !this.isHeld;
-    return isLeft
-      ? Infinity
-      : Math.min(this.#actor.nextDueAtMs, this.#claim.dueAtMs(this.#actor));
+    return isLeft ? Infinity : this.#actor.dueAtMs;
   }
 
-  get #hasWork(): boolean {
-    return !this.#queue.isEmpty || this.#hasMail || this.#isDoubted ||
-      this.#permits?.isEmpty === false || this.#actor.isChanged ||
-      this.#isPast(this.#dueAtMs);
-  }
-
+  /** Whether it stays in memory although it has nothing to do. */
   get #isNeeded(): boolean {
-    return this.isHeld ||
-      (this.#credit > 0 || this.#claim.isWaiting) && this.#actor.exists &&
+    const { claim, loaded } = this.#actor;
+    return claim.isHeld ||
+      (this.#idleTicks < IDLE_TICKS_MAX || claim.isWaiting) && loaded.exists &&
         this.#host.phase === "running";
   }
 
   #isPast(atMs: number): boolean {
     return atMs < Infinity && atMs <= this.#host.clock.wallMs();
   }
+}
 
-  #add(item: Item): void {
-    this.#queue.add(item);
-    this.#resting?.wake();
-  }
+function isWrite({ type }: State): boolean {
+  return type === "writing" || type === "comparing";
+}
 
-  /** While the host drains, the actor is handed over as soon as its last promise has been stored. */
-  #leaveIfDrained(): void {
-    if (this.#host.phase === "running") return;
-    if (!this.isHeld) return this.#handedOver?.resolve();
-    // Messages that wait may be for its callbacks.
-    if (this.hasPromise || this.#hasMail || this.#queue.hasMessages) return;
-    this.#stopWork();
-    this.#claim.isLeaving = true;
-  }
+function errorIn(input: Input): unknown {
+  if ("error" in input) return input.error;
+  throw new TypeError(`Unexpected input for an activation: ${input.type}`);
+}
 
-  /** Continues from a state that was read from the store. */
-  #adopt(): void {
-    const { lease, access } = this.#host;
-    const { holder } = this.#row;
-    if (
-      this.isHeld && (holder !== this.#claim.lease || !access.isCoordinated)
-    ) this.#forgetWork();
-    this.#claim.set(
-      holder === lease && (access.isCoordinated || this.#host.mayClaim)
-        ? lease
-        : undefined,
-    );
-    if (holder !== undefined && holder !== lease) {
-      if (this.#isFresh && this.#queue.isReading) {
-        this.#restore();
-        for (const { batch, at, message } of this.#queue.remove(isAsked)) {
-          batch.settle(at, this.#actor.receive(batch, message).outcome);
-        }
-      }
-      throw new Elsewhere(holder, true);
-    }
-    // Another process may have taken them.
-    if (this.#queue.remove((item) => "letter" in item).length > 0) {
-      this.#hasMail = true;
-    }
-    this.#restore();
-    // Its inbox was postponed while it was parked.
-    if (this.#actor.books.failures?.count === 0) this.#hasMail = true;
-    this.#release();
-  }
-
-  /** Processes what is due, or else a batch of messages. */
-  async #turn(): Promise<void> {
-    if (this.#hasMail && !this.#queue.hasLetters) await this.#readInbox();
-    const isDue = this.#wasDue = this.#isPast(this.#actor.nextDueAtMs) &&
-      (!this.#wasDue || this.#queue.isEmpty);
-    const items = this.#taken = isDue ? [] : this.#queue.take();
-    const { books } = this.#actor;
-    const wanted = books.hasReceipts ? wantedBy(items) : [];
-    if (wanted.length > 0) await this.#row.receipts(books, wanted);
-    if (this.isAbandoned) return;
-    const isFresh = this.#isFresh && wanted.length === 0;
-    const isDoubted = !isFresh && (this.#isDoubted || items.length > 0);
-    this.#isDoubted = this.#isFresh = false;
-    const step = this.#process(items, isDue);
-    if (!step) this.#queue.separate(items);
-    else if (step.next) await this.#store(step.next, step.problem);
-    else if (!isDoubted || await this.#row.isCurrent()) this.#answer();
-    else {
-      await this.#row.load();
-      this.#startAgain();
-    }
-    this.#taken = [];
-    this.#endTurn();
-  }
-
-  async #readInbox(): Promise<void> {
-    this.#hasMail = false;
-    if (this.#actor.isParked) {
-      if (await this.#row.isCurrent()) await this.#row.postponeInbox();
-      else this.#hasMail = this.#isDoubted = true;
-      return;
-    }
-    const entries = await this.#row.inbox();
-    this.#hasMail ||= entries.length === INBOX_PAGE &&
-      this.#host.phase === "running";
-    for (const entry of entries) this.#queue.add(letterOf(entry));
-  }
-
-  /** Returns undefined if one of several items made the machine throw. */
-  #process(
-    items: readonly Item[],
-    isDue: boolean,
-  ): Step | undefined {
-    try {
-      if (isDue) this.#actor.continue();
-      for (const item of items) {
-        const step = (): void => this.#processItem(item);
-        if (this.#spans) this.#spans.process(this.#actor, item, step);
-        else step();
-      }
-      return { next: this.#next(items) };
-    } catch (error) {
-      this.#restore();
-      if (items.length > 1) return undefined;
-      const [item] = items;
-      if (item && "message" in item) {
-        item.slot = this.#actor.refuse(item.batch, item.message, error);
-        return { next: this.#next(items) };
-      }
-      // Nobody can be refused a timer or the result of work.
-      const problem = this.#actor.failed(
-        error,
-        item && "input" in item ? item.input : undefined,
-      );
-      return { next: this.#next(items), problem };
-    }
-  }
-
-  #processItem(item: Item): void {
-    if ("message" in item) {
-      const { isParked } = this.#actor;
-      item.slot = this.#actor.receive(item.batch, item.message);
-      if (isParked && !this.#actor.isParked) this.#hasMail = true;
-    } else if ("input" in item) {
-      this.#actor.receiveInput(item.input);
-      const { run, change } = item.input;
-      // Work that still runs beside it may be what ends the process.
-      if (
-        run?.isPromise && change &&
-        !this.#running.values().some(({ isActive }) => isActive)
-      ) {
-        this.#claim.forgive(this.#actor);
-      }
-    } else this.#actor.confirmed(item.confirmed);
-  }
-
-  /** The append for the changes so far. Throws if they can't be stored. */
-  #next(items: readonly Item[]): Committed | undefined {
-    const actor = this.#actor;
-    const consumed = consumedBy(items);
-    const isPermitted = this.#permits?.apply(
-      actor.tickets,
-      this.#host.mayClaim ? this.#host.lease : undefined,
-    );
-    const claims = this.#claim.decide(actor);
-    if (!claims) actor.tickets?.withdraw();
-    else if (isPermitted) actor.isChanged = true;
-    if (!actor.isChanged && !consumed) return undefined;
-    this.#isRecovery = !this.isHeld && actor.books.started !== undefined;
-    if (this.#isRecovery) {
-      const { writer } = this.#row.stored!;
-      actor.note(recoveryNote(writer, this.#host.node));
-      this.#spans?.recover(actor, writer);
-    }
-    const { append, messages } = actor.toAppend(claims);
-    const { lease, stamp } = this.#host;
-    const keepsState = append.state === this.#row.stored?.state || undefined;
-    const commit = {
-      lease,
-      stamp: stamp(),
-      claims,
-      keepsState,
-      consumed,
-      ...messages,
-    };
-    const resumeAtMs = actor.books.recoveries?.resumeAtMs ?? 0;
-    const isDelayed = !claims && resumeAtMs > 0 && actor.isBusy;
-    return {
-      ...append,
-      commit,
-      dueAtMs: isDelayed
-        ? Math.min(resumeAtMs, actor.nextDueAtMs)
-        : append.dueAtMs,
-    };
-  }
-
-  async #store(
-    next: Committed,
-    problem: Problem | undefined,
-    isRefusal = false,
-  ): Promise<void> {
-    const { access } = this.#host, { failedWrites } = access;
-    let isAccepted: boolean;
-    this.#spans?.appending();
-    this.#isAppending = true;
-    try {
-      isAccepted = await this.#row.append(next, this.#credit > 0);
-    } catch (error) {
-      if (error instanceof DataRefused) return this.#refuse(error, isRefusal);
-      throw error;
-    } finally {
-      this.#isAppending = false;
-    }
-    this.#spans?.end(isAccepted ? undefined : "conflict");
-    if (!isAccepted) {
-      return this.#rejected(next, access.failedWrites > failedWrites);
-    }
-    const { breaks } = this.#host;
-    while (breaks.current) await breaks.current;
-    if (this.#isRecovery) {
-      this.#host.counters?.repeats.add([partsOf(this.#id)[0], "recovery"]);
-    }
-    const { report, sent, watchers } = this.#host;
-    this.#conflicts = 0;
-    if (next.commit.claims && this.#row.holder === undefined) this.abandon();
-    this.#claim.set(this.#row.holder);
-    this.#actor.accepted();
-    if (problem) report(this.#id, problem);
-    for (const setback of this.#actor.setbacks.splice(0)) {
-      report(this.#id, setback);
-    }
-    const { tickets, ticketsEnded } = next.commit;
-    const movesQueue = tickets || ticketsEnded ||
-      next.status === "deleted" && this.#actor.tickets;
-    if (this.#verdict) {
-      report(this.#id, { type: "parked", error: this.#verdict });
-    }
-    this.#verdict = undefined;
-    // Keeping all finished actors for a while would cost more in garbage collection than loading the few that are read.
-    if (next.status === "done") this.#credit = 0;
-    if (next.status === "deleted") {
-      // The next event creates a new actor. Nothing of the deleted one may reach it.
-      this.#forgetWork();
-      this.#restore();
-    }
-    breaks.count(() => this.#release());
-    if (next.commit.sent) sent(next.commit.sent);
-    watchers.stored(this.#id, this.#row.seq, () => this.#actor.observed());
-    if (movesQueue) this.#host.dispatch();
-    this.#answer();
-  }
-
-  /** Finds the item whose effect the store doesn't take. A message fails alone, and anything else waits. */
-  async #refuse(error: DataRefused, isRefusal: boolean): Promise<void> {
-    void this.#host.watchers.check(this.#id);
-    const [item, other] = this.#taken;
-    this.#restore();
-    if (other) return this.#queue.separate(this.#taken);
-    if (!item || !isAsked(item)) return await this.#setAside(item, error);
-    const { batch, message, at } = item;
-    // A deletion that arrives again would take its receipt for a success.
-    if (!isRefusal && !isDeletion(item)) {
-      // If its batch arrives again, it must not pass for processed. Its id stays free for another attempt.
-      item.slot = this.#actor.refuse(
-        { from: batch.from, first: batch.first, isRepeated: true },
-        { ...message, id: undefined },
-        error,
-      );
-      const next = this.#next([item]);
-      if (next) return await this.#store(next, undefined, true);
-    }
-    // Without a stored refusal, no later message of the batch may be processed, and no other delivery may be on its way.
-    const later = this.#queue.remove((each): each is Received =>
-      isAsked(each) && each.batch === batch
-    );
-    if (later.length > 0 || batch.isRepeated) {
-      batch.fail(new TryAgain("The store failed", { cause: error }));
-    } else batch.settle(at, failure("error", this.#host.references, error));
-  }
-
-  /** Nobody can be refused a timer, the result of work or an event from the inbox. It waits, and lets other kinds pass. */
-  async #setAside(item: Item | undefined, error: DataRefused): Promise<void> {
-    this.#taken = [];
-    // An earlier attempt with an unknown outcome may still get through.
-    this.#isDoubted = true;
-    if (item && "letter" in item) {
-      this.#queue.remove((each) => "letter" in each);
-      this.#hasMail = true;
-    } else if (item) this.#queue.defer(item);
-    this.#permits?.fail(new TryAgain("The store failed", { cause: error }));
-    this.#endTurn();
-    if (!this.#queue.hasAsked) await this.#row.backOff(error);
-  }
-
-  #rejected({ seq }: Committed, mayBeRepeated: boolean): void {
-    const { stored, holder } = this.#row;
-    if (this.#row.seq === seq && holder === undefined) {
-      this.#host.doubtLease();
-      this.#queue.putBack(this.#taken);
-      throw new TryAgain("The store has refused the claim");
-    }
-    // It may have been accepted and replaced since. Inputs aren't recognised if they are processed again.
-    if (
-      mayBeRepeated && this.#row.seq > seq + 1 && holder !== this.#host.lease
-    ) {
-      this.#taken = this.#taken.filter((item) => !("input" in item));
-    }
-    this.#startAgain();
-    if (++this.#conflicts < CONFLICTS_MAX || this.isHeld) return;
-    throw new Elsewhere(stored?.head.stamp.split(" ")[0] ?? "", false);
-  }
-
-  /** Processes the items of this turn again, after the state that someone else has written. */
-  #startAgain(): void {
-    this.#queue.putBack(this.#taken);
-    this.#taken = [];
-    void this.#host.watchers.check(this.#id);
-    this.#adopt();
-  }
-
-  #answer(): void {
-    this.#spans?.end();
-    this.#permits?.settle(this.#running);
-    for (const item of this.#taken) {
-      if (isAsked(item)) item.batch.settle(item.at, item.slot!.outcome);
-      else if (
-        "letter" in item && item.slot!.outcome.type === "failure" &&
-        consumedBy([item])
-      ) {
-        this.#host.refused(this.#id, item.letter.body, item.slot!.outcome);
-      }
-    }
-  }
-
-  /** Performs the effects of the stored state. Only its holder starts work and delivers its outbox. */
-  #release(): void {
-    const { report, phase } = this.#host;
-    // Work that the same append has started and cancelled needs no holder.
-    const mayStart = (this.isHeld || !this.#actor.isBusy) &&
-      !this.isAbandoned && phase === "running";
-    this.#actor.release(
-      (error) => report(this.#id, { type: "action", error }),
-      mayStart,
-    );
-    if (mayStart) this.#outbox.post(this.#actor.outbox);
-  }
-
-  #stopWork(): void {
-    for (const run of this.#running.values()) run.stop();
-  }
-
-  /** Stops the work, and drops what it has sent or still sends. */
-  #forgetWork(): void {
-    this.#stopWork();
-    this.#running = new Map();
-    this.#queue.remove((item) => "input" in item);
-  }
-
-  #restore(): void {
-    this.#spans?.end("undone");
-    const host = this.#host;
-    const running = this.#running;
-    const { stored } = this.#row;
-    this.#actor = new LoadedActor(this.#id, host.typeOf(this.#id), {
-      node: host.node,
-      random: host.random,
-      references: host.references,
-      stateBytesMax: host.stateBytesMax,
-      sharesStore: host.access.isCoordinated ? host.sharesStore : undefined,
-      wallMs: () => host.clock.wallMs(),
-      durableIdOf: host.durableIdOf,
-      nextOrder: host.nextOrder,
-      starting: (run, name) => {
-        this.#spans?.work(this.#actor, run, name);
-        limitTime(run, name, host.typeOf(this.#id).work, host.clock);
-      },
-      firing: (key, name, lateMs, step) => {
-        if (lateMs !== undefined) {
-          host.counters?.lateness.observe(
-            [partsOf(this.#id)[0]],
-            lateMs / 1_000,
-          );
-        }
-        if (this.#spans) this.#spans.fire(this.#actor, key, name, step);
-        else step();
-      },
-      input: (input) => {
-        if (running !== this.#running) return true;
-        if (!this.hasEnded) this.#add({ input });
-        return !this.hasEnded;
-      },
-      running,
-    }, stored);
-    this.#row.recall(this.#actor.books);
-    const isBlamed = stored?.head.isLost &&
-      (this.#actor.isWorking || this.#actor.tickets?.wasInterrupted);
-    this.#verdict = isBlamed ? this.#claim.blame(this.#actor) : undefined;
-    // The end of a lease makes all of its actors due, also those that have nothing left to do.
-    if (stored?.dueAtMs === 0 && !this.#actor.isBusy) {
-      this.#actor.isChanged = true;
-    }
-  }
-
-  /** Waits for something to do. */
-  async #rest(): Promise<void> {
-    const { clock } = this.#host;
-    this.#endTurn();
-    this.#row.refusals = 0;
-    const untilMs = this.#dueAtMs;
-    const { promise, resolve: wake } = Promise.withResolvers<void>();
-    this.#resting = { untilMs, wake };
-    const timer = untilMs < Infinity
-      ? clock.setTimeout(wake, Math.min(untilMs - clock.wallMs(), SLEEP_MS_MAX))
-      : undefined;
-    await promise;
-    clock.clearTimeout(timer);
-    this.#resting = undefined;
-    // Its first event creates it, not the first reader.
-    if (!this.#actor.exists) this.#restore();
-  }
-
-  #endTurn(): void {
-    this.#turned?.resolve();
-    this.#turned = undefined;
-  }
-
-  #end(error?: unknown): void {
-    this.hasEnded = true;
-    this.#spans?.end("abandoned");
-    this.#stopWork();
-    this.#outbox.cancel();
-    this.#permits?.fail(error ?? new TryAgain("The actor has left the memory"));
-    this.#claim.set(undefined);
-    for (const { input } of this.#queue.remove((item) => "input" in item)) {
-      this.#actor.sendOn(
-        input,
-        (error) => this.#host.report(this.#id, { type: "action", error }),
-      );
-    }
-    if (error !== undefined) void this.#host.watchers.check(this.#id);
-    for (const item of [...this.#taken, ...this.#queue.remove(isAsked)]) {
-      if (isAsked(item)) {
-        item.batch.fail(
-          error ??= new TryAgain("The actor is not in memory any more"),
-        );
-      }
-    }
-    this.#endTurn();
-    this.#handedOver?.resolve();
-  }
+function storeFailure(cause: unknown): TryAgain {
+  return new TryAgain("The store failed", { cause });
 }

@@ -5,33 +5,33 @@
  * @module
  */
 import type { Outgoing } from "../format/record.ts";
-import type { NodeServices } from "./activation_host.ts";
+import type { ActivationHost } from "./activation_host.ts";
 
 export class Outbox {
   readonly #from: string;
-  readonly #services: NodeServices;
+  readonly #host: ActivationHost;
   readonly #confirmed: (n: number) => void;
   /** Stops the deliveries that are under way, by their numbers. */
-  #cancels: Map<number, () => void> | undefined;
+  readonly #cancels = new Map<number, () => void>();
   #posted = 0;
 
   constructor(
     from: string,
-    services: NodeServices,
+    host: ActivationHost,
     confirmed: (n: number) => void,
   ) {
     this.#from = from;
-    this.#services = services;
+    this.#host = host;
     this.#confirmed = confirmed;
   }
 
   /** Sends those of the stored events that it hasn't sent yet. */
   post(outbox: readonly Outgoing[]): void {
-    const { mailer, refused } = this.#services;
+    const { mailer, refused } = this.#host;
     for (const { n, to, event, trace } of outbox) {
       if (n <= this.#posted) continue;
       this.#posted = n;
-      const cancels = this.#cancels ??= new Map();
+      const cancels = this.#cancels;
       const cancel = mailer.send({
         from: this.#from,
         to,
@@ -51,6 +51,6 @@ export class Outbox {
 
   /** Leaves the rest to the next holder. */
   cancel(): void {
-    this.#cancels?.forEach((cancel) => cancel());
+    this.#cancels.forEach((cancel) => cancel());
   }
 }

@@ -240,11 +240,6 @@ export class Agenda {
     return { type: "retry", error, retryInMs };
   }
 
-  /** The machine has accepted something from this run. */
-  succeeded({ effectId }: Run): void {
-    if (!this.#held.work.has(effectId)) this.#failures.delete(effectId);
-  }
-
   /** Plans the next attempt after `input`, or else `continue`, has failed. Returns what to report. */
   failed(error: unknown, input: Input | undefined): Setback | undefined {
     if (input) return this.#inputFailed(error, input);

@@ -6,7 +6,7 @@
 import type { Letter } from "../../ports/coordination.ts";
 import { partsOf } from "../format/message.ts";
 import { addOutgoing, type Bookkeeping } from "../format/record.ts";
-import { withTrace } from "../format/traced_letter.ts";
+import { encodeInboxEvent, type Origin } from "../format/inbox_event.ts";
 
 /** Events for inboxes in one append, and their characters. They make one transaction. */
 const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
@@ -26,12 +26,18 @@ export class Outgoings {
    *
    * @throws {RangeError} If there are too many.
    */
-  add(books: Bookkeeping, to: string, body: string): void {
-    if (!this.usesInbox(books, partsOf(to)[0])) {
-      return addOutgoing(books, to, body);
+  add(
+    bookkeeping: Bookkeeping,
+    to: string,
+    event: string,
+    origin: Origin,
+  ): void {
+    if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
+      return addOutgoing(bookkeeping, to, event);
     }
-    const count = (this.#letters ??= []).push({ to, body: withTrace(body) });
-    this.#length += body.length;
+    const body = encodeInboxEvent(origin, event);
+    const count = (this.#letters ??= []).push({ to, body });
+    this.#length += event.length;
     if (count <= LETTERS_MAX && this.#length <= LENGTH_MAX) return;
     throw new RangeError(
       `Cannot send to ${to}: this step sends ${count} events with ${this.#length} characters. The limits are ${LETTERS_MAX} and ${LENGTH_MAX}`,
@@ -47,14 +53,14 @@ export class Outgoings {
   }
 
   /** Decides whether events for the actors of a type go to their inboxes. */
-  usesInbox(books: Bookkeeping, type: string): boolean {
+  #usesInbox(bookkeeping: Bookkeeping, type: string): boolean {
     if (!this.#sharesStore) return false;
-    if (books.inboxTypes?.includes(type)) return true;
-    const wouldOvertake = books.outbox.some(({ to }) =>
+    if (bookkeeping.inboxTypes?.includes(type)) return true;
+    const wouldOvertake = bookkeeping.outbox.some(({ to }) =>
       to.startsWith(`${type}/`)
     );
     if (wouldOvertake || !this.#sharesStore(type)) return false;
-    books.inboxTypes = [...books.inboxTypes ?? [], type];
+    bookkeeping.inboxTypes = [...bookkeeping.inboxTypes ?? [], type];
     return true;
   }
 }

@@ -5,8 +5,7 @@
  */
 import type { EnqueueOptions } from "../../api/durable.ts";
 import type { DurableStore, RunStatement } from "../../ports/store.ts";
-import { STRICT } from "../format/message.ts";
-import { withTrace } from "../format/traced_letter.ts";
+import { encodeInboxEvent } from "../format/inbox_event.ts";
 
 /** Characters of an event. A node reads many at once. */
 const LENGTH_MAX = 1_000_000;
@@ -38,7 +37,7 @@ export async function enqueue(
       `Cannot enqueue an event with ${event.length} characters: the limit is ${LENGTH_MAX}`,
     );
   }
-  const text = withTrace(STRICT + event);
+  const text = encodeInboxEvent("enqueue", event);
   const letter = { to, body: await store.sealText?.(text) ?? text };
   if (transaction === undefined) {
     if (store.addLetter) return await store.addLetter(letter);

@@ -43,6 +43,7 @@ import {
 } from "../../wire/values/encode.ts";
 import type { Mail, Mailer, MailFailure } from "./sender.ts";
 import type { Router } from "./router.ts";
+import { NO_SENDER } from "../format/codes.ts";
 import { REPEAT_MS_MAX } from "../format/receipts.ts";
 import type { StoredSchedule } from "../format/record.ts";
 import { declared } from "../actor/schedules.ts";
@@ -396,7 +397,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     signal?.throwIfAborted();
     const { mailer, sender } = this.#handles;
     const { type, key } = this.target;
-    const isAsk = "event" in message || message.control === "create";
+    const isAsk = (message.control ?? "create") === "create";
     const tracer = isAsk ? tracing.tracer : undefined;
     const span = tracer?.start(`ask ${type}`, {
       kind: "CLIENT",
@@ -412,7 +413,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     signal?.addEventListener("abort", abort, { once: true });
     cancel = mailer.send({
       // The question why an actor is stuck must not wait behind the messages that are.
-      from: !isAsk && message.control === "waiting" ? "" : sender,
+      from: message.control === "waiting" ? NO_SENDER : sender,
       to: this.name,
       message: span?.trace ? { ...message, trace: span.trace } : message,
       timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),

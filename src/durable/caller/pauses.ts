@@ -14,21 +14,18 @@ export class Pauses {
     this.#clock = clock;
   }
 
-  /** Resolves after that time, or earlier when `endAll` or the returned `end` is called. */
-  start(ms: number): { readonly over: Promise<undefined>; end(): void } {
-    const { promise: over, resolve } = Promise.withResolvers<undefined>();
-    if (this.#isClosed) {
-      resolve(undefined);
-      return { over, end: () => {} };
-    }
-    const end = () => {
-      if (!this.#ends.delete(end)) return;
-      this.#clock.clearTimeout(timer);
-      resolve(undefined);
-    };
-    const timer = this.#clock.setTimeout(end, ms);
-    this.#ends.add(end);
-    return { over, end };
+  /** Resolves after that time, or earlier when `endAll` is called. */
+  start(ms: number): Promise<void> {
+    if (this.#isClosed) return Promise.resolve();
+    return new Promise((resolve) => {
+      const end = (): void => {
+        this.#ends.delete(end);
+        this.#clock.clearTimeout(timer);
+        resolve();
+      };
+      const timer = this.#clock.setTimeout(end, ms);
+      this.#ends.add(end);
+    });
   }
 
   endAll(): void {

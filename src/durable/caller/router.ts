@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { type Batch, type Outcome, partsOf } from "../format/message.ts";
+import {
+  type Batch,
+  type Outcome,
+  partsOf,
+  type Reply,
+} from "../format/message.ts";
 import type { Lease } from "../cluster/lease.ts";
 import { type Address, type Links, processOf } from "../cluster/links.ts";
 import { ownerOf } from "../cluster/placement.ts";
@@ -16,13 +21,16 @@ export const ATTEMPT_MS = 5_000, ATTEMPT_MS_MAX = 20_000;
 export interface Local {
   readonly lease: Lease;
   readonly relay: Relay;
-  receive(batch: Batch): Promise<readonly Outcome[]>;
-  watch(
-    id: string,
-    seq: number,
-    waitMs: number,
-    signal?: AbortSignal,
-  ): Promise<Outcome>;
+  readonly host: {
+    accept(batch: Batch, reply: Reply): void;
+    receive(batch: Batch): Promise<readonly Outcome[]>;
+    watch(
+      id: string,
+      seq: number,
+      waitMs: number,
+      signal?: AbortSignal,
+    ): Promise<Outcome>;
+  };
 }
 
 /** A wait for the snapshot after `seq`. */
@@ -91,27 +99,38 @@ export class Router {
       : nodes;
   }
 
+  /** The host of this node, if the address leads there. */
+  hostAt(address: Address): Local["host"] | undefined {
+    return this.connected(address) === this.#links.node
+      ? this.#local()!.host
+      : undefined;
+  }
+
   /** Rejects if the messages must be sent again. */
   deliver(to: Address, batch: Batch): Promise<readonly Outcome[]> {
     const node = this.connected(to);
     if (node === undefined) {
       return this.#local()!.relay.deliver(to, batch, ATTEMPT_MS_MAX);
     }
-    if (node === this.#links.node) return this.#local()!.receive(batch);
+    if (node === this.#links.node) return this.#local()!.host.receive(batch);
     return this.#links.deliver(node, batch, ATTEMPT_MS);
   }
 
   /** Waits at the connected node that should run the actor, or else for a change in the store. */
-  async watch(
+  watch(id: string, watch: Watch): Promise<Outcome> {
+    const to = this.entryOf(id);
+    if (to === undefined) return Promise.resolve({ type: "done" });
+    const node = this.connected(to) ?? this.#links.node;
+    return node === this.#links.node
+      ? this.#local()!.host.watch(id, watch.seq, watch.leftMs, watch.signal)
+      : this.#watchAt(node, id, watch);
+  }
+
+  async #watchAt(
+    node: string,
     id: string,
     { seq, leftMs, remoteMs, signal }: Watch,
   ): Promise<Outcome> {
-    const to = this.entryOf(id);
-    if (to === undefined) return { type: "done" };
-    const node = this.connected(to) ?? this.#links.node;
-    if (node === this.#links.node) {
-      return await this.#local()!.watch(id, seq, leftMs, signal);
-    }
     const waitMs = Math.min(leftMs, remoteMs);
     const batch: Batch = {
       to: id,

@@ -8,7 +8,9 @@ import type { Clock } from "../../ports/world.ts";
 import type { Message, Outcome } from "../format/message.ts";
 import { Pauses } from "./pauses.ts";
 import { ATTEMPT_MS, ATTEMPT_MS_MAX, type Router } from "./router.ts";
-import { Turns } from "./turns.ts";
+import { Slots } from "./slots.ts";
+import { backoffMs } from "../backoff.ts";
+import { hostError } from "../../processes/typed/request_errors.ts";
 import { isTooLarge } from "../../protocol/distribution/too_large.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
 import { outsideTraces } from "../../protocol/tracing.ts";
@@ -29,12 +31,12 @@ const SWEEP_MS = 100;
 const PARKED_MS = 30_000;
 
 /**
- * An attempt gives up its turn once one that began so much later has been answered, or else after the longer time, in ms. So
+ * An attempt gives up its slot once one that began so much later has been answered, or else after the longer time, in ms. So
  * actors that don't answer hold up no others, while a slow store gets no more to do.
  */
-const OVERTAKEN_MS = 200, TURN_MS_MAX = 3_000;
+const OVERTAKEN_MS = 200, SLOT_MS_MAX = 3_000;
 
-/** The part of its time that a message may expect to wait for a turn. */
+/** The part of its time that a message may expect to wait for a slot. */
 const WAIT_SHARE = 0.5;
 
 /** Actors with waiting messages from which on an overloaded node also refuses events for which nobody waits. */
@@ -70,24 +72,40 @@ interface Waiting {
   onSettled?: () => void;
 }
 
-/** Messages of one sender that wait for one actor. */
+/** Messages of one sender that wait for one actor. They are sent one batch after the other. */
 interface Lane {
-  /** Lower than `BATCH_MAX` after a batch or its answer was too large for a node. */
-  batchMax?: number;
+  readonly key: string;
   waiting: Waiting[];
-  /** Since when it waits for a turn, if it does. */
-  queuedSinceMs: number | undefined;
-  hasBegun: boolean;
-  /** When its turn began; undefined without one. */
-  turnSinceMs: number | undefined;
-  /** The attempt to send the first of them. */
-  attempt:
-    | { readonly untilMs: number; readonly giveUp: () => void }
-    | undefined;
+  state: LaneState;
+  /** Lower than `BATCH_MAX` after a batch or its answer was too large for a node. */
+  batchMax: number;
+  /** Attempts in a row that have failed, and those of them that ran out of time. */
+  failures: number;
+  timeouts: number;
 }
 
+type LaneState =
+  /** Waits for the end of the current microtasks, so that messages that are sent at the same time go together. */
+  | { readonly type: "gathering" }
+  /** Waits for a slot. */
+  | { readonly type: "queued"; readonly sinceMs: number }
+  | Attempt
+  | { readonly type: "pausing" };
+
+interface Attempt {
+  readonly type: "sending";
+  readonly batch: readonly Waiting[];
+  readonly sinceMs: number;
+  readonly untilMs: number;
+  /** A slow attempt gives up its slot early. */
+  hasSlot: boolean;
+}
+
+const gathering: LaneState = { type: "gathering" };
+const resolved = Promise.resolve();
+
 function isAwaited({ message }: Mail): boolean {
-  return !("event" in message) || message.isRequest;
+  return message.control !== undefined || message.isRequest;
 }
 
 export class Mailer {
@@ -96,7 +114,7 @@ export class Mailer {
   /** By sender and recipient. */
   readonly #lanes = new Map<string, Lane>();
   readonly #pauses: Pauses;
-  readonly #turns: Turns;
+  readonly #slots: Slots;
   /** When the latest attempt began that has been answered. */
   #answeredSinceMs = -Infinity;
   #sweeping: unknown;
@@ -106,7 +124,7 @@ export class Mailer {
     this.#clock = clock;
     this.#router = router;
     this.#pauses = new Pauses(clock);
-    this.#turns = new Turns(clock);
+    this.#slots = new Slots(clock);
   }
 
   get isIdle(): boolean {
@@ -115,7 +133,7 @@ export class Mailer {
 
   /** Resolves after a pause between attempts, or earlier if there is a reason to try again. */
   pause(ms: number): Promise<void> {
-    return this.#pauses.start(ms).over;
+    return this.#pauses.start(ms);
   }
 
   /** Resolves once the messages that callers have sent so far are answered, as far as something hosts their actors. */
@@ -148,24 +166,28 @@ export class Mailer {
     const isFull = mail.timeoutMs < Infinity &&
       (lane
         ? lane.waiting.length >= WAITING_MAX
-        : this.#turns.waitMs > mail.timeoutMs * WAIT_SHARE &&
+        : this.#slots.waitMs > mail.timeoutMs * WAIT_SHARE &&
           (isAwaited(mail) || this.#lanes.size >= LANES_MAX));
     if (this.#isClosed || isFull) {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
       return cancel;
     }
-    if (lane?.hasBegun && mail.timed) waiting.sinceMs = this.#clock.nowMs();
-    if (lane) lane.waiting.push(waiting);
-    else {
-      const lane = {
+    if (lane) {
+      if (lane.state !== gathering && mail.timed) {
+        waiting.sinceMs = this.#clock.nowMs();
+      }
+      lane.waiting.push(waiting);
+    } else {
+      const lane: Lane = {
+        key,
         waiting: [waiting],
-        queuedSinceMs: undefined,
-        hasBegun: false,
-        turnSinceMs: undefined,
-        attempt: undefined,
+        state: gathering,
+        batchMax: BATCH_MAX,
+        failures: 0,
+        timeouts: 0,
       };
       this.#lanes.set(key, lane);
-      void outsideTraces(() => this.#run(key, lane));
+      this.#continue(lane, resolved);
     }
     this.#sweepLater();
     return cancel;
@@ -212,14 +234,17 @@ export class Mailer {
     const nowMs = this.#clock.nowMs();
     const stuckMs = Math.max(
       this.#answeredSinceMs - OVERTAKEN_MS,
-      nowMs - TURN_MS_MAX,
+      nowMs - SLOT_MS_MAX,
     );
     let isNeeded = false;
     for (const lane of this.#lanes.values()) {
       this.#expire(lane, nowMs);
-      if (lane.attempt && lane.attempt.untilMs <= nowMs) lane.attempt.giveUp();
-      if ((lane.turnSinceMs ?? Infinity) <= stuckMs) this.#endTurn(lane);
-      isNeeded ||= lane.attempt !== undefined ||
+      const { state } = lane;
+      if (state.type === "sending") {
+        if (state.untilMs <= nowMs) this.#failed(lane, state);
+        else if (state.sinceMs <= stuckMs) this.#freeSlot(state);
+      }
+      isNeeded ||= state.type === "sending" ||
         lane.waiting.some(({ mail }) => mail.timeoutMs < Infinity);
     }
     if (isNeeded) this.#sweepLater();
@@ -233,7 +258,7 @@ export class Mailer {
       waiting.untilMs ??= nowMs + timeoutMs;
       if (waiting.untilMs > nowMs) continue;
       if (
-        lane.queuedSinceMs !== undefined && this.#mayQueue(waiting.mail, nowMs)
+        lane.state.type === "queued" && this.#mayQueue(waiting.mail, nowMs)
       ) continue;
       const isHosted = waiting.wasSent ||
         this.#router.entryOf(to) !== undefined;
@@ -244,127 +269,125 @@ export class Mailer {
     }
   }
 
-  /** Whether the wait for a turn costs a message none of its time: nobody waits for it, and other messages get through. */
+  /** Whether the wait for a slot costs a message none of its time: nobody waits for it, and other messages get through. */
   #mayQueue(mail: Mail, nowMs: number): boolean {
     return !isAwaited(mail) && this.#answeredSinceMs + mail.timeoutMs > nowMs;
   }
 
-  async #queue(lane: Lane, turn: Promise<void>): Promise<void> {
-    const sinceMs = lane.queuedSinceMs = this.#clock.nowMs();
-    await turn;
-    lane.queuedSinceMs = undefined;
-    const nowMs = this.#clock.nowMs();
-    for (const waiting of lane.waiting) {
-      const { untilMs, mail } = waiting;
-      if (untilMs === undefined || !this.#mayQueue(mail, nowMs)) continue;
-      waiting.untilMs = nowMs + Math.min(untilMs - sinceMs, mail.timeoutMs);
-    }
+  /** Sends the next batch of a lane after a wait. */
+  #continue(lane: Lane, after: Promise<unknown>): void {
+    void outsideTraces(() => after.then(() => this.#takeSlot(lane)));
   }
 
-  #endTurn(lane: Lane): void {
-    if (lane.turnSinceMs === undefined) return;
-    lane.turnSinceMs = undefined;
-    this.#turns.end();
-  }
-
-  /** Sends the messages of a lane, one batch after the other. */
-  async #run(key: string, lane: Lane): Promise<void> {
-    // Messages that are sent at the same time go together.
-    await Promise.resolve();
-    lane.hasBegun = true;
-    let pauseMs = 0, attemptMs = ATTEMPT_MS;
-    while (
-      !this.#isClosed && lane.waiting.some(({ isSettled }) => !isSettled)
-    ) {
-      if (pauseMs > 0) await this.#pauses.start(pauseMs).over;
-      const turn = this.#turns.take();
-      if (turn) {
-        const sinceMs = this.#clock.nowMs();
-        for (const waiting of lane.waiting) waiting.sinceMs ??= sinceMs;
-        await this.#queue(lane, turn);
-      }
+  #takeSlot(lane: Lane): void {
+    const slot = this.#slots.take();
+    if (!slot) return this.#attempt(lane);
+    const sinceMs = this.#clock.nowMs();
+    lane.state = { type: "queued", sinceMs };
+    for (const waiting of lane.waiting) waiting.sinceMs ??= sinceMs;
+    void slot.then(() => {
       const nowMs = this.#clock.nowMs();
-      lane.turnSinceMs = nowMs;
-      this.#expire(lane, nowMs);
-      if (lane.waiting.length === 0) break;
-      const batch = lane.waiting.slice(0, lane.batchMax ?? BATCH_MAX);
-      const untilMs = Math.max(
-        nowMs + ATTEMPT_MS,
-        Math.min(nowMs + attemptMs, batch[0]!.untilMs!),
-      );
-      const outcomes = await this.#attempt(lane, batch, untilMs);
-      this.#endTurn(lane);
-      if (!outcomes) {
-        if (this.#clock.nowMs() >= untilMs) {
-          attemptMs = Math.min(attemptMs * 2, ATTEMPT_MS_MAX);
-        }
-        pauseMs = Math.min(
-          Math.max(RETRY_MS, pauseMs * 2),
-          batch[0]!.mail.timeoutMs < Infinity ? RETRY_MS_MAX : OUTBOX_MS_MAX,
-        );
-        continue;
+      for (const waiting of lane.waiting) {
+        const { untilMs, mail } = waiting;
+        if (untilMs === undefined || !this.#mayQueue(mail, nowMs)) continue;
+        waiting.untilMs = nowMs + Math.min(untilMs - sinceMs, mail.timeoutMs);
       }
-      pauseMs = 0;
-      attemptMs = ATTEMPT_MS;
-      this.#answeredSinceMs = Math.max(this.#answeredSinceMs, nowMs);
-      lane.batchMax &&= Math.min(lane.batchMax + 1, BATCH_MAX);
-      const answeredAtMs = this.#clock.nowMs();
-      batch.forEach((waiting, at) => {
-        const outcome = outcomes[at]!;
-        const isParked = outcome.type === "failure" &&
-          outcome.code === "parked";
-        const isKept = isParked && waiting.mail.timeoutMs === Infinity;
-        if (isKept) pauseMs = PARKED_MS;
-        else this.#settle(waiting, outcome, answeredAtMs);
-      });
-    }
-    this.#endTurn(lane);
-    this.#lanes.delete(key);
+      lane.state = gathering;
+      this.#attempt(lane);
+    });
   }
 
-  /** Returns undefined if the messages must be sent again. */
-  async #attempt(
-    lane: Lane,
-    batch: readonly Waiting[],
-    untilMs: number,
-  ): Promise<readonly Outcome[] | undefined> {
-    const { to, from } = batch[0]!.mail;
-    const node = this.#router.entryOf(to);
-    if (node === undefined) return undefined;
-    const messages = batch.map(({ mail }) => mail.message);
-    const isRepeated = batch[0]!.wasSent;
-    for (const waiting of batch) waiting.wasSent = true;
-    const outcomes = await new Promise<readonly Outcome[] | undefined>(
-      (resolve) => {
-        const giveUp = () => resolve(undefined);
-        lane.attempt = { untilMs, giveUp };
-        this.#sweepLater();
-        this.#router.deliver(node, {
-          to,
-          from,
-          messages,
-          ...(isRepeated && { isRepeated }),
-        }).then(resolve, (error: Error) => {
-          if (isTooLarge(error)) {
-            lane.batchMax = Math.ceil(batch.length / 2);
-            // A message from an outbox waits for a higher limit.
-            if (batch.length === 1 && batch[0]!.mail.timeoutMs < Infinity) {
-              return resolve([{
-                type: "failure",
-                code: "error",
-                error: encodeValue(error),
-              }]);
-            }
-          }
-          const { cause } = error;
-          if (cause !== undefined) {
-            for (const waiting of lane.waiting) waiting.cause = cause;
-          }
-          giveUp();
-        });
-      },
+  #attempt(lane: Lane): void {
+    const sinceMs = this.#clock.nowMs();
+    this.#expire(lane, sinceMs);
+    const batch = lane.waiting.slice(0, lane.batchMax), [first] = batch;
+    if (!first) {
+      this.#slots.free();
+      return void this.#lanes.delete(lane.key);
+    }
+    const limitMs = backoffMs(lane.timeouts + 1, ATTEMPT_MS, ATTEMPT_MS_MAX);
+    const untilMs = Math.max(
+      sinceMs + ATTEMPT_MS,
+      Math.min(sinceMs + limitMs, first.untilMs!),
     );
-    lane.attempt = undefined;
-    return outcomes;
+    const type = "sending", hasSlot = true;
+    const attempt: Attempt = { type, batch, sinceMs, untilMs, hasSlot };
+    lane.state = attempt;
+    const { to, from } = first.mail, address = this.#router.entryOf(to);
+    if (address === undefined) return this.#failed(lane, attempt);
+    const messages = batch.map(({ mail }) => mail.message);
+    const sent = first.wasSent
+      ? { to, from, messages, isRepeated: true }
+      : { to, from, messages };
+    for (const waiting of batch) waiting.wasSent = true;
+    this.#sweepLater();
+    const resolve = (outcomes: readonly Outcome[]): void =>
+      this.#answered(lane, attempt, outcomes);
+    const reject = (error: unknown): void =>
+      this.#rejected(lane, attempt, error as Error);
+    const host = this.#router.hostAt(address);
+    if (host) host.accept(sent, { resolve, reject });
+    else this.#router.deliver(address, sent).then(resolve, reject);
+  }
+
+  #answered(lane: Lane, attempt: Attempt, outcomes: readonly Outcome[]): void {
+    // The attempt was given up, and its messages are repeated.
+    if (lane.state !== attempt) return;
+    this.#freeSlot(attempt);
+    lane.state = gathering;
+    lane.failures = lane.timeouts = 0;
+    lane.batchMax = Math.min(lane.batchMax + 1, BATCH_MAX);
+    this.#answeredSinceMs = Math.max(this.#answeredSinceMs, attempt.sinceMs);
+    const nowMs = this.#clock.nowMs();
+    let isParked = false;
+    attempt.batch.forEach((waiting, at) => {
+      const outcome = outcomes[at]!;
+      // An outbox keeps its events until their recipient is retried.
+      const isKept = outcome.type === "failure" && outcome.code === "parked" &&
+        waiting.mail.timeoutMs === Infinity;
+      if (isKept) isParked = true;
+      else this.#settle(waiting, outcome, nowMs);
+    });
+    this.#next(lane, isParked ? PARKED_MS : 0);
+  }
+
+  #rejected(lane: Lane, attempt: Attempt, error: Error): void {
+    const { batch } = attempt;
+    if (isTooLarge(error)) {
+      lane.batchMax = Math.ceil(batch.length / 2);
+      // A message from an outbox waits for a higher limit.
+      if (batch.length === 1 && batch[0]!.mail.timeoutMs < Infinity) {
+        return this.#answered(lane, attempt, [{
+          type: "failure",
+          code: "error",
+          error: encodeValue(hostError(error)),
+        }]);
+      }
+    }
+    if (error.cause !== undefined) {
+      for (const waiting of lane.waiting) waiting.cause = error.cause;
+    }
+    if (lane.state === attempt) this.#failed(lane, attempt);
+  }
+
+  /** The messages must be sent again. */
+  #failed(lane: Lane, attempt: Attempt): void {
+    this.#freeSlot(attempt);
+    if (this.#clock.nowMs() >= attempt.untilMs) lane.timeouts++;
+    const isOutbox = attempt.batch[0]!.mail.timeoutMs === Infinity;
+    const msMax = isOutbox ? OUTBOX_MS_MAX : RETRY_MS_MAX;
+    this.#next(lane, backoffMs(++lane.failures, RETRY_MS, msMax));
+  }
+
+  #next(lane: Lane, pauseMs: number): void {
+    lane.state = pauseMs > 0 ? { type: "pausing" } : gathering;
+    if (lane.waiting.every(({ isSettled }) => isSettled)) {
+      this.#lanes.delete(lane.key);
+    } else this.#continue(lane, pauseMs > 0 ? this.pause(pauseMs) : resolved);
+  }
+
+  #freeSlot(attempt: Attempt): void {
+    if (attempt.hasSlot) this.#slots.free();
+    attempt.hasSlot = false;
   }
 }

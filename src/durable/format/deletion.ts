@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { DUE_NOW } from "./codes.ts";
 import { type Bookkeeping, withSenderList } from "./record.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 
@@ -36,7 +37,7 @@ export function tombstoneOf(
     state: JSON.stringify({ bookkeeping, lastNumber }),
     status: "deleted",
     value: "",
-    dueAtMs: bookkeeping.outbox.length > 0 ? 0 : null,
+    dueAtMs: bookkeeping.outbox.length > 0 ? DUE_NOW : null,
     steps: [],
   };
 }

@@ -14,12 +14,6 @@ import type { AnyEvent } from "../xstate/xstate_internals.ts";
 /** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
 export type SentEvent = AnyEvent | string;
 
-/** Starts the text of an event in an inbox if it must be reported that the machine ignores it. */
-export const STRICT = "!";
-
-/** The same for the event of a schedule. */
-export const OCCURRENCE = "*";
-
 /** Lists the schedules, removes one, or sets one. `event` is text written by `encodeValue`. */
 export interface ScheduleMessage {
   readonly n: number;
@@ -31,20 +25,25 @@ export interface ScheduleMessage {
 /** A message to a durable actor. `trace` is the span that sent it. */
 export type Message = Content & { readonly trace?: string | undefined };
 
+/** An event. It is the only message without `control`, which tells the kinds apart. */
+export interface EventMessage {
+  /** Number of the message. It grows with each message of a sender, so that the actor recognises duplicates. */
+  readonly n: number;
+  readonly control?: undefined;
+  readonly event: SentEvent;
+  /** Whether its sender waits for an answer. */
+  readonly isRequest: boolean;
+  /** Whether the actor's own schedule has sent it. It must not create the actor again after a deletion. */
+  readonly isOccurrence?: boolean;
+  /** The caller's own id for the request. */
+  readonly id?: string | undefined;
+  readonly trace?: string | undefined;
+}
+
 type Content =
-  /** An event. `isRequest` if its sender waits for an answer. */
-  | {
-    /** Number of the message. It grows with each message of a sender, so that the actor recognises duplicates. */
-    readonly n: number;
-    readonly event: SentEvent;
-    readonly isRequest: boolean;
-    /** Whether the actor's own schedule has sent it. It must not create the actor again after a deletion. */
-    readonly isOccurrence?: boolean;
-    /** The caller's own id for the request. */
-    readonly id?: string;
-  }
-  /** Asks for the snapshot, lets a parked actor try again, or deletes the actor. */
-  | { readonly n: number; readonly control: "snapshot" | "retry" | "delete" }
+  | EventMessage
+  /** Lets a parked actor try again, or deletes the actor. */
+  | { readonly n: number; readonly control: "retry" | "delete" }
   /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
   | { readonly n: number; readonly control: "create"; readonly input: string }
   | ScheduleMessage
@@ -52,13 +51,13 @@ type Content =
   | { readonly n: number; readonly control: "index" }
   /** Asks what the actor waits for. Its batch has no other kind of message. */
   | { readonly n: number; readonly control: "waiting" }
-  /** Asks for the snapshot with its details. */
+  /** Asks for the snapshot; with `isObserver`, also for its details. */
   | {
     readonly n: number;
     readonly control: "snapshot";
-    readonly isObserver: true;
+    readonly isObserver?: true;
   }
-  /** The same, and makes the actor keep its emitted events for a while. */
+  /** Asks for the snapshot with its details, and makes the actor keep its emitted events for a while. */
   | { readonly n: number; readonly control: "listen" }
   /** Asks for the next snapshot after `seq`, for `waitMs` at most. It is alone in its batch. */
   | {
@@ -85,9 +84,15 @@ export interface Batch {
   readonly isRepeated?: boolean;
 }
 
+/** Gets the outcomes of a batch, or why it must be sent again. Only the first call counts. */
+export interface Reply {
+  resolve(outcomes: readonly Outcome[]): void;
+  reject(error: unknown): void;
+}
+
 /** Whether a message only asks for the snapshot. */
 export function isRead(message: Message): boolean {
-  return "control" in message && message.control === "snapshot";
+  return message.control === "snapshot";
 }
 
 /** Why a durable actor did not do what a message asked for. */

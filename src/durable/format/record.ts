@@ -11,6 +11,7 @@ import {
   type References,
   TooLongError,
 } from "../../wire/values/encode.ts";
+import { NO_SENDER } from "./codes.ts";
 import type { Failures } from "./failures.ts";
 import type { StoredMachine } from "./stored_machine.ts";
 import type { Outcome, SentEvent } from "./message.ts";
@@ -260,7 +261,7 @@ export function repeated(
 export interface Sent {
   /** Whether another delivery may still arrive. */
   readonly isRepeated?: boolean;
-  /** Empty for events from the inbox, which never arrive twice. */
+  /** `NO_SENDER` for events from the inbox, which never arrive twice. */
   readonly from: string;
   /** Number of its first message. */
   readonly first: number;
@@ -276,7 +277,7 @@ export function remember(
   const answer = outcome.type === "reply" || outcome.type === "failure"
     ? outcome
     : undefined;
-  if (from === "") return;
+  if (from === NO_SENDER) return;
   const sender = senderOf(bookkeeping, from, first);
   sender.n = n;
   if (answer) (sender.answers ??= []).push([n, answer]);

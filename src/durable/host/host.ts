@@ -6,7 +6,6 @@
 import type { Letter } from "../../ports/coordination.ts";
 import type { Lease } from "../cluster/lease.ts";
 import type { Address, Links } from "../cluster/links.ts";
-import { Pauses } from "../caller/pauses.ts";
 import { ownerOf } from "../cluster/placement.ts";
 import type { Router } from "../caller/router.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
@@ -17,15 +16,21 @@ import {
   isRead,
   type Outcome,
   partsOf,
+  type Reply,
   TryAgain,
 } from "../format/message.ts";
 import { failure } from "../actor/replies.ts";
-import { Activation, Elsewhere } from "../activation/activation.ts";
+import { type Activation, Elsewhere } from "../activation/activation.ts";
 import type {
   ActivationHost,
   NodeServices,
 } from "../activation/activation_host.ts";
-import { Breaks } from "../activation/breaks.ts";
+import { Driver } from "../activation/driver.ts";
+import { Guesses } from "../activation/guesses.ts";
+import type { End } from "../activation/states.ts";
+import { NO_SENDER, stampOf } from "../format/codes.ts";
+import { hostError } from "../../processes/typed/request_errors.ts";
+import { checksUnseen } from "../store/append_rows.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { explain } from "../operate/explain.ts";
@@ -39,6 +44,12 @@ const FAILED_MS = 2_000;
 
 /** Time between two searches for idle actors, which leave the memory, in ms. */
 const TIDY_MS = 2_000;
+
+/** Memory for idle actors, in bytes. Beyond it, they leave after a few seconds instead of half a minute. */
+const IDLE_BYTES_MAX = 32 * 2 ** 20;
+
+/** About what an actor takes in memory, in bytes: so much for itself, and so much for each character of its stored state. */
+const ACTOR_BYTES = 8_192, CHARACTER_BYTES = 4;
 
 /** How often messages are passed on before their sender must try again. */
 const HOPS_MAX = 2;
@@ -66,8 +77,7 @@ export class DurableHost {
   readonly #parts: DurableHostParts;
   readonly #services: NodeServices;
   readonly #types = new Map<string, HostedType>();
-  readonly #activations = new Map<string, Activation>();
-  readonly #runs = new Set<Promise<void>>();
+  readonly #driver: Driver;
   /** Actors that can't be restored, with the time of the next attempt, and the version that would fit. */
   readonly #broken = new Map<
     string,
@@ -78,6 +88,8 @@ export class DurableHost {
   readonly #activationHost: ActivationHost;
   readonly #wakeups: Wakeups;
   #tidying: unknown;
+  /** Set while `close` waits for activations. */
+  #closed: PromiseWithResolvers<void> | undefined;
   #phase: ActivationHost["phase"] = "running";
 
   constructor(parts: DurableHostParts) {
@@ -88,8 +100,9 @@ export class DurableHost {
     let stamps = 0, order = 0;
     this.#activationHost = {
       ...services,
-      pauses: new Pauses(clock),
-      breaks: new Breaks(clock),
+      isCoordinated: access.isCoordinated,
+      checksUnseen: checksUnseen(access.store),
+      guesses: new Guesses(),
       trials: { places: 0 },
       get phase() {
         return phase();
@@ -100,7 +113,10 @@ export class DurableHost {
       get mayClaim() {
         return lease.isHeld && phase() === "running";
       },
-      stamp: () => `${lease.id} ${++stamps}`,
+      get isLeaseSure() {
+        return lease.isSure;
+      },
+      stamp: () => stampOf(lease.id, ++stamps),
       doubtLease: parts.renew,
       dispatch: parts.dispatch,
       nextOrder: () =>
@@ -108,7 +124,16 @@ export class DurableHost {
       typeOf: (id) => this.#types.get(partsOf(id)[0])!,
       sharesStore: (type) => this.#types.has(type) || lease.isShared(type),
       sent: (letters) => this.#sent(letters),
+      storeFailed: (id, error) => {
+        if (access.health.isFailing || phase() === "closed") return;
+        services.report(id, { type: "store", error });
+      },
     };
+    this.#driver = new Driver(
+      this.#activationHost,
+      access,
+      (id, end) => this.#ended(id, end),
+    );
     this.#wakeups = new Wakeups({
       clock,
       hurry: parts.rescan,
@@ -120,20 +145,20 @@ export class DurableHost {
           after,
         }),
       isWanted: ({ id, isOwn, dueAtMs }) => {
-        if (this.#activations.get(id)?.knowsOf(dueAtMs) || this.#isBroken(id)) {
+        if (this.#driver.find(id)?.knowsOf(dueAtMs) || this.#isBroken(id)) {
           return false;
         }
         return isOwn || this.#isOwner(id);
       },
-      isWorking: (id) => this.#activations.get(id)?.isHeld ?? false,
+      isWorking: (id) => this.#driver.find(id)?.isHeld ?? false,
       wake: (id, hasMail) =>
-        access.health.isFailing ? undefined : this.#activate(id).wake(hasMail),
+        access.health.isFailing ? undefined : this.#wake(id, hasMail),
     });
   }
 
   /** Ids of the actors in memory. */
   get loaded(): readonly string[] {
-    return [...this.#activations.keys()];
+    return [...this.#driver.activations().map(({ id }) => id)];
   }
 
   get types(): ReadonlyMap<string, HostedType> {
@@ -149,57 +174,40 @@ export class DurableHost {
     this.#types.set(name, type);
   }
 
-  /**
-   * Processes messages, or passes them on to the process that runs the actor.
-   *
-   * @throws {TryAgain} If the messages must be sent again.
-   */
-  async receive(batch: Batch): Promise<readonly Outcome[]> {
-    const { to, messages: [first], isFinal, hops = 0 } = batch;
-    const { access: { health }, references } = this.#services;
+  /** Like `accept`, for other nodes. */
+  receive(batch: Batch): Promise<readonly Outcome[]> {
+    return new Promise((resolve, reject) =>
+      this.accept(batch, { resolve, reject })
+    );
+  }
+
+  /** Processes messages, or passes them on to the replica that runs the actor. `reply` gets a `TryAgain` if that fails. */
+  accept(batch: Batch, reply: Reply): void {
+    const { to, messages } = batch, [first] = messages;
     if (!first) {
       this.#parts.expect();
-      return [];
+      return reply.resolve([]);
     }
-    if ("seq" in first) {
-      return [await this.watch(to, first.seq, first.waitMs ?? WATCH_MS)];
+    if (first.control === "watch") {
+      const watch = this.watch(to, first.seq, first.waitMs ?? WATCH_MS);
+      return forward(watch.then((outcome) => [outcome]), reply);
     }
-    if (this.#phase === "closed") throw new TryAgain("The node is stopping");
-    if (!this.#types.has(partsOf(to)[0])) {
-      throw new TryAgain("This node doesn't host the type");
+    const refusal = this.#refusal(batch);
+    if (refusal instanceof Elsewhere) {
+      return this.#failed(batch, reply, refusal);
     }
-    if ("control" in first && first.control === "waiting") {
-      const value = encodeValue(await this.waiting(to));
-      return batch.messages.map(() => ({ type: "reply", value }));
+    if (refusal) return reply.reject(refusal);
+    if (first.control === "waiting") {
+      const outcomes = this.waiting(to).then((waiting) => {
+        const value = encodeValue(waiting);
+        return messages.map((): Outcome => ({ type: "reply", value }));
+      });
+      return forward(outcomes, reply);
     }
-    if (
-      (health.fails("append") || health.fails("lease")) &&
-      !batch.messages.every(isRead)
-    ) {
-      throw new TryAgain("The store failed", { cause: health.error });
-    }
-    try {
-      if (this.#phase === "draining") this.#passOn(to);
-      return await this.#activate(to).receive(batch);
-    } catch (error) {
-      const { router } = this.#parts;
-      if (
-        error instanceof Elsewhere && hops < HOPS_MAX &&
-        this.#isReachable(error)
-      ) {
-        return await router.deliver(error.address, {
-          ...batch,
-          hops: hops + 1,
-        });
-      }
-      if (error instanceof TryAgain) throw error;
-      const other = isFinal ? undefined : this.#fitting(to, error);
-      if (other !== undefined) {
-        return await router.deliver(other, { ...batch, isFinal: true });
-      }
-      const outcome = failure("error", references, error);
-      return batch.messages.map(() => outcome);
-    }
+    this.#activate(to).receive(batch, {
+      resolve: (outcomes) => reply.resolve(outcomes),
+      reject: (error) => this.#failed(batch, reply, error),
+    });
   }
 
   /** What an actor of a hosted type waits for. */
@@ -208,13 +216,13 @@ export class DurableHost {
       type: this.#activationHost.typeOf(id),
       references: this.#services.references,
       fitsElsewhere: (error) => this.#fitting(id, error) !== undefined,
-    }, this.#activations.get(id)?.storeError);
+    }, this.#driver.find(id)?.failure?.cause);
   }
 
   /** The number of pieces of work that run here, by type. */
   running(): ReadonlyMap<string, number> {
     const counts = new Map(this.#types.keys().map((type) => [type, 0]));
-    for (const [id, { runs }] of this.#activations) {
+    for (const { id, runs } of this.#driver.activations()) {
       const [type] = partsOf(id);
       if (runs > 0) counts.set(type, counts.get(type)! + runs);
     }
@@ -232,7 +240,7 @@ export class DurableHost {
       return Promise.reject(new TryAgain("The node is stopping"));
     }
     const { watchers } = this.#services;
-    const activation = this.#activations.get(id);
+    const activation = this.#driver.find(id);
     const newer = activation?.viewAfter(seq);
     if (newer) return Promise.resolve(newer);
     const outcome = watchers.wait(id, seq, waitMs, signal);
@@ -246,21 +254,17 @@ export class DurableHost {
     return isIdle ? intervalMs : await this.#wakeups.scan(intervalMs);
   }
 
-  /** Other actors fall to this node than before, or the store works again. */
+  /** Other actors fall to this node than before, the store works again, or the lease was renewed after a doubt. */
   review(): void {
     this.#wakeups.rewind();
-    if (!this.#services.access.health.isFailing) {
-      this.#activationHost.pauses.endAll();
-    }
+    this.#driver.resume();
   }
 
   /** The inbox of an actor has events. Returns whether this process takes care of them. */
   hasMail(id: string): boolean {
-    const activation = this.#activations.get(id);
-    if (
-      activation?.hasEnded === false && (this.isTaking || activation.hasPromise)
-    ) {
-      void activation.wake(true);
+    const activation = this.#driver.find(id);
+    if (activation && (this.isTaking || activation.hasPromise)) {
+      activation.wake("inbox");
     } else if (!this.#isOwner(id)) return false;
     else if (this.#isBroken(id)) {
       const { access, report, clock } = this.#services;
@@ -274,27 +278,33 @@ export class DurableHost {
     return true;
   }
 
-  /** Loads an actor for `permit`. */
-  async prepare(id: string): Promise<void> {
-    if (this.#phase === "running") await this.#activate(id).prepare();
+  /** Loads an actor for `permit`, and keeps it in memory for a moment. */
+  prepare(id: string): Promise<void> {
+    if (this.#phase !== "running") return Promise.resolve();
+    const activation = this.#activate(id);
+    activation.keep();
+    return new Promise((resolve) => activation.afterTurn(resolve));
   }
 
   /** Lets work start that waits for a limit. Resolves to whether it has. */
-  async permit(
+  permit(
     id: string,
     work: string,
     lease: string,
     queue: string,
   ): Promise<boolean> {
-    return this.#phase === "running" &&
-      await this.#activate(id).permit(work, lease, queue);
+    if (this.#phase !== "running") return Promise.resolve(false);
+    return new Promise((resolve, reject) =>
+      this.#activate(id)
+        .grant({ type: "grant", work, lease, queue, resolve, reject })
+    );
   }
 
   /** Someone else may have changed an actor. */
   check(id: string): void {
     this.#broken.delete(id);
-    const activation = this.#activations.get(id);
-    if (activation?.isHeld) void activation.wake(false);
+    const activation = this.#driver.find(id);
+    if (activation?.isHeld) activation.wake("row");
   }
 
   /** Deletes old actors. Of the nodes that host a type, one does it. */
@@ -321,35 +331,71 @@ export class DurableHost {
 
   /** Stops all work, since its lease was revoked. */
   abandon(): void {
-    for (const activation of this.#activations.values()) activation.abandon();
+    for (const activation of this.#driver.activations()) activation.abandon();
   }
 
   /** Starts no more work. Resolves once running promises have finished, and their actors are handed over. */
   async drain(): Promise<void> {
     this.#enter("draining");
     await Promise.all(
-      [...this.#activations.values()].map((activation) => activation.drain()),
+      this.#driver.activations().map((activation) =>
+        new Promise<void>((resolve) => activation.drain(resolve))
+      ),
     );
   }
 
   /** Stops all work. Resolves once the appends that are under way have ended. */
   async close(): Promise<void> {
     this.#enter("closed");
-    this.#activationHost.pauses.close();
     this.#services.clock.clearTimeout(this.#tidying);
     this.#services.watchers.release();
     this.abandon();
-    await Promise.all(this.#runs);
+    if (this.#driver.size > 0) {
+      await (this.#closed ??= Promise.withResolvers()).promise;
+    }
+    this.#driver.close();
   }
 
-  /** A node that drains starts no callbacks, so it leaves their events to another one, if there is one. */
-  #passOn(id: string): void {
-    const activation = this.#activations.get(id);
-    const other = this.#parts.lease.ownerOf(id, partsOf(id)[0]);
-    if (other === undefined || activation?.hasPromise) return;
-    throw activation?.isHeld
+  /** Why this replica doesn't take messages now; undefined if it does. */
+  #refusal({ to, messages }: Batch): TryAgain | undefined {
+    const { health } = this.#services.access, [type] = partsOf(to);
+    if (this.#phase === "closed") return new TryAgain("The node is stopping");
+    if (!this.#types.has(type)) {
+      return new TryAgain("This node doesn't host the type");
+    }
+    // The answer may be that the store fails.
+    if (messages[0]!.control === "waiting") return undefined;
+    if (
+      (health.fails("append") || health.fails("lease")) &&
+      !messages.every(isRead)
+    ) return new TryAgain("The store failed", { cause: health.error });
+    if (this.#phase === "running") return undefined;
+    // A replica that drains starts no callbacks, so it leaves their events to another one, if there is one.
+    const activation = this.#driver.find(to);
+    const other = this.#parts.lease.ownerOf(to, type);
+    if (other === undefined || activation?.hasPromise) return undefined;
+    return activation?.isHeld
       ? new TryAgain("The actor is being handed over")
       : new Elsewhere(other, false);
+  }
+
+  /** Passes messages on to a replica that can run their actor, or else fails them. */
+  #failed(batch: Batch, reply: Reply, error: unknown): void {
+    const { to, messages, isFinal, hops = 0 } = batch, { router } = this.#parts;
+    if (
+      error instanceof Elsewhere && hops < HOPS_MAX && this.#isReachable(error)
+    ) {
+      const passed = { ...batch, hops: hops + 1 };
+      return forward(router.deliver(error.address, passed), reply);
+    }
+    if (error instanceof TryAgain) return reply.reject(error);
+    const other = isFinal ? undefined : this.#fitting(to, error);
+    if (other !== undefined) {
+      return forward(router.deliver(other, { ...batch, isFinal: true }), reply);
+    }
+    const { references } = this.#services;
+    const outcome = failure("error", references, hostError(error));
+    reply.resolve(messages.map(() => outcome));
   }
 
   #enter(phase: ActivationHost["phase"]): void {
@@ -406,49 +452,57 @@ export class DurableHost {
       if (!node || this.#hinted.has(node)) continue;
       this.#hinted.add(node);
       const done = (): boolean => this.#hinted.delete(node);
-      router.deliver(node, { to, from: "", messages: [] }).then(done, done);
+      router.deliver(node, { to, from: NO_SENDER, messages: [] }).then(
+        done,
+        done,
+      );
     }
   }
 
   #activate(id: string): Activation {
-    const known = this.#activations.get(id);
-    if (known && !known.hasEnded) return known;
-    const activation = new Activation(id, this.#activationHost);
-    this.#activations.set(id, activation);
-    const run = this.#run(id, activation);
-    this.#runs.add(run);
-    void run.then(() => this.#runs.delete(run));
     this.#tidyLater();
-    return activation;
+    return this.#driver.activate(id);
+  }
+
+  /** Resolves once the actor has taken a turn, or has failed to. */
+  #wake(id: string, hasInbox: boolean): Promise<void> {
+    const activation = this.#activate(id);
+    activation.wake(hasInbox ? "inbox" : "row");
+    return new Promise((resolve) => activation.afterTurn(resolve));
   }
 
   #tidyLater(): void {
-    this.#tidying ??= this.#services.clock.setTimeout(() => {
-      this.#tidying = undefined;
-      for (const activation of this.#activations.values()) activation.tidy();
-      if (this.#activations.size > 0) this.#tidyLater();
-    }, TIDY_MS);
+    this.#tidying ??= this.#services.clock.setTimeout(this.#tidy, TIDY_MS);
   }
 
-  async #run(id: string, activation: Activation): Promise<void> {
-    let dueAtMs = Infinity;
-    try {
-      dueAtMs = await activation.run();
-      this.#broken.delete(id);
-    } catch (error) {
-      if (!(error instanceof TryAgain)) this.#failed(id, error);
-      else if (error.cause !== undefined && this.isTaking) {
-        this.#broken.set(id, {
-          untilMs: this.#services.clock.nowMs() + FAILED_MS,
-        });
-      }
+  /** Lets idle actors leave the memory. */
+  readonly #tidy = (): void => {
+    this.#tidying = undefined;
+    let bytes = 0;
+    for (const activation of this.#driver.activations()) {
+      const own = ACTOR_BYTES + CHARACTER_BYTES * activation.length;
+      const hasRoom = bytes + own <= IDLE_BYTES_MAX;
+      if (hasRoom && !activation.isHeld) bytes += own;
+      activation.tidy(hasRoom);
     }
-    if (this.#activations.get(id) === activation) this.#activations.delete(id);
-    this.#wakeups.at(id, dueAtMs);
+    if (this.#driver.size > 0) this.#tidyLater();
+  };
+
+  #ended(id: string, end: End): void {
+    if (this.#driver.size === 0) this.#closed?.resolve();
+    if (end.type === "unloaded") {
+      this.#broken.delete(id);
+      this.#wakeups.at(id, end.dueAtMs);
+    } else if (!(end.error instanceof TryAgain)) {
+      this.#unreadable(id, end.error);
+    } else if (end.error.cause !== undefined && this.isTaking) {
+      const untilMs = this.#services.clock.nowMs() + FAILED_MS;
+      this.#broken.set(id, { untilMs });
+    }
   }
 
-  /** Lets a process whose machine fits do what is due, or else reports the actor. */
-  #failed(id: string, error: unknown): void {
+  /** Lets a replica whose machine fits do what is due, or else reports the actor. */
+  #unreadable(id: string, error: unknown): void {
     const { clock, report } = this.#services;
     const other = this.#fitting(id, error);
     if (other === undefined) {
@@ -462,9 +516,13 @@ export class DurableHost {
     // If it doesn't arrive, the next search or poll finds the actor again.
     this.#parts.router.deliver(other, {
       to: id,
-      from: "",
+      from: NO_SENDER,
       messages,
       isFinal: true,
     }).catch(() => {});
   }
+}
+
+function forward(outcomes: Promise<readonly Outcome[]>, reply: Reply): void {
+  outcomes.then((all) => reply.resolve(all), (error) => reply.reject(error));
 }

@@ -6,7 +6,7 @@
 import type { NodeNotification } from "../../api/events.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { storeReason } from "../store/health.ts";
-import type { Problem } from "../activation/activation_host.ts";
+import type { Problem } from "../actor/turn.ts";
 
 /** Returns the event that reports a problem of the actor `id`, such as `order/42`. */
 export function eventOf(

@@ -5,8 +5,9 @@
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { waitUpTo } from "../../ports/wait_up_to.ts";
-import type { NodeServices } from "../activation/activation_host.ts";
+import type { Clock } from "../../ports/world.ts";
 import { storeReason } from "../store/health.ts";
+import type { StoreAccess } from "../store/store_access.ts";
 import { type Hosting, waitingOf } from "./waiting.ts";
 import { withText } from "./waiting_text.ts";
 
@@ -16,7 +17,7 @@ const READ_MS_MAX = 3_000;
 /** @param ownError Why the store fails for this actor alone, if it does. */
 export async function explain(
   id: string,
-  { access, clock }: NodeServices,
+  { access, clock }: { readonly access: StoreAccess; readonly clock: Clock },
   hosting: Hosting,
   ownError: unknown,
 ): Promise<Waiting> {

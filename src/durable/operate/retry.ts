@@ -6,6 +6,7 @@
 import { stateText } from "../xstate/machine_nodes.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
+import { conditionOf, retried } from "../format/codes.ts";
 import { TRYING } from "../format/failures.ts";
 
 interface Parsed {
@@ -18,7 +19,7 @@ export function parkedReason(
   { state }: Pick<StoredActor, "state">,
 ): string | undefined {
   const { failures } = (JSON.parse(state) as Parsed).bookkeeping;
-  return failures?.retryAtMs === null ? failures.reason : undefined;
+  return conditionOf(failures) === "parked" ? failures!.reason : undefined;
 }
 
 /** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. */
@@ -31,7 +32,7 @@ export function retryOf(
   if (
     !bookkeeping.failures?.count || bookkeeping.failures.retryAtMs === TRYING
   ) return undefined;
-  const failures = { ...bookkeeping.failures, count: 0, retryAtMs: wallMs };
+  const failures = retried(bookkeeping.failures, wallMs);
   const state = { machine, bookkeeping: { ...bookkeeping, failures } };
   return {
     id,

@@ -6,10 +6,9 @@
 import type { AnyStateMachine } from "xstate";
 import type { References } from "../../wire/values/encode.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
-import type { LoadedActorHost } from "../activation/activation_host.ts";
 import { hostedType } from "../actor/hosted_type.ts";
 import type { Changes } from "../xstate/machine_changes.ts";
-import { LoadedActor } from "../actor/loaded_actor.ts";
+import { LoadedActor, type LoadedActorHost } from "../actor/loaded_actor.ts";
 import { stateText } from "../xstate/machine_nodes.ts";
 import { parkedReason } from "./retry.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
@@ -172,7 +171,8 @@ function changesOf(
     stateBytesMax: Infinity,
     wallMs: () => 0,
     random: { next: () => 0, bytes: (count) => new Uint8Array(count) },
-    input: () => true,
+    post: () => true,
+    report: () => {},
     durableIdOf: () => undefined,
     running: new Map(),
   };

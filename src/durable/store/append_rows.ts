@@ -7,8 +7,6 @@ import type { Commit } from "../../ports/coordination.ts";
 import type { Append, DurableStore } from "../../ports/store.ts";
 import { commitOf, type Leases } from "./legacy/copied_appends.ts";
 
-export { underWay } from "./legacy/copied_appends.ts";
-
 /** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
 export class DataRefused extends Error {
   /** Keeps `serve` from showing this error to a page: see `hostError`. */

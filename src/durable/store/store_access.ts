@@ -4,7 +4,6 @@
  * @module
  */
 import type {
-  Commit,
   Coordination,
   Head,
   InboxEntry,
@@ -12,27 +11,16 @@ import type {
   Receipt,
 } from "../../ports/coordination.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
-import { underWay } from "./append_rows.ts";
+import { underWay } from "./legacy/copied_appends.ts";
 import { ByConnections, type Connections } from "./legacy/by_connections.ts";
-import { groupAppends } from "./grouped_appends.ts";
 import { groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";
 
 /** Events read from an inbox at once. */
 export const INBOX_PAGE = 256;
 
-/** Characters from which on a state is written apart from small ones, which would wait for it. */
-const LARGE = 16_384;
-
-/** Preparing a group of large states blocks the node, so such groups are small. */
-const largeLimits = { appendsMax: 64, stateLengthMax: 1_000_000 };
-
 /** How long the inbox of an actor that can't take events is left alone, in ms. */
 const POSTPONED_MS = 30_000;
-
-export type Loaded = StoredActor & { readonly head: Head };
-
-export type Committed = Append & { readonly commit: Commit };
 
 export class StoreAccess {
   readonly store: DurableStore;
@@ -43,18 +31,12 @@ export class StoreAccess {
   readonly postpone: (id: string) => Promise<void>;
   /** Called after each write of appends. */
   onWrite: (() => void) | undefined;
-  /** Counts the writes whose outcome is unknown. */
-  failedWrites = 0;
   readonly #adapter: ByConnections | undefined;
   readonly #receipt: (
     key: readonly [string, string],
   ) => Promise<Receipt | undefined>;
   readonly #inbox: (id: string) => Promise<readonly InboxEntry[]>;
   readonly #relay: (letter: Letter) => Promise<void>;
-  readonly #lanes: Record<
-    "asked" | "own" | "large",
-    (append: Append) => Promise<boolean>
-  >;
 
   constructor(
     store: DurableStore,
@@ -73,15 +55,6 @@ export class StoreAccess {
     this.#receipt = groupReads((keys) => shared.readReceipts(keys));
     this.#inbox = groupReads((ids) => shared.readInboxes(ids, INBOX_PAGE));
     this.#relay = groupReads((letters) => shared.relayLetters(letters));
-    const writer = { append: (batch: readonly Append[]) => this.#write(batch) };
-    const fast = { ...writer, appendsOverlap: store.appendsOverlap === true };
-    const asked = groupAppends(fast);
-    // A store without coordination may rely on getting one append at a time.
-    this.#lanes = this.#adapter ? { asked, own: asked, large: asked } : {
-      asked,
-      own: groupAppends(fast),
-      large: groupAppends(writer, largeLimits),
-    };
   }
 
   /** Whether the store has leases, inboxes and receipts. */
@@ -89,7 +62,9 @@ export class StoreAccess {
     return this.#adapter === undefined;
   }
 
-  async load(id: string): Promise<Loaded | undefined> {
+  async load(
+    id: string,
+  ): Promise<StoredActor & { readonly head: Head } | undefined> {
     const stored = await this.store.load(id);
     if (!stored) return undefined;
     // A subclass may have left it out. If it is newer than the state, the next append is rejected.
@@ -100,23 +75,31 @@ export class StoreAccess {
   }
 
   /**
-   * Resolves to whether the store accepted the append, and rejects if that is unknown. Appends for which a caller waits
-   * (`isAsked`) don't queue behind others.
+   * Resolves to whether the store has accepted each append, and rejects if that is unknown. Only an empty batch shows that
+   * the store fails, and not one of the rows.
    */
-  append(append: Committed, isAsked: boolean): Promise<boolean> {
-    const isLarge = append.state.length > LARGE && !append.commit.keepsState;
-    const write = this.#lanes[isLarge ? "large" : isAsked ? "asked" : "own"];
-    if (this.#adapter) {
-      const { commit: _, ...plain } = append;
-      return write(plain);
+  async append(given: readonly Append[]): Promise<readonly boolean[]> {
+    const batch = this.#adapter
+      ? withoutCommits(given)
+      : this.store.sealText
+      ? await Promise.all(given.map((append) => this.#sealed(append)))
+      : given;
+    underWay.add(batch);
+    try {
+      const accepted = await this.store.append(batch);
+      if (this.health.fails("append")) this.health.succeeded("append");
+      return accepted;
+    } catch (error) {
+      if (given.length === 0) this.health.failed("append", error);
+      throw error;
+    } finally {
+      underWay.delete(batch);
+      this.onWrite?.();
     }
-    return this.store.sealText
-      ? this.#sealed(append).then(write)
-      : write(append);
   }
 
-  async #sealed(append: Committed): Promise<Committed> {
-    const { commit } = append;
+  async #sealed(append: Append): Promise<Append> {
+    const commit = append.commit!;
     const sent = commit.sent &&
       await Promise.all(commit.sent.map((each) => this.#seal(each)));
     const receipts = commit.receipts &&
@@ -124,16 +107,9 @@ export class StoreAccess {
     return { ...append, commit: { ...commit, sent, receipts } };
   }
 
-  /** Whether `stored` results from this append. A repeated append is rejected if the first attempt got through. */
-  isResultOf(stored: Loaded, append: Committed): boolean {
-    if (!this.#adapter) return stored.head.stamp === append.commit.stamp;
-    return stored.seq === append.seq + 1 && stored.writer === append.writer &&
-      stored.state === append.state;
-  }
-
   /** Rejects if the store takes no appends at all. */
   async probe(): Promise<void> {
-    await this.#write([]);
+    await this.append([]);
   }
 
   async receipt(id: string, key: string): Promise<Receipt | undefined> {
@@ -167,26 +143,13 @@ export class StoreAccess {
     if (entry.body === null || !this.store.sealText) return entry;
     return { ...entry, body: await this.store.sealText(entry.body) };
   }
+}
 
-  /** Only an empty batch shows that the store fails, and not one of the rows. */
-  async #write(batch: readonly Append[]): Promise<readonly boolean[]> {
-    underWay.add(batch);
-    try {
-      // A store without coordination need not take an empty batch. This append can't be accepted.
-      const accepted = await this.store.append(
-        batch.length === 0 && this.#adapter ? [outdated] : batch,
-      );
-      if (this.health.fails("append")) this.health.succeeded("append");
-      return accepted;
-    } catch (error) {
-      this.failedWrites++;
-      if (batch.length === 0) this.health.failed("append", error);
-      throw error;
-    } finally {
-      underWay.delete(batch);
-      this.onWrite?.();
-    }
-  }
+/** A store without coordination need not take an empty batch, so it gets an append that it can't accept. */
+function withoutCommits(batch: readonly Append[]): readonly Append[] {
+  return batch.length === 0
+    ? [outdated]
+    : batch.map(({ commit: _, ...plain }) => plain);
 }
 
 const outdated: Append = {

@@ -248,26 +248,35 @@ export class HeldActor {
     return this.#family.lastNumber;
   }
 
-  /** Performs the effects of the steps so far, in their order. Call it once the state is stored. */
-  release(mayStart: MayStart): void {
-    for (const effect of this.#effects.splice(0)) {
+  /**
+   * Performs the effects of the steps so far, in their order, and starts all work that should run and doesn't yet. Call it
+   * once the state is stored. Returns false if it has stopped because of `isPaused`; the next call continues there.
+   */
+  release(mayStart: MayStart, isPaused: () => boolean = () => false): boolean {
+    const effects = this.#effects.splice(0);
+    for (let at = 0; at < effects.length; at++) {
+      if (isPaused()) {
+        this.#effects.unshift(...effects.slice(at));
+        return false;
+      }
       const outer = useClock(this.#host);
       try {
-        effect(mayStart);
+        effects[at]!(mayStart);
       } catch (error) {
         this.#host.report(error);
       } finally {
         useClock(outer);
       }
     }
+    for (const [id, work] of this.#work) {
+      if (this.#host.running.has(id)) continue;
+      if (isPaused()) return false;
+      this.#start(id, work, mayStart);
+    }
+    return true;
   }
 
-  /** Starts all work that should run and doesn't yet. */
-  resume(mayStart: MayStart): void {
-    for (const [id, work] of this.#work) this.#start(id, work, mayStart);
-  }
-
-  /** Ends the run of work. If the state still calls for that work, `resume` starts it again. */
+  /** Ends the run of work. If the state still calls for that work, `release` starts it again. */
   stopRun(effectId: string): void {
     const { running } = this.#host;
     running.get(effectId)?.stop();

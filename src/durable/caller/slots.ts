@@ -7,7 +7,7 @@
 import type { Clock } from "../../ports/world.ts";
 
 /** Deliveries at once: enough to fill one group of appends while another is written. */
-const TURNS_MAX = 512;
+const SLOTS_MAX = 512;
 
 /** How long deliveries must have been waiting until their pace says something, in ms. */
 const MEASURED_MS = 1_000;
@@ -17,7 +17,7 @@ interface Waiter {
   next?: Waiter;
 }
 
-export class Turns {
+export class Slots {
   readonly #clock: Clock;
   #taken = 0;
   #first: Waiter | undefined;
@@ -33,14 +33,14 @@ export class Turns {
 
   /** How long a further delivery would wait, in ms; 0 if few wait, or if that isn't known. */
   get waitMs(): number {
-    if (this.#waiting < TURNS_MAX || this.#begun === 0) return 0;
+    if (this.#waiting < SLOTS_MAX || this.#begun === 0) return 0;
     const passedMs = this.#clock.nowMs() - this.#sinceMs;
     return passedMs < MEASURED_MS ? 0 : this.#waiting * passedMs / this.#begun;
   }
 
-  /** Takes a turn. Returns a promise if the caller must wait for it. */
+  /** Takes a slot. Returns a promise if the caller must wait for it. */
   take(): Promise<void> | undefined {
-    if (this.#taken < TURNS_MAX) return void this.#taken++;
+    if (this.#taken < SLOTS_MAX) return void this.#taken++;
     if (this.#waiting++ === 0) this.#begun = 0;
     return new Promise((begin) => {
       const waiter = { begin };
@@ -50,8 +50,8 @@ export class Turns {
     });
   }
 
-  /** Passes a turn on. */
-  end(): void {
+  /** Passes a slot on. */
+  free(): void {
     const first = this.#first;
     if (!first) return void this.#taken--;
     this.#first = first.next;

@@ -12,8 +12,8 @@ import {
   type SpanOptions,
   type Tracer,
 } from "../../protocol/tracing.ts";
-import type { LoadedActor } from "../actor/loaded_actor.ts";
-import type { Item } from "./mailbox.ts";
+import type { LoadedActor } from "./loaded_actor.ts";
+import type { Item } from "./turn.ts";
 import type { Run } from "../xstate/run.ts";
 import { partsOf, typeIn } from "../format/message.ts";
 import { shownName } from "../operate/waiting.ts";
@@ -35,32 +35,29 @@ export class ActorSpans {
   }
 
   /** Processes a message, or what work has sent. */
-  process(actor: LoadedActor, item: Item, step: () => void): void {
-    if ("input" in item) {
-      const { run, event } = item.input;
+  process<Result>(actor: LoadedActor, item: Item, step: () => Result): Result {
+    if (item.type === "work_event") {
+      const { run, event } = item.event;
       const parent = run && this.#runs.get(run)?.trace;
       return this.#step(actor, "process", {
         parent,
         attributes: { event: event.type },
       }, step);
     }
-    if (!("message" in item)) return step();
+    if (item.type !== "message" && item.type !== "inbox_event") return step();
     const { message } = item;
-    if ("control" in message && message.control !== "create") return step();
-    const event = "event" in message ? typeIn(message.event) : "create";
-    const kind = "event" in message && !message.isRequest
-      ? "CONSUMER"
-      : "SERVER";
-    this.#step(actor, "process", {
-      kind,
+    if ((message.control ?? "create") !== "create") return step();
+    const isEvent = message.control === undefined;
+    return this.#step(actor, "process", {
+      kind: isEvent && !message.isRequest ? "CONSUMER" : "SERVER",
       parent: message.trace,
-      attributes: { event },
+      attributes: { event: isEvent ? typeIn(message.event) : "create" },
     }, step);
   }
 
   /** Fires a timer, or delivers the result of work again. That may be months later, so it starts a trace. */
   fire(actor: LoadedActor, key: string, name: string, step: () => void): void {
-    const links = [actor.books.causes?.[key]];
+    const links = [actor.bookkeeping.causes?.[key]];
     this.#step(actor, "timer", {
       parent: undefined,
       links,
@@ -69,9 +66,9 @@ export class ActorSpans {
   }
 
   /** Moves interrupted work to a new trace. */
-  recover({ books }: LoadedActor, from: string): void {
-    const ids = books.started?.map(([id]) => id) ?? [],
-      causes = { ...books.causes };
+  recover({ bookkeeping }: LoadedActor, from: string): void {
+    const ids = bookkeeping.started?.map(([id]) => id) ?? [],
+      causes = { ...bookkeeping.causes };
     const links = [...new Set(ids.map((id) => causes[id]))];
     const span = this.#start("recover", {
       parent: undefined,
@@ -81,14 +78,14 @@ export class ActorSpans {
     this.#open.push(span);
     if (span.trace === undefined) return;
     for (const id of ids) causes[id] = span.trace;
-    books.causes = causes;
+    bookkeeping.causes = causes;
   }
 
   /** Covers a run that is about to start. */
-  work({ books }: LoadedActor, run: Run, name: string): void {
+  work({ bookkeeping }: LoadedActor, run: Run, name: string): void {
     const work = shownName(name);
     const span = this.#tracer.start(`work ${work}`, {
-      parent: books.causes?.[run.effectId],
+      parent: bookkeeping.causes?.[run.effectId],
       attributes: { ...this.#attributes, work, effect_id: run.effectId },
     });
     this.#runs.set(run, span);
@@ -122,28 +119,30 @@ export class ActorSpans {
     });
   }
 
-  #step(
+  #step<Result>(
     actor: LoadedActor,
     verb: string,
     options: SpanOptions,
-    step: () => void,
-  ): void {
+    step: () => Result,
+  ): Result {
     const span = this.#start(verb, options);
     const before = new Set(actor.pending().take(PENDING_MAX));
+    let result: Result;
     try {
-      this.#tracer.within(span, step);
+      result = this.#tracer.within(span, step);
     } catch (error) {
       span.end(errorName(error));
       throw error;
     }
     this.#open.push(span);
-    if (before.size === PENDING_MAX) return;
-    const { books } = actor;
+    if (before.size === PENDING_MAX) return result;
+    const { bookkeeping } = actor;
     let causes: Record<string, string> | undefined;
     for (const key of actor.pending()) {
-      const cause = before.has(key) ? books.causes?.[key] : span.trace;
+      const cause = before.has(key) ? bookkeeping.causes?.[key] : span.trace;
       if (cause !== undefined) (causes ??= {})[key] = cause;
     }
-    books.causes = causes;
+    bookkeeping.causes = causes;
+    return result;
   }
 }

@@ -1,0 +1,293 @@
+/**
+ * Does what the activations of a replica wait for: turns, reads, writes and timers. It passes each result to its activation
+ * as an input, and makes no decision about any actor.
+ *
+ * Inputs are collected until the current microtasks are done, so that the appends of many actors share a transaction.
+ *
+ * @module
+ */
+import {
+  type AsyncContext,
+  currentContext,
+} from "../../ports/async_context.ts";
+import type { Clock } from "../../ports/world.ts";
+import { outsideTraces } from "../../protocol/tracing.ts";
+import type { Committed } from "../actor/turn.ts";
+import type { StoreAccess } from "../store/store_access.ts";
+import { Activation } from "./activation.ts";
+import type { ActivationHost } from "./activation_host.ts";
+import { AppendGroups } from "./append_groups.ts";
+import type { End, Input, Read, State } from "./states.ts";
+
+/** Time in activations after which the event loop gets a turn, in ms. Otherwise the lease might not be renewed in time. */
+const STRETCH_MS = 50;
+
+/** Longest sleep, in ms. Timers of runtimes overflow after 24 days. */
+const SLEEP_MS_MAX = 24 * 3_600_000;
+
+/** Characters from which on a state is written apart from small ones, which would wait for it. */
+const LARGE = 16_384;
+
+/** An activation with what the driver keeps for it. */
+interface Driven {
+  readonly activation: Activation;
+  /** What its work sees of `AsyncLocalStorage`. Without it, that would be the context of another actor's caller. */
+  context: AsyncContext;
+  timer: unknown;
+}
+
+/** An input for an activation. It is dropped if the activation has left the state that asked for it. */
+interface Task {
+  readonly driven: Driven;
+  readonly state: State;
+  readonly input: Input;
+}
+
+const turn: Input = { type: "turn" }, time: Input = { type: "time" };
+const resolved = Promise.resolve();
+
+export class Driver {
+  readonly #host: ActivationHost;
+  readonly #access: StoreAccess;
+  readonly #clock: Clock;
+  readonly #ended: (id: string, end: End) => void;
+  readonly #all = new Map<string, Driven>();
+  /** Those that wait for the store to work again, or for the lease. */
+  readonly #paused = new Set<Driven>();
+  /** Appends for which a caller waits don't queue behind others, and small ones don't queue behind large ones. */
+  readonly #lanes: Readonly<Record<"called" | "woken" | "large", AppendGroups>>;
+  /** The tasks of the next round. Callers go first, but each round is finished, so that nothing starves. */
+  #next: { readonly called: Task[]; readonly woken: Task[] } | undefined;
+  /** The rest of the current round, the next task last. */
+  #round: Task[] = [];
+  #isPlanned = false;
+  /** Time in activations since the event loop is known to have had a turn, in ms, and the timer that shows the next one. */
+  #spentMs = 0;
+  #yield: unknown;
+
+  constructor(
+    host: ActivationHost,
+    access: StoreAccess,
+    ended: (id: string, end: End) => void,
+  ) {
+    this.#host = host;
+    this.#access = access;
+    this.#clock = host.clock;
+    this.#ended = ended;
+    const lane = (appendsMax: number, length: number, overlaps: boolean) =>
+      new AppendGroups(
+        (batch) => access.append(batch),
+        { appendsMax, stateLengthMax: length, overlaps, clock: host.clock },
+        this.#run,
+      );
+    const overlaps = access.store.appendsOverlap === true;
+    const called = lane(512, 4_000_000, overlaps);
+    // A store without coordination may rely on getting one append at a time.
+    this.#lanes = access.isCoordinated
+      // Preparing a group of large states blocks the node, so such groups are small.
+      ? {
+        called,
+        woken: lane(512, 4_000_000, overlaps),
+        large: lane(64, 1_000_000, false),
+      }
+      : { called, woken: called, large: called };
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  activations(): IteratorObject<Activation> {
+    return this.#all.values().map(({ activation }) => activation);
+  }
+
+  find(id: string): Activation | undefined {
+    return this.#all.get(id)?.activation;
+  }
+
+  /** Returns the activation of an actor, and starts one if there is none. */
+  activate(id: string): Activation {
+    const known = this.#all.get(id);
+    if (known) {
+      const { activation } = known;
+      // An idle actor stays in memory for a while. Its next work belongs to the new caller, as if it had been loaded again.
+      if (activation.state.type === "resting" && !activation.isHeld) {
+        known.context = currentContext();
+      }
+      return activation;
+    }
+    const driven: Driven = {
+      activation: new Activation(
+        id,
+        this.#host,
+        (state) => this.#serve(driven, state),
+      ),
+      context: currentContext(),
+      timer: undefined,
+    };
+    this.#all.set(id, driven);
+    this.#serve(driven, driven.activation.state);
+    return driven.activation;
+  }
+
+  /** Ends the pauses early, since the store works again or the lease has changed. */
+  resume(): void {
+    for (const driven of this.#paused) {
+      const { state } = driven.activation;
+      const mayGoOn = state.type === "doubting"
+        ? this.#host.isLeaseSure || this.#host.phase !== "running"
+        : !this.#access.health.isFailing;
+      if (mayGoOn) this.#pass(driven, state, time);
+    }
+  }
+
+  /** Call it once all activations have ended. */
+  close(): void {
+    this.#clock.clearTimeout(this.#yield);
+  }
+
+  /** Starts what a state waits for. */
+  #serve(driven: Driven, state: State): void {
+    const { id } = driven.activation, access = this.#access;
+    if (driven.timer !== undefined) this.#clock.clearTimeout(driven.timer);
+    driven.timer = undefined;
+    if (this.#paused.size > 0) this.#paused.delete(driven);
+    switch (state.type) {
+      case "starting":
+      case "ready":
+        return this.#pass(driven, state, turn);
+      case "loading":
+        return this.#await(driven, state, this.#read(id, state.read));
+      case "comparing":
+        return this.#await(driven, state, this.#read(id, { type: "row" }));
+      case "verifying":
+        return this.#await(driven, state, access.head(id).then(headInput));
+      case "writing":
+        return this.#write(driven, state, state.turn.append);
+      case "giving_up":
+        return this.#write(driven, state, state.append);
+      case "resting":
+        if (state.untilMs === Infinity) return;
+        return this.#sleep(driven, state, state.untilMs - this.#clock.wallMs());
+      case "stalled":
+      case "backing_off":
+        this.#paused.add(driven);
+        return this.#sleep(driven, state, state.pauseMs);
+      case "doubting":
+        return void this.#paused.add(driven);
+      case "ended":
+        this.#all.delete(id);
+        return this.#ended(id, state.end);
+      default:
+        state satisfies never;
+    }
+  }
+
+  /** The store's access groups the reads of many actors. */
+  async #read(id: string, read: Read): Promise<Input> {
+    const access = this.#access;
+    switch (read.type) {
+      case "row":
+        return { type: "row", row: await access.load(id) };
+      case "inbox":
+        return { type: "inbox", entries: await access.inbox(id) };
+      case "receipts": {
+        const all = await Promise.all(
+          read.missing.keys().map((key) => access.receipt(id, key)),
+        );
+        return { type: "receipts", found: all.filter((each) => !!each) };
+      }
+      case "parked_inbox": {
+        const input = headInput(await access.head(id));
+        if (input.seq === read.seq) await access.postpone(id);
+        return input;
+      }
+    }
+  }
+
+  #await(driven: Driven, state: State, result: Promise<Input>): void {
+    result.then(
+      (input) => this.#pass(driven, state, input),
+      (error) => this.#pass(driven, state, { type: "failed", error }),
+    );
+  }
+
+  /** `#run` flushes the lanes, and a lane calls `#run` once it has added its results. */
+  #write(driven: Driven, state: State, append: Committed): void {
+    const isLarge = append.state.length > LARGE && !append.commit.keepsState;
+    const { called, woken, large } = this.#lanes;
+    const lane = isLarge ? large : driven.activation.isCalled ? called : woken;
+    lane.add(append, (input) => this.#add({ driven, state, input }));
+    this.#plan();
+  }
+
+  #sleep(driven: Driven, state: State, ms: number): void {
+    driven.timer = this.#clock.setTimeout(
+      () => this.#pass(driven, state, time),
+      Math.min(ms, SLEEP_MS_MAX),
+    );
+  }
+
+  /** Passes an input on after the current microtasks. */
+  #pass(driven: Driven, state: State, input: Input): void {
+    this.#add({ driven, state, input });
+    this.#plan();
+  }
+
+  #plan(): void {
+    if (this.#isPlanned) return;
+    this.#isPlanned = true;
+    void outsideTraces(() => resolved.then(this.#run));
+  }
+
+  #add(task: Task): void {
+    this.#next ??= { called: [], woken: [] };
+    this.#next[task.driven.activation.isCalled ? "called" : "woken"].push(task);
+  }
+
+  /** Passes inputs on until none is left or the event loop needs a turn. Then it writes the appends that have resulted. */
+  readonly #run = (): void => {
+    // What the tasks cause is done in this run, too.
+    this.#isPlanned = true;
+    let atMs = this.#clock.nowMs();
+    while (this.#spentMs < STRETCH_MS) {
+      const task = this.#nextTask();
+      if (!task) break;
+      const { driven: { activation, context }, state, input } = task;
+      if (activation.state !== state) continue;
+      context.runInAsyncScope(activation.handle, activation, input);
+      const startMs = atMs;
+      atMs = this.#clock.nowMs();
+      this.#spentMs += atMs - startMs;
+    }
+    this.#isPlanned = false;
+    // The timer is set early, so that it has usually fired before anything has to wait for it.
+    if (this.#spentMs >= STRETCH_MS / 2) {
+      this.#yield ??= this.#clock.setTimeout(this.#yielded, 1);
+    }
+    const { called, woken, large } = this.#lanes;
+    called.flush();
+    woken.flush();
+    large.flush();
+  };
+
+  readonly #yielded = (): void => {
+    this.#yield = undefined;
+    this.#spentMs = 0;
+    this.#run();
+  };
+
+  #nextTask(): Task | undefined {
+    if (this.#round.length === 0 && this.#next) {
+      this.#round = this.#next.called.concat(this.#next.woken).reverse();
+      this.#next = undefined;
+    }
+    return this.#round.pop();
+  }
+}
+
+function headInput(
+  head: { readonly seq: number } | undefined,
+): Input & { readonly type: "head" } {
+  return { type: "head", seq: head?.seq ?? 0 };
+}

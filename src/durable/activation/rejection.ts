@@ -1,0 +1,43 @@
+/**
+ * Finds out why the store has rejected an append, from the row that it has instead.
+ *
+ * @module
+ */
+import type { Committed, Row } from "../actor/turn.ts";
+import { leaseIn } from "../format/codes.ts";
+
+export type Rejection =
+  /** An earlier attempt of this append was stored, and only its answer was lost. `isHeld` unless our lease has ended since. */
+  | { readonly type: "stored"; readonly isHeld: boolean }
+  /** Nobody else has written or claimed the actor, so the store has rejected our claim: our lease no longer exists. */
+  | { readonly type: "lease_gone" }
+  /** The lease `winner` has written first, or perhaps (`mayBeStored`) after an attempt of ours whose answer was lost. */
+  | {
+    readonly type: "conflict";
+    readonly winner: string;
+    readonly mayBeStored: boolean;
+  };
+
+export function whyRejected(
+  sent: Committed,
+  found: Row | undefined,
+  { wasUnanswered, hasStamps }: {
+    readonly wasUnanswered: boolean;
+    /** A store without coordination keeps no stamps. */
+    readonly hasStamps: boolean;
+  },
+): Rejection {
+  const { lease, stamp, claims } = sent.commit;
+  const seq = found?.seq ?? 0, holder = found?.head.holder ?? undefined;
+  const isOurs = hasStamps
+    ? found?.head.stamp === stamp
+    : seq === sent.seq + 1 && found!.writer === sent.writer &&
+      found!.state === sent.state;
+  if (isOurs) return { type: "stored", isHeld: claims && holder === lease };
+  if (seq === sent.seq && holder === undefined) return { type: "lease_gone" };
+  // The row has only the latest stamp. After two more appends, the first of them may have been ours, unless we still hold
+  // the actor: then the command has written.
+  const mayBeStored = wasUnanswered && seq > sent.seq + 1 && holder !== lease;
+  const winner = leaseIn(found?.head.stamp ?? "");
+  return { type: "conflict", winner, mayBeStored };
+}

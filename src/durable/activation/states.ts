@@ -1,0 +1,101 @@
+/**
+ * The states of an activation, and the inputs that the driver passes to it. Each state says what the driver must do next.
+ * `actors/durable/activation.ts` draws them.
+ *
+ * @module
+ */
+import type { InboxEntry, Receipt } from "../../ports/coordination.ts";
+import type { MissingReceipts } from "../actor/known_receipts.ts";
+import type { Committed, Row, Turn } from "../actor/turn.ts";
+import type { TryAgain } from "../format/message.ts";
+import type { DataRefused } from "../store/append_rows.ts";
+
+export type State =
+  /** Waits for its first turn, so that what has caused the activation is in the mailbox. */
+  | { readonly type: "starting" }
+  /** Has something to do, and waits for the driver to give it a turn. */
+  | { readonly type: "ready" }
+  | Call
+  /** The state is stored, but its work must not start until the lease is renewed. There is no turn after a load. */
+  | { readonly type: "doubting"; readonly turn: Turn | undefined }
+  /** Waits for an item, or until this time of the wall clock. */
+  | { readonly type: "resting"; readonly untilMs: number }
+  /** A call of the store has failed, and is made again after the pause. */
+  | {
+    readonly type: "stalled";
+    readonly error: TryAgain;
+    readonly pauseMs: number;
+    readonly call: Call;
+  }
+  /** The store refuses a step for which no caller waits. The step is taken again after the pause, or after a message. */
+  | {
+    readonly type: "backing_off";
+    readonly error: TryAgain;
+    readonly pauseMs: number;
+  }
+  | { readonly type: "ended"; readonly end: End };
+
+/** The states that wait for the store. `failures` counts the earlier attempts of the same call. */
+export type Call =
+  & { readonly failures: number }
+  & (
+    | { readonly type: "loading"; readonly read: Read }
+    | ({ readonly type: "writing" } & Write)
+    /** The store has rejected the append. The row will show why. */
+    | ({
+      readonly type: "comparing";
+      /** Whether the answer to an earlier attempt was lost, so that the append may have been stored then. */
+      readonly wasUnanswered: boolean;
+    } & Write)
+    /** The turn has changed nothing. Its answers may leave only if nobody else has written the row. */
+    | { readonly type: "verifying"; readonly turn: Turn }
+    /** The actor can't go on here. This append gives up the claim, so that another replica can try. */
+    | {
+      readonly type: "giving_up";
+      readonly append: Committed;
+      readonly error: unknown;
+    }
+  );
+
+export type Read =
+  | { readonly type: "row" }
+  | { readonly type: "inbox" }
+  | { readonly type: "receipts"; readonly missing: MissingReceipts }
+  /** The actor is parked. If its row still has this `seq`, its inbox is left out of the polls for a while. */
+  | { readonly type: "parked_inbox"; readonly seq: number };
+
+export interface Write {
+  readonly turn: Turn & { readonly append: Committed };
+  /**
+   * What the turn rests on. `guess`: a read was skipped, so only an accepted append makes the turn valid. `refusal`: the
+   * turn records that the store has refused an earlier one.
+   */
+  readonly basis: "read" | "guess" | "refusal";
+}
+
+export type End =
+  /** The actor must be woken again at this time of the wall clock. */
+  | { readonly type: "unloaded"; readonly dueAtMs: number }
+  /** A `TryAgain` if another replica runs the actor or the store fails; otherwise the state can't be restored. */
+  | { readonly type: "failed"; readonly error: unknown };
+
+export type Input =
+  /** For `starting` and `ready`. */
+  | { readonly type: "turn" }
+  /** What `resting`, `stalled`, `backing_off` or `doubting` waits for has come. */
+  | { readonly type: "time" }
+  | { readonly type: "row"; readonly row: Row | undefined }
+  | { readonly type: "inbox"; readonly entries: readonly InboxEntry[] }
+  | { readonly type: "receipts"; readonly found: readonly Receipt[] }
+  /** The `seq` that the row has now; 0 without a row. */
+  | { readonly type: "head"; readonly seq: number }
+  | WriteResult;
+
+export type WriteResult =
+  | { readonly type: "accepted" }
+  /** `wasUnanswered` if the append was first in a group that failed. */
+  | { readonly type: "rejected"; readonly wasUnanswered: boolean }
+  /** The database refuses this data, for example by a constraint. */
+  | { readonly type: "refused"; readonly error: DataRefused }
+  /** Also for reads. Nobody knows whether a write was stored. */
+  | { readonly type: "failed"; readonly error: unknown };

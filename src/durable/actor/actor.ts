@@ -1,0 +1,356 @@
+/**
+ * A durable actor without its I/O: takes items, and returns a turn.
+ *
+ * It knows the stored row, the state after the steps since then (`LoadedActor`), and the work that runs. A step that fails
+ * is undone by restoring the row, while the work goes on.
+ *
+ * @module
+ */
+import type { Receipt } from "../../ports/coordination.ts";
+import { hostError } from "../../processes/typed/request_errors.ts";
+import { tracing } from "../../protocol/tracing.ts";
+import { DUE_NOW } from "../format/codes.ts";
+import { partsOf } from "../format/message.ts";
+import type { Input, Run } from "../xstate/run.ts";
+import type { ActorHost } from "./actor_host.ts";
+import { ActorSpans } from "./actor_spans.ts";
+import { Claim } from "./claim.ts";
+import { afterCrash, afterRunning } from "./crashes.ts";
+import { KnownReceipts, type MissingReceipts } from "./known_receipts.ts";
+import { LoadedActor, type LoadedActorHost } from "./loaded_actor.ts";
+import { receive, refuse } from "./messages.ts";
+import { recoveryNote } from "./notes.ts";
+import { limitTime } from "./policy.ts";
+import type { Slot } from "./replies.ts";
+import {
+  type Committed,
+  fromInbox,
+  type Item,
+  type MessageItem,
+  type Row,
+  staysInInbox,
+  type Turn,
+} from "./turn.ts";
+
+/** What a turn is about. */
+export interface Intake {
+  readonly items: readonly Item[];
+  /** Whether it is for timers and further attempts. It has no items then. */
+  readonly isDue: boolean;
+  /** Keys of receipts that weren't read. The store must reject the append if one of them exists. */
+  readonly unseen: readonly string[] | undefined;
+}
+
+export class Actor {
+  readonly claim: Claim;
+  readonly spans: ActorSpans | undefined;
+  readonly #id: string;
+  readonly #host: ActorHost;
+  readonly #post: (event: Input) => boolean;
+  #row: Row | undefined;
+  /** The append that led to the row, if this object made it. */
+  #written: Committed | undefined;
+  #receipts = new KnownReceipts();
+  #loaded: LoadedActor | undefined;
+  /** The work that has started, by effect id. */
+  #running = new Map<string, Run>();
+
+  /** `post` puts an event from work into the mailbox. It returns false if the actor has left the memory. */
+  constructor(id: string, host: ActorHost, post: (event: Input) => boolean) {
+    this.#id = id;
+    this.#host = host;
+    this.#post = post;
+    this.claim = new Claim(host);
+    this.spans = tracing.tracer &&
+      new ActorSpans(tracing.tracer, id, host.node);
+  }
+
+  get row(): Row | undefined {
+    return this.#row;
+  }
+
+  get seq(): number {
+    return this.#row?.seq ?? 0;
+  }
+
+  /** The current state. Available after the first `restore`. */
+  get loaded(): LoadedActor {
+    return this.#loaded!;
+  }
+
+  get running(): ReadonlyMap<string, Run> {
+    return this.#running;
+  }
+
+  /** Whether a promise runs, or its result is not stored yet. */
+  get hasPromise(): boolean {
+    return this.#running.values().some(({ isPromise }) => isPromise);
+  }
+
+  /** When it needs a turn even without items, by the wall clock; `Infinity` for never. */
+  get dueAtMs(): number {
+    const loaded = this.#loaded;
+    if (!loaded) return Infinity;
+    const { isBusy, bookkeeping: { recoveries } } = loaded;
+    return Math.min(loaded.nextDueAtMs, this.claim.dueAtMs(isBusy, recoveries));
+  }
+
+  /** Takes a row that was read from the store. Call `restore` next. */
+  setRow(row: Row | undefined): void {
+    this.#row = row;
+    this.#written = undefined;
+    this.#receipts = new KnownReceipts();
+  }
+
+  /**
+   * Returns to the stored state, and forgets all steps since.
+   *
+   * @throws If the machine throws, or no longer fits the stored state.
+   */
+  restore(): void {
+    this.spans?.end("undone");
+    const row = this.#row, type = this.#host.typeOf(this.#id);
+    const loaded = new LoadedActor(this.#id, type, this.#loadedHost(), row);
+    this.#loaded = loaded;
+    this.#receipts.recall(loaded.bookkeeping);
+    const hasCrashed = row?.head.isLost &&
+      (loaded.isWorking || loaded.tickets?.wasInterrupted);
+    if (hasCrashed) this.#countCrash();
+    // The end of a lease makes all of its actors due. Without an append, one with nothing left to do would stay due, and
+    // every search would wake it again.
+    if (row?.dueAtMs === DUE_NOW && !loaded.isBusy) loaded.markChanged();
+  }
+
+  missingReceipts(items: readonly Item[]): MissingReceipts | undefined {
+    return this.#receipts.missing(this.loaded.bookkeeping, items);
+  }
+
+  addReceipts(missing: MissingReceipts, found: readonly Receipt[]): void {
+    const { bookkeeping } = this.loaded;
+    for (const receipt of found) {
+      this.#receipts.add(bookkeeping, missing.get(receipt.key)!, receipt);
+    }
+  }
+
+  /**
+   * Takes a turn. Returns undefined if the machine threw and any of several items may be the cause: pass them one by one.
+   *
+   * @throws If not even the failure can be stored.
+   */
+  step(intake: Intake): Turn | undefined {
+    const { items, isDue } = intake, { loaded, spans } = this;
+    let answers: Turn["answers"] | undefined;
+    try {
+      if (isDue) loaded.continue();
+      answers = items.map((item) =>
+        spans
+          ? spans.process(loaded, item, () => this.#process(item))
+          : this.#process(item)
+      );
+      return this.#turnOf(intake, answers);
+    } catch (error) {
+      this.restore();
+      if (items.length > 1) return undefined;
+      // With all answers there, the machine has done its part, and its state can't be stored.
+      const cause = answers ? hostError(error) : error;
+      return this.#turnOf(intake, [this.#blame(items[0], cause)]);
+    }
+  }
+
+  /** Returns a turn that only records that the store has refused the effect of a message. */
+  refusal(item: MessageItem, error: unknown): Turn {
+    const { batch: { from, first }, message } = item;
+    // If the batch arrives again, the message must not pass for processed. Its id stays free for another attempt.
+    const answer = refuse(
+      this.loaded,
+      { from, first, isRepeated: true },
+      message.control === undefined ? { ...message, id: undefined } : message,
+      error,
+    );
+    const intake = { items: [item], isDue: false, unseen: undefined };
+    return this.#turnOf(intake, [answer]);
+  }
+
+  /** The store has accepted the append of the latest turn, and names this holder now. */
+  accepted(append: Committed, holder: string | undefined): void {
+    const { state, dueAtMs, writer, commit: { stamp, receipts } } = append;
+    const seq = append.seq + 1;
+    const head = { seq, stamp, holder: holder ?? null, isLost: false };
+    this.#row = { seq, state, dueAtMs, writer, head };
+    this.#written = append;
+    this.#receipts = new KnownReceipts(receipts);
+    this.claim.set(holder);
+    this.loaded.accepted();
+  }
+
+  /** Returns an append that gives up the claim and changes nothing else; undefined if this object made no claim. */
+  handOver(): Committed | undefined {
+    if (!this.claim.isHeld || !this.#written?.commit.claims) return undefined;
+    const { lease } = this.#host;
+    const commit = { lease, stamp: this.#host.stamp(), claims: false };
+    return { ...this.#written, seq: this.seq, steps: [], commit };
+  }
+
+  stopWork(): void {
+    for (const run of this.#running.values()) run.stop();
+  }
+
+  /** Stops the work, and ignores what it still sends. Call `restore` next. */
+  forgetWork(): void {
+    this.stopWork();
+    this.#running = new Map();
+  }
+
+  #process(item: Item): Slot | undefined {
+    const { loaded } = this;
+    switch (item.type) {
+      case "message":
+        return receive(loaded, item.batch, item.message);
+      case "inbox_event":
+        return receive(loaded, fromInbox, item.message);
+      case "work_event":
+        loaded.receiveWorkEvent(item.event);
+        if (this.#isLastResult(item.event)) loaded.forgetCrashes();
+        return undefined;
+      case "grant":
+        // `#turnOf` applies it, once the other items have decided which work is still wanted.
+        return undefined;
+      case "confirmation":
+        loaded.confirmed(item.n);
+        return undefined;
+      default:
+        return item satisfies never;
+    }
+  }
+
+  /** Whether a promise has ended and nothing else runs. Work that still runs may be what crashes the process. */
+  #isLastResult({ run, change }: Input): boolean {
+    return run?.isPromise === true && change !== undefined &&
+      !this.#running.values().some(({ isActive }) => isActive);
+  }
+
+  /** Refuses the event that made the machine throw. A timer or a result can't be refused, so it is tried again later. */
+  #blame(item: Item | undefined, error: unknown): Slot | undefined {
+    const { loaded } = this;
+    switch (item?.type) {
+      case "message":
+        return refuse(loaded, item.batch, item.message, error);
+      case "inbox_event":
+        return refuse(loaded, fromInbox, item.message, error);
+      case "work_event":
+        return void loaded.failed(error, item.event);
+      default:
+        return void loaded.failed(error, undefined);
+    }
+  }
+
+  /** @throws If the state can't be stored. */
+  #turnOf({ items, unseen }: Intake, answers: Turn["answers"]): Turn {
+    const { loaded, claim } = this, host = this.#host;
+    const consumed = consumedBy(items, answers);
+    const isGranted = this.#admit(items);
+    const claims = this.#decideClaim();
+    if (!claims) loaded.tickets?.withdraw();
+    const needsAppend = loaded.isChanged || consumed !== undefined ||
+      claims !== claim.isHeld || claims && isGranted;
+    if (!needsAppend) {
+      const problems = loaded.takeProblems();
+      return { items, answers, append: undefined, problems, isRecovery: false };
+    }
+    const isRecovery = !claim.isHeld &&
+      loaded.bookkeeping.started !== undefined;
+    if (isRecovery) {
+      const { writer } = this.#row!;
+      loaded.note(recoveryNote(writer, host.node));
+      this.spans?.recover(loaded, writer);
+    }
+    const append = loaded.toAppend(this.#row?.state, {
+      lease: host.lease,
+      stamp: host.stamp(),
+      claims,
+      consumed,
+      unseen,
+    });
+    const problems = loaded.takeProblems();
+    return { items, answers, append, problems, isRecovery };
+  }
+
+  /** Lets the granted work start with the next append. Returns whether there is any. */
+  #admit(items: readonly Item[]): boolean {
+    const { tickets } = this.loaded, host = this.#host;
+    // A grant under an earlier lease may have gone to another replica since.
+    return tickets !== undefined &&
+      items.filter((item) =>
+          item.type === "grant" && item.lease === host.lease && host.mayClaim &&
+          tickets.admit(item.work, item.lease, item.queue)
+        ).length > 0;
+  }
+
+  /** Returns whether the next append claims the actor, and lets work that has run long enough lower its crash count. */
+  #decideClaim(): boolean {
+    const { loaded, claim } = this, { isBusy, bookkeeping } = loaded;
+    if (!isBusy && !bookkeeping.tickets) loaded.forgetCrashes();
+    const { recoveries } = bookkeeping;
+    const claims = isBusy && claim.take(recoveries);
+    if (
+      claims && claim.isHeld && recoveries &&
+      claim.dueAtMs(true, recoveries) <= this.#host.clock.wallMs()
+    ) loaded.setCrashes(afterRunning(recoveries));
+    if (!bookkeeping.recoveries || bookkeeping.recoveries.hasPassed) {
+      claim.endTrial();
+    }
+    return claims;
+  }
+
+  #countCrash(): void {
+    const { loaded } = this, { clock, random } = this.#host;
+    const { recoveries } = loaded.bookkeeping;
+    const counted = afterCrash(recoveries, clock.wallMs(), random);
+    if (counted instanceof Error) loaded.park(counted);
+    else loaded.setCrashes(counted);
+  }
+
+  #loadedHost(): LoadedActorHost {
+    const host = this.#host, id = this.#id, running = this.#running;
+    const { clock, counters } = host, { spans } = this;
+    return {
+      node: host.node,
+      random: host.random,
+      references: host.references,
+      stateBytesMax: host.stateBytesMax,
+      sharesStore: host.isCoordinated ? host.sharesStore : undefined,
+      durableIdOf: host.durableIdOf,
+      nextOrder: host.nextOrder,
+      running,
+      wallMs: () => clock.wallMs(),
+      report: (error) => host.report(id, { type: "action", error }),
+      // Work that was forgotten belongs to another holder's state, or to a deleted actor.
+      post: (event) => running !== this.#running || this.#post(event),
+      starting: (run, name) => {
+        spans?.work(this.loaded, run, name);
+        limitTime(run, name, host.typeOf(id).work, clock);
+      },
+      firing: (key, name, lateMs, step) => {
+        if (lateMs !== undefined) {
+          counters?.lateness.observe([partsOf(id)[0]], lateMs / 1_000);
+        }
+        if (spans) spans.fire(this.loaded, key, name, step);
+        else step();
+      },
+    };
+  }
+}
+
+/** Numbers of the events that leave the inbox in the store; undefined for none. */
+function consumedBy(
+  items: readonly Item[],
+  answers: Turn["answers"],
+): readonly number[] | undefined {
+  let numbers: number[] | undefined;
+  items.forEach((item, at) => {
+    if (item.type === "inbox_event" && !staysInInbox(answers[at]!)) {
+      (numbers ??= []).push(item.number);
+    }
+  });
+  return numbers;
+}

@@ -1,0 +1,38 @@
+/**
+ * What an actor knows of its replica. None of it does I/O.
+ *
+ * @module
+ */
+import type { DurableCounters } from "../../metrics/durable_counters.ts";
+import type { Clock, Random } from "../../ports/world.ts";
+import type { References } from "../../wire/values/encode.ts";
+import type { HostedType } from "./hosted_type.ts";
+import type { Problem } from "./turn.ts";
+
+export interface ActorHost {
+  readonly node: string;
+  readonly random: Random;
+  readonly clock: Clock;
+  readonly references: References;
+  readonly stateBytesMax: number;
+  readonly counters?: DurableCounters | undefined;
+  /** Whether the store has leases, inboxes and receipts. */
+  readonly isCoordinated: boolean;
+  readonly lease: string;
+  /** Whether the replica has a lease, and isn't stopping. */
+  readonly mayClaim: boolean;
+  /** Whether the replica's own clock proves that nobody can have revoked its lease. */
+  readonly isLeaseSure: boolean;
+  /** The places that work on trial has taken. See `crashes.ts`. */
+  readonly trials: { places: number };
+  typeOf(id: string): HostedType;
+  /** Whether the actors of a type are known to be in the same store. */
+  sharesStore(type: string): boolean;
+  /** The id of a durable actor, if `target` is a reference to one. */
+  durableIdOf(target: object): string | undefined;
+  /** The time in microseconds since the Unix epoch. It grows with each call. */
+  nextOrder(): number;
+  /** Returns a new stamp for an append. */
+  stamp(): string;
+  report(id: string, problem: Problem): void;
+}

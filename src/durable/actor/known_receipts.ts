@@ -1,0 +1,68 @@
+/**
+ * The receipts of an actor that are in rows of their own, as far as they are known. They tell which messages are repeats.
+ *
+ * @module
+ */
+import type { Receipt } from "../../ports/coordination.ts";
+import { isRead } from "../format/message.ts";
+import { isOutside, keyOf, takeIn, type Wanted } from "../format/receipts.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import type { Item } from "./turn.ts";
+
+/** What to ask the store for, by the key of the receipt. */
+export type MissingReceipts = ReadonlyMap<string, Wanted>;
+
+/** Valid for one stored state. */
+export class KnownReceipts {
+  readonly #written: readonly Receipt[] | undefined;
+  #found: (readonly [Wanted, Receipt])[] | undefined;
+
+  /** `written` are those of the append that led to this state. A large state writes its sender's with each message. */
+  constructor(written?: readonly Receipt[]) {
+    this.#written = written;
+  }
+
+  /** Returns the receipts that only the store can supply for these items; undefined for none. */
+  missing(
+    bookkeeping: Bookkeeping,
+    items: readonly Item[],
+  ): MissingReceipts | undefined {
+    if (!bookkeeping.hasReceipts) return undefined;
+    const missing = new Map<string, Wanted>();
+    for (const wanted of wantedBy(items)) {
+      if (isOutside(bookkeeping, wanted)) missing.set(keyOf(wanted), wanted);
+    }
+    for (const receipt of this.#written ?? []) {
+      const wanted = missing.get(receipt.key);
+      if (wanted) this.add(bookkeeping, wanted, receipt);
+      missing.delete(receipt.key);
+    }
+    return missing.size > 0 ? missing : undefined;
+  }
+
+  add(bookkeeping: Bookkeeping, wanted: Wanted, receipt: Receipt): void {
+    (this.#found ??= []).push([wanted, receipt]);
+    takeIn(bookkeeping, wanted, receipt);
+  }
+
+  /** Adds the receipts found so far to bookkeeping that was restored from the same state. */
+  recall(bookkeeping: Bookkeeping): void {
+    for (const [wanted, receipt] of this.#found ?? []) {
+      takeIn(bookkeeping, wanted, receipt);
+    }
+  }
+}
+
+function wantedBy(items: readonly Item[]): readonly Wanted[] {
+  const senders = new Set<string>(), wanted: Wanted[] = [];
+  for (const item of items) {
+    if (item.type !== "message" || isRead(item.message)) continue;
+    const { batch: { from }, message } = item;
+    if (!senders.has(from)) wanted.push({ from });
+    senders.add(from);
+    if (message.control === undefined && message.id !== undefined) {
+      wanted.push({ id: message.id });
+    }
+  }
+  return wanted;
+}

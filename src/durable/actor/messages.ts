@@ -1,0 +1,225 @@
+/**
+ * What each kind of message does to a loaded actor. A message may arrive twice, and must fare the same both times.
+ *
+ * @module
+ */
+import { viewOf } from "../../protocol/messaging/incoming_request.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
+import {
+  decodeEvent,
+  type EventMessage,
+  type FailureCode,
+  isRead,
+  type Message,
+  type Outcome,
+  type ScheduleMessage,
+} from "../format/message.ts";
+import { isActor, repeated, type Sent } from "../format/record.ts";
+import { onClock } from "../xstate/now.ts";
+import type { AnyEvent } from "../xstate/xstate_internals.ts";
+import type { LoadedActor } from "./loaded_actor.ts";
+import { failure, Request, type Slot } from "./replies.ts";
+import { removeSchedule, setSchedule } from "./schedules.ts";
+
+const done: Outcome = { type: "done" };
+
+/** Kept as the answer to the message that has created the actor. */
+const created: Outcome = { type: "reply", value: "true" };
+
+/** @throws What the machine throws. Restore the actor then, and call `refuse`. */
+export function receive(
+  actor: LoadedActor,
+  sent: Sent,
+  message: Message,
+): Slot {
+  return message.control === undefined
+    ? receiveEvent(actor, sent, message)
+    : { outcome: receiveControl(actor, sent, message) };
+}
+
+/** Refuses a message with which the machine threw `error`. */
+export function refuse(
+  actor: LoadedActor,
+  sent: Sent,
+  message: Message,
+  error: unknown,
+): Slot {
+  const outcome = failure("error", actor.host.references, error);
+  if (message.control === undefined) {
+    // As in XState, the actor has started although its first event fails.
+    if (!actor.isMissing) actor.create();
+    actor.remember(sent, message, outcome);
+  } else if (!isRead(message)) turnDown(actor, sent, message.n, outcome);
+  return { outcome };
+}
+
+function receiveEvent(
+  actor: LoadedActor,
+  sent: Sent,
+  message: EventMessage,
+): Slot {
+  const { n, isRequest, id } = message, { host } = actor;
+  let event: AnyEvent;
+  try {
+    event = decodeEvent(message.event, host.references, actor.type.accepts);
+  } catch (error) {
+    // A repetition is refused in the same way, so there is nothing to store.
+    return { outcome: failure("error", host.references, error) };
+  }
+  const known = repeated(actor.bookkeeping, sent.from, n, id);
+  if (known) {
+    const answer = known === "processed" ? actor.view() : known;
+    return { outcome: isRequest ? answer : done };
+  }
+  const obstacle = obstacleTo(actor, message);
+  if (obstacle) return { outcome: turnDown(actor, sent, n, obstacle) };
+  const before = actor.snapshot;
+  const request = isRequest ? new Request(event, host) : undefined;
+  actor.send(event, message.event);
+  if (request) request.isOver = true;
+  if (request?.outcome.type === "done") {
+    const isIgnored = actor.snapshot === before &&
+      !onClock(host, () => before.can(event));
+    request.outcome = isIgnored ? failed(actor, "unhandled") : actor.view();
+  }
+  const slot = request ?? { outcome: done };
+  actor.remember(sent, message, slot.outcome);
+  return slot;
+}
+
+/** Why the machine can't take an event; undefined if it can. */
+function obstacleTo(
+  actor: LoadedActor,
+  { isOccurrence }: EventMessage,
+): Outcome | undefined {
+  if (actor.isMissing || isOccurrence && !actor.exists) {
+    return failed(actor, "noproc");
+  }
+  if (actor.isParked) {
+    return failed(actor, "parked", actor.bookkeeping.failures!.reason);
+  }
+  if (actor.snapshot.status === "active") return undefined;
+  // A machine that finishes in its first step is created too.
+  actor.create();
+  return failed(actor, "completed");
+}
+
+function receiveControl(
+  actor: LoadedActor,
+  sent: Sent,
+  message: Exclude<Message, EventMessage>,
+): Outcome {
+  switch (message.control) {
+    case "create":
+      return create(actor, sent, message);
+    case "schedules":
+      return schedule(actor, sent, message);
+    case "delete":
+      return remove(actor, sent, message.n);
+    case "index":
+      actor.reindex();
+      return done;
+    case "retry":
+      actor.retry();
+      return actor.view();
+    case "listen":
+      actor.listen();
+      return actor.observed(wasProcessed(actor, sent, message.n));
+    case "snapshot":
+      return message.isObserver ? actor.observed() : actor.view();
+    default:
+      // The host answers these two. A later release may add kinds, and takes a snapshot for "not supported".
+      message.control satisfies "watch" | "waiting";
+      return actor.view();
+  }
+}
+
+function create(
+  actor: LoadedActor,
+  sent: Sent,
+  { n, input }: Extract<Message, { control: "create" }>,
+): Outcome {
+  const known = repeated(actor.bookkeeping, sent.from, n, undefined);
+  if (typeof known === "object" && known.type === "failure") return known;
+  if (known && !actor.exists) return failed(actor, "deleted");
+  const existed = known ? known === "processed" : actor.exists;
+  if (!actor.exists) {
+    actor.createWith(decodeValue(input, actor.host.references));
+    actor.remember(sent, { n }, created);
+  } else if (!known) turnDown(actor, sent, n, done);
+  return reply(actor, { existed, view: viewOf(actor.snapshot) });
+}
+
+function schedule(
+  actor: LoadedActor,
+  sent: Sent,
+  { n, set, remove }: ScheduleMessage,
+): Outcome {
+  if (!set && remove === undefined) {
+    return actor.isMissing
+      ? actor.view()
+      : reply(actor, actor.bookkeeping.schedules ?? []);
+  }
+  const known = repeated(actor.bookkeeping, sent.from, n, undefined);
+  if (known) return known === "processed" ? reply(actor, false) : known;
+  if (actor.isMissing) return turnDown(actor, sent, n, actor.view());
+  if (set && actor.status === "done") {
+    return turnDown(actor, sent, n, failed(actor, "completed"));
+  }
+  const { host, type, bookkeeping } = actor;
+  if (set) decodeEvent(set.event, host.references, type.accepts);
+  const isChanged = set
+    ? setSchedule(bookkeeping, set, host.wallMs())
+    : removeSchedule(bookkeeping, remove!);
+  const outcome = reply(actor, isChanged);
+  if (!isChanged) return turnDown(actor, sent, n, outcome);
+  actor.create();
+  actor.remember(sent, { n }, outcome);
+  return outcome;
+}
+
+function remove(actor: LoadedActor, sent: Sent, n: number): Outcome {
+  // Another delivery of the message must not delete the next actor with this key.
+  if (wasProcessed(actor, sent, n)) return done;
+  if (!actor.exists) return turnDown(actor, sent, n, done);
+  actor.remember(sent, { n }, done);
+  actor.delete();
+  return done;
+}
+
+function wasProcessed(actor: LoadedActor, { from }: Sent, n: number): boolean {
+  return repeated(actor.bookkeeping, from, n, undefined) !== undefined;
+}
+
+/**
+ * Answers without a step. The answer is stored only if another delivery is on its way, since that one may arrive when the
+ * actor could take the message. An outbox repeats a refused event on purpose.
+ */
+function turnDown(
+  actor: LoadedActor,
+  sent: Sent,
+  n: number,
+  outcome: Outcome,
+): Outcome {
+  if (sent.isRepeated && !isActor(sent.from)) {
+    actor.remember(sent, { n }, outcome);
+  }
+  return outcome;
+}
+
+function failed(
+  { host }: LoadedActor,
+  code: FailureCode,
+  error?: unknown,
+): Outcome {
+  return failure(code, host.references, error);
+}
+
+function reply(
+  { host: { references } }: LoadedActor,
+  answer: unknown,
+): Outcome {
+  const value = encodeValue(answer, { references, lenient: true });
+  return { type: "reply", value };
+}

@@ -1,0 +1,55 @@
+/**
+ * A batch of messages whose sender waits for the outcomes.
+ *
+ * @module
+ */
+import {
+  type Batch,
+  isRead,
+  type Message,
+  type Outcome,
+  type Reply,
+} from "../format/message.ts";
+import type { Sent } from "../format/record.ts";
+
+export class OpenBatch implements Sent {
+  readonly from: string;
+  readonly first: number;
+  readonly isRepeated: boolean;
+  readonly #outcomes: Outcome[] = [];
+  #missing: number;
+  /** Undefined once the sender has its answer. */
+  #reply: Reply | undefined;
+
+  constructor({ from, messages, isRepeated = false }: Batch, reply: Reply) {
+    // A message that is turned down leaves no receipt, but a later `create` or `retry` does. If the answer then got lost,
+    // the first message would pass for processed. As in a repeated batch, its refusal is therefore stored.
+    this.isRepeated = isRepeated || messages.findLastIndex(isControl) > 0;
+    this.from = from;
+    this.first = messages[0]!.n;
+    this.#missing = messages.length;
+    this.#reply = reply;
+  }
+
+  /** The sender gets its answer once all messages have an outcome. */
+  settle(at: number, outcome: Outcome): void {
+    this.#outcomes[at] = outcome;
+    if (--this.#missing === 0) this.#takeReply()?.resolve(this.#outcomes);
+  }
+
+  /** Fails the whole batch. Later outcomes are ignored. */
+  fail(error: unknown): void {
+    this.#takeReply()?.reject(error);
+  }
+
+  #takeReply(): Reply | undefined {
+    const reply = this.#reply;
+    this.#reply = undefined;
+    return reply;
+  }
+}
+
+/** Whether a message may change an actor that takes no events. */
+function isControl(message: Message): boolean {
+  return message.control !== undefined && !isRead(message);
+}

@@ -1,0 +1,108 @@
+/**
+ * What an actor takes, items, and what it returns for them, a turn.
+ *
+ * @module
+ */
+import type { Commit, Head } from "../../ports/coordination.ts";
+import type { Append, StoredActor } from "../../ports/store.ts";
+import { NO_SENDER } from "../format/codes.ts";
+import { decodeInboxEvent } from "../format/inbox_event.ts";
+import type { EventMessage, Message } from "../format/message.ts";
+import type { Input } from "../xstate/run.ts";
+import type { OpenBatch } from "./open_batch.ts";
+import type { Slot } from "./replies.ts";
+
+/** The row of an actor in the store. */
+export type Row = StoredActor & { readonly head: Head };
+
+/** An append by a replica. Those of the command have no commit. */
+export type Committed = Append & { readonly commit: Commit };
+
+/** Something that waits in an actor's mailbox. */
+export type Item =
+  | MessageItem
+  | InboxItem
+  | WorkItem
+  | GrantItem
+  /** The recipient of the event with this number in the outbox has processed it. */
+  | { readonly type: "confirmation"; readonly n: number };
+
+/** A message whose sender waits for the outcome. */
+export interface MessageItem {
+  readonly type: "message";
+  readonly message: Message;
+  readonly batch: OpenBatch;
+  /** The position of the message in its batch. */
+  readonly at: number;
+}
+
+/** An event from the inbox in the store. The append with its effect also removes it there, so it needs no receipt. */
+export interface InboxItem {
+  readonly type: "inbox_event";
+  readonly number: number;
+  readonly message: EventMessage & { readonly event: string };
+}
+
+/** An event from the actor's own work or from one of its custom actions. */
+export interface WorkItem {
+  readonly type: "work_event";
+  readonly event: Input;
+}
+
+/** Leave to start work that waits for a limit. */
+export interface GrantItem {
+  readonly type: "grant";
+  /** The effect id. */
+  readonly work: string;
+  readonly lease: string;
+  readonly queue: string;
+  /** Gets whether the work has started. */
+  resolve(hasStarted: boolean): void;
+  reject(error: unknown): void;
+}
+
+/** The result of processing some items. Nothing of it may leave the actor before `append` is stored. */
+export interface Turn {
+  readonly items: readonly Item[];
+  /** For each item that is a message or an inbox event, at the item's position. */
+  readonly answers: readonly (Slot | undefined)[];
+  /** Undefined if nothing has changed. */
+  readonly append: Committed | undefined;
+  readonly problems: readonly Problem[];
+  /** Whether the turn continues work that another process had started. */
+  readonly isRecovery: boolean;
+}
+
+/** A failure that no caller learns of. */
+export interface Problem {
+  /** What failed. `retry`: a timer or invoked work, which runs again after `retryInMs`. `store`: only for this actor. */
+  readonly type:
+    | "retry"
+    | "parked"
+    | "action"
+    | "store"
+    | "scan"
+    | "unreadable";
+  readonly error: unknown;
+  readonly retryInMs?: number;
+}
+
+/** Stands for the batch of an inbox event. */
+export const fromInbox = { from: NO_SENDER, first: 0 } as const;
+
+export function inboxItem(number: number, body: string): InboxItem {
+  const { origin, event, trace } = decodeInboxEvent(body);
+  // As a request, an event that the machine ignores is reported. Actors may send such events on purpose.
+  const isRequest = origin !== "actor", isOccurrence = origin === "schedule";
+  const message = { n: 0, event, isRequest, isOccurrence, trace };
+  return { type: "inbox_event", number, message };
+}
+
+export function isDeletion(item: Item): boolean {
+  return item.type === "message" && item.message.control === "delete";
+}
+
+/** Whether an inbox event with this answer stays in the inbox, because its actor is parked. */
+export function staysInInbox({ outcome }: Slot): boolean {
+  return outcome.type === "failure" && outcome.code === "parked";
+}

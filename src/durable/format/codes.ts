@@ -1,0 +1,36 @@
+/**
+ * Names for the special values in stored states and rows. Releases have written them, so the values can't change.
+ *
+ * @module
+ */
+import type { Failures } from "./failures.ts";
+
+/** The `dueAtMs` of a row whose actor needs a replica now: it has work or an outbox, or its holder's lease has ended. */
+export const DUE_NOW = 0;
+
+/** The sender of what is never delivered twice, and so gets no receipt: inbox events, hints and reads. */
+export const NO_SENDER = "";
+
+/** How the timers and the work of an actor fare. `retried`: `retry()` was called, and the actor has yet to act on that. */
+export type Condition = "healthy" | "failing" | "retried" | "parked";
+
+export function conditionOf(failures: Failures | undefined): Condition {
+  if (!failures) return "healthy";
+  if (failures.retryAtMs === null) return "parked";
+  return failures.count === 0 ? "retried" : "failing";
+}
+
+/** Records a call of `retry()`. */
+export function retried(failures: Failures, wallMs: number): Failures {
+  return { ...failures, count: 0, retryAtMs: wallMs };
+}
+
+/** A stamp identifies one append, so that its writer recognises it if the store's answer is lost. */
+export function stampOf(lease: string, number: number): string {
+  return `${lease} ${number}`;
+}
+
+/** The lease that wrote a stamp; empty if the command wrote the row. */
+export function leaseIn(stamp: string): string {
+  return stamp.split(" ", 1)[0]!;
+}

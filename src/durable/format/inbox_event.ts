@@ -1,0 +1,43 @@
+/**
+ * The text of an event in an inbox: perhaps `@`, a trace and a line break, then a prefix for its origin, then the event.
+ *
+ * @module
+ */
+import { tracing } from "../../protocol/tracing.ts";
+
+/** What has put an event into an inbox: another actor, a call of `enqueue`, or the recipient's own schedule. */
+export type Origin = "actor" | "enqueue" | "schedule";
+
+export interface InboxEvent {
+  readonly origin: Origin;
+  /** Text written by `encodeValue`. */
+  readonly event: string;
+  readonly trace: string | undefined;
+}
+
+const prefixes: Readonly<Record<Origin, string>> = {
+  actor: "",
+  enqueue: "!",
+  schedule: "*",
+};
+
+/** Includes the active trace, if there is one. */
+export function encodeInboxEvent(origin: Origin, event: string): string {
+  const trace = tracing.tracer?.current();
+  const text = prefixes[origin] + event;
+  return trace === undefined ? text : `@${trace}\n${text}`;
+}
+
+export function decodeInboxEvent(body: string): InboxEvent {
+  const start = body.startsWith("@") ? body.indexOf("\n") + 1 : 0;
+  const origin = body[start] === prefixes.enqueue
+    ? "enqueue"
+    : body[start] === prefixes.schedule
+    ? "schedule"
+    : "actor";
+  return {
+    origin,
+    event: body.slice(start + prefixes[origin].length),
+    trace: start > 0 ? body.slice(1, start - 1) : undefined,
+  };
+}
