@@ -1,6 +1,7 @@
 /**
- * Kills nodes of durable actors for a minute, and then runs the simulations under new random seeds until the time is up
- * or one fails: `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
+ * Kills nodes of durable actors for a minute, and runs the bank of tests/chaos under faults for about seven. Then it runs the
+ * simulations under new random seeds until their time is up or one fails:
+ * `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
  * program. At the end, the oracle compares 100,000 machines, or `--machines N`, however long that takes.
  *
  * @module
@@ -15,8 +16,8 @@ const { values } = parseArgs({
     filter: { type: "string", default: "" },
   },
 });
-const endsAtMs = Date.now() + Number(values.minutes) * 60_000;
-if (!(endsAtMs > Date.now())) {
+const durationMs = Number(values.minutes) * 60_000;
+if (!(durationMs > 0)) {
   console.error(`--minutes ${values.minutes}: give a number above 0`);
   Deno.exit(2);
 }
@@ -34,12 +35,25 @@ const killing = test({ ROOKERY_KILL_SECONDS: "60", ROOKERY_ROLLING: "full" }, [
 ]);
 if (!(await killing.status).success) Deno.exit(1);
 
-const leftSeconds = Math.ceil((endsAtMs - Date.now()) / 1_000);
-const watching = leftSeconds > 0
-  ? test({ ROOKERY_LOAD_SECONDS: `${leftSeconds}` }, [
-    "tests/browser/load_test.ts",
-  ]).status
-  : undefined;
+// One at a time, because they check how long a fail-over takes. A filter asks only for tests.
+const chaos = [
+  ["--sabotage", "--seconds=15"],
+  ["--seconds=120"],
+  ["--seconds=120", "--connected", "--pooler", "--overlap"],
+  ["--seconds=30", "--sqlite", "--connected"],
+];
+for (const args of values.filter ? [] : chaos) {
+  const { success } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "--allow-all", "tests/chaos/run.ts", ...args],
+  }).spawn().status;
+  if (!success) Deno.exit(1);
+}
+
+const endsAtMs = Date.now() + durationMs;
+const seconds = Math.ceil(durationMs / 1_000);
+const watching = test({ ROOKERY_LOAD_SECONDS: `${seconds}` }, [
+  "tests/browser/load_test.ts",
+]).status;
 
 for (let round = 1; Date.now() < endsAtMs; round++) {
   const from = crypto.randomUUID();
@@ -59,7 +73,7 @@ for (let round = 1; Date.now() < endsAtMs; round++) {
   console.log(`Round ${round} passed`);
 }
 
-if (watching && !(await watching).success) Deno.exit(1);
+if (!(await watching).success) Deno.exit(1);
 
 // Each of the oracle's three tests has its own machines, and runs with the newest and the oldest XState.
 const share = {
