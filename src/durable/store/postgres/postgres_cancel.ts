@@ -67,7 +67,8 @@ export async function queryWithin(
     return rows;
   } catch (error) {
     if (isAsked && (error as { code?: string }).code === "57014") {
-      isBroken = false;
+      // A client of `pg-native` would fail its next statement with the same error.
+      isBroken = client.native !== undefined;
       (error as Error).message =
         `query timeout: the statement was cancelled after ${
           limit.ms / 1_000
