@@ -3,6 +3,7 @@
  *
  * @module
  */
+import * as v from "valibot";
 import { ActorError } from "../../api/actor_error.ts";
 import type {
   ActorFilter,
@@ -30,6 +31,58 @@ const LIMIT = 100, LIMIT_MAX = 1_000;
 /** How often, and for how long each time, a search waits for a new field to be filled in. */
 const WAITS_MAX = 200, WAIT_MS = 50;
 
+/** The message for a value that breaks a rule. */
+const must = (rule: string) => ({ input }: v.BaseIssue<unknown>): string =>
+  `${rule}, not ${shown(input)}`;
+
+const typeSchema = v.message(
+  v.pipe(v.string(), v.regex(/^[^/\0]+$/)),
+  ({ input }) => `Invalid type of actors: ${shown(input)}`,
+);
+
+const limitSchema = v.message(
+  v.pipe(v.number(), v.integer(), v.minValue(1), v.maxValue(LIMIT_MAX)),
+  must(`limit must be a whole number from 1 to ${LIMIT_MAX}`),
+);
+
+const afterSchema = v.message(
+  v.pipe(v.string(), v.excludes("\0")),
+  must("after must be the `next` of a page"),
+);
+
+/** Strict, since a condition that is left out would show too many actors. */
+const filterSchema = v.strictObject(
+  {
+    state: v.optional(
+      v.string(must('state must be a text such as "open.paying"')),
+    ),
+    status: v.optional(v.picklist(
+      ["active", "done", "parked"],
+      must('status must be "active", "done" or "parked"'),
+    )),
+    // `v.record` would take a Map, and drop a field such as `constructor`.
+    where: v.optional(
+      v.custom<object>(
+        (where) => Object.prototype.toString.call(where) === "[object Object]",
+        must("where must be a plain object"),
+      ),
+      {},
+    ),
+  },
+  ({ input }) =>
+    `Unknown option ${shown(input)}. Search by state, status and where`,
+);
+
+function parse<Output>(
+  schema: v.GenericSchema<unknown, Output>,
+  input: unknown,
+  Kind: new (message: string) => Error = TypeError,
+): Output {
+  const result = v.safeParse(schema, input);
+  if (result.success) return result.output;
+  throw new Kind(result.issues[0].message);
+}
+
 interface ListsParts {
   readonly store: DurableStore;
   readonly types: ReadonlyMap<string, HostedType>;
@@ -49,18 +102,8 @@ export class Lists {
     type: string,
     { limit = LIMIT, after = "", ...given }: ListOptions,
   ): Promise<ActorPage> {
-    if (!Number.isInteger(limit) || limit < 1 || limit > LIMIT_MAX) {
-      throw new RangeError(
-        `limit must be a whole number from 1 to ${LIMIT_MAX}, not ${
-          shown(limit)
-        }`,
-      );
-    }
-    if (typeof after !== "string" || after.includes("\0")) {
-      throw new TypeError(
-        `after must be the \`next\` of a page, not ${shown(after)}`,
-      );
-    }
+    parse(limitSchema, limit, RangeError);
+    parse(afterSchema, after);
     const filter = await this.#filterOf(type, given);
     const found: Listed[] = [];
     // A store without `Searches` ignores `values`.
@@ -105,28 +148,12 @@ export class Lists {
       .reduce((sum, { count }) => sum + count, 0);
   }
 
-  /** Refuses what it doesn't understand, since a condition that is left out would show too many actors. */
   async #filterOf(
     type: string,
-    { state, status, where = {}, ...unknown }: ActorFilter,
+    given: ActorFilter,
   ): Promise<Filter & Pick<ListQuery, "status">> {
-    const [option] = Object.keys(unknown);
-    if (typeof type !== "string" || !/^[^/\0]+$/.test(type)) {
-      throw new TypeError(`Invalid type of actors: ${shown(type)}`);
-    }
-    if (option !== undefined) {
-      throw new TypeError(
-        `Unknown option ${shown(option)}. Search by state, status and where`,
-      );
-    }
-    if (![undefined, "active", "done", "parked"].includes(status)) {
-      throw new TypeError(
-        `status must be "active", "done" or "parked", not ${shown(status)}`,
-      );
-    }
-    if (Object.prototype.toString.call(where) !== "[object Object]") {
-      throw new TypeError(`where must be a plain object, not ${shown(where)}`);
-    }
+    parse(typeSchema, type);
+    const { state, status, where } = parse(filterSchema, given);
     const terms = Object.entries(where).map(([field, value]) =>
       [field, fieldTerm(value, `where.${field}`)] as const
     );
@@ -139,12 +166,7 @@ export class Lists {
     };
   }
 
-  async #valuesWith(type: string, state: unknown): Promise<readonly string[]> {
-    if (typeof state !== "string") {
-      throw new TypeError(
-        `state must be a text such as "open.paying", not ${shown(state)}`,
-      );
-    }
+  async #valuesWith(type: string, state: string): Promise<readonly string[]> {
     const { store, types } = this.#parts;
     const machine = types.get(type)?.machine;
     const root = machine && nodesOf(machine)[0];
