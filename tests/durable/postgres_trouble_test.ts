@@ -203,11 +203,11 @@ test(
 
 test("connect_timeout limits the wait for a server", async (url, stack) => {
   const link = stack.use(await TcpLink.to(undefined));
-  // With the usual 5 s, the queue would give up first, with another message.
-  const silent = `${
-    withPort(url, link.port)
-  }?query_timeout=1&connect_timeout=0.05`;
-  await assert.rejects(openStore(silent), /connection timeout/);
+  const silent = withPort(url, link.port);
+  const usual = stack.use(new PostgresStore(silent)).open().catch(() => "usual");
+  await eventually(() => Promise.resolve(assert.equal(link.accepted, 1)));
+  const hasty = openStore(`${silent}?connect_timeout=0.05`).catch(String);
+  assert.match(`${await Promise.race([usual, hasty])}`, /connection timeout/);
   assert.equal(parseUrl(`${url}?connect_timeout=30`).connectMs, 30_000);
   stack.use(await openStore(`${url}?connect_timeout=0`));
   assert.throws(
