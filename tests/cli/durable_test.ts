@@ -3,6 +3,7 @@ import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
 import { SqliteStore } from "rookery/durable";
 import type { Append } from "../../src/ports/store.ts";
+import { appendOf } from "../durable/store_conformance.ts";
 import { World } from "../durable/world.ts";
 import { ran } from "./client_world.ts";
 
@@ -214,4 +215,16 @@ export const order = createMachine({ initial: "new", states: { new: {} } });`,
   assert.equal(JSON.parse(out.join("")).for, "version");
   assert.equal((await store.run("why", "order/99")).code, 1);
   assert.equal((await store.run("why", "order")).code, 2);
+});
+
+Deno.test("durable list quotes the key of the next page for a shell", async () => {
+  await using store = await storeFile();
+  await using writer = new SqliteStore(store.file);
+  await writer.open();
+  await writer.append([appendOf("note/a\x1b[31m b\nc")]);
+  const { out } = await store.run("list", "note", "--limit", "1");
+  assert.equal(
+    out.at(-1),
+    String.raw`Next page: --after $'note/a\x1b[31m b\x0ac'`,
+  );
 });

@@ -204,7 +204,9 @@ test(
 test("connect_timeout limits the wait for a server", async (url, stack) => {
   const link = stack.use(await TcpLink.to(undefined));
   const silent = withPort(url, link.port);
-  const usual = stack.use(new PostgresStore(silent)).open().catch(() => "usual");
+  const usual = stack.use(new PostgresStore(silent)).open().catch(() =>
+    "usual"
+  );
   await eventually(() => Promise.resolve(assert.equal(link.accepted, 1)));
   const hasty = openStore(`${silent}?connect_timeout=0.05`).catch(String);
   assert.match(`${await Promise.race([usual, hasty])}`, /connection timeout/);

@@ -9,6 +9,7 @@ import { storedTypes } from "../../durable/operate/stored_check.ts";
 import type { ListOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
+import { shellWord } from "../shell_word.ts";
 import { tableLines } from "../table.ts";
 import { storeCodes, useStore } from "./store.ts";
 import { printLines, timeText } from "./text.ts";
@@ -56,7 +57,7 @@ export async function list(
       ]);
       printLines(tableLines(columns, rows));
       if (actors.length === limit && limit > 0) {
-        console.log(`Next page: --after ${actors.at(-1)!.id}`);
+        console.log(`Next page: --after ${shellWord(actors.at(-1)!.id)}`);
       }
     }
     return storeCodes.ok;

@@ -17,6 +17,7 @@ import { printable } from "../../protocol/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { readText, UsageError } from "../options/secret.ts";
+import { shellWord } from "../shell_word.ts";
 
 export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 
@@ -95,7 +96,9 @@ function refuseMissing(place: Place): void {
   const path = place.file, shown = withoutPassword(path);
   if (!isPermitted({ name: "read" }) || !isPermitted({ name: "write", path })) {
     throw new UsageError(
-      `Cannot open ${shown}: run with --allow-read --allow-write=${shown}`,
+      `Cannot open ${shown}: run with --allow-read --allow-write=${
+        shellWord(shown)
+      }`,
     );
   }
   // Otherwise, a mistyped name would create an empty file.
