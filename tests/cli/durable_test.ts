@@ -221,7 +221,8 @@ Deno.test("durable list quotes the key of the next page for a shell", async () =
   await using store = await storeFile();
   await using writer = new SqliteStore(store.file);
   await writer.open();
-  await writer.append([appendOf("note/a\x1b[31m b\nc")]);
+  const { state } = (await writer.load("cart/1"))!;
+  await writer.append([appendOf("note/a\x1b[31m b\nc", { state })]);
   const { out } = await store.run("list", "note", "--limit", "1");
   assert.equal(
     out.at(-1),

@@ -242,8 +242,8 @@ test(
       const pool = poolOf(stack, url);
       const execute: Parameters<typeof migrate>[0] = (statement) =>
         pool.query(statement).then(
-          ({ rows }) => rows,
-          (error) => Promise.reject(explained(error)),
+          ({ rows }: { rows: never[] }) => rows,
+          (error: Error) => Promise.reject(explained(error)),
         );
       await migrate(execute, await findTables(execute, undefined, [addition]), [
         addition,
