@@ -31,6 +31,7 @@ import {
   type References,
 } from "../../src/wire/values/encode.ts";
 import type { SentEvent } from "../../src/durable/format/message.ts";
+import { checkTransition } from "./activation_chart.ts";
 
 export interface Event {
   readonly type: string;
@@ -141,6 +142,7 @@ export class TestNode {
         durableIdOf: (target) =>
           target instanceof Ref ? target.durableId : undefined,
         refused: () => {},
+        transitioned: checkTransition,
         report: (id, { type, error }) => report?.(`${type} ${id}: ${error}`),
       },
     });

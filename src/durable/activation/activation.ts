@@ -770,6 +770,7 @@ export class Activation {
   }
 
   #enter(state: State): void {
+    this.#host.transitioned?.(this.#state.type, state.type);
     this.#state = state;
     this.#entered(state);
   }

@@ -9,6 +9,7 @@ import type { Mailer, MailFailure } from "../caller/sender.ts";
 import type { Outcome } from "../format/message.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import type { Guesses } from "./guesses.ts";
+import type { State } from "./states.ts";
 import type { Watchers } from "./watchers.ts";
 
 /** What a node does for its durable actors. */
@@ -29,11 +30,13 @@ export interface NodeServices extends
   readonly watchers: Watchers;
   /** The recipient has refused an event from another actor, given as its text. */
   refused(to: string, event: string, outcome: Outcome | MailFailure): void;
+  /** Lets tests check each transition of an activation against its chart. */
+  transitioned?(from: State["type"], to: State["type"]): void;
 }
 
 /** Has no access to the store: the driver makes all calls that an activation waits for. */
 export interface ActivationHost
-  extends ActorHost, Pick<NodeServices, "refused"> {
+  extends ActorHost, Pick<NodeServices, "refused" | "transitioned"> {
   readonly phase: "running" | "draining" | "closed";
   readonly mailer: Pick<Mailer, "send">;
   readonly watchers: Pick<Watchers, "stored" | "check">;

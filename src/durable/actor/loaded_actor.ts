@@ -199,7 +199,8 @@ export class LoadedActor {
 
   /** Whether it needs a holder even without messages. */
   get isBusy(): boolean {
-    return this.outbox.length > 0 || this.isWorking;
+    return this.outbox.length > 0 || this.isWorking ||
+      Boolean(this.tickets?.running.length);
   }
 
   get bookkeeping(): Bookkeeping {
@@ -269,6 +270,8 @@ export class LoadedActor {
   }
 
   delete(): void {
+    // The store frees the places of a deleted actor at once, so their work can't run until the store has answered.
+    for (const id of this.tickets?.running ?? []) this.#held.stopRun(id);
     this.#tombstone = withoutAnswers(this.#bookkeeping);
     this.#isChanged = true;
   }
@@ -465,7 +468,7 @@ export class LoadedActor {
   /** The store has accepted the latest state. */
   accepted(): void {
     this.#seq++;
-    this.#isChanged = false;
+    this.#isChanged = Boolean(this.tickets?.ending.length);
   }
 
   /**
@@ -486,12 +489,8 @@ export class LoadedActor {
       (id, work) => starts && agenda.mayStart(id, work),
       isPaused,
     );
-    if (isDone && this.isParked) {
-      // The callbacks of a parked actor have given up their places.
-      for (const [id, { name }] of held.work) {
-        if (this.tickets?.admits(id, name) === false) held.stopRun(id);
-      }
-    }
+    // No effect stops the callbacks of a parked actor, but they must give up their places too.
+    if (isDone) this.tickets?.ending.forEach((id) => held.stopRun(id));
     return isDone;
   }
 

@@ -13,7 +13,7 @@ import { shown, termOf } from "../format/term.ts";
 import { isLimited, type Policies, policyOf } from "./policy.ts";
 
 interface TicketHost {
-  readonly running: ReadonlyMap<string, unknown>;
+  readonly running: ReadonlyMap<string, { readonly isActive: boolean }>;
   /** The order of a new ticket. */
   nextOrder?(): number;
 }
@@ -35,6 +35,8 @@ export class Tickets {
   readonly #stored = new WeakSet<Work>();
   /** Whether work was stored as running, and doesn't run here. It waits again, with its former order. */
   readonly wasInterrupted: boolean = false;
+  /** Work that the latest `write` has ended, but that still ran. Abort it, and write again to free its place. */
+  ending: readonly string[] = [];
 
   constructor(
     type: string,
@@ -69,6 +71,11 @@ export class Tickets {
       }
     }
     return isChanged;
+  }
+
+  /** The work that takes a place under a limit now. */
+  get running(): readonly string[] {
+    return [...this.#tickets.keys()].filter((work) => this.#takesPlace(work));
   }
 
   /** Whether no limit holds this work back. */
@@ -123,6 +130,9 @@ export class Tickets {
       const { name, key, order, lease = null } = ticket;
       tickets.push({ work, queue: `${this.#type}/${name}`, key, order, lease });
     }
+    // Another replica may use a free place at once, while the answer to this append, and so the abort, may be late.
+    this.ending = this.running.filter((work) => !after[work]);
+    for (const work of this.ending) after[work] = before[work]!;
     const ticketsEnded = Object.keys(before).filter((work) =>
       after[work]?.name !== before[work]!.name
     );
@@ -135,6 +145,11 @@ export class Tickets {
       ...(tickets.length > 0 && { tickets }),
       ...(ticketsEnded.length > 0 && { ticketsEnded }),
     };
+  }
+
+  #takesPlace(work: string): boolean {
+    return this.#tickets.get(work)!.lease !== undefined &&
+      this.#host.running.get(work)?.isActive === true;
   }
 
   #keyOf(work: Work, context: unknown, setbacks: Setback[]): string {
