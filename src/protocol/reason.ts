@@ -56,11 +56,23 @@ function causeOf(thrown: unknown): unknown {
   }
 }
 
+/** Longest value in quotes within a text that is too long, in characters. */
+const quotedCharsMax = 80;
+
+/** A text is mostly long because it shows a value, before or after the reason. So values are shortened first. */
 function bounded(text: string): string {
-  // Cut the text before searching it, too: it may be of any length.
-  return printable(text.slice(0, reasonCharsMax)).slice(0, reasonCharsMax)
-    // The cut may have split a character.
-    .toWellFormed();
+  const short = text.length <= reasonCharsMax
+    ? text
+    : text.replace(/"[^"]*"/g, (value) => withoutMiddle(value, quotedCharsMax));
+  // Escaping makes a text longer, and is too slow for one of any length.
+  const escaped = printable(withoutMiddle(short, reasonCharsMax));
+  // A cut may have split a character.
+  return withoutMiddle(escaped, reasonCharsMax).toWellFormed();
+}
+
+function withoutMiddle(text: string, charsMax: number): string {
+  if (text.length <= charsMax) return text;
+  return `${text.slice(0, charsMax / 2)}…${text.slice(1 - charsMax / 2)}`;
 }
 
 /** Anything can be thrown, even values that can't be converted to text. */

@@ -106,3 +106,18 @@ Deno.test("errors without a message, and those of libraries that are no Error, s
   ];
   for (const [thrown, reason] of table) assert.equal(reasonOf(thrown), reason);
 });
+
+Deno.test("a long value doesn't displace the reason before or after it", () => {
+  const long = "many words ".repeat(1_000);
+  const quoted =
+    `name: too long: "${long}"; age: no number: "${long}"; id: missing`;
+  assert.match(
+    reasonOf(new Error(quoted)),
+    /^name: too long: "many .*…[^"]*"; age: no number: ".*"; id: missing$/,
+  );
+  const cause = new Error("no such file");
+  assert.match(
+    reasonOf(new Error(`Cannot open ${long}`, { cause })),
+    /^Cannot open many .*….*: no such file$/,
+  );
+});
