@@ -102,6 +102,6 @@ export class Feeds {
 }
 
 function frozen(seen: Observation): Observation {
-  freeze(seen.snapshot);
+  if (seen.snapshot) freeze(seen.snapshot);
   return seen;
 }

@@ -98,8 +98,7 @@ function outgoing(value: unknown): unknown {
 }
 
 /** Viewers share a snapshot, so a view that changed it would change what others get. */
-export function freeze(value: unknown): void {
-  if (typeof value !== "object" || value === null) return;
+export function freeze(value: object): void {
   for (const part of Object.values(Object.freeze(value))) {
     if (Array.isArray(part) || part?.constructor === Object) freeze(part);
   }

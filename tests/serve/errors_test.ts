@@ -1,5 +1,13 @@
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import type { Node } from "rookery";
+import { connect } from "rookery/client";
+import { serve } from "rookery/serve";
+import {
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  fromPromise,
+} from "xstate";
 import * as yup from "yup";
 import { warnings } from "../../src/api/warnings.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
@@ -52,6 +60,40 @@ Deno.test("an event that the server itself can't send doesn't reach view.error",
     refused,
   );
   assert.match(String(world.errors), /Cannot send.*by/);
+});
+
+/** Serves another machine, whose only event is `go`. */
+function servedAs(
+  world: Awaited<ReturnType<typeof served>>,
+  machine: AnyStateMachine,
+  options = {},
+) {
+  const node = world.nodes[0] as unknown as Node;
+  const { clock } = world.all.sim.host("10.0.0.8");
+  node.host("other", machine, options);
+  const api = serve(node, {
+    other: { events: ["go"], authorize: () => true, view },
+  } as never, { clock, onError: (error) => world.errors.push(error) });
+  const client = connect("http://localhost", {
+    clock,
+    fetch: (url, init) => api(new Request(url, init)),
+  });
+  return () => world.settle(client.actor("other", "1").ask({ type: "go" }));
+}
+
+Deno.test("the owner learns why an actor is parked", async () => {
+  await using world = await served();
+  const go = servedAs(
+    world,
+    createMachine({
+      invoke: { src: fromPromise(fail) },
+      on: { go: { actions: () => {} } },
+    }),
+  );
+  await go();
+  await world.pass(3_600_000);
+  await assert.rejects(go(), { code: "parked" });
+  assert.match(String(world.errors), /parked.*pin-4711/);
 });
 
 Deno.test("if view.error throws, the owner gets both errors", async () => {
@@ -116,14 +158,36 @@ Deno.test("serve awaits asynchronous schemas for events and input", async () => 
 });
 
 Deno.test("the first use of an asynchronous schema by host or spawn says that it must be synchronous", async () => {
-  await using world = await served({}, { view });
+  await using world = await served();
   const [node] = world.nodes, accepts = cents as never;
   const message = /must be synchronous, but this one, of yup,/;
-  node.host("other" as never, createMachine({}) as never, { accepts } as never);
-  const hosted = node.actor("other" as "hidden", "1");
-  await assert.rejects(world.settle(hosted.ask(deposit)), { message });
+  const go = servedAs(world, createMachine({}), { accepts });
+  await assert.rejects(go(), refused);
+  assert.match(String(world.errors), message);
   node.spawn("till", account, { accepts });
   await assert.rejects(world.settle(node.actor("till").ask(deposit)), {
     message,
   });
+});
+
+Deno.test("a state that the host can't store or open doesn't reach view.error", async () => {
+  await using world = await served();
+  const go = servedAs(
+    world,
+    createMachine({
+      on: { go: { actions: assign({ token: () => Symbol() }) } },
+    }),
+  );
+  await assert.rejects(go(), refused);
+  assert.match(String(world.errors.splice(0)), /token/);
+
+  await world.pass(600_000);
+  const { store } = world.all, load = store.load.bind(store);
+  store.load = async (id) => ({
+    ...(await load("account/1"))!,
+    id,
+    state: "{",
+  });
+  await assert.rejects(go(), refused);
+  assert.equal(world.errors.length, 1);
 });

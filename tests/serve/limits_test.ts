@@ -104,6 +104,17 @@ Deno.test("an unchanged view isn't sent again, except to earlier clients", async
   assert.ok(earlier.every(({ snapshot, isSame }) => snapshot && !isSame));
 });
 
+Deno.test("the same view is sent again for an actor that was deleted and created anew", async () => {
+  await using world = await served();
+  const seen = follow(world.client().actor("account", "1"));
+  await world.pass();
+  await world.settle(world.own.delete());
+  await world.pass();
+  await world.settle(world.own.create({ owner: "ann" }));
+  await world.pass();
+  assert.deepEqual(seen, [0, "noproc", 0]);
+});
+
 Deno.test("a view that returns to what the stream has sent replaces what an answer has shown meanwhile", async () => {
   let held = Promise.resolve(true);
   await using world = await served({}, {

@@ -7,6 +7,9 @@ import { deposit, follow, served } from "./world.ts";
 
 const subscriptions = [{ type: "account", key: "1" }];
 
+/** After this time, a new actor keeps its emitted events only if somebody listens. */
+const afterCreateMs = 700_000;
+
 Deno.test("only what a view returns leaves the server, on every path", async () => {
   await using world = await served();
   const actor = world.client().actor("account", "2");
@@ -103,6 +106,7 @@ Deno.test("the same holds for a spawned actor, whose requests aren't repeated", 
 
 Deno.test("a user who may not read an actor gets nothing of it, also from create and ask", async () => {
   await using world = await served();
+  await world.pass(afterCreateMs);
   const actor = world.client("bob").actor("account", "1");
   const seen = follow(actor);
   actor.on("*", ({ type }) => seen.push(type));
@@ -124,7 +128,7 @@ Deno.test("a user who may not read an actor gets nothing of it, also from create
   assert.equal((await world.settle(world.own.snapshot())).context.owner, "ann");
   assert.doesNotMatch(
     (await world.all.store.load("account/1"))!.state,
-    /emitted/,
+    /deposited/,
   );
 });
 
@@ -273,6 +277,45 @@ Deno.test("stacks, causes and references to actors stay on the server even if a 
     }),
     '{"in":[["1",[{"name":"Error","message":"no"}]]],"at":"1970-01-01T00:00:00.000Z"}',
   );
+});
+
+Deno.test("a regular expression leaves as text, and an instance with a method send is no actor", () => {
+  class Draft {
+    text = "hi";
+    send(): void {}
+  }
+  assert.equal(
+    jsonText([/a+/i, new Draft()]),
+    '["/a+/i",{"text":"hi"}]',
+  );
+});
+
+Deno.test("a client that leaves while it is being authorized doesn't become a listener", async () => {
+  const held = Promise.withResolvers<boolean>();
+  await using world = await served({}, { authorize: () => held.promise });
+  await world.pass(afterCreateMs);
+  const { body } = await world.post("stream", {
+    subscriptions: [{ ...subscriptions[0], listens: true }],
+  });
+  await body!.cancel();
+  held.resolve(true);
+  await world.pass();
+  assert.equal((await world.all.store.load("account/1"))!.seq, 1);
+});
+
+Deno.test("a finished actor isn't authorized again, so it can't end the stream of the others", async () => {
+  let isArchived = false;
+  await using world = await served({}, {
+    authorize: ({ key }) => key === "2" || !isArchived,
+  });
+  const client = world.client();
+  for (const key of ["1", "2"]) follow(client.actor("account", key));
+  await world.pass();
+  await world.settle(world.own.ask({ type: "close" }));
+  await world.pass();
+  isArchived = true;
+  await world.pass(65_000);
+  assert.equal(world.requests.length, 1);
 });
 
 Deno.test("requests for what isn't listed or isn't plain data change nothing", async () => {
