@@ -113,6 +113,8 @@ Deno.test("invalid JSON is refused with its cause and its place", async () => {
     '{\n"n": ${COUNT}}': /variables aren't expanded \(argument:2:6\)$/,
     "# ours\n{}": /comments start with \/\/ \(argument:1:1\)$/,
     '{"n":\u00a01}': /invisible character \(argument:1:6\)$/,
+    "```json\n{}\n```": /backticks of Markdown \(argument:1:1\)$/,
+    '{"n": NaN}': /JSON has no NaN.* \(argument:1:7\)$/,
     "./event.json": /To read a file, write @FILE$/,
     " ": /the argument is empty$/,
   };

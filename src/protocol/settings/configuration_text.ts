@@ -121,6 +121,8 @@ function* scalarsOf(
 const mistakes: readonly (readonly [RegExp, string])[] = [
   [/['\u2018\u2019\u201c-\u201e]/, "use straight double quotes"],
   [/[$%]/, "environment variables aren't expanded"],
+  [/`/, "remove the backticks of Markdown"],
+  [/[NI]/, "JSON has no NaN, None or Infinity, and text needs double quotes"],
   [/#/, "comments start with //"],
   [/[\u00a0\u200b\u202f\u3000\ufeff]/, "remove the invisible character"],
 ];
