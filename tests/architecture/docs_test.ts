@@ -61,7 +61,8 @@ Deno.test("every settings file in a document is valid", () => {
       language === "jsonc" || code.includes('"symmetric_key"')
     )
     .map(({ language, code, place }) => {
-      const given = parse(code, [], { allowTrailingComma: true });
+      const [, json = code] = / -d '([^']*)'/.exec(code) ?? [];
+      const given = parse(json, [], { allowTrailingComma: true });
       const isFile = language === "jsonc";
       return { place, file: isFile ? given : { overlays: { office: given } } };
     });

@@ -1,0 +1,10 @@
+import { startNode } from "rookery";
+
+const node = await startNode({
+  topologies: { office: { secret: "32 random characters, not a word" } },
+  distribution: { cookie: "32 other random characters" },
+});
+console.log(`${node.name} runs. Press Ctrl+C to stop it.`);
+node.events.subscribe((event) => {
+  if (event.type === "node_up") console.log("Connected to", event.node);
+});

@@ -1,0 +1,156 @@
+/**
+ * The commands and programs of the README and of the guides to discovery and overlays, on hosts in network namespaces.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { dirname } from "node:path";
+import { fileURLToPath } from "node:url";
+import { documents, examplesOf } from "../architecture/documents.ts";
+import { root } from "../architecture/source.ts";
+import { eventually } from "../support/eventually.ts";
+import { needs } from "../support/needs.ts";
+import { type Host, loneHost, segment } from "../support/netns.ts";
+// Loads the command's dependencies, which the hosts can't download.
+import "../support/node_process.ts";
+
+const ignore = needs("ip", "sh", "curl");
+const clone = fileURLToPath(root);
+
+/** The only code block of a page that contains `text`. */
+function blockOf(page: string, text: string): string {
+  const guide = documents().find(({ path }) => path === `docs/guides/${page}`)!;
+  const found = examplesOf(guide).filter(({ code }) => code.includes(text));
+  assert.equal(found.length, 1, text);
+  return found[0]!.code;
+}
+
+/** A reader's terminal on a host: a folder with `main.ts`, in which `deno` is installed. */
+async function terminals() {
+  const cwd = await Deno.makeTempDir();
+  const path = `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
+  const options = { cwd, env: { PATH: path, NO_PROXY: "*", no_proxy: "*" } };
+  const shell = (script: string) => [
+    ...["sh", "-ec"],
+    script.replaceAll("10.0.0.", "10.77.0.").replace(/^sudo /, "")
+      .replace(
+        / (main\.ts|docs\/\S+)/,
+        ` --config '${clone}deno.json' '${clone}'$1`,
+      ),
+  ];
+  return {
+    cwd,
+    run: (host: Host, script: string) => host.run(shell(script), options),
+    spawn: (host: Host, script: string) =>
+      host.spawn(shell(`exec ${script}`), options),
+    [Symbol.asyncDispose]: () => Deno.remove(cwd, { recursive: true }),
+  };
+}
+
+Deno.test({
+  name: "the README's programs print what their comments say",
+  ignore,
+}, async () => {
+  await using terminal = await terminals();
+  await using host = await loneHost();
+  await host.ip("route", "del", "224.0.0.0/4");
+  const { text } = documents().find(({ path }) => path === "README.md")!;
+  const [typed, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
+    .map(([, command]) => command!);
+  assert.equal(await terminal.run(host, typed!), "paid\n");
+  assert.equal(await terminal.run(host, durable!), "open\n");
+  assert.equal(await terminal.run(host, durable!), "paid\n");
+});
+
+Deno.test({
+  name:
+    "in the guide to discovery, programs connect and the command joins them",
+  ignore,
+}, async () => {
+  const block = (text: string) => blockOf("discovery.md", text);
+  await using terminal = await terminals();
+  await using lan = await segment(2);
+  const [one, other] = [lan.host(0), lan.host(1)];
+  const program = "deno run --allow-net docs/examples/discovery/node.ts";
+  const nodes = lan.hosts.map((host) => terminal.spawn(host, program));
+  await nodes[0]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.2$/);
+  await nodes[1]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.1$/);
+
+  const [, secret] = /secret: "(.+?)"/.exec(block("config :libcluster"))!;
+  await Deno.writeTextFile(`${terminal.cwd}/secret.txt`, `${secret}\n`);
+  const joining = block("--announce --secret").trim();
+  const command = terminal.spawn(one, `${joining} 2>&1`);
+  const [, , password] = (await command.waitFor(/ superuser: /)).split(": ");
+  await terminal.run(
+    one,
+    block("/debug").replace("superuser:PASSWORD", password!),
+  );
+  await command.waitFor(/received heartbeat from rookery-\w+@10\.77\.0\.2/);
+  await command.stop();
+  await nodes[1]!.stop();
+  const doctor = `${block(" doctor ").trim()} || true`;
+  await eventually(async () => {
+    assert.match(
+      await terminal.run(other, doctor),
+      /^ok .*rookery-\w+@10\.77\.0\.1/m,
+    );
+  });
+});
+
+Deno.test({
+  name:
+    "in the guide to discovery, an interface or a route replaces the default route",
+  ignore,
+}, async () => {
+  const block = (text: string) => blockOf("discovery.md", text);
+  await using terminal = await terminals();
+  await using lan = await segment(2);
+  for (const host of lan.hosts) await host.ip("route", "del", "224.0.0.0/4");
+  terminal.spawn(lan.host(0), block("--multicast-if"));
+  const bare = terminal.spawn(lan.host(1), "deno run --allow-net main.ts");
+  await bare.waitFor(/no route leads to the multicast group/);
+  await terminal.run(lan.host(1), block("ip route add"));
+  await bare.waitFor(/@10\.77\.0\.1 is reachable at 10\.77\.0\.1$/);
+});
+
+Deno.test({
+  name:
+    "in the guide to overlays, events cross between two hosts over IPv4 and IPv6",
+  ignore,
+}, async () => {
+  const block = (text: string) => blockOf("overlays.md", text);
+  await using terminal = await terminals();
+  await using lan = await segment(2);
+  const [one, other] = [lan.host(0), lan.host(1)];
+  const nodes = lan.hosts.map((host) => terminal.spawn(host, block("--tls")));
+  for (const node of nodes) await node.waitFor(/ started \(gossip\)$/);
+  /** Publishes until the subscription has reached the second node. */
+  const arrives = (
+    overlay: string,
+    { lines }: { lines: readonly string[] },
+    line: RegExp,
+  ) =>
+    eventually(async () => {
+      await terminal.run(other, block(" publish ").replace("office", overlay));
+      assert.match(lines.join("\n"), line);
+    });
+
+  await terminal.run(one, block("/overlays/office"));
+  for (const node of nodes) await node.waitFor(/office {2}member_in /);
+  const subscriber = terminal.spawn(one, block(" subscribe "));
+  await arrives("office", subscriber, / chat {2}id=\S+ 1:string="hello"$/m);
+
+  await terminal.run(one, block("/overlays/lab"));
+  await nodes[0]!.waitFor(/bridge socket listening on \[::1\]:6701$/);
+  await Deno.writeTextFile(
+    `${terminal.cwd}/client.ts`,
+    `${block("joinLab")}
+    const client = await joinLab("reader", "its own");
+    for await (const { fields } of client.subscribe(["chat"])) console.log(fields[0].value);`,
+  );
+  const client = terminal.spawn(
+    one,
+    `deno run --allow-net --config '${clone}deno.json' client.ts`,
+  );
+  await arrives("lab", client, /^hello$/m);
+});
