@@ -10,5 +10,5 @@ node.host("order", order);
 const order42 = node.actor("order", "42");
 const { value } = await order42.snapshot();
 console.log(value); // open; in the next run, paid
-await order42.ask({ type: "pay" });
+if (value === "open") await order42.ask({ type: "pay" });
 await node.stop();
