@@ -10,7 +10,7 @@ import { bundle, type Bundles } from "./bundle.ts";
 const root = new URL("../../", import.meta.url);
 
 /** What other test runs include: where the runtimes differ most. All unit tests take many minutes on each. */
-const inGate = /^tests\/(node|ports|wire)\//;
+const inGate = /^tests\/((node|ports|wire)\/|serve\/servers_)/;
 
 const runtimes = ["node22", "node26", "bun"];
 
