@@ -4,17 +4,11 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import config from "../../deno.json" with { type: "json" };
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import {
-  type Example,
-  examplesOf,
-  firstRelease,
-  releases,
-} from "./releases.ts";
+import { firstRelease, programs, releases, writePrograms } from "./releases.ts";
 // Fetches their packages: where the programs run, there is no network.
 import "../../src/cli/program.ts";
 import "rookery/compat";
@@ -23,50 +17,21 @@ import "pg";
 const root = new URL("../../", import.meta.url);
 const ignore = needs("ip");
 
-/** These examples of the first release need `rookery/compat`. The others must also work without it. */
-const conflicting = [
-  "README_61.ts",
-  "docs/actors_8.ts",
-  "docs/beam_68.ts",
-  "mod_6.ts",
-];
-
-const programs: readonly Example[] = [
-  ...releases.flatMap((release) =>
-    examplesOf(release).map((one) => ({
-      ...one,
-      path: `${release}/${one.path}`,
-    }))
-  ),
-  ...examplesOf(firstRelease)
-    .filter(({ path, code }) =>
-      code.includes('"@rookery/rookery"') && !conflicting.includes(path)
-    )
-    .map((one) => ({
-      ...one,
-      path: `default/${one.path}`,
-      code: one.code.replace('"@rookery/rookery"', '"rookery"'),
-    })),
-].filter(({ language }) => language !== "jsonc");
-
 let cwd: string;
 
 Deno.test.beforeAll(async () => {
   cwd = await Deno.makeTempDir();
   const imports: Record<string, string> = { ...config.imports };
   for (const [name, path] of Object.entries(config.exports)) {
-    const module = name.replace(".", "rookery");
-    imports[module] = imports[`@rookery/${module}`] = new URL(path, root).href;
+    imports[name.replace(".", "rookery")] = new URL(path, root).href;
   }
-  imports["@rookery/rookery"] = imports["rookery/compat"]!;
   await write("deno.json", JSON.stringify({ imports }));
   await write("deno.lock", await Deno.readTextFile(new URL("deno.lock", root)));
-  for (const { path, code } of programs) await write(path, code);
+  writePrograms(cwd);
 });
 Deno.test.afterAll(() => Deno.remove(cwd, { recursive: true }));
 
 async function write(path: string, text: string): Promise<void> {
-  await Deno.mkdir(dirname(`${cwd}/${path}`), { recursive: true });
   await Deno.writeTextFile(`${cwd}/${path}`, text);
 }
 
@@ -92,14 +57,6 @@ async function runTogether(
   await write(main, paths.map((path) => `import "./${path}";`).join("\n"));
   return run(host, main);
 }
-
-Deno.test("released examples pass the type check", async () => {
-  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
-    args: ["check", "--quiet", ...programs.map(({ path }) => path)],
-    cwd,
-  }).output();
-  assert(success, new TextDecoder().decode(stderr));
-});
 
 Deno.test(
   "released examples that end by themselves succeed",

@@ -120,3 +120,15 @@ const peer: PeerView = {
   lastSeenAtMs: 0,
 };
 ({ peers: () => [peer] }) satisfies Pick<Node, "peers">;
+
+// A variable without a type gets that of the whole handle, which a wrapper doesn't have. docs/upgrading.md says to write this.
+export function wrap(
+  node: Node<{ door: typeof door; doors: ByKey<typeof door> }>,
+  other: DurableActor<Open, State>,
+): Actor<Open, State>[] {
+  let target: Actor<Open, State> = node.actor("door");
+  target = new Logged(target);
+  const doors: DurableActor<Open, State>[] = [node.actor("doors", "front")];
+  doors.push(other);
+  return [target, ...doors];
+}

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { dirname } from "node:path";
 
 const folder = new URL("releases/", import.meta.url);
 
@@ -34,4 +35,47 @@ export function examplesOf(release: string): Example[] {
       language: language!,
       code: code!,
     }));
+}
+
+/** These examples of the first release need `rookery/compat`. The others must also work without it. */
+const conflicting = [
+  "README_61.ts",
+  "docs/actors_8.ts",
+  "docs/beam_68.ts",
+  "mod_6.ts",
+];
+
+/** The code examples of all releases, each in a folder of its release. */
+export const programs: readonly Example[] = [
+  ...releases.flatMap((release) =>
+    examplesOf(release).map((one) => ({
+      ...one,
+      path: `${release}/${one.path}`,
+    }))
+  ),
+  ...examplesOf(firstRelease)
+    .filter(({ path, code }) =>
+      code.includes('"@rookery/rookery"') && !conflicting.includes(path)
+    )
+    .map((one) => ({
+      ...one,
+      path: `default/${one.path}`,
+      code: one.code.replace('"@rookery/rookery"', '"rookery"'),
+    })),
+].filter(({ language }) => language !== "jsonc");
+
+/** Writes the programs below a folder, with today's name for the first release's package. Returns their paths. */
+export function writePrograms(parent: string): string[] {
+  return programs.map(({ path, code }) => {
+    const file = `${parent}/${path}`;
+    Deno.mkdirSync(dirname(file), { recursive: true });
+    Deno.writeTextFileSync(
+      file,
+      code.replaceAll('"@rookery/rookery"', '"rookery/compat"').replaceAll(
+        '"@rookery/rookery/',
+        '"rookery/',
+      ),
+    );
+    return file;
+  });
 }

@@ -242,7 +242,7 @@ function fill(kilos: number): { type: "fill"; sack: Sack } {
 function expectJobs(
   node: Mill,
   type: JobType,
-  state: string,
+  state: "ground" | "failed",
   keys: readonly string[],
 ): Promise<void> {
   return eventually(async () => {

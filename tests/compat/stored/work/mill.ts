@@ -66,7 +66,7 @@ const job = setup({
 });
 
 export interface Owner {
-  name: string;
+  name: string | null;
   floor: number;
   isDry: boolean;
   note: string | null;
@@ -74,7 +74,6 @@ export interface Owner {
 
 const silo = setup({
   types: {
-    input: {} as Owner | undefined,
     context: {} as { owner?: Owner; sacks: Sack[] },
     events: {} as
       | { type: "fill" | "fillLater"; sack: Sack }
@@ -88,7 +87,7 @@ const silo = setup({
   },
 }).createMachine({
   id: "silo",
-  context: ({ input }) => ({ owner: input, sacks: [] }),
+  context: ({ input }) => ({ owner: input as Owner | undefined, sacks: [] }),
   initial: "open",
   states: {
     open: { on: { jam: "jammed" } },
