@@ -39,7 +39,7 @@ export default defineConfig({
     sidebar: sidebar(),
     nav: [
       { text: "Start", link: "/start" },
-      { text: "Guides", link: "/guides/actors", activeMatch: "^/guides/" },
+      { text: "Guides", link: "/guides/discovery", activeMatch: "^/guides/" },
       {
         text: "API",
         link: "/reference/api/rookery",
