@@ -34,9 +34,12 @@ for (const isConnected of [true, false]) {
     assert.deepEqual(Object.keys(fleet.calls).sort(), [
       "findFree",
       "pollNews",
+      "readHeads",
       "removeExpired",
       "renewLease",
     ]);
+    // Every 15 s, the numbers of the watched actors are read in three groups.
+    assert.ok(fleet.calls.readHeads! <= 12, `${fleet.calls.readHeads}`);
     assert.deepEqual(
       await fleet.store.findFree!({
         types: ["job"],

@@ -9,6 +9,7 @@ import { explained } from "../../src/durable/store/postgres/postgres_errors.ts";
 import { findTables } from "../../src/durable/store/postgres/postgres_tables.ts";
 import { parseUrl } from "../../src/durable/store/postgres/postgres_url.ts";
 import type { Addition } from "../../src/durable/store/sql/additions.ts";
+import { StoreAccess } from "../../src/durable/store/store_access.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer, sql, withPort } from "../support/postgres.ts";
@@ -101,6 +102,45 @@ test(
       assert.deepEqual(accepted, [true, false, true, true]);
       assert.equal(sent.join(" "), expected);
     }
+  },
+);
+
+test(
+  "a connection that hangs delays only the reads on it",
+  async (url, stack) => {
+    const pool = poolOf(stack, url);
+    const hung: string[] = [];
+    const store = stack.use(
+      await openStore({
+        ...watched(pool, () => {}),
+        query: (query) => {
+          if (!`${query.values}`.includes("a/hangs")) return pool.query(query);
+          hung.push(query.text);
+          return new Promise(() => {});
+        },
+      }),
+    );
+    const access = new StoreAccess(
+      store,
+      { node: "", hostsOf: () => [] },
+      () => 0,
+    );
+    const readAll = (
+      id: string,
+    ) => [
+      access.load(id),
+      access.head(id),
+      access.inbox(id),
+      access.receipt(id, "key"),
+    ];
+    const first = Promise.race(readAll("a/hangs")).catch(() => "given up");
+    await eventually(() => Promise.resolve(assert.equal(hung.length, 4)));
+    assert.deepEqual(await Promise.race([first, Promise.all(readAll("a/1"))]), [
+      undefined,
+      undefined,
+      [],
+      undefined,
+    ]);
   },
 );
 

@@ -8,15 +8,24 @@ import { DataRefused } from "./append_rows.ts";
 /** Keys in one query. With the largest states, its result has 64 MB. */
 const KEYS_MAX = 256;
 
+/** How long keys wait for a query whose connection may hang, in ms, and how many queries may then be under way. */
+const SLOW_MS = 250, QUERIES_MAX = 4;
+
 /**
  * Returns a function that looks up one key. Keys that arrive during a query go into the next one together, so a result is
  * never older than its call.
+ *
+ * @param overlaps Whether the store has several connections, so that a query can pass a slow one.
  */
 export function groupReads<Key, Value>(
   read: (keys: readonly Key[]) => Promise<readonly Value[] | void>,
+  overlaps = false,
 ): (key: Key) => Promise<Value> {
   const waiting: [Key, PromiseWithResolvers<Value>][] = [];
-  let isReading = false;
+  /** The loop that will take the waiting keys. One that was passed only finishes its query. */
+  let reader: object | undefined;
+  let queries = 0;
+  let timer: ReturnType<typeof setTimeout> | undefined;
 
   /** A key that the store refuses fails alone. */
   const readGroup = async (group: typeof waiting): Promise<void> => {
@@ -31,17 +40,33 @@ export function groupReads<Key, Value>(
     }
   };
 
+  const passLater = (): void => {
+    if (overlaps && queries > 0 && queries < QUERIES_MAX) {
+      timer ??= setTimeout(readAll, SLOW_MS);
+    }
+  };
+
   const readAll = async (): Promise<void> => {
-    isReading = true;
+    const own = reader = {};
     await Promise.resolve(); // other calls of this turn join the group
-    while (waiting.length > 0) await readGroup(waiting.splice(0, KEYS_MAX));
-    isReading = false;
+    while (reader === own && waiting.length > 0) {
+      const group = waiting.splice(0, KEYS_MAX);
+      clearTimeout(timer);
+      timer = undefined;
+      queries++;
+      if (waiting.length > 0) passLater();
+      await readGroup(group);
+      queries--;
+    }
+    if (reader === own) reader = undefined;
+    else if (waiting.length > 0) passLater();
   };
 
   return (key) => {
     const done = Promise.withResolvers<Value>();
     waiting.push([key, done]);
-    if (!isReading) void readAll();
+    if (reader) passLater();
+    else void readAll();
     return done.promise;
   };
 }

@@ -48,13 +48,21 @@ export class StoreAccess {
       this.#adapter = new ByConnections(store, connections);
     }
     const shared = this.coordination = this.#adapter ?? store as Coordination;
-    this.head = groupReads((ids) => shared.readHeads(ids));
-    this.postpone = groupReads((ids) =>
-      shared.postponeInboxes(ids, wallMs() + POSTPONED_MS)
+    const overlaps = store.appendsOverlap === true;
+    this.head = groupReads((ids) => shared.readHeads(ids), overlaps);
+    this.postpone = groupReads(
+      (ids) => shared.postponeInboxes(ids, wallMs() + POSTPONED_MS),
+      overlaps,
     );
-    this.#receipt = groupReads((keys) => shared.readReceipts(keys));
-    this.#inbox = groupReads((ids) => shared.readInboxes(ids, INBOX_PAGE));
-    this.#relay = groupReads((letters) => shared.relayLetters(letters));
+    this.#receipt = groupReads((keys) => shared.readReceipts(keys), overlaps);
+    this.#inbox = groupReads(
+      (ids) => shared.readInboxes(ids, INBOX_PAGE),
+      overlaps,
+    );
+    this.#relay = groupReads(
+      (letters) => shared.relayLetters(letters),
+      overlaps,
+    );
   }
 
   /** Whether the store has leases, inboxes and receipts. */

@@ -48,6 +48,7 @@ import { findTables, grantWarnings, type Tables } from "./postgres_tables.ts";
 import { parseUrl, type PostgresUrl, urlAdvice } from "./postgres_url.ts";
 
 const dialect: Dialect = {
+  overlaps: true,
   finished: "finished",
   now: "floor(extract(epoch FROM clock_timestamp()) * 1000)",
   forEach: (table, rest) =>

@@ -41,6 +41,8 @@ export function raw(text: string, ...values: readonly SqlValue[]): Query {
 
 /** Where the SQL of the two databases differs. */
 export interface Dialect {
+  /** Whether statements run side by side, on several connections. */
+  readonly overlaps: boolean;
   /** The indexed column that has the time at which a done actor last changed. */
   readonly finished: string;
   /** Follows a column that must equal one of the texts in a parameter, which is a JSON array. */

@@ -65,7 +65,7 @@ export class SqlStore {
       const rows = await run({ text, values: [JSON.stringify(ids)] });
       const byId = new Map(rows.map((row) => [row.id, row]));
       return ids.map((id) => byId.get(id));
-    });
+    }, dialect.overlaps);
   }
 
   async load(id: string): Promise<StoredActor | undefined> {

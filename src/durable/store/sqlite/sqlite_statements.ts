@@ -16,6 +16,7 @@ import {
 type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 
 export const dialect: Dialect = {
+  overlaps: false,
   finished: "changed",
   now: "NULL",
   forEach: (table, rest) =>
