@@ -21,11 +21,8 @@ import { ActorReference } from "../processes/typed/actor_reference.ts";
 import type { ResolvedSettings } from "../protocol/settings/node.ts";
 import { uuidOf } from "../protocol/uuid.ts";
 import type { References } from "../wire/values/encode.ts";
-import {
-  DurableHandle,
-  type DurableHandles,
-  reportDrop,
-} from "./caller/handle.ts";
+import { DurableHandle, type DurableHandles } from "./caller/handle.ts";
+import { reportDrop } from "./caller/call_errors.ts";
 import { enqueue } from "./caller/enqueue.ts";
 import { Mailer } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";

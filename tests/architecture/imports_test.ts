@@ -1,5 +1,12 @@
 import assert from "node:assert/strict";
-import { cyclesOf, exceptions, interfaces, layerOf, layers } from "./layers.ts";
+import {
+  cyclesOf,
+  durableFolders,
+  exceptions,
+  interfaces,
+  layerOf,
+  layers,
+} from "./layers.ts";
 import {
   filesUnder,
   type Import,
@@ -31,6 +38,35 @@ Deno.test("the layers depend only on lower ones", () => {
       .map((below) => `${layer} → ${below}`)
   );
   assert.deepEqual(up, []);
+});
+
+Deno.test("the folders of src/durable import only from lower ones, and actors use no store", () => {
+  const heightOf = (path: string) => {
+    const [, , folder, file] = path.split("/");
+    const height = durableFolders.indexOf(folder!);
+    assert(height >= 0 || !file, `Add ${folder} to durableFolders`);
+    return height < 0 ? Infinity : height;
+  };
+  const isDurable = (path: string) => path.startsWith("src/durable/");
+  const wrong = sources.filter(({ path }) => isDurable(path)).flatMap((
+    source,
+  ) =>
+    importsOf(source).map(({ from }) => targetOf(source.path, from))
+      .filter((target) =>
+        isDurable(target) && (heightOf(target) > heightOf(source.path) ||
+          /^src\/durable\/(actor|xstate)\//.test(source.path) &&
+            target.startsWith("src/durable/store/"))
+      ).map((target) => `${source.path} → ${target}`)
+  );
+  assert.deepEqual(wrong, []);
+});
+
+Deno.test("actors and activations never wait", () => {
+  const waiting = sources.filter(({ path, code }) =>
+    /^src\/durable\/(actor\/|activation\/activation\.ts)/.test(path) &&
+    /\b(await|async)\b|\.then\(/.test(code)
+  );
+  assert.deepEqual(waiting.map(({ path }) => path), []);
 });
 
 Deno.test("there are no import cycles, type imports included", () => {

@@ -221,6 +221,20 @@ export const layers: Readonly<Record<string, Layer>> = {
   },
 };
 
+/** The folders of src/durable from bottom to top. Its loose files are on top, except for `backoff.ts`, which all may use. */
+export const durableFolders: readonly string[] = [
+  "backoff.ts",
+  "format",
+  "store",
+  "xstate",
+  "actor",
+  "cluster",
+  "caller",
+  "operate",
+  "activation",
+  "host",
+];
+
 /** Files that may import more than their folder, with the reason. */
 export const exceptions: Readonly<
   Record<string, Layer & { readonly because: string }>

@@ -74,7 +74,7 @@ export class AppendGroups {
       if (this.#underWay >= GROUPS_MAX) return;
       if (writing >= (mayOverlap ? 2 : 1)) return this.#waitForGroups();
       const share = mayOverlap && writing === 0 ? length >> 1 : length;
-      void this.#write(this.#takeGroup(Math.min(share, appendsMax)));
+      this.#write(this.#takeGroup(Math.min(share, appendsMax)));
     }
   }
 
@@ -102,14 +102,19 @@ export class AppendGroups {
     return this.#waiting.splice(0, ids.size);
   }
 
-  async #write(group: readonly Entry[]): Promise<void> {
+  #write(group: readonly Entry[]): void {
     this.#underWay++;
     this.#prompt.add(group);
-    try {
-      settle(group, await this.#append(appendsOf(group)), false);
-    } catch (error) {
+    this.#append(appendsOf(group)).then((results) => {
+      settle(group, results, false);
+      this.#finish(group);
+    }, async (error) => {
       await this.#isolate(group, error);
-    }
+      this.#finish(group);
+    });
+  }
+
+  #finish(group: readonly Entry[]): void {
     this.#underWay--;
     if (this.#prompt.delete(group) && this.#timer !== undefined) {
       this.#options.clock.clearTimeout(this.#timer);

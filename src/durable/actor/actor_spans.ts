@@ -16,7 +16,7 @@ import type { LoadedActor } from "./loaded_actor.ts";
 import type { Item } from "./turn.ts";
 import type { Run } from "../xstate/run.ts";
 import { partsOf, typeIn } from "../format/message.ts";
-import { shownName } from "../operate/waiting.ts";
+import { shownName } from "./notes.ts";
 
 /** With so many timers and pieces of work, further ones get no cause, since each step would have to compare them all. */
 const PENDING_MAX = 256;

@@ -13,6 +13,7 @@ import {
   TRYING,
   worstOf,
 } from "../format/failures.ts";
+import { isParked } from "../format/codes.ts";
 import type { Random } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { pauseAfter, type Policies, policyOf } from "./policy.ts";
@@ -99,7 +100,7 @@ export class Agenda {
   }
 
   get isParked(): boolean {
-    return this.summary?.retryAtMs === null;
+    return isParked(this.summary);
   }
 
   /** Whether something has failed and not succeeded since. A callback that runs again may never say that it has. */

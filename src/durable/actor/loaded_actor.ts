@@ -19,7 +19,7 @@ import {
 import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { uuidOf } from "../../protocol/uuid.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
-import { conditionOf, DUE_NOW, retried } from "../format/codes.ts";
+import { DUE_NOW, isParked, isRetried, retried } from "../format/codes.ts";
 import { tombstoneOf, withoutAnswers } from "../format/deletion.ts";
 import {
   type Observed,
@@ -184,12 +184,12 @@ export class LoadedActor {
   }
 
   get isParked(): boolean {
-    return conditionOf(this.#bookkeeping.failures) === "parked";
+    return isParked(this.#bookkeeping.failures);
   }
 
   /** Whether `retry` was called, here or by the command, and is not applied yet. */
   get isRetried(): boolean {
-    return conditionOf(this.#bookkeeping.failures) === "retried";
+    return isRetried(this.#bookkeeping.failures);
   }
 
   /** Whether work runs or should run. */

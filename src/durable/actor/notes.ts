@@ -6,7 +6,8 @@
 import type { AnyEvent } from "../xstate/xstate_internals.ts";
 import type { OwnFailures } from "../format/failures.ts";
 import type { Bookkeeping } from "../format/record.ts";
-import { shownName } from "../operate/waiting.ts";
+import { isParked } from "../format/codes.ts";
+import { delayNameOf } from "../../otp/timer_steps.ts";
 
 /** Attempts that all appear in the history. Later ones would push the events out, so only powers of two do. */
 const NOTED_MAX = 16;
@@ -16,13 +17,14 @@ const ERROR_CHARS_MAX = 1_000;
 
 /** Undefined if the attempt is left out. */
 export function failureNote(
-  { name, count, reason, retryAtMs }: OwnFailures,
+  failures: OwnFailures,
 ): AnyEvent | undefined {
+  const { name, count, reason } = failures;
   if (
-    count > NOTED_MAX && retryAtMs !== null &&
+    count > NOTED_MAX && !isParked(failures) &&
     !Number.isInteger(Math.log2(count))
   ) return undefined;
-  const type = retryAtMs === null ? "rookery.parked" : "rookery.failed";
+  const type = isParked(failures) ? "rookery.parked" : "rookery.failed";
   return {
     type,
     error: reason.slice(0, ERROR_CHARS_MAX),
@@ -48,4 +50,13 @@ export function noteStarts(
     id,
     (running.has(id) ? before.get(id) : undefined) ?? Math.floor(wallMs()),
   ]);
+}
+
+/** The name of work or of a timer, without what XState adds to inline ones. */
+export function shownName(name: string): string {
+  const delay = delayNameOf(name);
+  if (delay !== undefined) {
+    return /^[\d.]+$/.test(delay) ? `after ${delay} ms` : delay;
+  }
+  return name.replace(/^xstate\.invoke\.\d+\.([^.]*\.)?/, "");
 }

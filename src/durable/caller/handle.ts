@@ -23,31 +23,30 @@ import {
 } from "../../processes/typed/actor_handle.ts";
 import type { DurableTarget } from "../../processes/typed/actor_reference.ts";
 import {
-  errorOf,
-  notCreated,
-  textOf,
-} from "../../processes/typed/request_errors.ts";
-import {
   type Answered,
   type Interest,
   ObservableHandle,
 } from "../../processes/typed/observable_handle.ts";
 import { Observation } from "../../processes/typed/observation.ts";
 import { RELISTEN_MS } from "../../protocol/messaging/emitted.ts";
-import type { DropCode } from "../../protocol/messaging/outcome.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import {
   copyPlain,
   encodeValue,
   type References,
 } from "../../wire/values/encode.ts";
-import type { Mail, Mailer, MailFailure } from "./sender.ts";
+import type { Mail, Mailer } from "./sender.ts";
 import type { Router } from "./router.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import { REPEAT_MS_MAX } from "../format/receipts.ts";
 import type { StoredSchedule } from "../format/record.ts";
 import { declared } from "../actor/schedules.ts";
-import { storeReason } from "../store/health.ts";
+import {
+  callError,
+  type Dropped,
+  failureOf,
+  reportDrop,
+} from "./call_errors.ts";
 import {
   type Message,
   type Observed,
@@ -90,20 +89,10 @@ export interface DurableHandles {
   readonly sender: string;
   /** The number of the next message. */
   readonly next: () => number;
-  readonly dropped: (
-    to: string,
-    event: string,
-    code: DropCode,
-    details?: string,
-  ) => void;
+  readonly dropped: Dropped;
   /** Receives errors thrown by observers. */
   readonly listenerFailed: (error: unknown) => void;
   readonly unreachable: Handles["unreachable"];
-}
-
-interface Versioned {
-  readonly snapshot: any;
-  readonly seq: number;
 }
 
 export class DurableHandle extends ObservableHandle<DurableTarget>
@@ -149,7 +138,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         id === undefined ? message : { ...message, id },
         event.type,
         options,
-        (outcome) => resolve(this.#valueOf(outcome).snapshot),
+        (outcome) => resolve(this.#valueOf(outcome)),
         reject,
       );
     });
@@ -230,7 +219,8 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
   }
 
   async snapshot(options?: AskOptions): Promise<any> {
-    return (await this.#latest(options)).snapshot;
+    const outcome = await this.#control("snapshot", "its snapshot", options);
+    return this.#valueOf(outcome);
   }
 
   async waiting(options?: AskOptions): Promise<Waiting> {
@@ -242,8 +232,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
   }
 
   async retry(options?: AskOptions): Promise<any> {
-    return this.#valueOf(await this.#control("retry", "retry", options))
-      .snapshot;
+    return this.#valueOf(await this.#control("retry", "retry", options));
   }
 
   async delete(options?: AskOptions): Promise<void> {
@@ -262,20 +251,22 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     interest: Interest,
     options?: AskOptions,
   ): Promise<Observation> {
+    return this.#observationOf(await this.#read(interest, options));
+  }
+
+  #read(interest: Interest, options: AskOptions | undefined): Promise<Outcome> {
     const n = this.#handles.next();
     const message: Message = interest === "events"
       ? { n, control: "listen" }
       : { n, control: "snapshot", isObserver: true };
-    return this.#observationOf(
-      await this.#call(message, "its snapshot", options),
-    );
+    return this.#call(message, "its snapshot", options);
   }
 
   #observationOf(outcome: Outcome): Observation {
     const { seq, details } = outcome as Observed;
     const snapshot = outcome.type === "done"
       ? undefined
-      : this.#valueOf(outcome).snapshot;
+      : this.#valueOf(outcome);
     return new Observation(snapshot, seq, details, this.#handles.references);
   }
 
@@ -284,75 +275,58 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     endMs: number,
     signal?: AbortSignal,
   ): AsyncGenerator<Observation, void, void> {
-    const { nowMs } = this.#handles;
-    let known = -1;
-    while (nowMs() < endMs) {
-      const timeoutMs = Math.min(ASK_MS, endMs - nowMs());
-      const options = { timeoutMs, ...(signal && { signal }) };
+    const { router, mailer, nowMs } = this.#handles;
+    // Until `watchesUntilMs`, it waits for the next snapshot. Then it reads: only that finds out where the actor runs now.
+    let known = -1, watchesUntilMs = 0, remoteMs = WATCH_MS;
+    for (let atMs = nowMs(); atMs < endMs; atMs = nowMs()) {
+      signal?.throwIfAborted();
+      const isWatch = known >= 0 && atMs < watchesUntilMs;
+      let outcome: Outcome;
       try {
-        // Reads that wait for a change don't check whether another node runs the actor now. This one does.
-        const latest = await this.observe(interest, options);
-        const untilMs = interest === "events"
-          ? Math.min(endMs, nowMs() + RELISTEN_MS)
-          : endMs;
-        for (
-          let next: Observation | undefined = latest;
-          next;
-          next = await this.#after(known, untilMs, signal)
-        ) {
-          if (next.version === known) continue;
-          known = next.version;
-          yield next;
-          if (next.isLast) return;
+        if (isWatch) {
+          const leftMs = watchesUntilMs - atMs;
+          const watch = { seq: known, leftMs, remoteMs, signal };
+          outcome = await router.watch(this.name, watch);
+        } else {
+          const timeoutMs = Math.min(ASK_MS, endMs - atMs);
+          const options = signal ? { timeoutMs, signal } : { timeoutMs };
+          outcome = await this.#read(interest, options);
+          watchesUntilMs = interest === "events"
+            ? Math.min(endMs, nowMs() + RELISTEN_MS)
+            : endMs;
         }
       } catch (error) {
+        // After a failed watch, the read that follows finds another node, or fails with the reason.
+        watchesUntilMs = 0;
+        signal?.throwIfAborted();
         const code = error instanceof ActorError && error.code;
-        if (code === "busy") await this.#handles.mailer.pause(BUSY_MS);
+        if (isWatch) await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
+        else if (code === "busy") await mailer.pause(BUSY_MS);
         else if (code !== "timeout") throw error;
+        continue;
       }
+      if (isWatch && outcome.type !== "snapshot") {
+        signal?.throwIfAborted();
+        if (outcome.type === "done" && outcome.isUnchanged) {
+          remoteMs = Math.min(remoteMs * 4, WATCH_MS_MAX);
+        } else watchesUntilMs = 0;
+        continue;
+      }
+      remoteMs = WATCH_MS;
+      const next = this.#observationOf(outcome);
+      if (next.version === known) continue;
+      known = next.version;
+      yield next;
+      if (next.isLast) return;
     }
   }
 
-  async #latest(options?: AskOptions): Promise<Versioned> {
-    const outcome = await this.#control("snapshot", "its snapshot", options);
-    return this.#valueOf(outcome);
-  }
-
-  /** Resolves to the next snapshot; to undefined if it must be read. */
-  async #after(
-    seq: number,
-    endMs: number,
-    signal?: AbortSignal,
-  ): Promise<Observation | undefined> {
-    const { router, mailer, nowMs } = this.#handles;
-    for (
-      let remoteMs = WATCH_MS;
-      nowMs() < endMs;
-      remoteMs = Math.min(remoteMs * 4, WATCH_MS_MAX)
-    ) {
-      signal?.throwIfAborted();
-      const watch = { seq, leftMs: endMs - nowMs(), remoteMs, signal };
-      // The read that follows finds another node, or fails with the reason.
-      const outcome = await router.watch(this.name, watch).catch(() =>
-        undefined
-      );
-      signal?.throwIfAborted();
-      if (outcome?.type === "snapshot") return this.#observationOf(outcome);
-      if (outcome?.type !== "done") {
-        await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
-      } else if (outcome.isUnchanged) continue;
-      break;
-    }
-  }
-
-  #valueOf(outcome: Outcome): Versioned {
+  #valueOf(outcome: Outcome): any {
     if (outcome.type === "done" || outcome.type === "failure") {
       throw new TypeError(`Unexpected answer from ${this.name}`);
     }
     const value = valueOf(outcome, this.#handles.references);
-    return outcome.type === "reply"
-      ? { snapshot: value, seq: 0 }
-      : { snapshot: snapshotOf(value), seq: outcome.seq };
+    return outcome.type === "reply" ? value : snapshotOf(value);
   }
 
   #control(
@@ -423,12 +397,9 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         span?.end(failureOf(outcome));
         try {
           if (typeof outcome === "string" || outcome.type === "failure") {
-            throw this.#errorOf(
-              outcome,
-              subject,
-              timeoutMs,
-              cause ?? this.#handles.storeError(),
-            );
+            cause ??= this.#handles.storeError();
+            const call = { name: this.name, subject, timeoutMs, cause };
+            throw callError(outcome, call, this.#handles);
           }
           resolve(outcome);
         } catch (error) {
@@ -437,74 +408,6 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       },
     });
   }
-
-  #errorOf(
-    outcome: MailFailure | Outcome & { readonly type: "failure" },
-    subject: string,
-    timeoutMs: number,
-    cause: unknown,
-  ): Error {
-    const { name, target: { type } } = this;
-    const { unreachable } = this.#handles;
-    const why = cause === undefined
-      ? ""
-      : `. The store fails: ${storeReason(cause)}`;
-    const options = cause === undefined ? undefined : { cause };
-    if (outcome === "timeout") {
-      return new ActorError(
-        `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it${why}`,
-        "timeout",
-        undefined,
-        options,
-      );
-    }
-    if (outcome === "noproc") {
-      return new ActorError(
-        `No connected node hosts ${type} (waited ${timeoutMs} ms)${
-          textOf(unreachable())
-        }${why}`,
-        "noproc",
-        undefined,
-        options,
-      );
-    }
-    const isFailure = typeof outcome === "object";
-    const error = isFailure
-      ? decodeValue(outcome.error, this.#handles.references)
-      : undefined;
-    const code = isFailure ? outcome.code : outcome;
-    if (code === "parked") {
-      return new ActorError(
-        `${name} failed too often and is parked: ${error}. Call retry() once the cause is fixed`,
-        "parked",
-      );
-    }
-    if (code === "noproc") return notCreated(name);
-    if (code === "deleted") {
-      return new ActorError(
-        `${name} was deleted after it had processed "${subject}"`,
-        "exit",
-      );
-    }
-    return errorOf({ ok: false, code, error }, {
-      name,
-      isGroup: false,
-      node: undefined,
-      subject,
-      timeoutMs,
-      unreachable,
-    });
-  }
-}
-
-/** The code for metrics and spans; undefined for a success. */
-function failureOf(
-  outcome: Outcome | MailFailure | undefined,
-): string | undefined {
-  if (typeof outcome !== "object") return outcome ?? "aborted";
-  if (outcome.type !== "failure") return undefined;
-  // A mistyped key must not look like a type that no node hosts.
-  return outcome.code === "noproc" ? "not_created" : outcome.code;
 }
 
 /** Returns an event as it is now, since the sender may change it before it is delivered. */
@@ -512,24 +415,4 @@ function sentEvent(event: EventObject, references: References): SentEvent {
   checkType(event);
   return copyPlain(event) as SentEvent | undefined ??
     encodeValue(event, { references });
-}
-
-/** Reports an event whose sender doesn't wait for an answer, unless it was processed. */
-export function reportDrop(
-  to: string,
-  event: string,
-  outcome: MailFailure | Outcome,
-  { dropped, references }: Pick<DurableHandles, "dropped" | "references">,
-): void {
-  if (typeof outcome === "string") return dropped(to, event, outcome);
-  if (outcome.type !== "failure") return;
-  const { code } = outcome;
-  const error = decodeValue(outcome.error, references);
-  const details = error instanceof Error ? error.message : code;
-  dropped(
-    to,
-    event,
-    code === "completed" || code === "noproc" ? code : "error",
-    details,
-  );
 }

@@ -9,6 +9,7 @@ import {
   partsOf,
   type Reply,
 } from "../format/message.ts";
+import { NO_SENDER } from "../format/codes.ts";
 import type { Lease } from "../cluster/lease.ts";
 import { type Address, type Links, processOf } from "../cluster/links.ts";
 import { ownerOf } from "../cluster/placement.ts";
@@ -134,7 +135,7 @@ export class Router {
     const waitMs = Math.min(leftMs, remoteMs);
     const batch: Batch = {
       to: id,
-      from: "",
+      from: NO_SENDER,
       messages: [{ n: 0, control: "watch", seq, waitMs }],
     };
     const [outcome] = await this.#links.deliver(

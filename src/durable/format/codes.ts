@@ -11,13 +11,14 @@ export const DUE_NOW = 0;
 /** The sender of what is never delivered twice, and so gets no receipt: inbox events, hints and reads. */
 export const NO_SENDER = "";
 
-/** How the timers and the work of an actor fare. `retried`: `retry()` was called, and the actor has yet to act on that. */
-export type Condition = "healthy" | "failing" | "retried" | "parked";
+/** Whether an actor has failed too often, and waits for an operator. */
+export function isParked(failures: Failures | undefined): boolean {
+  return failures?.retryAtMs === null;
+}
 
-export function conditionOf(failures: Failures | undefined): Condition {
-  if (!failures) return "healthy";
-  if (failures.retryAtMs === null) return "parked";
-  return failures.count === 0 ? "retried" : "failing";
+/** Whether `retry()` was called, and the actor has yet to act on that. */
+export function isRetried(failures: Failures | undefined): boolean {
+  return failures?.count === 0;
 }
 
 /** Records a call of `retry()`. */

@@ -9,7 +9,7 @@ import type { Details } from "../../protocol/messaging/observers.ts";
 import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { copyPlain, type References } from "../../wire/values/encode.ts";
-import type { AnyEvent } from "../xstate/xstate_internals.ts";
+import type { AnyEvent } from "./stored_machine.ts";
 
 /** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
 export type SentEvent = AnyEvent | string;

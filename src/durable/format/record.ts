@@ -13,9 +13,8 @@ import {
 } from "../../wire/values/encode.ts";
 import { NO_SENDER } from "./codes.ts";
 import type { Failures } from "./failures.ts";
-import type { StoredMachine } from "./stored_machine.ts";
+import type { AnyEvent, StoredMachine } from "./stored_machine.ts";
 import type { Outcome, SentEvent } from "./message.ts";
-import type { AnyEvent } from "../xstate/xstate_internals.ts";
 import { tracing } from "../../protocol/tracing.ts";
 
 /** The answers that are kept for requests with an id. */

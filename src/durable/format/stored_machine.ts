@@ -5,7 +5,10 @@
  */
 import type { StateValue } from "xstate";
 import type { FailuresByKey } from "./failures.ts";
-import type { AnyEvent } from "../xstate/xstate_internals.ts";
+
+export interface AnyEvent {
+  readonly type: string;
+}
 
 /** A pending timer. `from` and `to` are paths of actors, such as `/child`; `to` may also be an actor elsewhere. */
 export interface StoredTimer {

@@ -6,6 +6,7 @@
  */
 import type { WorkQueues } from "../../ports/queues.ts";
 import type { Searches } from "../../ports/store.ts";
+import { NO_SENDER } from "../format/codes.ts";
 import type { Lease } from "../cluster/lease.ts";
 import type { DurableHost } from "./host.ts";
 
@@ -98,7 +99,11 @@ export class Indexer {
     // The host reports actors that can't be restored or written.
     const outcomes = await Promise.allSettled(
       pass.ids.splice(0, LOADED_MAX).map((to) =>
-        host.receive({ to, from: "", messages: [{ n: 0, control: "index" }] })
+        host.receive({
+          to,
+          from: NO_SENDER,
+          messages: [{ n: 0, control: "index" }],
+        })
       ),
     );
     pass.hasMissed ||= outcomes.some(({ status }) => status === "rejected");

@@ -6,7 +6,7 @@
 import { stateText } from "../xstate/machine_nodes.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
-import { conditionOf, retried } from "../format/codes.ts";
+import { isParked, retried } from "../format/codes.ts";
 import { TRYING } from "../format/failures.ts";
 
 interface Parsed {
@@ -19,7 +19,7 @@ export function parkedReason(
   { state }: Pick<StoredActor, "state">,
 ): string | undefined {
   const { failures } = (JSON.parse(state) as Parsed).bookkeeping;
-  return conditionOf(failures) === "parked" ? failures!.reason : undefined;
+  return isParked(failures) ? failures!.reason : undefined;
 }
 
 /** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. */

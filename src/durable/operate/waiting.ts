@@ -25,6 +25,8 @@ import {
   decodeRecord,
   type StoredRecord,
 } from "../format/record.ts";
+import { shownName } from "../actor/notes.ts";
+import { isParked } from "../format/codes.ts";
 import { withText } from "./waiting_text.ts";
 
 /** Time after which a running node would have continued an actor that is due, in ms. */
@@ -45,15 +47,6 @@ export function waitingOf(
   hosting?: Hosting,
 ): Waiting {
   return withText(reasonIn(id, stored, wallMs, hosting), wallMs);
-}
-
-/** The name of work or of a timer, without what XState adds to inline ones. */
-export function shownName(name: string): string {
-  const delay = delayNameOf(name);
-  if (delay !== undefined) {
-    return /^[\d.]+$/.test(delay) ? `after ${delay} ms` : delay;
-  }
-  return name.replace(/^xstate\.invoke\.\d+\.([^.]*\.)?/, "");
 }
 
 function reasonIn(
@@ -128,7 +121,7 @@ function failureIn(
       "",
   );
   const failed = { name, attempt: failures.count, error: failures.reason };
-  if (failures.retryAtMs === null) return { for: "operator", ...failed };
+  if (isParked(failures)) return { for: "operator", ...failed };
   return {
     for: "retry",
     ...failed,

@@ -11,10 +11,9 @@ import type {
   toObserver,
 } from "xstate";
 import type { Implementation, MachineNode } from "./machine_nodes.ts";
+import type { AnyEvent } from "../format/stored_machine.ts";
 
-export interface AnyEvent {
-  readonly type: string;
-}
+export type { AnyEvent };
 
 export interface Snapshot {
   readonly status: string;

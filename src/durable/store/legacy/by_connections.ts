@@ -13,6 +13,7 @@ import type {
   StoredLease,
 } from "../../../ports/coordination.ts";
 import type { Due, DurableStore, StoredActor } from "../../../ports/store.ts";
+import { DUE_NOW } from "../../format/codes.ts";
 
 /** A due actor; `isOwn` if other nodes leave it to this one. */
 export interface Found extends FreeActor {
@@ -37,7 +38,7 @@ export class ByConnections implements Coordination {
 
   /** The holder is the name of another node, or the lease of this one. */
   headOf(id: string, stored: StoredActor): Head {
-    const holder = stored.dueAtMs === 0
+    const holder = stored.dueAtMs === DUE_NOW
       ? this.#workerOf({ id, ...stored }) ?? this.#lease
       : null;
     return { seq: stored.seq, stamp: "", holder, isLost: false };
@@ -66,12 +67,13 @@ export class ByConnections implements Coordination {
       for (const due of page) {
         const { id, dueAtMs, writer } = due;
         if (
-          !types.includes(typeOf(id)) || dueAtMs === 0 && this.#workerOf(due)
+          !types.includes(typeOf(id)) ||
+          dueAtMs === DUE_NOW && this.#workerOf(due)
         ) continue;
         found.push({
           id,
           dueAtMs,
-          isOwn: dueAtMs === 0 && writer === this.#connections.node,
+          isOwn: dueAtMs === DUE_NOW && writer === this.#connections.node,
         });
       }
     } while (page.length === limit && found.length < limit);

@@ -1,0 +1,116 @@
+/**
+ * What callers and operators learn of a message to a durable actor that has failed.
+ *
+ * @module
+ */
+import { ActorError } from "../../api/actor_error.ts";
+import type { Handles } from "../../processes/typed/actor_handle.ts";
+import {
+  errorOf,
+  notCreated,
+  textOf,
+} from "../../processes/typed/request_errors.ts";
+import type { DropCode } from "../../protocol/messaging/outcome.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import { type Outcome, partsOf } from "../format/message.ts";
+import { storeReason } from "../store/health.ts";
+import type { MailFailure } from "./sender.ts";
+
+export type Dropped = (
+  to: string,
+  event: string,
+  code: DropCode,
+  details?: string,
+) => void;
+
+/** The error for a call of `name` that has failed. `cause` is why the store fails, if it does. */
+export function callError(
+  outcome: MailFailure | Outcome & { readonly type: "failure" },
+  { name, subject, timeoutMs, cause }: {
+    readonly name: string;
+    readonly subject: string;
+    readonly timeoutMs: number;
+    readonly cause: unknown;
+  },
+  { references, unreachable }: Pick<Handles, "references" | "unreachable">,
+): Error {
+  const [type] = partsOf(name);
+  const why = cause === undefined
+    ? ""
+    : `. The store fails: ${storeReason(cause)}`;
+  const options = cause === undefined ? undefined : { cause };
+  if (outcome === "timeout") {
+    return new ActorError(
+      `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it${why}`,
+      "timeout",
+      undefined,
+      options,
+    );
+  }
+  if (outcome === "noproc") {
+    return new ActorError(
+      `No connected node hosts ${type} (waited ${timeoutMs} ms)${
+        textOf(unreachable())
+      }${why}`,
+      "noproc",
+      undefined,
+      options,
+    );
+  }
+  const isFailure = typeof outcome === "object";
+  const error = isFailure ? decodeValue(outcome.error, references) : undefined;
+  const code = isFailure ? outcome.code : outcome;
+  if (code === "parked") {
+    return new ActorError(
+      `${name} failed too often and is parked: ${error}. Call retry() once the cause is fixed`,
+      "parked",
+    );
+  }
+  if (code === "noproc") return notCreated(name);
+  if (code === "deleted") {
+    return new ActorError(
+      `${name} was deleted after it had processed "${subject}"`,
+      "exit",
+    );
+  }
+  return errorOf({ ok: false, code, error }, {
+    name,
+    isGroup: false,
+    node: undefined,
+    subject,
+    timeoutMs,
+    unreachable,
+  });
+}
+
+/** The code for metrics and spans; undefined for a success. */
+export function failureOf(
+  outcome: Outcome | MailFailure | undefined,
+): string | undefined {
+  if (typeof outcome !== "object") return outcome ?? "aborted";
+  if (outcome.type !== "failure") return undefined;
+  // A mistyped key must not look like a type that no node hosts.
+  return outcome.code === "noproc" ? "not_created" : outcome.code;
+}
+
+/** Reports an event whose sender doesn't wait for an answer, unless it was processed. */
+export function reportDrop(
+  to: string,
+  event: string,
+  outcome: MailFailure | Outcome,
+  { dropped, references }: Pick<Handles, "references"> & {
+    readonly dropped: Dropped;
+  },
+): void {
+  if (typeof outcome === "string") return dropped(to, event, outcome);
+  if (outcome.type !== "failure") return;
+  const { code } = outcome;
+  const error = decodeValue(outcome.error, references);
+  const details = error instanceof Error ? error.message : code;
+  dropped(
+    to,
+    event,
+    code === "completed" || code === "noproc" ? code : "error",
+    details,
+  );
+}
