@@ -55,8 +55,13 @@ Deno.test({
       const isVisible = () =>
         waitUntilEqual(page, () => isWithin(row, tree), () => true);
       await isVisible();
-      await page.setViewportSize({ width: 1_280, height: 500 });
+      await page.setViewportSize({ width: 1_280, height: 600 });
       await isVisible();
+      const durable = page.getByRole("region", {
+        name: "Durable",
+        exact: true,
+      });
+      assert(await isWithin(durable.getByRole("button"), durable));
       await page.setViewportSize({ width: 390, height: 844 });
       await openPart(page, "Actors", "phone");
       await isVisible();

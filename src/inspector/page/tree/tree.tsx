@@ -17,7 +17,7 @@ import type { TreeLine } from "./tree_lines.ts";
 import { TreeRow } from "./tree_row.tsx";
 import { setOpen } from "./tree_state.ts";
 
-/** Lines that stay in view, however long the other lists of the column are. */
+/** Lines that stay in view, however long the other lists of the column are, unless the window is very low. */
 const rowsMin = 3;
 
 interface TreeProps {
@@ -40,7 +40,9 @@ export function Tree({ label, lines }: TreeProps): JSX.Element {
       outer={{
         class: "tree",
         style: {
-          minHeight: `${Math.min(all.length, rowsMin) * rowPx.value}px`,
+          minHeight: `min(${
+            Math.min(all.length, rowsMin) * rowPx.value
+          }px, 13vh)`,
         },
         role: "tree",
         "aria-label": label,
