@@ -56,9 +56,34 @@ Deno.test({
   for (const node of [local, quiet]) {
     await node.waitFor("peer_alive", { node: "remote@10.77.0.2" });
   }
+  const invalid = `import { createSocket } from "node:dgram";
+    const socket = createSocket("udp4");
+    socket.send("hello", 45892, "230.1.1.251", () => socket.close());`;
+  await there.run([Deno.execPath(), "eval", "--no-config", invalid]);
+  await local.waitFor("datagrams_refused");
+  local.forget();
   for (let count = 0; count < 3; count++) await local.waitFor("heartbeat_sent");
   assert.deepEqual(peersOf(local), ["remote@10.77.0.2"]);
   assert.deepEqual(peersOf(remote), []);
+  // Only one of the two sockets handles a datagram.
+  const refusals = local.events.filter(({ event }) =>
+    event === "datagrams_refused"
+  );
+  assert.equal(refusals.length, 1);
+});
+
+Deno.test({
+  name: "a node's own heartbeats don't hide that its interface has gone",
+  ignore,
+}, async () => {
+  await using lan = await segment(1);
+  const node = NodeProcess.start(lan.host(0), ["--no-http"]);
+  await node.waitFor("node_started");
+  await lan.host(0).deleteInterface();
+  await node.waitFor("socket_refused");
+  node.forget();
+  await lan.host(0).createInterface();
+  await node.waitFor("socket_bound");
 });
 
 Deno.test({
