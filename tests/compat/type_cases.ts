@@ -29,11 +29,8 @@ function exported(kind: "types" | "values"): [module: string, name: string][] {
   );
 }
 
-/** Unions to which a release may add, as docs/upgrading.md says. surface_test.ts checks that they lose nothing. */
-const growing = [
-  "NodeNotification",
-  "ActorErrorCode",
-];
+/** Event types and error codes, to which a release may add, as docs/upgrading.md says. surface_test.ts checks that they lose nothing. */
+const growing = /(Notification|ErrorCode)$/;
 
 const actorTypes = import.meta.resolve("../../src/api/actor_types.ts");
 
@@ -46,7 +43,7 @@ function shareTypes(root: string): void {
     exported("values").map(([module, name]) => [name, module]),
   );
   const unions = new Map(
-    exported("types").filter(([, name]) => growing.includes(name)).map((
+    exported("types").filter(([, name]) => growing.test(name)).map((
       [module, name],
     ) => [name, module]),
   );
