@@ -17,6 +17,7 @@ import {
   type Process,
   type Weather,
 } from "./model_cluster.ts";
+import { turnChecker } from "./model_turns.ts";
 import type { TestNode, TypeOptions } from "./world.ts";
 
 interface Input {
@@ -65,6 +66,7 @@ class Run {
       (process) => this.#newMachine(process),
       () => this.#options(),
     );
+    this.#cluster.onCall = turnChecker(this.#cluster);
   }
 
   async violations(): Promise<readonly string[]> {
@@ -241,6 +243,9 @@ class Run {
         isOver: false,
       };
       this.#started(attempt);
+      // As `sendBack` does. Neither event may clear the attempts, or start the work again.
+      const type = input.call % 2 ? "TOUCH" : "BAD";
+      (self.system as any)._relay(self, self._parent, { type });
       await cluster.wait(cluster.below(2_000));
       attempt.isOver = true;
       if (
@@ -259,6 +264,11 @@ class Run {
       on: {
         TOUCH: {
           actions: assign({ touches: ({ context }) => context.touches + 1 }),
+        },
+        BAD: {
+          actions: assign(() => {
+            throw new Error("bad");
+          }),
         },
         TICK: {
           actions: assign({

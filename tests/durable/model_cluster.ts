@@ -55,6 +55,8 @@ export class ModelCluster {
   readonly drainedLeases = new Set<string>();
   readonly wrong: string[] = [];
   readonly weather: Weather;
+  /** Called with each call that the store has performed. */
+  onCall = (_method: unknown, _given: unknown[], _result: unknown): void => {};
   readonly #mutation: Mutation;
   readonly #options: () => TypeOptions;
   readonly #machineFor: (process: Process) => AnyStateMachine;
@@ -143,8 +145,10 @@ export class ModelCluster {
 
   /** Ends all failures, and waits until nothing is left to do. Returns whether that happens. */
   async calmDown(): Promise<boolean> {
+    const isLooping = this.weather === "rough" && this.happens(0.15);
     if (this.weather === "plain" || this.#fails(0.3)) this.crashAll();
     this.#isCalm = true;
+    if (isLooping) await this.#crashLoop();
     for (const name of names) this.#start(name);
     for (let round = 0, idle = 0; round < 90; round++) {
       await this.clock.advanceAsync(2_000);
@@ -162,6 +166,24 @@ export class ModelCluster {
   crashAll(): void {
     for (const process of this.#processes.values()) process.isUp = false;
     this.#processes.clear();
+  }
+
+  /** One process at a time, and none lives as long as a lease. Together they must outlast those before them. */
+  async #crashLoop(): Promise<void> {
+    // Successors that are on their way would be alive for longer.
+    await this.clock.advanceAsync(
+      Math.max(3_000, this.#outageUntilMs - this.clock.nowMs()),
+    );
+    this.crashAll();
+    const dead = await this.store.renewLease("", "");
+    for (let left = 4; left > 0; left--) {
+      this.#start("a");
+      await this.clock.advanceAsync(LEASE_MS - 1_000);
+      this.crashAll();
+    }
+    if (dead.some(({ id }) => !this.endedLeases.has(id))) {
+      this.wrong.push("restarts never outlast a dead lease");
+    }
   }
 
   #fails(probability: number): boolean {
@@ -255,6 +277,7 @@ export class ModelCluster {
           if (method === "append") this.#checkConstraint(given[0] as Append[]);
           const result = await call();
           this.#note(process, method, given, result);
+          this.onCall(method, given, result);
           return result;
         };
         const isCut = () =>
