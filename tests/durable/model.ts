@@ -107,8 +107,10 @@ class Run {
   #started(id: string, { node }: Process): void {
     const { weather, endedLeases, drainedLeases } = this.#cluster;
     const before = this.#starts.get(id), lease = node.replica.lease.id;
-    // The answer to a claim may arrive after its lease has been revoked.
-    if (weather === "plain" || endedLeases.has(lease)) return;
+    if (weather === "plain") return;
+    if (endedLeases.has(lease)) {
+      this.#wrong.push(`${id} started under an ended lease`);
+    }
     this.#starts.set(id, lease);
     if (before === undefined) return;
     if (!endedLeases.has(before) || drainedLeases.has(before)) {

@@ -18,6 +18,7 @@ import {
   type Weather,
 } from "./model_cluster.ts";
 import { turnChecker } from "./model_turns.ts";
+import { sendBack } from "./send_back.ts";
 import type { TestNode, TypeOptions } from "./world.ts";
 
 interface Input {
@@ -32,8 +33,6 @@ interface Attempt extends Input {
   readonly id: string;
   readonly lease: string;
   readonly atMs: number;
-  /** Whether its lease had been revoked when the answer to its claim arrived. */
-  readonly isLate: boolean;
   isOver: boolean;
 }
 
@@ -130,7 +129,10 @@ class Run {
       own.every(({ id }) => id === attempt.id),
       "attempts had different ids",
     );
-    if (attempt.isLate) return;
+    this.#expect(
+      !endedLeases.has(attempt.lease),
+      "work started under an ended lease",
+    );
     const ofTenant = this.#attempts.filter(({ tenant }) =>
       tenant === attempt.tenant
     );
@@ -143,9 +145,7 @@ class Run {
       const running = all.filter(({ isOver, lease }) =>
         !isOver && !endedLeases.has(lease)
       );
-      const recent = all.filter(({ isLate, atMs }) =>
-        !isLate && atMs > attempt.atMs - rate.perMs
-      );
+      const recent = all.filter(({ atMs }) => atMs > attempt.atMs - rate.perMs);
       this.#expect(running.length <= concurrency, "too much work ran at once");
       this.#expect(recent.length <= rate.count, "work started too often");
     }
@@ -239,13 +239,12 @@ class Run {
         id: effectId(self),
         lease,
         atMs: now(self),
-        isLate: cluster.endedLeases.has(lease),
         isOver: false,
       };
       this.#started(attempt);
-      // As `sendBack` does. Neither event may clear the attempts, or start the work again.
+      // Neither event may clear the attempts, or start the work again.
       const type = input.call % 2 ? "TOUCH" : "BAD";
-      (self.system as any)._relay(self, self._parent, { type });
+      sendBack(self, { type });
       await cluster.wait(cluster.below(2_000));
       attempt.isOver = true;
       if (

@@ -14,7 +14,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "";
+const CHECKED = "0a3d8b17b3bbc8a9";
 
 const digest = [
   "model.ts",
@@ -49,14 +49,9 @@ const weathers: Readonly<Record<string, Weather>> = {
   "a node counts its own outage as the silence of others": "mild",
 };
 
-/** The first seed to try, for faults that few seeds reveal. */
-const firstSeeds: Readonly<Record<string, number>> = {
-  "a node counts its own outage as the silence of others": 49,
-};
-
 for (const [rule, mutation] of Object.entries(mutations())) {
   Deno.test(`the model notices that ${rule}`, { ignore }, async () => {
-    for (let seed = firstSeeds[rule] ?? 1; seed <= SEEDS_MAX; seed++) {
+    for (let seed = 1; seed <= SEEDS_MAX; seed++) {
       if (
         (await violationsOf(seed, mutation, weathers[rule] ?? "rough")).length >
           0
@@ -84,16 +79,26 @@ for (
 }
 
 function applicationMutations(): Readonly<Record<string, [RegExp, Mutation]>> {
-  const reading = (change: object): Mutation => (store) =>
-    changed(store, {
-      readQueue: async (...given) => ({
-        ...await store.readQueue(...given),
-        ...change,
-      }),
-    });
   return {
-    "running work isn't counted": [/at once/, reading({ running: new Map() })],
-    "starts are forgotten": [/too often/, reading({ text: null })],
+    "running work isn't counted": [/at once/, (store) =>
+      changed(store, {
+        readQueue: async (...given) => ({
+          ...await store.readQueue(...given),
+          running: new Map(),
+        }),
+      })],
+    "starts are forgotten": [
+      /too often/,
+      (store) =>
+        changed(store, {
+          writeLedger: (name, version, text) =>
+            store.writeLedger(
+              name,
+              version,
+              text.replace('"starts":', '"forgotten":'),
+            ),
+        }),
+    ],
     "every write of a ledger wins": [
       /too /,
       (store) =>
@@ -361,12 +366,17 @@ interface StoredRecord {
 /** Renewals and probes that fail seem to succeed, and to find that nobody else has renewed. */
 function hidingOutages(store: MemoryStore): DurableStore {
   let leases: Awaited<ReturnType<MemoryStore["renewLease"]>> = [];
+  // A revocation that has failed is repeated with each renewal, so that it may be the first call after the outage.
+  let revoke = () => Promise.resolve(false);
   return changed(store, {
-    renewLease: async (...given) =>
-      leases = await store.renewLease(...given).catch(() => leases),
+    renewLease: async (...given) => {
+      await revoke();
+      return leases = await store.renewLease(...given).catch(() => leases);
+    },
     append: (batch) =>
       batch.length === 0 ? Promise.resolve([]) : store.append(batch),
-    endLease: (...given) => store.endLease(...given).catch(() => false),
+    endLease: (...given) =>
+      (revoke = () => store.endLease(...given).catch(() => false))(),
   });
 }
 

@@ -8,7 +8,9 @@ import { intercepted } from "./world.ts";
 const DAY = 24 * 3_600_000;
 
 /** The key of an entry is its account, a hyphen and its number. */
-const perAccount = { key: ({ input }: any) => input.split("-")[0] };
+const perAccount = {
+  key: ({ input }: { input: unknown }) => `${input}`.split("-")[0]!,
+};
 
 class Entries extends Replicas {
   readonly started: string[] = [];

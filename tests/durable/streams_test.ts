@@ -8,10 +8,12 @@ import {
   fromEventObservable,
   fromObservable,
   fromPromise,
+  type Observer,
   sendTo,
 } from "xstate";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
+import { sendBack } from "./send_back.ts";
 
 const MINUTE = 60_000;
 
@@ -25,7 +27,8 @@ class Chats extends Replicas {
         () => fail(new Error("broke off")),
         lifeMs(++this.runs),
       );
-    const subscribe = (observer: any) => {
+    const subscribe = (given: unknown) => {
+      const observer = given as Required<Observer<{ type: string }>>;
       observer.next({ type: "token" });
       later((error) => observer.error(error));
       return { unsubscribe() {} };
@@ -40,8 +43,8 @@ class Chats extends Replicas {
         });
         later(() => self.send({ type: "break" }));
       }),
-      "a promise": fromPromise(({ self, system }) => {
-        (system as any)._relay(self, self._parent, { type: "token" });
+      "a promise": fromPromise(({ self }) => {
+        sendBack(self, { type: "token" });
         return new Promise((_, reject) => later(reject));
       }),
     };

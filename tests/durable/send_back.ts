@@ -1,0 +1,10 @@
+import type {
+  AnyEvent,
+  Ref,
+} from "../../src/durable/xstate/xstate_internals.ts";
+
+/** Lets a promise send an event to its parent as a callback's `sendBack` does, with itself as the sender. */
+export function sendBack(self: object, event: AnyEvent): void {
+  const ref = self as Ref;
+  ref.system._relay(ref, ref._parent!, event);
+}
