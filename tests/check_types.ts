@@ -9,6 +9,7 @@ import assert from "node:assert/strict";
 import { mistakenProgram, mistakes } from "./api/mistakes.ts";
 import { documents } from "./architecture/documents.ts";
 import { root } from "./architecture/source.ts";
+import { writeTypeCases } from "./compat/type_cases.ts";
 
 const folder = await Deno.makeTempDir();
 try {
@@ -18,6 +19,7 @@ try {
     args: [
       ...["check", "--quiet", "--doc", "--config=deno.json", ".", mistaken],
       ...documents().map(({ path }) => path),
+      ...writeTypeCases(`${folder}/releases`),
     ],
     cwd: root,
     env: { NO_COLOR: "1" },
