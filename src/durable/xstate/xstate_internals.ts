@@ -12,7 +12,6 @@ import type {
 } from "xstate";
 import type { AnyEvent } from "../format/stored_machine.ts";
 import type { Implementation, MachineNode } from "./machine_nodes.ts";
-import type { AnyEvent } from "../format/stored_machine.ts";
 
 export type { AnyEvent };
 
