@@ -23,7 +23,7 @@ export interface Result {
 const jobMsMax = 30 * 60_000;
 
 /** With more, memory becomes the limit. */
-const cores = Math.min(navigator.hardwareConcurrency, 8);
+export const cores = Math.min(navigator.hardwareConcurrency, 8);
 
 /**
  * Calls `run` for each job. One job more than there are cores is always running. Many tests mostly wait, so further jobs start
@@ -32,19 +32,15 @@ const cores = Math.min(navigator.hardwareConcurrency, 8);
 export async function sideBySide(
   jobs: readonly Job[],
   run: (job: Job) => Promise<void>,
+  idleCores: () => number = idleMeter(),
 ): Promise<void> {
   const waiting = [...jobs], running = new Set<Promise<void>>();
   const start = (): void => {
     const ended = run(waiting.shift()!).finally(() => running.delete(ended));
     running.add(ended);
   };
-  let before = processorTimes();
   const timer = setInterval(() => {
-    const now = processorTimes();
-    const idleCores = now.count * (now.idle - before.idle) /
-      (now.all - before.all);
-    before = now;
-    if (idleCores > 0.4 && waiting.length > 0 && running.size < 3 * cores) {
+    if (idleCores() > 0.4 && waiting.length > 0 && running.size < 3 * cores) {
       start();
     }
   }, 1_000);
@@ -56,6 +52,16 @@ export async function sideBySide(
   } finally {
     clearInterval(timer);
   }
+}
+
+/** Returns a function that tells how many cores were idle, on average, since its last call. */
+function idleMeter(): () => number {
+  let last = processorTimes();
+  return () => {
+    const before = last;
+    last = processorTimes();
+    return last.count * (last.idle - before.idle) / (last.all - before.all);
+  };
 }
 
 function processorTimes(): { count: number; idle: number; all: number } {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "../architecture/source.ts";
-import { runJob } from "./jobs.ts";
+import { cores, runJob, sideBySide } from "./jobs.ts";
 import { jobsOf, slow } from "./tiers.ts";
 
 const runner = ["run", "--allow-all", "tests/runner/run.ts"];
@@ -30,6 +30,22 @@ Deno.test("each file is in one job, and a new folder is in the tier main", () =>
 Deno.test("the list of slow files names none that is gone", () => {
   const files = filesUnder(["tests"]);
   assert.deepEqual(slow.filter((path) => !files.includes(path)), []);
+});
+
+Deno.test("further jobs start only while processors are idle", async () => {
+  const job = { name: "", tier: "main", paths: [] } as const;
+  const idle = [0, 1, 0], startedAtLook: number[] = [];
+  const end = Promise.withResolvers<void>();
+  let started = 0;
+  await sideBySide(Array(cores + 9).fill(job), () => {
+    started++;
+    return end.promise;
+  }, () => {
+    if (startedAtLook.push(started) === idle.length) end.resolve();
+    return idle[startedAtLook.length - 1] ?? 0;
+  });
+  assert.deepEqual(startedAtLook, [cores + 1, cores + 1, cores + 2]);
+  assert.equal(started, cores + 9);
 });
 
 Deno.test("a job counts the tests of all its files", async () => {
