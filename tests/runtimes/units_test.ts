@@ -16,7 +16,7 @@ const runtimes = ["node22", "node26", "bun"];
 
 /** They need other programs or minutes, or replace a function of XState, which would affect all tests. */
 const separate =
-  /^tests\/((browser|command|compat|hostile|interop|npm|runner|runtimes|sim\/large)\/|sim\/pure_transitions)/;
+  /^tests\/((browser|command|compat|hostile|interop|npm|runner|runtimes|sim\/large)\/|sim\/pure_transitions|durable\/model_mutations)/;
 
 /** Ends a runtime that a failed test keeps running with an open socket, so that the failure is printed. */
 const patienceMs = 20 * 60_000;
