@@ -12,6 +12,7 @@ import type {
   StoreOptions,
 } from "../../src/ports/store.ts";
 import { coordinationTests } from "./coordination_conformance.ts";
+import { logTests } from "./log_conformance.ts";
 
 /** Two stores on one database, as two nodes have them; both are open. */
 export interface StorePair extends AsyncDisposable {
@@ -40,7 +41,8 @@ export function testStore(
     });
   };
 
-  for (const [behaviour, check] of Object.entries(coordinationTests)) {
+  const shared = { ...coordinationTests, ...logTests };
+  for (const [behaviour, check] of Object.entries(shared)) {
     test(behaviour, async ({ one, other }) => {
       await one.takeLease!("a", "{}");
       await other.takeLease!("b", "{}");

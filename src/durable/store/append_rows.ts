@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Commit } from "../../ports/coordination.ts";
 import type { Append, DurableStore } from "../../ports/store.ts";
+import type { LoggedCommit } from "../format/logs.ts";
 import { commitOf, type Leases } from "./legacy/copied_appends.ts";
 
 /** The store has refused the data of an append, so nothing was written, and the same append would fail again. */
@@ -16,7 +16,7 @@ export class DataRefused extends Error {
 /** An append as plain data for a database. */
 export interface AppendRow
   extends
-    Partial<Omit<Commit, "keepsState">>,
+    Partial<Omit<LoggedCommit, "keepsState">>,
     Pick<Append, "id" | "seq" | "status" | "value" | "writer"> {
   /** Null if it stays as it is. */
   readonly state: string | null;
@@ -37,7 +37,7 @@ export function checksUnseen(store: DurableStore): boolean {
 
 export function rowOf(append: Append, leases: Leases): AppendRow {
   const { id, seq, state, status, value, writer, steps } = append;
-  const commit = commitOf(append, leases);
+  const commit: LoggedCommit | undefined = commitOf(append, leases);
   const last = steps.findLast(({ isNote }) => !isNote);
   return {
     id,
@@ -64,6 +64,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     tickets: commit?.tickets,
     ticketsEnded: commit?.ticketsEnded,
     terms: commit?.terms,
+    logs: commit?.logs,
   };
 }
 

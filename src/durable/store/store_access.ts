@@ -11,10 +11,13 @@ import type {
   Receipt,
 } from "../../ports/coordination.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
+import type { LoggedCommit } from "../format/logs.ts";
 import { underWay } from "./legacy/copied_appends.ts";
 import { ByConnections, type Connections } from "./legacy/by_connections.ts";
 import { groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";
+import { LogAccess } from "./log_access.ts";
+import { hasLogs } from "./log_store.ts";
 
 /** Events read from an inbox at once. */
 export const INBOX_PAGE = 256;
@@ -26,6 +29,8 @@ export class StoreAccess {
   readonly store: DurableStore;
   readonly coordination: Coordination;
   readonly health: StoreHealth = new StoreHealth();
+  /** Undefined if the store has no logs. */
+  readonly logs: LogAccess | undefined;
   readonly head: (id: string) => Promise<Head | undefined>;
   /** Leaves the inbox of an actor out of the polls for a while. */
   readonly postpone: (id: string) => Promise<void>;
@@ -44,6 +49,7 @@ export class StoreAccess {
     wallMs: () => number,
   ) {
     this.store = store;
+    this.logs = hasLogs(store) ? new LogAccess(store) : undefined;
     if (!store.renewLease) {
       this.#adapter = new ByConnections(store, connections);
     }
@@ -107,12 +113,19 @@ export class StoreAccess {
   }
 
   async #sealed(append: Append): Promise<Append> {
-    const commit = append.commit!;
+    const commit: LoggedCommit = append.commit!;
     const sent = commit.sent &&
       await Promise.all(commit.sent.map((each) => this.#seal(each)));
     const receipts = commit.receipts &&
       await Promise.all(commit.receipts.map((each) => this.#seal(each)));
-    return { ...append, commit: { ...commit, sent, receipts } };
+    const logs = commit.logs && {
+      ...commit.logs,
+      writes: await Promise.all(
+        commit.logs.writes.map((each) => this.logs!.sealed(each)),
+      ),
+    };
+    const sealed: LoggedCommit = { ...commit, sent, receipts, logs };
+    return { ...append, commit: sealed };
   }
 
   /** Rejects if the store takes no appends at all. */

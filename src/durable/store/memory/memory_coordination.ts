@@ -15,6 +15,21 @@ import type {
   StoredLease,
 } from "../../../ports/coordination.ts";
 import type { Append, Due } from "../../../ports/store.ts";
+import type {
+  ListedLog,
+  LoggedCommit,
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../../format/logs.ts";
+import {
+  applyChanges,
+  checkChanges,
+  readPage,
+  writeBatch,
+} from "../log_rules.ts";
+import { MemoryLogs } from "./memory_logs.ts";
 
 interface Process {
   lease: StoredLease;
@@ -36,6 +51,7 @@ interface Inbox {
  */
 export class MemoryCoordination implements Omit<Coordination, "findFree"> {
   protected readonly takenLeases: Set<string> = new Set();
+  protected readonly logs: MemoryLogs = new MemoryLogs();
   readonly #processes = new Map<string, Process>();
   readonly #heads = new Map<string, Head>();
   readonly #inboxes = new Map<string, Inbox>();
@@ -150,6 +166,25 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     return Promise.resolve();
   }
 
+  readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
+    return Promise.resolve(
+      queries.map((query) => readPage(this.logs.of(query.id), query)),
+    );
+  }
+
+  writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]> {
+    return Promise.resolve(batches.map((batch) => {
+      const { id, lease } = batch;
+      if (this.#heads.get(id)?.holder !== lease) return "outdated";
+      this.#noteChange(id, lease);
+      return writeBatch(this.logs.of(id), batch);
+    }));
+  }
+
+  listLogs(id: string): Promise<readonly ListedLog[]> {
+    return Promise.resolve(this.logs.list(id));
+  }
+
   watchWriters(onWrite: () => void, signal: AbortSignal): Promise<void> {
     if (!signal.aborted) this.#listeners.add(onWrite);
     signal.addEventListener("abort", () => this.#listeners.delete(onWrite));
@@ -175,16 +210,20 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
   /** Returns whether an append is accepted, and if so, writes all of it but the state. */
   protected commitAppend(
     { id, seq, status }: Append,
-    commit: Commit | undefined,
+    commit: LoggedCommit | undefined,
   ): boolean {
     const before = this.#heads.get(id) ??
       { seq: 0, stamp: "", holder: null, isLost: false };
     if (before.seq !== seq) return false;
     if (commit) {
-      const { lease, stamp, claims, unseen } = commit;
+      const { lease, stamp, claims, unseen, logs } = commit;
       if ((before.holder ?? lease) !== lease) return false;
       if (claims && !this.#processes.has(lease)) return false;
       if (unseen?.some((key) => this.#receipts.get(id)?.has(key))) return false;
+      if (logs) {
+        checkChanges(this.logs.of(id), logs);
+        applyChanges(this.logs.of(id), logs);
+      }
       const holder = claims ? lease : null;
       this.#heads.set(id, { seq: seq + 1, stamp, holder, isLost: false });
       this.#moveEvents(id, commit);
@@ -195,16 +234,20 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
       this.#notify();
     }
     if (status === "deleted") {
+      this.logs.empty(id);
       this.#receipts.get(id)?.forEach((receipt, key, all) =>
         all.set(key, { ...receipt, body: null })
       );
     }
-    for (const { lease, changed } of this.#processes.values()) {
-      if (lease.id !== commit?.lease) {
-        changed.set(id, changed.get(id) || !commit);
-      }
-    }
+    this.#noteChange(id, commit?.lease);
     return true;
+  }
+
+  /** A command has no lease. */
+  #noteChange(id: string, author: string | undefined): void {
+    for (const { lease, changed } of this.#processes.values()) {
+      if (lease.id !== author) changed.set(id, changed.get(id) || !author);
+    }
   }
 
   #moveEvents(id: string, { consumed = [], sent = [] }: Partial<Commit>): void {

@@ -62,7 +62,9 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
   }
 
   append(batch: readonly Append[]): Promise<readonly boolean[]> {
-    return Promise.resolve(batch.map((append) => this.#append(append)));
+    return new Promise((resolve) =>
+      resolve(batch.map((append) => this.#append(append)))
+    );
   }
 
   #append(append: Append): boolean {

@@ -14,7 +14,7 @@ import { HELD } from "../sql/sql.ts";
  * Plans are made while the tables may still be empty, and must use indexes all the same. An assignment costs less than
  * `PERFORM`.
  */
-const prelude = `
+export const prelude = `
   IF current_setting('transaction_isolation') <> 'read committed' THEN
     COMMIT;
     SET TRANSACTION ISOLATION LEVEL READ COMMITTED;

@@ -37,7 +37,10 @@ export class SingleAppends {
   /** Resolves to whether the append was accepted, or to undefined if it needs the procedure. */
   async append(row: AppendRow): Promise<boolean | undefined> {
     const { id, count, lease, claims, unseen } = row;
-    if (this.#isBehindPooler || lease === undefined || writesOthers(row)) {
+    if (
+      this.#isBehindPooler || lease === undefined || writesOthers(row) ||
+      row.logs
+    ) {
       return;
     }
     const values: unknown[] = [

@@ -14,6 +14,12 @@ import {
   type RunStatement,
   type StoreOptions,
 } from "../../../ports/store.ts";
+import type {
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../../format/logs.ts";
 import { type AppendRow, CHECKS_UNSEEN, rowOf } from "../append_rows.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
 import { sealWarnings } from "../seal_warning.ts";
@@ -273,13 +279,30 @@ export class PostgresStore extends SqlStore implements DurableStore {
       this.#history,
       trimmedAtOnce(this.#history),
     ];
-    if (unseen.length === 0 && !longValues) {
+    const logs = rows.flatMap(({ id, logs }) => logs ? [[id, logs]] : []);
+    if (unseen.length === 0 && !longValues && logs.length === 0) {
       return this.#call("durable_append", given);
     }
-    return this.#call("durable_append_extended", [
-      ...given,
+    given.push(
       JSON.stringify(unseen),
       longValues ? JSON.stringify(longValues) : null,
+    );
+    if (logs.length === 0) return this.#call("durable_append_extended", given);
+    const byId = JSON.stringify(Object.fromEntries(logs));
+    return this.#call("durable_append_logged", [...given, byId]);
+  }
+
+  /** @internal */
+  readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
+    return this.#call("durable_read_logs", [JSON.stringify(queries)]);
+  }
+
+  /** @internal */
+  writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]> {
+    return this.#call("durable_pipe", [
+      [...new Set(batches.map(({ id }) => id))].sort(),
+      batches[0]!.lease,
+      JSON.stringify(batches),
     ]);
   }
 

@@ -7,13 +7,15 @@
  * - Tables and routines. Their names start with `durable_`, and they get the grants of `durable_actor`.
  * - Columns, only to `durable_actor` and `durable_inbox`: older nodes fill other tables by position. A column is optional or
  *   has a default, and must not rewrite the table. No parameter or variable of a released procedure may have its name.
- * - Indexes.
+ * - Indexes, and triggers that only change added tables.
  *
  * An open store has all additions, except after `openExisting`: commands must work without them.
  *
  * @module
  */
+import { postgresLogs } from "../postgres/postgres_logs.ts";
 import * as procedures from "../postgres/postgres_procedures.ts";
+import { sqliteLogs } from "../sqlite/sqlite_logs.ts";
 
 export interface Addition {
   /** Recorded in the table `durable_addition`. Never edit an entry that was released. */
@@ -48,4 +50,5 @@ export const additions: readonly Addition[] = [
       { name: "durable_inbox_xact", table: "durable_inbox", on: "(xact)" },
     ],
   },
+  { name: "logs", postgres: postgresLogs, sqlite: sqliteLogs },
 ];

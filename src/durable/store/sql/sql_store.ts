@@ -28,6 +28,7 @@ import type {
   Searches,
   StoredActor,
 } from "../../../ports/store.ts";
+import type { ListedLog } from "../../format/logs.ts";
 import { groupReads } from "../grouped_reads.ts";
 import {
   type Dialect,
@@ -40,6 +41,7 @@ import {
   timeOf,
 } from "./sql.ts";
 import { SqlLists } from "./sql_lists.ts";
+import { listLogs } from "./sql_logs.ts";
 
 /** Receipts that one statement removes. */
 const REMOVED_MAX = 10_000;
@@ -169,6 +171,11 @@ export class SqlStore {
     ...given: Parameters<Searches["findUnindexed"]>
   ): ReturnType<Searches["findUnindexed"]> {
     return this.#lists.findUnindexed(...given);
+  }
+
+  /** @internal */
+  listLogs(id: string): Promise<readonly ListedLog[]> {
+    return listLogs(this.#run, id);
   }
 
   async takeLease(id: string, about: string): Promise<void> {

@@ -5,6 +5,7 @@
  */
 import type { Poll, Polled } from "../../../ports/coordination.ts";
 import type { AppendRow } from "../append_rows.ts";
+import { applyChanges, checkChanges } from "../log_rules.ts";
 import {
   type Dialect,
   HELD,
@@ -12,6 +13,7 @@ import {
   type SqlValue,
   trimmedAtOnce,
 } from "../sql/sql.ts";
+import { logsOf } from "./sqlite_logs.ts";
 
 type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 
@@ -116,6 +118,10 @@ function append(run: Run, row: AppendRow, history: number): boolean {
   }
   writeMessages(run, row);
   writeTickets(run, row);
+  if (row.logs) {
+    checkChanges(logsOf(run, id), row.logs);
+    applyChanges(logsOf(run, id), row.logs);
+  }
   if (row.terms || status === "deleted") writeTerms(run, row);
   if (status === "deleted") {
     run("DELETE FROM durable_ticket WHERE id = ?", id);

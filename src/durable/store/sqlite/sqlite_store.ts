@@ -5,6 +5,12 @@
  */
 import { Worker } from "node:worker_threads";
 import type { Poll, Polled } from "../../../ports/coordination.ts";
+import type {
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../../format/logs.ts";
 import { CHECKS_UNSEEN, DataRefused, rowOf } from "../append_rows.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
 import { sealWarnings } from "../seal_warning.ts";
@@ -129,6 +135,16 @@ export class SqliteStore extends SqlStore implements DurableStore {
       "append",
       batch.map((each) => rowOf(each, this.takenLeases)),
     );
+  }
+
+  /** @internal */
+  readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
+    return this.#call("readLogs", queries);
+  }
+
+  /** @internal */
+  writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]> {
+    return this.#call("writeLogs", batches);
   }
 
   endLease(id: string, renewals?: number): Promise<boolean> {

@@ -6,8 +6,16 @@
 import { DatabaseSync, type StatementSync } from "node:sqlite";
 import { parentPort, workerData } from "node:worker_threads";
 import type { Poll, Polled } from "../../../ports/coordination.ts";
-import type { AppendRow } from "../append_rows.ts";
+import type {
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../../format/logs.ts";
+import { type AppendRow, DataRefused } from "../append_rows.ts";
+import { readPage } from "../log_rules.ts";
 import type { Query, Row, SqlValue } from "../sql/sql.ts";
+import { logsOf, writeBatches } from "./sqlite_logs.ts";
 import { migrate, versionOf } from "./sqlite_schema.ts";
 import { appendAll, endLease, poll } from "./sqlite_statements.ts";
 import { resetBugWarnings } from "./wal_reset.ts";
@@ -16,7 +24,14 @@ import { WorkerInbox } from "./worker_inbox.ts";
 /** What the store calls, by name. */
 export type SqliteCalls = Pick<
   SqliteDatabase,
-  "open" | "query" | "append" | "endLease" | "poll" | "close"
+  | "open"
+  | "query"
+  | "append"
+  | "endLease"
+  | "poll"
+  | "readLogs"
+  | "writeLogs"
+  | "close"
 >;
 
 export interface SqliteRequest {
@@ -44,6 +59,9 @@ const BUSY_MS = 3;
 
 /** Longest wait for a request, in ms. */
 const IDLE_MS = 1_000;
+
+/** SQLite's result code for data that breaks a rule. */
+const CONSTRAINT = 19;
 
 class SqliteDatabase {
   lockTimeoutMs = 0;
@@ -90,6 +108,17 @@ class SqliteDatabase {
     return poll(this.#run, query);
   }
 
+  readLogs(queries: readonly LogQuery[]): readonly LogPage[] {
+    return this.#transaction(
+      () => queries.map((each) => readPage(logsOf(this.#run, each.id), each)),
+      "DEFERRED",
+    );
+  }
+
+  writeLogs(batches: readonly PipeBatch[]): readonly PipeResult[] {
+    return this.#transaction(() => writeBatches(this.#run, batches));
+  }
+
   close(): void {
     this.#database?.close();
     this.#database = undefined;
@@ -105,8 +134,8 @@ class SqliteDatabase {
     return statement.all(...values);
   };
 
-  #transaction<T>(work: () => T): T {
-    this.#run("BEGIN IMMEDIATE");
+  #transaction<T>(work: () => T, kind = "IMMEDIATE"): T {
+    this.#run(`BEGIN ${kind}`);
     try {
       const result = work();
       this.#run("COMMIT");
@@ -145,7 +174,10 @@ function call({ method, args }: SqliteRequest): SqliteResponse {
     try {
       return { result: run.apply(sqlite, [...args]) };
     } catch (error) {
-      const { name, message, errcode } = error as SqliteError;
+      const { name, message } = error as SqliteError;
+      const errcode = error instanceof DataRefused
+        ? CONSTRAINT
+        : (error as SqliteError).errcode;
       const isWaiting = method !== "open" && performance.now() < untilMs &&
         message.includes("database is locked");
       if (!isWaiting) return { error: { name, message, errcode } };

@@ -1,0 +1,149 @@
+/**
+ * The logs in a store as a node uses them: in grouped calls, sealed, and with readers that wait for new entries.
+ *
+ * @module
+ */
+import type { DurableStore } from "../../ports/store.ts";
+import {
+  ENDLESS,
+  type ListedLog,
+  type LogPage,
+  type LogQuery,
+  type LogWrite,
+  type PipeBatch,
+  type PipeResult,
+} from "../format/logs.ts";
+import { groupReads } from "./grouped_reads.ts";
+import type { LogStore } from "./log_store.ts";
+
+/** Knows whether a log may have changed since its reader last looked. */
+interface Follower {
+  readonly name: string;
+  /** What this process has just written, if nothing else has happened. That saves a read. */
+  news: LogPage | "unknown" | undefined;
+  wake(): void;
+}
+
+type Store =
+  & LogStore
+  & Pick<DurableStore, "appendsOverlap" | "sealText" | "unsealText">;
+
+export class LogAccess {
+  readonly #store: Store;
+  readonly #read: (query: LogQuery) => Promise<LogPage>;
+  readonly #write: (batch: PipeBatch) => Promise<PipeResult>;
+  /** By the id of the actor. */
+  readonly #followers = new Map<string, Set<Follower>>();
+  #generation = 0;
+
+  constructor(store: Store) {
+    this.#store = store;
+    const overlaps = store.appendsOverlap === true;
+    this.#read = groupReads((queries) => this.#readAll(queries), overlaps);
+    this.#write = groupReads((batches) => store.writeLogs(batches), overlaps);
+  }
+
+  /** The actors whose logs have followers. */
+  get followed(): ReadonlyMap<string, unknown> {
+    return this.#followers;
+  }
+
+  nextGeneration(): number {
+    return ++this.#generation;
+  }
+
+  async read(query: LogQuery): Promise<LogPage> {
+    const page = await this.#read(query), store = this.#store;
+    if (!store.unsealText) return page;
+    const bodies = page.bodies.map((body) => store.unsealText!(body));
+    return { ...page, bodies: await Promise.all(bodies) };
+  }
+
+  list(id: string): Promise<readonly ListedLog[]> {
+    return this.#store.listLogs(id);
+  }
+
+  async write(batch: PipeBatch): Promise<PipeResult> {
+    const result = await this.#write(await this.sealed(batch));
+    if (typeof result === "string") return result;
+    const { id, name, offset, bodies } = batch;
+    const from = result.start + offset;
+    for (const follower of this.#followers.get(id) ?? []) {
+      if (follower.name !== name) continue;
+      const isWhole = !follower.news && from >= result.first;
+      follower.news = isWhole ? { ...result, from, bodies } : "unknown";
+      follower.wake();
+    }
+    return result;
+  }
+
+  async sealed<Write extends LogWrite>(write: Write): Promise<Write> {
+    const store = this.#store;
+    if (!store.sealText) return write;
+    const bodies = write.bodies.map((body) => store.sealText!(body));
+    return { ...write, bodies: await Promise.all(bodies) };
+  }
+
+  /** The logs of an actor may have changed. */
+  changed(id: string): void {
+    for (const follower of this.#followers.get(id) ?? []) {
+      follower.news = "unknown";
+      follower.wake();
+    }
+  }
+
+  /**
+   * Yields the page for `query`, and then the next one whenever the log may have changed, until `signal` aborts. Nothing is
+   * read or kept for a caller that doesn't ask for the next page.
+   *
+   * @throws If the store fails.
+   */
+  async *pages(
+    query: LogQuery,
+    signal: AbortSignal,
+  ): AsyncGenerator<LogPage, void, void> {
+    const { id, name } = query;
+    const follower: Follower = { name, news: "unknown", wake: () => {} };
+    const all = this.#followers.get(id) ?? new Set();
+    const leave = (): void => {
+      if (all.delete(follower) && all.size === 0) this.#followers.delete(id);
+      follower.wake();
+    };
+    this.#followers.set(id, all.add(follower));
+    signal.addEventListener("abort", leave);
+    try {
+      while (!signal.aborted) {
+        const { news } = follower;
+        if (!news) {
+          await new Promise<void>((resolve) => follower.wake = resolve);
+          continue;
+        }
+        follower.news = undefined;
+        const isNext = news !== "unknown" && news.from === query.after + 1 &&
+          query.tail === ENDLESS;
+        const page = isNext ? news : await this.read(query);
+        query = queryAfter(query, page);
+        if (query.after < page.last) follower.news = "unknown";
+        yield page;
+      }
+    } finally {
+      signal.removeEventListener("abort", leave);
+      leave();
+    }
+  }
+
+  /** The followers of one log ask the same at the same time. */
+  async #readAll(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
+    const keys = queries.map((query) => JSON.stringify(query));
+    const distinct = new Map(keys.map((key, at) => [key, queries[at]!]));
+    const pages = await this.#store.readLogs([...distinct.values()]);
+    const byKey = new Map(distinct.keys().map((key, at) => [key, pages[at]!]));
+    return keys.map((key) => byKey.get(key)!);
+  }
+}
+
+/** The query for what follows a page. */
+export function queryAfter(query: LogQuery, page: LogPage): LogQuery {
+  const after = page.from + page.bodies.length - 1;
+  return { ...query, after, tail: ENDLESS };
+}

@@ -1,0 +1,31 @@
+/**
+ * What a store does for logs. It also honours `LoggedCommit.logs`, and empties the logs of an actor that is deleted.
+ *
+ * The three stores of `rookery/durable` have it. `tests/durable/log_conformance.ts` checks them.
+ *
+ * @module
+ */
+import type { DurableStore } from "../../ports/store.ts";
+import type {
+  ListedLog,
+  LogPage,
+  LogQuery,
+  PipeBatch,
+  PipeResult,
+} from "../format/logs.ts";
+
+export interface LogStore {
+  /** Each page shows one moment. */
+  readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]>;
+  /** Leaves the `seq` of the actors alone, but lists them as changed in the polls of other processes. */
+  writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]>;
+  /** Those with entries, by name and without the results of steps; at most `PAGE_ENTRIES`. */
+  listLogs(id: string): Promise<readonly ListedLog[]>;
+}
+
+export const LACKS_LOGS =
+  "this store doesn't support logs. Use SQLite, PostgreSQL or MemoryStore";
+
+export function hasLogs(store: DurableStore): store is DurableStore & LogStore {
+  return Boolean(store.renewLease && (store as Partial<LogStore>).writeLogs);
+}

@@ -1,0 +1,142 @@
+/**
+ * Logs in PostgreSQL, by the rules of `log_rules.ts`.
+ *
+ * Whoever writes to a log has locked the row of its actor, so appends, pipes, deletions and the end of a lease take turns.
+ * A token of a pipe then costs that lock, a new version of the small head, and its own row.
+ *
+ * @module
+ */
+import { mixedLogMessage, PAGE_CHARS } from "../../format/logs.ts";
+import { emptyLogs, floor, forgetLogs, isStepLog } from "../sql/sql_logs.ts";
+import { prelude } from "./postgres_procedures.ts";
+
+// A trigger runs with the search path of any session. The SET clause restores that afterwards.
+const tables = `
+  CREATE TABLE durable_log (
+    id text COLLATE "C", name text COLLATE "C", first bigint NOT NULL, last bigint NOT NULL, start bigint NOT NULL,
+    lease text COLLATE "C", generation bigint NOT NULL, PRIMARY KEY (id, name)) WITH (fillfactor = 70);
+  CREATE TABLE durable_entry (
+    id text COLLATE "C", name text COLLATE "C", n bigint, body text NOT NULL, PRIMARY KEY (id, name, n));
+  CREATE FUNCTION durable_end_logs() RETURNS trigger LANGUAGE plpgsql SET search_path = '' SET enable_seqscan = off AS $body$
+  BEGIN
+    PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA), true);
+    IF NOT EXISTS (SELECT FROM durable_log WHERE id = OLD.id) THEN RETURN NULL; END IF;
+    IF TG_OP = 'DELETE' THEN ${forgetLogs} ELSE ${emptyLogs} END IF;
+    RETURN NULL;
+  END $body$;
+  CREATE TRIGGER durable_empty_logs AFTER UPDATE OF status ON durable_actor FOR EACH ROW
+    WHEN (NEW.status = 'deleted' AND OLD.status <> 'deleted') EXECUTE FUNCTION durable_end_logs();
+  CREATE TRIGGER durable_forget_logs AFTER DELETE ON durable_actor FOR EACH ROW EXECUTE FUNCTION durable_end_logs();`;
+
+const variables =
+  "w record; head durable_log; is_new boolean; oldest bigint; newest bigint;";
+
+/** Reads the `head` of the log that the write `w` is for. */
+const readHead = `
+  SELECT * INTO head FROM durable_log WHERE id = w.id AND name = w.name;
+  is_new = NOT FOUND;
+  IF is_new THEN
+    newest = ${floor};
+    head = ROW(w.id, w.name, newest + 1, newest, 0, NULL, 0);
+  END IF;
+  oldest = head.first;`;
+
+/** Adds the bodies of `w`, and stores `head`. With both bounds, the deletion skips the rows that earlier ones have left. */
+const addEntries = `
+  newest = head.last;
+  head.last = newest + cardinality(w.bodies);
+  head.first = greatest(head.first, head.last - w.keep + 1);
+  IF head.first > oldest THEN
+    DELETE FROM durable_entry WHERE id = w.id AND name = w.name AND n >= oldest AND n < head.first;
+  END IF;
+  INSERT INTO durable_entry SELECT w.id, w.name, newest + nth, body FROM unnest(w.bodies) WITH ORDINALITY AS added (body, nth)
+    WHERE newest + nth >= head.first;
+  IF is_new THEN
+    INSERT INTO durable_log VALUES (head.*);
+  ELSE
+    UPDATE durable_log SET first = head.first, last = head.last, start = head.start, lease = head.lease,
+      generation = head.generation WHERE id = w.id AND name = w.name;
+  END IF;`;
+
+/** `durable_append_extended`, and then the `LogChanges` of the accepted appends. `logs` has them by id. */
+const append = `
+  CREATE PROCEDURE durable_append_logged(place text, added text, changed_rows text, separator text, nothing text,
+    others json, leases text[], author text, history bigint, at_once bigint, unseen json, long_values json, logs json,
+    INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE a record; ${variables}
+  BEGIN ${prelude}
+    CALL durable_append_extended(place, added, changed_rows, separator, nothing, others, leases, author, history, at_once,
+      unseen, long_values, result);
+    FOR a IN SELECT key AS id, changes.* FROM json_each(logs), json_to_record(value) AS changes (writes json, steps text[])
+      WHERE key IN (SELECT json_array_elements_text(result::json)) IS TRUE
+    LOOP
+      FOR w IN SELECT a.id, * FROM json_to_recordset(a.writes) AS given (name text, bodies text[], keep bigint) LOOP
+        ${readHead}
+        IF head.lease IS NOT NULL THEN RAISE '${
+  mixedLogMessage("%")
+}', w.name; END IF;
+        ${addEntries}
+      END LOOP;
+      CONTINUE WHEN a.steps IS NULL;
+      FOR w IN DELETE FROM durable_log WHERE id = a.id AND ${isStepLog} AND name <> ALL (a.steps) RETURNING name LOOP
+        DELETE FROM durable_entry WHERE id = a.id AND name = w.name;
+      END LOOP;
+      INSERT INTO durable_log SELECT a.id, unnest(a.steps), 1, 0, 0, NULL, 0 ON CONFLICT DO NOTHING;
+    END LOOP;
+  END $body$;`;
+
+/** Takes `PipeBatch`es, and returns their `PipeResult`s. `ids` are sorted as appends sort them, so that neither deadlocks. */
+const pipe = `
+  CREATE PROCEDURE durable_pipe(place text, ids text[], author text, batches json, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE actor text; holders text[] = '{}'; results json[] = '{}'; refusal text; ${variables}
+  BEGIN ${prelude}
+    FOREACH actor IN ARRAY ids LOOP
+      holders = array_append(holders, (SELECT holder FROM durable_actor WHERE id = actor FOR NO KEY UPDATE));
+    END LOOP;
+    FOR w IN SELECT * FROM json_to_recordset(batches) AS given (id text, name text, bodies text[], keep bigint, lease text,
+      generation bigint, "offset" bigint, continues boolean)
+    LOOP
+      ${readHead}
+      refusal = NULL;
+      IF holders[array_position(ids, w.id)] IS DISTINCT FROM w.lease THEN
+        refusal = 'outdated';
+      ELSIF head.lease IS DISTINCT FROM w.lease OR head.generation <> w.generation THEN
+        IF head.lease = w.lease AND head.generation > w.generation OR w."offset" > 0 OR w.continues AND is_new THEN
+          refusal = 'outdated';
+        ELSIF head.lease IS NULL AND head.first <= head.last THEN
+          refusal = 'appended';
+        END IF;
+        head.start = head.last + 1;
+        IF NOT w.continues THEN head.first = head.start; END IF;
+        head.lease = w.lease;
+        head.generation = w.generation;
+      END IF;
+      IF refusal IS NULL AND head.last - head.start + 1 = w."offset" THEN ${addEntries} END IF;
+      results = array_append(results,
+        coalesce(to_json(refusal), json_build_object('first', head.first, 'last', head.last, 'start', head.start)));
+    END LOOP;
+    INSERT INTO durable_change (lease, ids) VALUES (author, ids);
+    result = to_json(results);
+  END $body$;`;
+
+/** Takes `LogQuery`s, and returns their `LogPage`s. `octet_length` doesn't read a large body. */
+const read = `
+  CREATE PROCEDURE durable_read_logs(place text, queries json, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  BEGIN ${prelude}
+    SELECT json_agg(json_build_object('first', first, 'last', last, 'start', start, 'from', low, 'bodies', ARRAY(
+        SELECT body FROM (
+          SELECT n, body, sum(octet_length(body)) OVER (ORDER BY n) - octet_length(body) AS earlier FROM durable_entry
+            WHERE id = q.id AND name = q.name AND n BETWEEN low AND least(high, low + most - 1)
+        ) AS page WHERE earlier < ${PAGE_CHARS} ORDER BY n)) ORDER BY nth) INTO result
+      FROM ROWS FROM (
+          json_to_recordset(queries) AS (id text, name text, after bigint, before bigint, tail bigint, "limit" bigint)
+        ) WITH ORDINALITY AS q (id, name, after, before, tail, most, nth),
+        LATERAL (SELECT coalesce(max(first), 1) AS first, coalesce(max(last), 0) AS last, coalesce(max(start), 0) AS start
+          FROM durable_log WHERE id = q.id AND name = q.name) AS head,
+        least(last, before - 1) AS high, greatest(first, after + 1, high - tail + 1) AS low;
+  END $body$;`;
+
+export const postgresLogs: string = tables + append + pipe + read;

@@ -1,0 +1,53 @@
+/**
+ * What the logs in SQLite and in PostgreSQL share.
+ *
+ * Triggers on `durable_actor` end the life of logs, so that it doesn't matter which release deletes an actor. A deletion
+ * removes the entries, and keeps the heads for their numbers. Removing the actor's row removes the heads too, and raises
+ * the floor, above which all new logs start. The floor is `last` in the head with an empty id.
+ *
+ * @module
+ */
+import {
+  type ListedLog,
+  PAGE_ENTRIES,
+  STEPS_PREFIX,
+} from "../../format/logs.ts";
+import { raw, type Run, sql } from "./sql.ts";
+
+/** A range, so that it uses the index. `0` follows `/`. */
+export const isStepLog: string = `(name >= '${STEPS_PREFIX}' AND name < '${
+  STEPS_PREFIX.replace("/", "0")
+}')`;
+
+export const floor: string =
+  "coalesce((SELECT last FROM durable_log WHERE id = '' AND name = ''), 0)";
+
+/** The statements of the trigger for a deletion. */
+export const emptyLogs: string = `
+  DELETE FROM durable_entry WHERE id = OLD.id;
+  DELETE FROM durable_log WHERE id = OLD.id AND ${isStepLog};
+  UPDATE durable_log SET first = last + 1, start = 0, lease = NULL, generation = 0 WHERE id = OLD.id;`;
+
+/** The statements of the trigger for a removed row. */
+export const forgetLogs: string = `
+  INSERT INTO durable_log SELECT '', '', last + 1, last, 0, NULL, 0 FROM durable_log
+    WHERE id = OLD.id AND last > ${floor} ORDER BY last DESC LIMIT 1
+    ON CONFLICT (id, name) DO UPDATE SET first = excluded.first, last = excluded.last WHERE durable_log.last < excluded.last;
+  DELETE FROM durable_entry WHERE id = OLD.id;
+  DELETE FROM durable_log WHERE id = OLD.id;`;
+
+export async function listLogs(
+  run: Run,
+  id: string,
+): Promise<readonly ListedLog[]> {
+  const rows = await run(
+    sql`SELECT name, first, last, lease FROM durable_log WHERE id = ${id} AND first <= last
+      AND NOT ${raw(isStepLog)} ORDER BY name LIMIT ${PAGE_ENTRIES}`,
+  );
+  return rows.map(({ name, first, last, lease }) => ({
+    name: String(name),
+    first: Number(first),
+    last: Number(last),
+    isPiped: lease !== null,
+  }));
+}

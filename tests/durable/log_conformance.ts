@@ -1,0 +1,232 @@
+/**
+ * What the stores of `rookery/durable` do for logs. Each test gets two stores on one database, with the leases `a` and `b`.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import {
+  ENDLESS,
+  PAGE_CHARS,
+  STEPS_PREFIX,
+} from "../../src/durable/format/logs.ts";
+import { DataRefused } from "../../src/durable/store/append_rows.ts";
+import type { LogStore } from "../../src/durable/store/log_store.ts";
+import type { DurableStore } from "../../src/ports/store.ts";
+
+type Store = Required<DurableStore> & LogStore;
+
+const id = "chat/1";
+const odd = `Zoë 🐦 '"\\ \\u0000 ? $1 % durable_actor`;
+const row = {
+  id,
+  state: "{}",
+  value: "",
+  dueAtMs: null,
+  writer: "",
+  steps: [],
+};
+
+/** A step of the actor under the lease `a`, which holds it afterwards. */
+async function step(store: Store, logs?: object, more: object = {}) {
+  const seq = (await store.load(id))?.seq ?? 0;
+  const commit = { lease: "a", stamp: `a ${seq}`, claims: true, logs, ...more };
+  const append = { ...row, seq, status: "active", commit, ...more } as const;
+  return (await store.append([append]))[0];
+}
+
+function adding(bodies: string[], name = "log", keep = ENDLESS) {
+  return { writes: [{ name, bodies, keep }] };
+}
+
+/** As the command of any release does it. */
+async function remove(store: Store) {
+  const { seq } = (await store.load(id))!;
+  await store.append([{ ...row, seq, status: "deleted" }]);
+}
+
+function batchOf(bodies: string[], more: object = {}) {
+  const pipe = { lease: "a", generation: 1, offset: 0, continues: false };
+  return { id, name: "log", bodies, keep: ENDLESS, ...pipe, ...more };
+}
+
+async function pipe(store: Store, bodies: string[], more?: object) {
+  return (await store.writeLogs([batchOf(bodies, more)]))[0];
+}
+
+function queryOf(more: object = {}) {
+  const all = { after: 0, before: ENDLESS, tail: ENDLESS, limit: 1_000 };
+  return { id, name: "log", ...all, ...more };
+}
+
+/** The entries as `n=body`. */
+async function read(store: Store, more?: object) {
+  const [page] = await store.readLogs([queryOf(more)]);
+  return page!.bodies.map((body, at) => `${page!.from + at}=${body}`).join(" ");
+}
+
+export const logTests: Record<
+  string,
+  (one: Store, other: Store) => Promise<void>
+> = {
+  async "log entries are stored with an accepted append only"(one, other) {
+    assert.equal(await read(other), "");
+    assert.equal(await step(one, adding(["a", "b"])), true);
+    assert.equal(await step(one, adding(["late"]), { seq: 0 }), false);
+    assert.equal(await step(other, adding(["x"]), { lease: "b" }), false);
+    await step(one, adding(["c"]));
+    await step(one, adding([odd], odd));
+    assert.equal(await read(other), "1=a 2=b 3=c");
+    assert.equal(await read(other, { name: odd }), `1=${odd}`);
+    assert.deepEqual(await other.listLogs(id), [
+      { name: odd, first: 1, last: 1, isPiped: false },
+      { name: "log", first: 1, last: 3, isPiped: false },
+    ]);
+  },
+
+  async "logs are read in pages from either end"(one) {
+    await step(one, adding([..."abcde"]));
+    const ranges = [
+      [{ after: 1, limit: 2 }, "bc"],
+      [{ after: 1, before: 4 }, "bc"],
+      [{ tail: 2 }, "de"],
+      [{ tail: 2, before: 4 }, "bc"],
+      [{ tail: 9, after: 3 }, "de"],
+      [{ tail: 0 }, ""],
+      [{ after: 9 }, ""],
+      [{ id: "chat/2" }, ""],
+    ] as const;
+    const pages = await one.readLogs(ranges.map(([range]) => queryOf(range)));
+    assert.deepEqual(
+      pages.map(({ bodies }) => bodies.join("")),
+      ranges.map(([, bodies]) => bodies),
+    );
+    const large = "x".repeat(PAGE_CHARS * 0.75);
+    await step(one, adding([large, large, large]));
+    const [page] = await one.readLogs([queryOf({ after: 4 })]);
+    assert.deepEqual(page!.bodies, ["e", large, large]);
+  },
+
+  async "a log keeps its newest entries"(one) {
+    await step(one, adding([..."abc"], "log", 2));
+    assert.equal(await read(one), "2=b 3=c");
+    await step(one, adding([..."defg"], "log", 3));
+    assert.equal(await read(one), "5=e 6=f 7=g");
+    await pipe(one, ["a", "b"], { name: "piped", keep: 2 });
+    await pipe(one, ["c"], { name: "piped", keep: 2, offset: 2 });
+    assert.equal(await read(one, { name: "piped" }), "2=b 3=c");
+  },
+
+  async "a pipe empties its log, ignores repeated batches and leaves seq alone"(
+    one,
+    other,
+  ) {
+    await step(one);
+    const poll = {
+      types: [],
+      wallMs: 0,
+      after: "",
+      limit: 1,
+      isWatching: true,
+    };
+    const { cursor } = await other.pollNews({
+      ...poll,
+      lease: "b",
+      cursor: null,
+    });
+    await pipe(one, ["a"]);
+    await pipe(one, ["b"], { offset: 1 });
+    await pipe(one, ["a"]);
+    assert.deepEqual(
+      await pipe(one, ["b"], { offset: 1 }),
+      { first: 1, last: 2, start: 1 },
+    );
+    assert.equal(await read(other), "1=a 2=b");
+    const { changed } = await other.pollNews({ ...poll, lease: "b", cursor });
+    assert.deepEqual([...new Set(changed)], [id]);
+    assert.deepEqual(
+      await one.writeLogs([
+        batchOf([], { generation: 2 }),
+        batchOf(["late"], { offset: 2 }),
+        batchOf(["late"]),
+        batchOf(["c"], { generation: 2 }),
+      ]),
+      [
+        { first: 3, last: 2, start: 3 },
+        "outdated",
+        "outdated",
+        { first: 3, last: 3, start: 3 },
+      ],
+    );
+    assert.equal(await read(other), "3=c");
+    assert.equal((await other.load(id))!.seq, 1);
+  },
+
+  async "only the holder of an actor can pipe"(one, other) {
+    assert.equal(await pipe(one, ["no actor"]), "outdated");
+    await step(one);
+    await pipe(one, ["a"], { generation: 9 });
+    assert.equal(await pipe(other, ["x"], { lease: "b" }), "outdated");
+    await other.endLease("a");
+    const next = { generation: 9, offset: 1 };
+    assert.equal(await pipe(one, ["x"], next), "outdated");
+    await step(other, undefined, { lease: "b" });
+    await pipe(other, ["b"], { lease: "b" });
+    assert.equal(await pipe(one, ["x"], { generation: 10 }), "outdated");
+    assert.equal(await read(one), "2=b");
+  },
+
+  async "a log is either piped or appended to"(one) {
+    await step(one, adding(["a"]));
+    assert.equal(await pipe(one, ["x"]), "appended");
+    await pipe(one, [], { name: "piped" });
+    const writes = [...adding(["x"]).writes, ...adding(["x"], "piped").writes];
+    await assert.rejects(
+      step(one, { writes }),
+      (error) => error instanceof DataRefused && /"piped"/.test(error.message),
+    );
+    assert.equal((await one.load(id))!.seq, 1);
+    assert.equal(await read(one), "1=a");
+  },
+
+  async "deleting an actor empties its logs, and their numbers grow on"(
+    one,
+    other,
+  ) {
+    await step(one, adding(["a", "b"]));
+    await pipe(one, ["p"], { name: "piped" });
+    await remove(other);
+    assert.equal(await read(one), "");
+    assert.deepEqual(await one.listLogs(id), []);
+    await step(one);
+    const late = { name: "piped", offset: 1 };
+    assert.equal(await pipe(one, ["x"], late), "outdated");
+    await step(one, adding(["q"], "piped"));
+    await pipe(one, ["c"]);
+    assert.equal(await read(one), "3=c");
+    assert.equal(await read(one, { name: "piped" }), "2=q");
+  },
+
+  async "the results of steps last as long as their work"(one) {
+    const [name, second] = [`${STEPS_PREFIX}1`, `${STEPS_PREFIX}2`];
+    const results = { name, continues: true };
+    await step(one, adding(["a"]));
+    assert.equal(await pipe(one, ["early"], results), "outdated");
+    await step(one, { writes: [], steps: [name] });
+    await pipe(one, ["a"], results);
+    await step(one, { writes: [], steps: [name, second] });
+    await pipe(one, ["b"], { ...results, generation: 2 });
+    await pipe(one, ["c"], { ...results, name: second });
+    assert.equal(await read(one, { name }), "1=a 2=b");
+    assert.deepEqual((await one.listLogs(id)).map(({ name }) => name), ["log"]);
+
+    await step(one, { writes: [], steps: [second] });
+    const late = { ...results, generation: 3 };
+    assert.equal(await pipe(one, ["late"], late), "outdated");
+    assert.equal(await read(one, { name }), "");
+    assert.equal(await read(one, { name: second }), "1=c");
+    assert.equal(await read(one), "1=a");
+    await remove(one);
+    await step(one);
+    assert.equal(await pipe(one, [], { ...late, name: second }), "outdated");
+  },
+};
