@@ -58,4 +58,10 @@ export type WaitingReason =
   | { readonly for: "nothing"; readonly exists: boolean };
 
 /** The most pressing thing that a durable actor waits for. `text` says it in a sentence, for people. */
-export type Waiting = WaitingReason & { readonly text: string };
+export type Waiting = WaitingReason & {
+  readonly text: string;
+  /** The durable children that it has, each as `type/key`. */
+  readonly children?: readonly string[];
+  /** The actor that has started it with `fromDurable`. */
+  readonly parent?: string;
+};

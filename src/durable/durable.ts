@@ -23,6 +23,7 @@ import { uuidOf } from "../protocol/uuid.ts";
 import type { References } from "../wire/values/encode.ts";
 import { DurableHandle, type DurableHandles } from "./caller/handle.ts";
 import { reportDrop } from "./caller/call_errors.ts";
+import { checkKey } from "./caller/ref_to.ts";
 import { enqueue } from "./caller/enqueue.ts";
 import { Mailer } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";
@@ -40,9 +41,6 @@ import type { DurableCounters } from "../metrics/durable_counters.ts";
 import { outsideTraces } from "../protocol/tracing.ts";
 import { takeCensus } from "./operate/census.ts";
 import { measuredStore } from "./store/measured_store.ts";
-
-/** Longest id, which databases can index. */
-const ID_CHARS_MAX = 512;
 
 /** How long the store gets after the drain, to end the lease and to close, in ms. */
 const CLOSE_MS = 1_000;
@@ -161,20 +159,8 @@ export class NodeDurable {
 
   actor(type: unknown, key: unknown): DurableHandle {
     if (typeof type !== "string") throw new TypeError("A process has no key");
-    if (typeof key !== "string") {
-      const given = key === null ? "null" : `of the type ${typeof key}`;
-      throw new TypeError(
-        `Invalid key for ${type}: it must be a string, but is ${given}. Convert it with String(key)`,
-      );
-    }
-    const isValid = key !== "" && key.isWellFormed() && !key.includes("\0") &&
-      type.length + key.length < ID_CHARS_MAX;
-    if (isValid) return new DurableHandle(type, key, this.#handles);
-    throw new TypeError(
-      `Invalid key ${JSON.stringify(key)}: use 1 to ${
-        ID_CHARS_MAX - type.length - 1
-      } characters, without NUL or half a surrogate pair`,
-    );
+    checkKey(type, key);
+    return new DurableHandle(type, key, this.#handles);
   }
 
   host(

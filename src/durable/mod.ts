@@ -31,6 +31,8 @@ export type {
   Schedule,
   StoredState,
 } from "../api/durable.ts";
+export { refTo } from "./caller/ref_to.ts";
+export { fromDurable } from "./xstate/durable_child.ts";
 export { effectId } from "./xstate/effect_id.ts";
 export { now } from "./xstate/now.ts";
 export { MemoryStore } from "./store/memory/memory_store.ts";

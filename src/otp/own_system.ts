@@ -23,6 +23,10 @@ import {
 interface System {
   get(id: string): AnyRef | undefined;
   getAll?(): Record<string, AnyRef>;
+  _relay(source: unknown, target: object, event: unknown): void;
+  readonly scheduler: {
+    schedule(source: unknown, target: object, ...rest: unknown[]): void;
+  };
   _set(id: string, ref: AnyRef): void;
   _unregister(ref: AnyRef): void;
   _sendInspectionEvent(event: Inspected): void;
@@ -52,10 +56,17 @@ const holdersByTree = new WeakMap<System, Map<string, Set<AnyRef>>>();
 /** How many ids an actor remembers of children that have ended. It may make up new ones for ever. */
 const FORMER_IDS_MAX = 256;
 
-/** Call it before `self` computes its first snapshot. */
-export function useOwnSystem(self: AnyRef): void {
+/** Call it before `self` computes its first snapshot. `targetOf` may replace the target of each `sendTo`. */
+export function useOwnSystem(
+  self: AnyRef,
+  targetOf: (target: object) => object = (target) => target,
+): void {
   const actor = self as unknown as ActorInternals;
-  actor.system = actor._actorScope.system = viewOf(actor.system, self);
+  actor.system = actor._actorScope.system = viewOf(
+    actor.system,
+    self,
+    targetOf,
+  );
   actor.stop = refuseStop;
   watchActions(self);
 }
@@ -75,7 +86,11 @@ export function runsAction(ref: AnyRef): boolean {
   return (ref as unknown as ActorInternals).system.actionsRunning > 0;
 }
 
-function viewOf(shared: System, self: AnyRef): View {
+function viewOf(
+  shared: System,
+  self: AnyRef,
+  targetOf: (target: object) => object,
+): View {
   const holders = holdersByTree.get(shared) ?? new Map<string, Set<AnyRef>>();
   holdersByTree.set(shared, holders);
   const own = new Map<string, AnyRef>();
@@ -94,6 +109,12 @@ function viewOf(shared: System, self: AnyRef): View {
     shared,
     actionsRunning: 0,
     get,
+    _relay: (source, target, event) =>
+      shared._relay(source, targetOf(target), event),
+    scheduler: Object.assign(Object.create(shared.scheduler), {
+      schedule: (source: unknown, target: object, ...rest: unknown[]) =>
+        shared.scheduler.schedule(source, targetOf(target), ...rest),
+    }),
     // Lists the actor's own ids, and finds the others too.
     getAll: () =>
       new Proxy(Object.fromEntries(own), {

@@ -7,13 +7,16 @@ import { kindOfLogic, type Logic, parentOf } from "../otp/mod.ts";
 import { useOwnSystem } from "../otp/own_system.ts";
 import { ExitOrder } from "../protocol/distribution/exit.ts";
 
-/** Returns `logic` with support for {@linkcode ExitOrder}. */
-export function processLogic(logic: Logic): Logic {
+/** Returns `logic` with support for {@linkcode ExitOrder}. `targetOf` may replace the target of each `sendTo`. */
+export function processLogic(
+  logic: Logic,
+  targetOf?: (target: object) => object,
+): Logic {
   // Inherits from the logic, so that inspectors find the properties of a machine on it.
   const process: Logic = Object.create(logic);
   process.getInitialSnapshot = (scope, input) => {
     // A preview of a step creates an actor outside the tree.
-    if (parentOf(scope.self)) useOwnSystem(scope.self);
+    if (parentOf(scope.self)) useOwnSystem(scope.self, targetOf);
     return logic.getInitialSnapshot(scope, input);
   };
   process.getPersistedSnapshot = (state, options) =>

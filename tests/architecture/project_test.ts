@@ -45,7 +45,7 @@ for (
   Deno.test(`every dependency of ${name} is pinned to an exact version`, () => {
     const loose = packagesOf(imports)
       .filter((target) =>
-        !/^(npm|jsr):(@[\w.-]+\/)?[\w.-]+@\d+\.\d+\.\d+$/.test(target)
+        !/^(npm|jsr):(@[\w.-]+\/)?[\w.-]+@\d+\.\d+\.\d+(-[\w.]+)?$/.test(target)
       );
     assert.deepEqual(loose, []);
   });

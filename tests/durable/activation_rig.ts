@@ -25,10 +25,12 @@ import { checkTransition } from "./activation_chart.ts";
 export const accepted: Input = { type: "accepted" };
 export const rejected: Input = { type: "rejected", wasUnanswered: false };
 export const failed: Input = { type: "failed", error: new Error("timeout") };
-export const refused: Input = { type: "refused", error: new DataRefused("no") };
+export const refused: Input = {
+  type: "refused",
+  error: new DataRefused("no"),
+  wasUnanswered: false,
+};
 export const time: Input = { type: "time" };
-
-const references = { write: () => undefined, read: () => ({ handle: {} }) };
 
 /** The row that an append leads to. */
 export function rowOf(append: Committed, head: Partial<Head> = {}): Row {
@@ -46,6 +48,13 @@ export class Rig {
   readonly clock = new VirtualClock();
   /** What has left the activation, in order. */
   readonly log: string[] = [];
+  readonly references = {
+    write: () => undefined,
+    read: () => ({
+      handle: {},
+      send: ({ type }: { type: string }) => this.log.push(`sent on ${type}`),
+    }),
+  };
   readonly host;
   readonly activation: Activation;
   /** Sends an event from the running work, and one from the latest custom action. */
@@ -54,9 +63,10 @@ export class Rig {
   #n = 0;
 
   constructor(options = {}, lease = "a.1") {
-    const { log, clock } = this;
-    const add = assign({ n: ({ context }) => context.n + 1 });
+    const { log, clock, references } = this;
+    const add = assign(({ context }) => ({ n: context.n + 1 }));
     const machine = createMachine({
+      types: { context: {} as { n: number; bornMs: number } },
       context: () => ({ n: 0, bornMs: clock.wallMs() }),
       initial: "idle",
       on: {
@@ -188,7 +198,7 @@ export class Rig {
         for (const outcome of outcomes) {
           this.log.push(
             outcome.type === "reply"
-              ? `reply ${valueOf(outcome, references)}`
+              ? `reply ${valueOf(outcome, this.references)}`
               : outcome.type === "failure"
               ? outcome.code
               : outcome.type === "snapshot"

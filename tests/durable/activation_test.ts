@@ -368,3 +368,48 @@ Deno.test("an idle actor stays for 16 ticks while there is room, and else for 2"
     expect(rig, "unloaded");
   }
 });
+
+Deno.test("the event of a custom action is sent on if a read fails in its turn", () => {
+  const rig = new Rig().ask("act", { id: "first" }).give(
+    row(undefined),
+    accepted,
+  );
+  rig.store().fromAction("add");
+  rig.ask("add", { id: "second" }).give(failed);
+  assert.ok(rig.log.includes("sent on add"));
+});
+
+Deno.test("a work event counts once if its lost write was stored, although the repetition is refused", () => {
+  const rig = Rig.after("work");
+  rig.fromWork("add");
+  const stored = rowOf(rig.append);
+  rig.give(failed, time, refused, time, rejected, row(stored));
+  expect(rig, "resting", "warning");
+});
+
+Deno.test("events from an outbox stay unprocessed behind one that found the actor parked", () => {
+  const found = parked(), { state } = retryOf("m/1", found, 0)!;
+  const add = { event: { type: "add" }, isRequest: false };
+  const rig = new Rig().read().send(Array(256).fill(add), { from: "m/2" });
+  rig.give(
+    row(found),
+    head(2),
+    row({ ...found, seq: 2, state }),
+    inbox(),
+    accepted,
+  );
+  expect(
+    rig.give(head(3)),
+    "resting",
+    "snapshot 1",
+    ...Array(256).fill("parked"),
+  );
+});
+
+Deno.test("a holder gives up its claim if a row that it has read again can't be restored", () => {
+  const rig = new Rig().ask("work").give(row(undefined));
+  const stored = rowOf(rig.append);
+  rig.give(accepted).ask("add").give(rejected);
+  rig.host.typeOf = () => assert.fail("broken");
+  assert.equal(rig.give(row(stored)).state, "giving_up");
+});

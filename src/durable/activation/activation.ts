@@ -25,6 +25,7 @@ import { backoffMs } from "../backoff.ts";
 import type { Address } from "../cluster/links.ts";
 import {
   type Batch,
+  creates,
   isRead,
   type Outcome,
   partsOf,
@@ -33,6 +34,8 @@ import {
 } from "../format/message.ts";
 import type { DataRefused } from "../store/append_rows.ts";
 import { INBOX_PAGE } from "../store/store_access.ts";
+import { isDeleted } from "../format/deletion.ts";
+import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
 import { Mailbox } from "./mailbox.ts";
 import { Outbox } from "./outbox.ts";
@@ -45,7 +48,7 @@ const CONFLICTS_MAX = 2;
 /** Time between two attempts of a call or a refused step, in ms. It doubles each time, up to the maximum. */
 const RETRY_MS = 20, RETRY_MS_MAX = 5_000;
 
-/** Calls of `tidy` without a caller that an actor always outlasts, and those that it outlasts while there is room. */
+/** An idle actor stays for at least 2 calls of `tidy`, and for up to 16 if the memory allows. */
 const IDLE_TICKS = 2, IDLE_TICKS_MAX = 16;
 
 /** Another replica runs the actor. */
@@ -96,6 +99,8 @@ export class Activation {
   #refusals = 0;
   /** Calls of `tidy` since a caller came. Only callers keep an actor without work in memory. */
   #idleTicks = Infinity;
+  /** Turns that were refused after an attempt without an answer. That attempt may be stored, now or later. */
+  #unanswered: Write["turn"][] | undefined;
   #afterTurn: (() => void)[] | undefined;
   #afterHandOver: (() => void) | undefined;
 
@@ -184,7 +189,7 @@ export class Activation {
     given.messages.forEach((message, at) =>
       this.#add({ type: "message", message, batch, at })
     );
-    // The store may well take the step of a message.
+    // The store has refused another step, but may accept that of this message.
     if (this.#state.type === "backing_off") this.#enter({ type: "ready" });
   }
 
@@ -302,7 +307,7 @@ export class Activation {
     const [first] = this.#mailbox.waiting;
     return first?.type === "message" && !this.#hasInbox &&
       this.#trust !== "suspect" &&
-      (first.message.control ?? "create") === "create";
+      creates(first.message);
   }
 
   #loaded(state: Call & { readonly read: Read }, input: Input): void {
@@ -342,8 +347,16 @@ export class Activation {
     const holder = row?.head.holder ?? undefined;
     // Our work belongs to a state that someone else has replaced. Without coordination, every other write means that.
     if (this.isHeld && (holder !== actor.claim.lease || !isCoordinated)) {
-      this.#forgetWork();
+      this.#forgetWork(!row || isDeleted(row) ? "deleted" : "handover");
     }
+    // Work events have no receipts, so those of a turn that was stored after all would count twice.
+    const stored = this.#unanswered?.find(({ append }) =>
+      append.commit.stamp === row?.head.stamp
+    );
+    this.#mailbox.remove(
+      "work_event",
+      (item) => !!stored?.items.includes(item),
+    );
     actor.setRow(row);
     const isOurs = holder === lease && (isCoordinated || mayClaim);
     actor.claim.set(isOurs ? lease : undefined);
@@ -354,7 +367,7 @@ export class Activation {
     // Whoever wrote the row may have consumed the inbox events that wait here.
     if (this.#mailbox.remove("inbox_event").length > 0) this.#hasInbox = true;
     actor.restore();
-    // The command has retried a parked actor. Polls still leave its inbox out, since that was postponed.
+    // The command-line tool has retried a parked actor. Polls still leave its inbox out, since that was postponed.
     if (actor.loaded.isRetried) this.#hasInbox = true;
     this.#release(undefined);
   }
@@ -476,6 +489,9 @@ export class Activation {
         return this.#call({ type, turn, basis, wasUnanswered, failures: 0 });
       }
       case "refused":
+        if (input.wasUnanswered || failures > 0) {
+          (this.#unanswered ??= []).push(turn);
+        }
         if (basis === "guess") return this.#retract();
         return this.#refused(state, input.error);
       default:
@@ -523,6 +539,7 @@ export class Activation {
     actor.spans?.end();
     actor.accepted(append, isHeld ? append.commit.lease : undefined);
     this.#conflicts = 0;
+    this.#unanswered = undefined;
     // Our lease has ended between the append and the read that found it, so another replica may run the work already.
     if (append.commit.claims && !isHeld) {
       this.#isAbandoned = true;
@@ -538,7 +555,7 @@ export class Activation {
       // Deleting an actor removes its tickets.
       if (actor.loaded.tickets) host.dispatch();
       // The next event creates a new actor. Nothing of the deleted one may reach it.
-      this.#forgetWork();
+      this.#forgetWork("deleted");
       actor.restore();
     }
     this.#release(turn);
@@ -616,7 +633,7 @@ export class Activation {
     else batch.settle(at, failure("error", this.#host.references, error));
   }
 
-  /** Nobody can be refused a timer, a work event or an inbox event. It waits, and lets messages pass. */
+  /** A timer, a work event or an inbox event has no caller that could get an error. It is tried later, after messages. */
   #setAside(item: Item | undefined, cause: DataRefused): void {
     const mailbox = this.#mailbox, error = storeFailure(cause);
     mailbox.defer();
@@ -670,10 +687,11 @@ export class Activation {
   #readFailed(call: Call, input: Input): void {
     if (this.isHeld) return this.#stall(call, input);
     this.#host.storeFailed(this.id, errorIn(input));
+    this.#mailbox.putBack();
     this.#fail(storeFailure(errorIn(input)));
   }
 
-  /** Repeats the call later, and not the step that led to it. Callers learn why now, instead of waiting. */
+  /** Repeats the call later, and not the step that led to it. Senders repeat, and keep the cause for their timeout error. */
   #stall(call: Call, input: Input): void {
     const failures = call.failures + 1, error = storeFailure(errorIn(input));
     if (this.#isAbandoned) return this.#fail(error);
@@ -744,8 +762,8 @@ export class Activation {
     }
   }
 
-  #forgetWork(): void {
-    this.#actor.forgetWork();
+  #forgetWork(cause: AbortCause): void {
+    this.#actor.forgetWork(cause);
     this.#mailbox.remove("work_event");
   }
 

@@ -61,7 +61,11 @@ export class AppendGroups {
   add(append: Append, done: (result: WriteResult) => void): void {
     const problem = problemOf(append);
     if (problem === undefined) this.#waiting.push({ append, done });
-    else done({ type: "refused", error: new DataRefused(problem) });
+    else {done({
+        type: "refused",
+        error: new DataRefused(problem),
+        wasUnanswered: false,
+      });}
   }
 
   /** Starts as many groups as may be under way. */
@@ -109,7 +113,7 @@ export class AppendGroups {
       settle(group, results, false);
       this.#finish(group);
     }, async (error) => {
-      await this.#isolate(group, error);
+      await this.#isolate(group, error, false);
       this.#finish(group);
     });
   }
@@ -124,20 +128,25 @@ export class AppendGroups {
   }
 
   /** If the store works although the group has failed, writes its halves apart, so that a bad row fails alone. */
-  async #isolate(group: readonly Entry[], error: unknown): Promise<void> {
+  async #isolate(
+    group: readonly Entry[],
+    error: unknown,
+    wasUnanswered: boolean,
+  ): Promise<void> {
+    wasUnanswered ||= !(error instanceof DataRefused);
     const works = await this.#append([]).then(() => true, () => false);
     if (!works || group.length === 1) {
       const result: WriteResult = works && error instanceof DataRefused
-        ? { type: "refused", error }
+        ? { type: "refused", error, wasUnanswered }
         : { type: "failed", error };
       return group.forEach(({ done }) => done(result));
     }
     const middle = group.length >> 1;
     for (const half of [group.slice(0, middle), group.slice(middle)]) {
       try {
-        settle(half, await this.#append(appendsOf(half)), true);
+        settle(half, await this.#append(appendsOf(half)), wasUnanswered);
       } catch (error) {
-        await this.#isolate(half, error);
+        await this.#isolate(half, error, wasUnanswered);
       }
     }
   }

@@ -36,7 +36,7 @@ export function whyRejected(
   if (isOurs) return { type: "stored", isHeld: claims && holder === lease };
   if (seq === sent.seq && holder === undefined) return { type: "lease_gone" };
   // The row has only the latest stamp. After two more appends, the first of them may have been ours, unless we still hold
-  // the actor: then the command has written.
+  // the actor: then the command-line tool has written.
   const mayBeStored = wasUnanswered && seq > sent.seq + 1 && holder !== lease;
   const winner = leaseIn(found?.head.stamp ?? "");
   return { type: "conflict", winner, mayBeStored };

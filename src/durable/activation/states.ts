@@ -93,9 +93,13 @@ export type Input =
 
 export type WriteResult =
   | { readonly type: "accepted" }
-  /** `wasUnanswered` if the append was first in a group that failed. */
+  /** `wasUnanswered` if the append was sent before, in a group whose outcome is unknown. */
   | { readonly type: "rejected"; readonly wasUnanswered: boolean }
   /** The database refuses this data, for example by a constraint. */
-  | { readonly type: "refused"; readonly error: DataRefused }
+  | {
+    readonly type: "refused";
+    readonly error: DataRefused;
+    readonly wasUnanswered: boolean;
+  }
   /** Also for reads. Nobody knows whether a write was stored. */
   | { readonly type: "failed"; readonly error: unknown };

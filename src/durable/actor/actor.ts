@@ -11,6 +11,7 @@ import { hostError } from "../../processes/typed/request_errors.ts";
 import { tracing } from "../../protocol/tracing.ts";
 import { DUE_NOW } from "../format/codes.ts";
 import { partsOf } from "../format/message.ts";
+import type { AbortCause } from "../xstate/abortable.ts";
 import type { Input, Run } from "../xstate/run.ts";
 import type { ActorHost } from "./actor_host.ts";
 import { ActorSpans } from "./actor_spans.ts";
@@ -25,6 +26,7 @@ import type { Slot } from "./replies.ts";
 import {
   type Committed,
   fromInbox,
+  isDeletion,
   type Item,
   type MessageItem,
   type Row,
@@ -97,8 +99,9 @@ export class Actor {
 
   /** Takes a row that was read from the store. Call `restore` next. */
   setRow(row: Row | undefined): void {
+    // `handOver` needs the append, in case the row can't be restored.
+    if (row?.seq !== this.seq) this.#written = undefined;
     this.#row = row;
-    this.#written = undefined;
     this.#receipts = new KnownReceipts();
   }
 
@@ -153,7 +156,7 @@ export class Actor {
       if (items.length > 1) return undefined;
       // With all answers there, the machine has done its part, and its state can't be stored.
       const cause = answers ? hostError(error) : error;
-      return this.#turnOf(intake, [this.#blame(items[0], cause)]);
+      return this.#turnOf(intake, [this.#recordFailure(items[0], cause)]);
     }
   }
 
@@ -191,13 +194,13 @@ export class Actor {
     return { ...this.#written, seq: this.seq, steps: [], commit };
   }
 
-  stopWork(): void {
-    for (const run of this.#running.values()) run.stop();
+  stopWork(cause: AbortCause = "handover"): void {
+    for (const run of this.#running.values()) run.stop(cause);
   }
 
   /** Stops the work, and ignores what it still sends. Call `restore` next. */
-  forgetWork(): void {
-    this.stopWork();
+  forgetWork(cause: AbortCause): void {
+    this.stopWork(cause);
     this.#running = new Map();
   }
 
@@ -205,7 +208,9 @@ export class Actor {
     const { loaded } = this;
     switch (item.type) {
       case "message":
-        return receive(loaded, item.batch, item.message);
+        return item.batch.parked && !isDeletion(item)
+          ? { outcome: item.batch.parked }
+          : receive(loaded, item.batch, item.message);
       case "inbox_event":
         return receive(loaded, fromInbox, item.message);
       case "work_event":
@@ -230,7 +235,7 @@ export class Actor {
   }
 
   /** Refuses the event that made the machine throw. A timer or a result can't be refused, so it is tried again later. */
-  #blame(item: Item | undefined, error: unknown): Slot | undefined {
+  #recordFailure(item: Item | undefined, error: unknown): Slot | undefined {
     const { loaded } = this;
     switch (item?.type) {
       case "message":
@@ -248,6 +253,7 @@ export class Actor {
   #turnOf({ items, unseen }: Intake, answers: Turn["answers"]): Turn {
     const { loaded, claim } = this, host = this.#host;
     const consumed = consumedBy(items, answers);
+    loaded.signalRelatives();
     const isGranted = this.#admit(items);
     const claims = this.#decideClaim();
     if (!claims) loaded.tickets?.withdraw();

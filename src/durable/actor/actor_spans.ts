@@ -46,12 +46,18 @@ export class ActorSpans {
     }
     if (item.type !== "message" && item.type !== "inbox_event") return step();
     const { message } = item;
-    if ((message.control ?? "create") !== "create") return step();
-    const isEvent = message.control === undefined;
+    const event = message.control === undefined
+      ? typeIn(message.event)
+      : message.control === "signal"
+      ? message.signal === "event" ? typeIn(message.text) : message.signal
+      : message.control === "create" && "create";
+    if (event === false) return step();
+    const isAsked = message.control === "create" ||
+      message.control === undefined && message.isRequest;
     return this.#step(actor, "process", {
-      kind: isEvent && !message.isRequest ? "CONSUMER" : "SERVER",
+      kind: isAsked ? "SERVER" : "CONSUMER",
       parent: message.trace,
-      attributes: { event: isEvent ? typeIn(message.event) : "create" },
+      attributes: { event },
     }, step);
   }
 

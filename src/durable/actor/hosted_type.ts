@@ -6,6 +6,7 @@
 import type { AnyStateMachine } from "xstate";
 import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
+import { refuseXState6 } from "../../processes/typed/xstate_version.ts";
 import { optionProblems } from "./option_problems.ts";
 import { problemsOf } from "../xstate/machine_problems.ts";
 import { versionOf } from "../xstate/machine_version.ts";
@@ -24,6 +25,7 @@ export function hostedType(
   options: HostOptions & Pick<HostedType, "input"> = {},
   store?: DurableStore,
 ): HostedType {
+  refuseXState6(machine, "host", name);
   if (!("root" in machine)) {
     throw new TypeError(`Cannot host ${name}: only machines can be stored`);
   }

@@ -58,6 +58,7 @@ function wantedBy(items: readonly Item[]): readonly Wanted[] {
   for (const item of items) {
     if (item.type !== "message" || isRead(item.message)) continue;
     const { batch: { from }, message } = item;
+    if (message.control === "signal") continue;
     if (!senders.has(from)) wanted.push({ from });
     senders.add(from);
     if (message.control === undefined && message.id !== undefined) {

@@ -20,7 +20,7 @@ import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { uuidOf } from "../../protocol/uuid.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import { DUE_NOW, isParked, isRetried, retried } from "../format/codes.ts";
-import { tombstoneOf, withoutAnswers } from "../format/deletion.ts";
+import { afterDeletion, tombstoneOf } from "../format/deletion.ts";
 import {
   type Observed,
   type Outcome,
@@ -41,6 +41,8 @@ import {
   removeOutgoing,
   type Sent,
 } from "../format/record.ts";
+import { isChildId } from "../format/relatives.ts";
+import type { ChildEnd } from "../xstate/durable_child.ts";
 import { HeldActor, type HeldActorHost } from "../xstate/held_actor.ts";
 import type { Changes } from "../xstate/machine_changes.ts";
 import { stateText } from "../xstate/machine_nodes.ts";
@@ -53,6 +55,7 @@ import type { HostedType } from "./hosted_type.ts";
 import { machineText } from "./machine_text.ts";
 import { failureNote, noteStarts } from "./notes.ts";
 import { Outgoings } from "./outgoing.ts";
+import { signalRelatives } from "./relatives.ts";
 import { failure, snapshotOutcome } from "./replies.ts";
 import { nextOccurrenceMs, takeOccurrences } from "./schedules.ts";
 import { changed, fitState } from "./stored_fit.ts";
@@ -173,9 +176,13 @@ export class LoadedActor {
     return this.#tombstone === undefined;
   }
 
-  /** Whether it is absent, and only `create` can start it. */
+  /** Whether it is absent, and only `create` or its parent can start it. */
   get isMissing(): boolean {
-    return !this.exists && this.type.requireCreate === true;
+    return !this.exists && (this.type.requireCreate === true || this.isChild);
+  }
+
+  get isChild(): boolean {
+    return isChildId(this.#id);
   }
 
   /** Whether there is something to store. */
@@ -207,8 +214,13 @@ export class LoadedActor {
     return this.#bookkeeping;
   }
 
+  /** The bookkeeping that the next append stores: that of the tombstone, while the actor is absent. */
+  get stored(): Bookkeeping {
+    return this.#tombstone ?? this.#bookkeeping;
+  }
+
   get outbox(): readonly Outgoing[] {
-    return (this.#tombstone ?? this.#bookkeeping).outbox;
+    return this.stored.outbox;
   }
 
   get snapshot(): AnyMachineSnapshot {
@@ -245,7 +257,7 @@ export class LoadedActor {
 
   /** The snapshot for subscribers and listeners. */
   observed(isLate = false): Observed {
-    const { emitted } = this.#tombstone ?? this.#bookkeeping;
+    const { emitted } = this.stored;
     const possible = this.isMissing || this.isParked
       ? []
       : onClock(this.host, () => possibleIn(this.snapshot));
@@ -271,8 +283,10 @@ export class LoadedActor {
 
   delete(): void {
     // The store frees the places of a deleted actor at once, so their work can't run until the store has answered.
-    for (const id of this.tickets?.running ?? []) this.#held.stopRun(id);
-    this.#tombstone = withoutAnswers(this.#bookkeeping);
+    for (const id of this.tickets?.running ?? []) {
+      this.#held.stopRun(id, "deleted");
+    }
+    this.#tombstone = afterDeletion(this.#id, this.#bookkeeping);
     this.#isChanged = true;
   }
 
@@ -291,6 +305,28 @@ export class LoadedActor {
     const problem = this.#agenda.attemptAgain(input);
     if (problem) return void this.#problems.push(problem);
     if (this.#held.deliver(input)) this.#record(input.event);
+  }
+
+  /** Ends the stand-in with this number for a durable child. */
+  endChild(to: number, event: ChildEnd): void {
+    this.#catchUp();
+    if (this.#held.deliver({ to, event })) this.#record(event);
+  }
+
+  /** The same as a timer, so that a transition that throws is tried again, and parks the actor in the end. */
+  endChildLater(to: number, event: ChildEnd): void {
+    const target = this.#held.members.get(to), dueAtMs = this.host.wallMs();
+    if (!target) return;
+    const id = event.type;
+    this.#held.timers.add({ id, source: target, target, event, dueAtMs });
+  }
+
+  /** Adds the signals for its parent and its children that the steps so far call for. */
+  signalRelatives(): void {
+    if (!this.exists) return;
+    const { outbox } = this;
+    signalRelatives(this.#bookkeeping, this.#held, this.host);
+    if (this.outbox !== outbox) this.#isChanged = true;
   }
 
   /** Does what is due: timers, schedules, or another attempt after a failure. */
@@ -368,7 +404,7 @@ export class LoadedActor {
   listen(): void {
     // A row for each key that a reader makes up would stay for ever. `create` starts to keep events instead.
     if (this.isMissing) return;
-    const stored = this.#tombstone ?? this.#bookkeeping;
+    const { stored } = this;
     const log = listened(stored.emitted, this.host.wallMs());
     const isDone = this.exists && this.snapshot.status !== "active";
     if (log === stored.emitted || isDone) return;
@@ -557,6 +593,7 @@ export class LoadedActor {
     this.#isBehind = false;
     this.#held.catchUp(this.changes!.additions, changed);
     this.#record(changed);
+    this.signalRelatives();
   }
 
   /** Returns the text of the machine's state, and updates the summary of its failures. */

@@ -21,6 +21,8 @@ import type { AnyEvent } from "../xstate/xstate_internals.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
 import { failure, Request, type Slot } from "./replies.ts";
 import { removeSchedule, setSchedule } from "./schedules.ts";
+import { receiveSignal, refuseSignal } from "./signals.ts";
+import { fromInbox } from "./turn.ts";
 
 const done: Outcome = { type: "done" };
 
@@ -45,6 +47,9 @@ export function refuse(
   message: Message,
   error: unknown,
 ): Slot {
+  if (message.control === "signal") {
+    return { outcome: refuseSignal(actor, sent.from, message, error) };
+  }
   const outcome = failure("error", actor.host.references, error);
   if (message.control === undefined) {
     // As in XState, the actor has started although its first event fails.
@@ -117,6 +122,15 @@ function receiveControl(
       return schedule(actor, sent, message);
     case "delete":
       return remove(actor, sent, message.n);
+    case "signal":
+      return receiveSignal(
+        actor,
+        sent.from,
+        message,
+        (event) =>
+          receiveEvent(actor, fromInbox, { n: 0, event, isRequest: false })
+            .outcome,
+      );
     case "index":
       actor.reindex();
       return done;
@@ -143,6 +157,7 @@ function create(
   const known = repeated(actor.bookkeeping, sent.from, n, undefined);
   if (typeof known === "object" && known.type === "failure") return known;
   if (known && !actor.exists) return failed(actor, "deleted");
+  if (actor.isChild && !actor.exists) return failed(actor, "noproc");
   const existed = known ? known === "processed" : actor.exists;
   if (!actor.exists) {
     actor.createWith(decodeValue(input, actor.host.references));

@@ -10,12 +10,17 @@ import {
   type Outcome,
   type Reply,
 } from "../format/message.ts";
-import type { Sent } from "../format/record.ts";
+import { isActor, type Sent } from "../format/record.ts";
 
 export class OpenBatch implements Sent {
   readonly from: string;
   readonly first: number;
   readonly isRepeated: boolean;
+  /**
+   * The outcome of an event from an outbox that found the actor parked. The rest of the batch must get it too, also after a
+   * retry: the outbox repeats the event, which would pass for processed if a later one was.
+   */
+  parked: Outcome | undefined;
   readonly #outcomes: Outcome[] = [];
   #missing: number;
   /** Undefined once the sender has its answer. */
@@ -34,6 +39,12 @@ export class OpenBatch implements Sent {
   /** The sender gets its answer once all messages have an outcome. */
   settle(at: number, outcome: Outcome): void {
     this.#outcomes[at] = outcome;
+    if (
+      outcome.type === "failure" && outcome.code === "parked" &&
+      isActor(this.from)
+    ) {
+      this.parked = outcome;
+    }
     if (--this.#missing === 0) this.#takeReply()?.resolve(this.#outcomes);
   }
 

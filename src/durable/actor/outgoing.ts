@@ -32,6 +32,10 @@ export class Outgoings {
     event: string,
     origin: Origin,
   ): void {
+    // Through an inbox, the event could arrive after the child's result.
+    if (to === bookkeeping.parent?.id) {
+      return addOutgoing(bookkeeping, to, event, "event");
+    }
     if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
       return addOutgoing(bookkeeping, to, event);
     }

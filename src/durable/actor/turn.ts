@@ -15,7 +15,7 @@ import type { Slot } from "./replies.ts";
 /** The row of an actor in the store. */
 export type Row = StoredActor & { readonly head: Head };
 
-/** An append by a replica. Those of the command have no commit. */
+/** An append by a replica. Those of the command-line tool have no commit. */
 export type Committed = Append & { readonly commit: Commit };
 
 /** Something that waits in an actor's mailbox. */
@@ -99,7 +99,10 @@ export function inboxItem(number: number, body: string): InboxItem {
 }
 
 export function isDeletion(item: Item): boolean {
-  return item.type === "message" && item.message.control === "delete";
+  if (item.type !== "message") return false;
+  const { message } = item;
+  return message.control === "delete" ||
+    message.control === "signal" && message.signal === "stop";
 }
 
 /** Whether an inbox event with this answer stays in the inbox, because its actor is parked. */

@@ -27,8 +27,8 @@ const RETRY_MS = 10, RETRY_MS_MAX = 250, OUTBOX_MS_MAX = 1_000;
 /** Time between two searches for messages that have waited too long, in ms. A time limit is up to twice as much late. */
 const SWEEP_MS = 100;
 
-/** Time until a message from an outbox is sent to a parked actor again, in ms. */
-const PARKED_MS = 30_000;
+/** Time until a message from an outbox is sent again that its actor could not take, in ms. */
+const KEPT_MS = 30_000;
 
 /**
  * An attempt gives up its slot once one that began so much later has been answered, or else after the longer time, in ms. So
@@ -51,6 +51,10 @@ export interface Mail {
   readonly message: Message;
   /** How long to try, in ms; `Infinity` for messages from an outbox. */
   readonly timeoutMs: number;
+  /** Whether the message must be sent again after a long pause, although it has this outcome. */
+  readonly keeps?: (outcome: Outcome) => boolean;
+  /** Whether it ends such a pause of the messages before it. */
+  readonly isUrgent?: boolean;
   /** Receives the outcome, once. `cause` is why the store failed in an earlier attempt. */
   readonly done: (outcome: Outcome | MailFailure, cause?: unknown) => void;
   /** Receives how long it took, before `done`. The outcome is undefined if the sender stopped waiting. */
@@ -177,6 +181,7 @@ export class Mailer {
         waiting.sinceMs = this.#clock.nowMs();
       }
       lane.waiting.push(waiting);
+      if (mail.isUrgent && lane.state.type === "pausing") this.retryNow();
     } else {
       const lane: Lane = {
         key,
@@ -339,16 +344,16 @@ export class Mailer {
     lane.batchMax = Math.min(lane.batchMax + 1, BATCH_MAX);
     this.#answeredSinceMs = Math.max(this.#answeredSinceMs, attempt.sinceMs);
     const nowMs = this.#clock.nowMs();
-    let isParked = false;
+    let isKept = false;
     attempt.batch.forEach((waiting, at) => {
       const outcome = outcomes[at]!;
-      // An outbox keeps its events until their recipient is retried.
-      const isKept = outcome.type === "failure" && outcome.code === "parked" &&
-        waiting.mail.timeoutMs === Infinity;
-      if (isKept) isParked = true;
+      if (waiting.mail.keeps?.(outcome)) isKept = true;
       else this.#settle(waiting, outcome, nowMs);
     });
-    this.#next(lane, isParked ? PARKED_MS : 0);
+    // An urgent message that has arrived meanwhile gets its attempt at once.
+    const hurries = isKept &&
+      lane.waiting.some((each) => each.mail.isUrgent && !each.wasSent);
+    this.#next(lane, isKept && !hurries ? KEPT_MS : 0);
   }
 
   #rejected(lane: Lane, attempt: Attempt, error: Error): void {

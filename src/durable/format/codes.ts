@@ -31,7 +31,7 @@ export function stampOf(lease: string, number: number): string {
   return `${lease} ${number}`;
 }
 
-/** The lease that wrote a stamp; empty if the command wrote the row. */
+/** The lease that wrote a stamp; empty if no replica has stamped the row. */
 export function leaseIn(stamp: string): string {
   return stamp.split(" ", 1)[0]!;
 }

@@ -4,7 +4,8 @@
  * @module
  */
 import { DUE_NOW } from "./codes.ts";
-import { type Bookkeeping, withSenderList } from "./record.ts";
+import { type Bookkeeping, encodeTombstone, parseRecord } from "./record.ts";
+import { withFarewells } from "./relatives.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 
 /** Actors that are deleted at once. */
@@ -16,14 +17,14 @@ export function deletionOf(
   { seq, state }: Pick<StoredActor, "seq" | "state">,
   writer: string,
 ): Append {
-  const { bookkeeping, machine } = JSON.parse(state);
+  const { bookkeeping, machine } = parseRecord(state);
   const row = { id, seq, writer };
-  return tombstoneOf(row, withoutAnswers(bookkeeping), machine.lastNumber);
+  return tombstoneOf(row, afterDeletion(id, bookkeeping), machine!.lastNumber);
 }
 
 /** Whether only the row of a deleted actor is left. */
 export function isDeleted({ state }: Pick<StoredActor, "state">): boolean {
-  return !("machine" in JSON.parse(state));
+  return !parseRecord(state).machine;
 }
 
 /** Returns the row of an actor that doesn't exist, but has received messages or still has some to deliver. */
@@ -34,7 +35,7 @@ export function tombstoneOf(
 ): Append {
   return {
     ...row,
-    state: JSON.stringify({ bookkeeping, lastNumber }),
+    state: encodeTombstone(bookkeeping, lastNumber),
     status: "deleted",
     value: "",
     dueAtMs: bookkeeping.outbox.length > 0 ? DUE_NOW : null,
@@ -42,8 +43,11 @@ export function tombstoneOf(
   };
 }
 
-/** Keeps of each message only that it was processed. */
-export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
+/** Keeps of each message only that it was processed, and passes the deletion on to relatives. */
+export function afterDeletion(
+  id: string,
+  bookkeeping: Bookkeeping,
+): Bookkeeping {
   const {
     senders,
     answers,
@@ -55,7 +59,7 @@ export function withoutAnswers(bookkeeping: Bookkeeping): Bookkeeping {
     schedules: _schedules,
     indexed: _indexed,
     ...kept
-  } = withSenderList(bookkeeping);
+  } = withFarewells(id, bookkeeping);
   return {
     ...kept,
     senders: senders.map(({ from, n, first }) => ({

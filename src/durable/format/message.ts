@@ -22,6 +22,17 @@ export interface ScheduleMessage {
   readonly set?: Readonly<Record<"name" | "cron" | "zone" | "event", string>>;
 }
 
+/** What a parent (`start`, `stop`), a child (`done`, `error`) or either (`event`) tells the other. */
+export type Signal = "start" | "event" | "stop" | "done" | "error";
+
+/** `text` is the input, event, output or error, as `encodeValue` writes it. */
+export interface SignalMessage {
+  readonly n: number;
+  readonly control: "signal";
+  readonly signal: Signal;
+  readonly text: string;
+}
+
 /** A message to a durable actor. `trace` is the span that sent it. */
 export type Message = Content & { readonly trace?: string | undefined };
 
@@ -47,6 +58,7 @@ type Content =
   /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
   | { readonly n: number; readonly control: "create"; readonly input: string }
   | ScheduleMessage
+  | SignalMessage
   /** Brings its entries in the index of fields up to date. */
   | { readonly n: number; readonly control: "index" }
   /** Asks what the actor waits for. Its batch has no other kind of message. */
@@ -90,6 +102,12 @@ export interface Reply {
   reject(error: unknown): void;
 }
 
+/** Whether a message would create an absent actor. */
+export function creates(message: Message): boolean {
+  return (message.control ?? "create") === "create" ||
+    message.control === "signal" && message.signal === "start";
+}
+
 /** Whether a message only asks for the snapshot. */
 export function isRead(message: Message): boolean {
   return message.control === "snapshot";
@@ -123,6 +141,8 @@ export type Outcome =
     readonly type: "failure";
     readonly code: FailureCode;
     readonly error: string;
+    /** For a signal: the actor has refused it for good. Other failures come from a replica that can't run the actor. */
+    readonly isFinal?: true;
   }
   /** An event whose sender doesn't wait for an answer was processed, or a wait for the next snapshot has ended. */
   | {

@@ -14,7 +14,7 @@ import {
 import { NO_SENDER } from "./codes.ts";
 import type { Failures } from "./failures.ts";
 import type { AnyEvent, StoredMachine } from "./stored_machine.ts";
-import type { Outcome, SentEvent } from "./message.ts";
+import type { Outcome, SentEvent, Signal } from "./message.ts";
 import { tracing } from "../../protocol/tracing.ts";
 
 /** The answers that are kept for requests with an id. */
@@ -28,6 +28,9 @@ const SENDERS_MAX = 1_000;
 
 /** Messages that other actors have not confirmed, and their characters. */
 const OUTBOX_MAX = 1_000, OUTBOX_LENGTH_MAX = 1_000_000;
+
+/** A value that no release can decode. A release that knows the field with it removes that first. */
+const FENCE = `{"${MARK}":"that a newer version of Rookery writes"}`;
 
 type Answer = Extract<Outcome, { type: "reply" | "failure" }>;
 
@@ -49,6 +52,15 @@ export interface Outgoing {
   readonly to: string;
   readonly event: string;
   readonly trace?: string;
+  /** Only for a parent or a child. `event` is the text of the signal then. */
+  readonly signal?: Signal;
+}
+
+/** A durable parent or child. */
+export interface Relative {
+  readonly id: string;
+  /** Number of its latest signal that was processed. */
+  n: number;
 }
 
 /** Everything but the machine's own state. */
@@ -81,6 +93,10 @@ export interface Bookkeeping {
   schedules?: readonly StoredSchedule[];
   /** A digest of what the index of fields has about it. */
   indexed?: string;
+  /** Its durable children, each with the number of its stand-in in the machine. */
+  children?: readonly (Relative & { readonly number: number })[];
+  /** Stays after a deletion, so that a late signal starts nothing. With `hasEnded`, the parent needs no further signal. */
+  parent?: Relative & { readonly hasEnded?: true };
 }
 
 export interface StoredTicket {
@@ -123,9 +139,14 @@ export function isActor(from: string): boolean {
  * Makes the text of a machine unreadable for nodes that know no holders. They would start its work whenever they load it.
  */
 export function fenced(machine: string): string {
-  return `{"fence":{"${MARK}":"that a newer version of Rookery writes"},${
-    machine.slice(1)
-  }`;
+  return `{"fence":${FENCE},${machine.slice(1)}`;
+}
+
+/** Whether replicas of 1d90da6a would damage the state, since they don't know what it uses. */
+export function usesNewFeature(bookkeeping: Bookkeeping): boolean {
+  const { children, parent, outbox } = bookkeeping;
+  return (children ?? parent) !== undefined ||
+    outbox.some(({ signal }) => signal !== undefined);
 }
 
 export function newBookkeeping(version: string): Bookkeeping {
@@ -173,7 +194,21 @@ export function encodeRecord(
     forgetAnswers(bookkeeping, answersMax);
     text = JSON.stringify(bookkeeping);
   }
+  if (usesNewFeature(bookkeeping)) {
+    machine = `{"fence2":${FENCE},${machine.slice(1)}`;
+  }
   return `{"machine":${machine},"bookkeeping":${text}}`;
+}
+
+/** Returns the text of an absent actor's record. Older replicas look for a fence only in a machine. */
+export function encodeTombstone(
+  bookkeeping: Bookkeeping,
+  lastNumber: number,
+): string {
+  const text = JSON.stringify({ bookkeeping, lastNumber });
+  return usesNewFeature(bookkeeping)
+    ? `{"machine":{"fence2":${FENCE}},${text.slice(1)}`
+    : text;
 }
 
 function forgetAnswers(bookkeeping: Bookkeeping, lengthMax: number): void {
@@ -205,15 +240,24 @@ export function decodeRecord(
   text: string,
   references: References,
 ): StoredRecord {
-  const record = JSON.parse(text);
+  const record = parseRecord(text);
+  if (!record.machine || !hasMarks(text)) return record;
+  const machine = restore(record.machine, references) as StoredMachine;
+  return { bookkeeping: record.bookkeeping, machine };
+}
+
+/** The same, but values that JSON lacks keep their stored form. */
+export function parseRecord(text: string): StoredRecord {
+  const record = JSON.parse(text), { machine } = record;
   record.bookkeeping = withSenderList(record.bookkeeping);
-  if (record.machine?.fence) delete record.machine.fence;
-  if (hasMarks(text)) record.machine = restore(record.machine, references);
+  if (machine?.fence) delete machine.fence;
+  if (machine?.fence2) delete machine.fence2;
+  if (machine && !machine.snapshot) delete record.machine;
   return record;
 }
 
 /** The first format has senders by their names, and their answers by number. */
-export function withSenderList(bookkeeping: Bookkeeping): Bookkeeping {
+function withSenderList(bookkeeping: Bookkeeping): Bookkeeping {
   if (Array.isArray(bookkeeping.senders)) return bookkeeping;
   const byName: Record<
     string,
@@ -288,19 +332,29 @@ export function addOutgoing(
   bookkeeping: Bookkeeping,
   to: string,
   event: string,
+  signal?: Signal,
+  trace: string | undefined = tracing.tracer?.current(),
 ): void {
   const { outbox } = bookkeeping;
-  const length = outbox.reduce((sum, sent) => sum + sent.event.length, 0);
-  if (
-    outbox.length >= OUTBOX_MAX || length + event.length > OUTBOX_LENGTH_MAX
-  ) {
-    throw new RangeError(
-      `Cannot send to ${to}: ${outbox.length} events with ${length} characters have not arrived yet. The limits are ${OUTBOX_MAX} and ${OUTBOX_LENGTH_MAX}`,
-    );
+  // A deletion or a result must always get out. The limit for children bounds their number.
+  if (isEvent({ signal }) || signal === "start") {
+    const count = outbox.filter(isEvent).length;
+    const length = outbox.reduce((sum, sent) => sum + sent.event.length, 0);
+    if (count >= OUTBOX_MAX || length + event.length > OUTBOX_LENGTH_MAX) {
+      throw new RangeError(
+        `Cannot send to ${to}: ${outbox.length} events with ${length} characters have not arrived yet. The limits are ${OUTBOX_MAX} and ${OUTBOX_LENGTH_MAX}`,
+      );
+    }
   }
   const n = ++bookkeeping.lastSent;
-  const trace = tracing.tracer?.current();
-  bookkeeping.outbox = [...outbox, { n, to, event, ...(trace && { trace }) }];
+  const more = { ...(trace && { trace }), ...(signal && { signal }) };
+  bookkeeping.outbox = [...outbox, { n, to, event, ...more }];
+}
+
+function isEvent(
+  { signal }: { readonly signal?: Signal | undefined },
+): boolean {
+  return (signal ?? "event") === "event";
 }
 
 /** Returns whether the outbox contained the message. */

@@ -23,6 +23,7 @@ import { nextAttemptMs, TRYING } from "../format/failures.ts";
 import {
   type Bookkeeping,
   decodeRecord,
+  parseRecord,
   type StoredRecord,
 } from "../format/record.ts";
 import { shownName } from "../actor/notes.ts";
@@ -46,16 +47,25 @@ export function waitingOf(
   wallMs: number,
   hosting?: Hosting,
 ): Waiting {
-  return withText(reasonIn(id, stored, wallMs, hosting), wallMs);
+  const record = stored && parseRecord(stored.state);
+  const reason = reasonIn(id, stored, record, wallMs, hosting);
+  const { children, parent } = record?.machine
+    ? record.bookkeeping
+    : {} as Bookkeeping;
+  return withText({
+    ...reason,
+    ...(children && { children: children.map(({ id }) => id) }),
+    ...(parent && { parent: parent.id }),
+  }, wallMs);
 }
 
 function reasonIn(
   id: string,
   stored: StoredActor | undefined,
+  record: StoredRecord | undefined,
   wallMs: number,
   hosting: Hosting | undefined,
 ): WaitingReason {
-  const record: StoredRecord | undefined = stored && JSON.parse(stored.state);
   if (!stored || !record?.machine) return { for: "nothing", exists: false };
   const books = record.bookkeeping, { version, outbox: [unconfirmed] } = books;
   const machine = record.machine.running

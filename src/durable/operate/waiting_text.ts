@@ -10,8 +10,22 @@ const EVENTS_MAX = 5;
 
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;
 
-export function withText(reason: WaitingReason, wallMs: number): Waiting {
-  return { ...reason, text: textOf(reason, wallMs) };
+export function withText(
+  reason: WaitingReason & Pick<Waiting, "children" | "parent">,
+  wallMs: number,
+): Waiting {
+  const { children: [child, ...others] = [], parent } = reason;
+  let text = textOf(reason, wallMs);
+  if (child !== undefined) {
+    const children = others.length === 0
+      ? `its child ${child}`
+      : `${others.length + 1} children, such as ${child}`;
+    text = reason.for === "event"
+      ? `Waits for ${children}${orEvents(reason.events)}`
+      : `${text}. It also waits for ${children}`;
+  }
+  if (parent !== undefined) text += `. It belongs to ${parent}`;
+  return { ...reason, text };
 }
 
 function textOf(reason: WaitingReason, wallMs: number): string {

@@ -13,6 +13,7 @@ import {
   toObserver,
 } from "xstate";
 import { refuseStop } from "../../otp/own_system.ts";
+import type { AbortCause } from "./abortable.ts";
 import { Audience } from "./audience.ts";
 import { effectIds } from "./effect_id.ts";
 import { Family, numberOf, placeOf } from "./family.ts";
@@ -158,6 +159,11 @@ export class HeldActor {
     return this.#family.root._snapshot;
   }
 
+  /** The machine and all its descendants, by number. */
+  get members(): ReadonlyMap<number, Ref> {
+    return this.#family.members;
+  }
+
   /** By effect id. */
   get work(): ReadonlyMap<string, Work> {
     return this.#work;
@@ -277,9 +283,9 @@ export class HeldActor {
   }
 
   /** Ends the run of work. If the state still calls for that work, `release` starts it again. */
-  stopRun(effectId: string): void {
+  stopRun(effectId: string, cause: AbortCause = "left"): void {
     const { running } = this.#host;
-    running.get(effectId)?.stop();
+    running.get(effectId)?.stop(cause);
     running.delete(effectId);
   }
 

@@ -8,6 +8,7 @@
  */
 import { watchedCallback } from "../../otp/async_callback.ts";
 import type { Clock } from "../../ports/world.ts";
+import { type AbortCause, isPlainPromise, PromiseStart } from "./abortable.ts";
 import { effectIds } from "./effect_id.ts";
 import { numberOf } from "./family.ts";
 import type {
@@ -55,6 +56,7 @@ export class Run {
   /** By the wall clock. */
   readonly startedAtMs: number;
   readonly #logic: Logic;
+  readonly #promise: PromiseStart | undefined;
   readonly #scope: Scope;
   readonly #host: RunHost;
   #snapshot: Snapshot;
@@ -71,6 +73,7 @@ export class Run {
     this.#logic = this.isPromise ? logic : watchedCallback(logic, {
       rejected: (error) => this.#fail(error, true),
     });
+    this.#promise = isPlainPromise(logic) ? new PromiseStart() : undefined;
     this.#host = host;
     this.startedAtMs = host.wallMs();
     this.#snapshot = { ...child._snapshot, status: "active" };
@@ -104,7 +107,11 @@ export class Run {
   }
 
   start(): void {
-    this.#do(() => this.#logic.start!(this.#snapshot, this.#scope), true);
+    const logic = this.#logic, promise = this.#promise;
+    this.#do(() => {
+      if (promise) promise.start(logic, this.#snapshot, this.#scope);
+      else logic.start!(this.#snapshot, this.#scope);
+    }, true);
   }
 
   send(event: AnyEvent): void {
@@ -118,16 +125,19 @@ export class Run {
   }
 
   /** Aborts, unsubscribes or cleans up, unless the work has ended. Never throws. */
-  stop(): void {
-    if (this.isActive) this.#cleanUp(this.#snapshot);
+  stop(cause: AbortCause): void {
+    if (this.isActive) this.#cleanUp(this.#snapshot, cause);
   }
 
-  #cleanUp(snapshot: Snapshot): void {
+  #cleanUp(snapshot: Snapshot, cause: AbortCause): void {
     this.#isStopped = true;
     this.#clearLimit?.();
     this.#snapshot = { ...snapshot, status: "stopped" };
     this.observer?.ended(this.#snapshot);
-    this.#do(() => this.#logic.transition(snapshot, stop, this.#scope));
+    this.#do(() => {
+      this.#promise?.abort(cause);
+      this.#logic.transition(snapshot, stop, this.#scope);
+    });
   }
 
   #change(event: AnyEvent, change: Snapshot): void {
@@ -160,7 +170,8 @@ export class Run {
     const event = { type: "xstate.error", error };
     this.#change(event, { ...before, status: "error", error });
     // Otherwise each attempt of a callback would leave its resources behind.
-    if (hasStarted) this.#cleanUp(before);
+    // Of a promise, only a timeout leads here.
+    if (hasStarted) this.#cleanUp(before, "timeout");
   }
 }
 

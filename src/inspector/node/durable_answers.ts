@@ -5,10 +5,7 @@
  */
 import type { HostedType } from "../../durable/actor/hosted_type.ts";
 import { partsOf } from "../../durable/format/message.ts";
-import {
-  decodeRecord,
-  type StoredRecord,
-} from "../../durable/format/record.ts";
+import { decodeRecord, parseRecord } from "../../durable/format/record.ts";
 import {
   countFailing,
   findOldest,
@@ -245,7 +242,7 @@ async function detailOf(
 
 /** The timers of the machine itself. */
 function timersIn({ state }: StoredActor): readonly ActorTimer[] {
-  const { machine } = JSON.parse(state) as Partial<StoredRecord>;
+  const { machine } = parseRecord(state);
   return (machine?.timers ?? []).filter(({ to }) => to === "")
     .map(({ event: { type }, dueAtMs }) => ({
       name: delayNameOf(type) ?? type,

@@ -29,7 +29,11 @@ export class ActorReference {
   readonly sessionId: string;
   #last: State | undefined;
 
-  constructor(handle: Handle) {
+  /** False for a reference from `refTo`: only the node of the machine that uses it can deliver its events. */
+  readonly hasNode: boolean;
+
+  constructor(handle: Handle, hasNode = true) {
+    this.hasNode = hasNode;
     this.handle = handle;
     this.id = this.sessionId = handle.name;
   }

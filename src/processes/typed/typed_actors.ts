@@ -39,6 +39,8 @@ import { processLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
+import { ActorReference } from "./actor_reference.ts";
+import { refuseXState6 } from "./xstate_version.ts";
 import { AddressedHandle, SpawnedHandle } from "./legacy_handles.ts";
 
 type Options = SpawnOptions<any, AnyActorLogic> & { readonly input?: unknown };
@@ -79,7 +81,15 @@ export class ClusterActors implements
     }: Options = {},
     supervisor?: string,
   ): OwnActor {
-    const wrapped = processLogic(withSafeCallback(logic));
+    refuseXState6(logic, "spawn", name);
+    const { references } = this.#running.access.handles;
+    const wrapped = processLogic(
+      withSafeCallback(logic),
+      (target) =>
+        target instanceof ActorReference && !target.hasNode
+          ? references.read(references.write(target)) as object
+          : target,
+    );
     const actor = this.#running.start(name, wrapped, {
       input,
       restart,

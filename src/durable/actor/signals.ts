@@ -1,0 +1,95 @@
+/**
+ * What the signals of its parent and its children do to a loaded actor. The sender repeats a signal until its outcome is `done`
+ * or a final failure.
+ *
+ * @module
+ */
+import { decodeValue } from "../../wire/values/decode.ts";
+import { encodeValue } from "../../wire/values/encode.ts";
+import type { Outcome, SignalMessage } from "../format/message.ts";
+import { endChild } from "../format/relatives.ts";
+import type { ChildEnd } from "../xstate/durable_child.ts";
+import type { LoadedActor } from "./loaded_actor.ts";
+import { failure } from "./replies.ts";
+
+const done: Outcome = { type: "done" };
+
+/**
+ * `deliver` processes the text of an event.
+ *
+ * @throws What the machine throws. Restore the actor then, and call `refuseSignal`.
+ */
+export function receiveSignal(
+  actor: LoadedActor,
+  from: string,
+  message: SignalMessage,
+  deliver: (event: string) => Outcome,
+): Outcome {
+  const { n, signal, text } = message, { stored, host: { references } } = actor;
+  if (signal === "start") {
+    // A key is never used again, so an actor with a parent has been started or stopped before.
+    if (actor.exists || stored.parent) return done;
+    stored.parent = { id: from, n };
+    actor.createWith(decodeValue(text, references));
+    return done;
+  }
+  if (signal === "stop") {
+    if (!actor.exists && stored.parent) return done;
+    stored.parent = { id: from, n, hasEnded: true };
+    if (actor.exists) actor.delete();
+    else actor.markChanged();
+    return done;
+  }
+  const child = stored.children?.find(({ id }) => id === from);
+  const sender = stored.parent?.id === from ? stored.parent : child;
+  // The signal is a repetition, or one of the two has been stopped since.
+  if (!actor.exists || !sender || n <= sender.n) return done;
+  if (actor.isParked) {
+    return failure("parked", references, stored.failures!.reason);
+  }
+  sender.n = n;
+  actor.markChanged();
+  if (signal === "event") return final(deliver(text));
+  actor.endChild(child!.number, endOf(actor, from, message));
+  return done;
+}
+
+/** Deals with a signal with which the machine threw `error`. Only an event may get lost. */
+export function refuseSignal(
+  actor: LoadedActor,
+  from: string,
+  message: SignalMessage,
+  error: unknown,
+): Outcome {
+  const { n, signal } = message, { stored, host: { references } } = actor;
+  const refusal = failure("error", references, error);
+  if (signal === "stop") return refusal;
+  if (signal === "event") return final(refusal);
+  if (signal === "start") {
+    stored.parent = { id: from, n };
+    const text = encodeValue(error, { references, lenient: true });
+    endChild(stored, "error", () => text);
+  } else {
+    const child = stored.children?.find(({ id }) => id === from);
+    if (!child) return done;
+    child.n = n;
+    actor.endChildLater(child.number, endOf(actor, from, message));
+  }
+  actor.markChanged();
+  return done;
+}
+
+function endOf(
+  { host }: LoadedActor,
+  child: string,
+  { signal, text }: SignalMessage,
+): ChildEnd {
+  const value = decodeValue(text, host.references);
+  return signal === "done"
+    ? { type: "rookery.child.done", child, output: value }
+    : { type: "rookery.child.error", child, error: value };
+}
+
+function final(outcome: Outcome): Outcome {
+  return outcome.type === "failure" ? { ...outcome, isFinal: true } : outcome;
+}

@@ -1,0 +1,54 @@
+/**
+ * References to durable actors that need no node.
+ *
+ * @module
+ */
+import type { ActorRef, AnyActorLogic, EventFromLogic, Snapshot } from "xstate";
+import { ActorReference } from "../../processes/typed/actor_reference.ts";
+
+/** Longest id, which databases can index. */
+const ID_CHARS_MAX = 512;
+
+/**
+ * Returns a reference to the durable actor with this type and key, for `sendTo` and for the contexts and events of hosted and
+ * spawned machines. Pass the type of its machine to check the events.
+ *
+ * @throws {TypeError} If the key is invalid.
+ */
+export function refTo<Machine extends AnyActorLogic = AnyActorLogic>(
+  type: string,
+  key: string,
+): ActorRef<Snapshot<unknown>, EventFromLogic<Machine>> {
+  if (typeof type !== "string" || !/^[^/\0]+$/.test(type)) {
+    throw new TypeError(
+      "refTo needs the name of a hosted type, such as the first argument of node.host",
+    );
+  }
+  checkKey(type, key);
+  const name = `${type}/${key}`;
+  const refuse = (): never => {
+    throw new TypeError(
+      `Cannot reach ${name} without a node. Use sendTo in a hosted or spawned machine, or node.actor(type, key)`,
+    );
+  };
+  const handle = { name, target: { type, key }, send: refuse, follow: refuse };
+  return new ActorReference(handle, false) as never;
+}
+
+/** @throws {TypeError} If no actor of this type can have the key. */
+export function checkKey(type: string, key: unknown): asserts key is string {
+  if (typeof key !== "string") {
+    const given = key === null ? "null" : `of the type ${typeof key}`;
+    throw new TypeError(
+      `Invalid key for ${type}: it must be a string, but is ${given}. Convert it with String(key)`,
+    );
+  }
+  const isValid = key !== "" && key.isWellFormed() && !key.includes("\0") &&
+    type.length + key.length < ID_CHARS_MAX;
+  if (isValid) return;
+  throw new TypeError(
+    `Invalid key ${JSON.stringify(key)}: use 1 to ${
+      ID_CHARS_MAX - type.length - 1
+    } characters, without NUL or half a surrogate pair`,
+  );
+}

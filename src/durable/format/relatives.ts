@@ -1,0 +1,47 @@
+/**
+ * What a durable parent and its durable children store about each other, and the signals between them.
+ *
+ * Signals travel through the sender's outbox, so they keep their order and are repeated until they are confirmed. Each side
+ * keeps the number of the other's latest signal, and needs no receipts.
+ *
+ * @module
+ */
+import { encodeValue } from "../../wire/values/encode.ts";
+import { ActorError } from "../../api/actor_error.ts";
+import { partsOf } from "./message.ts";
+import { addOutgoing, type Bookkeeping } from "./record.ts";
+
+/** Starts the key of each child, which only its parent can create. */
+const CHILD_KEY = "rookery.child.";
+
+export function childId(type: string, uuid: string): string {
+  return `${type}/${CHILD_KEY}${uuid}`;
+}
+
+export function isChildId(id: string): boolean {
+  return partsOf(id)[1].startsWith(CHILD_KEY);
+}
+
+/** Tells the parent how its child has ended, unless it knows. `text` is the output or the error. */
+export function endChild(
+  bookkeeping: Bookkeeping,
+  signal: "done" | "error",
+  text: () => string,
+): void {
+  const { parent } = bookkeeping;
+  if (!parent || parent.hasEnded) return;
+  addOutgoing(bookkeeping, parent.id, text(), signal);
+  bookkeeping.parent = { ...parent, hasEnded: true };
+}
+
+/** Returns the bookkeeping of the deleted actor `id`, with the signals that delete its children and tell its parent. */
+export function withFarewells(id: string, before: Bookkeeping): Bookkeeping {
+  const { children = [], ...bookkeeping } = before;
+  for (const child of children) addOutgoing(bookkeeping, child.id, "", "stop");
+  endChild(
+    bookkeeping,
+    "error",
+    () => encodeValue(new ActorError(`${id} was deleted`, "exit")),
+  );
+  return bookkeeping;
+}

@@ -1,0 +1,107 @@
+/**
+ * The logic that stands for a durable child within its parent's machine. It only notes what the machine does with it;
+ * `actor/relatives.ts` turns that into signals.
+ *
+ * @module
+ */
+import type {
+  ActorLogic,
+  AnyActorLogic,
+  EventFromLogic,
+  InputFrom,
+  OutputFrom,
+  Snapshot as XStateSnapshot,
+} from "xstate";
+import { tracing } from "../../protocol/tracing.ts";
+import { clocks } from "./now.ts";
+import type { AnyEvent, Logic, Ref, Snapshot } from "./xstate_internals.ts";
+
+/** The input or an event for a child, with the span that gave it. */
+export interface ForChild {
+  readonly value: unknown;
+  readonly trace: string | undefined;
+}
+
+/** The event that ends the stand-in, and with it takes `onDone` or `onError`. */
+export type ChildEnd =
+  & { readonly child: string }
+  & (
+    | { readonly type: "rookery.child.done"; readonly output: unknown }
+    | { readonly type: "rookery.child.error"; readonly error: unknown }
+  );
+
+/** What the steps since the latest append have given to a child. */
+interface Unsent {
+  readonly input?: ForChild;
+  readonly events: ForChild[];
+}
+
+const types = new WeakMap<object, string>();
+const unsent = new WeakMap<object, Unsent>();
+
+/**
+ * Returns logic that runs a new durable actor of a hosted `type`, on any replica. Invoke or spawn it in a durable actor.
+ *
+ * The child's output reaches `onDone` once, and `sendTo` reaches the child. It is deleted when it is stopped, when its parent
+ * has its output, and with its parent. If it is deleted earlier, the parent gets `onError`.
+ */
+export function fromDurable<Child extends AnyActorLogic = AnyActorLogic>(
+  type: string,
+): ActorLogic<
+  XStateSnapshot<OutputFrom<Child>>,
+  EventFromLogic<Child>,
+  InputFrom<Child>
+> {
+  if (typeof type !== "string" || !/^[^/\0]+$/.test(type)) {
+    throw new TypeError(
+      "fromDurable needs the name of a hosted type, such as the first argument of node.host",
+    );
+  }
+  const logic = {
+    getInitialSnapshot: ({ self }: { self: Ref }, value: unknown): Snapshot => {
+      if (!clocks.has(self.system)) {
+        throw new TypeError(
+          `Only a durable actor can start a durable ${type}. Host this machine, or provide the child's machine in its place`,
+        );
+      }
+      unsent.set(self, { input: traced(value), events: [] });
+      return { status: "active" };
+    },
+    transition,
+    getPersistedSnapshot: (snapshot: Snapshot): Snapshot => snapshot,
+  };
+  types.set(logic, type);
+  return logic as never;
+}
+
+/** The type of the durable child for which an actor stands; undefined for other actors. */
+export function childTypeOf({ logic }: Ref): string | undefined {
+  return types.get(logic);
+}
+
+export function takeUnsent(ref: Ref): Unsent | undefined {
+  const taken = unsent.get(ref);
+  unsent.delete(ref);
+  return taken;
+}
+
+function transition(
+  ...[snapshot, given, { self }]: Parameters<Logic["transition"]>
+): Snapshot {
+  const event = given as ChildEnd | AnyEvent & { readonly type: "xstate.stop" };
+  switch (event.type) {
+    case "xstate.stop":
+      return { status: "stopped" };
+    case "rookery.child.done":
+      return { status: "done", output: event.output };
+    case "rookery.child.error":
+      return { status: "error", error: event.error };
+  }
+  if (!unsent.has(self)) unsent.set(self, { events: [] });
+  unsent.get(self)!.events.push(traced(given));
+  return snapshot;
+}
+
+function traced(value: unknown): ForChild {
+  return { value, trace: tracing.tracer?.current() };
+}

@@ -1,0 +1,330 @@
+import assert from "node:assert/strict";
+import { fromDurable, refTo } from "rookery/durable";
+import {
+  type AnyEventObject,
+  assign,
+  createActor,
+  createMachine,
+  enqueueActions,
+  fromPromise,
+  sendTo,
+  spawnChild,
+} from "xstate";
+import { deletionOf } from "../../src/durable/format/deletion.ts";
+import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
+
+/** Adds what it is sent to its input, and has `below` levels of children. */
+const worker = createMachine({
+  context: ({ input }: AnyEventObject) => ({
+    below: 0,
+    ...input,
+    sum: input.sum.valueOf(),
+  }),
+  initial: "adding",
+  entry: enqueueActions(({ context, enqueue }) => {
+    if (context.below === 0) return;
+    enqueue.spawnChild("worker", {
+      id: "below",
+      input: { sum: 0, below: context.below - 1 },
+    });
+  }),
+  states: {
+    adding: {
+      on: {
+        add: {
+          actions: assign({
+            sum: ({ context, event }) => context.sum + event.n,
+          }),
+        },
+        finish: {
+          target: "done",
+          actions: sendTo(({ context }) => context.boss, { type: "note" }),
+        },
+        jam: "jammed",
+      },
+    },
+    jammed: {
+      invoke: { src: fromPromise(() => Promise.reject(new Error("jammed"))) },
+    },
+    done: { type: "final" },
+  },
+  output: ({ context }: AnyEventObject) => context.sum,
+} as never, { actors: { worker: fromDurable("worker") } });
+
+const log = (entry: (event: AnyEventObject) => unknown) =>
+  assign({ log: ({ context, event }) => [...context.log, entry(event)] });
+
+const bug = { isThere: false };
+
+const boss = createMachine({
+  context: { log: [] },
+  initial: "idle",
+  on: { note: { actions: log(() => "note") } },
+  states: {
+    idle: { on: { start: "waiting" } },
+    waiting: {
+      entry: sendTo("child", { type: "add", n: 1 }),
+      invoke: {
+        id: "child",
+        src: "worker",
+        input: ({ event, self }: AnyEventObject) => ({
+          sum: 10,
+          boss: self,
+          ...event.input,
+        }),
+        onDone: {
+          target: "idle",
+          actions: log(({ output }) =>
+            bug.isThere ? assert.fail("bug") : output
+          ),
+        },
+        onError: { target: "idle", actions: log(({ error }) => error.message) },
+      },
+      on: {
+        pass: {
+          actions: sendTo(
+            "child",
+            ({ event }) => (event as AnyEventObject).event,
+          ),
+        },
+        cancel: "idle",
+      },
+    },
+  },
+} as never, { actors: { worker: fromDurable<typeof worker>("worker") } });
+
+async function setUp(options = {}) {
+  const fleet = new Fleet();
+  const host = (replica: FleetNode) => {
+    replica.node.host("boss", boss, options);
+    replica.node.host("worker", worker, options);
+    return replica;
+  };
+  const [a, b] = (await fleet.several(2)).map(host) as [FleetNode, FleetNode];
+  const parent = b.node.actor("boss", "1");
+  const ask = async (type: string, more = {}) => {
+    await fleet.sim.settle(parent.ask({ type, ...more }));
+    await fleet.pass(3_000);
+  };
+  return {
+    fleet,
+    host,
+    a,
+    b,
+    parent,
+    ask,
+    pass: (type: string, more = {}) =>
+      ask("pass", { event: { type, ...more } }),
+    logged: async () => (await fleet.sim.settle(parent.snapshot())).context.log,
+    workers: async () =>
+      (await fleet.store.list({ type: "worker", limit: 9_999 })).map(({ id }) =>
+        id
+      ),
+    handle: (id: string) => b.node.actor("worker", id.slice("worker/".length)),
+  };
+}
+
+Deno.test("a child gets its input and events in order, its parent gets its events and then its output, and it is deleted", async () => {
+  const { fleet, ask, pass, logged, workers } = await setUp();
+  await ask("start");
+  await pass("add", { n: 5 });
+  await pass("finish");
+  assert.deepEqual([await logged(), await workers()], [["note", 16], []]);
+  assert.deepEqual(await fleet.store.due(Infinity, 9), []);
+});
+
+Deno.test("a waiting parent has no holder, and both sides say whom they wait for", async () => {
+  const { fleet, parent, ask, workers, handle } = await setUp();
+  await ask("start");
+  const [id = ""] = await workers();
+  const { head, dueAtMs } = (await fleet.store.load("boss/1"))!;
+  assert.deepEqual([head!.holder, dueAtMs], [null, null]);
+  const own = await fleet.sim.settle(parent.waiting());
+  assert.deepEqual(own.children, [id]);
+  assert.match(own.text, /^Waits for its child worker\/.*, or for the event/);
+  const theirs = await fleet.sim.settle(handle(id).waiting());
+  assert.equal(theirs.parent, "boss/1");
+  assert.match(theirs.text, /It belongs to boss\/1$/);
+});
+
+for (const how of ["leaving the state", "deleting the parent", "the command"]) {
+  Deno.test(`${how} deletes a child and its children, and nothing brings them back`, async () => {
+    const { fleet, parent, ask, workers, handle } = await setUp();
+    await ask("start", { input: { below: 3 } });
+    await fleet.pass(5_000);
+    const ids = await workers();
+    assert.equal(ids.length, 4);
+    if (how === "leaving the state") await ask("cancel");
+    else if (how === "deleting the parent") {
+      await fleet.sim.settle(parent.delete());
+    } else {await fleet.store.append([
+        deletionOf("boss/1", (await fleet.store.load("boss/1"))!, ""),
+      ]);}
+    await fleet.pass(8_000);
+    const late = handle(ids[0]!);
+    await assert.rejects(fleet.sim.settle(late.ask({ type: "add" })), {
+      code: "noproc",
+    });
+    await assert.rejects(fleet.sim.settle(late.create({ sum: 1 })), {
+      code: "noproc",
+    });
+    await late.enqueue({ type: "add", n: 1 });
+    await fleet.pass(3_000);
+    assert.deepEqual([await workers(), await fleet.store.due(Infinity, 9)], [
+      [],
+      [],
+    ]);
+    await ask("start");
+    assert.ok(!ids.includes((await workers())[0]!));
+  });
+}
+
+Deno.test("a child that is deleted, or can't start, reaches onError", async () => {
+  const { fleet, ask, logged, workers, handle } = await setUp();
+  await ask("start");
+  const [id = ""] = await workers();
+  await fleet.sim.settle(handle(id).delete());
+  await fleet.pass(3_000);
+  await ask("start", { input: { sum: null } });
+  const [deleted, broken, ...more] = await logged();
+  assert.deepEqual([deleted, more, await workers()], [
+    `${id} was deleted`,
+    [],
+    [],
+  ]);
+  assert.match(broken, /valueOf/);
+});
+
+Deno.test("a parked child is deleted at once, although events wait for it", async () => {
+  const { fleet, parent, ask, pass, workers } = await setUp();
+  await ask("start");
+  await pass("jam");
+  await fleet.pass(600_000);
+  assert.equal(
+    (await fleet.store.list({ status: "parked", limit: 9 })).length,
+    1,
+  );
+  const event = { type: "add", n: 1 };
+  await fleet.sim.settle(
+    Promise.all(keysUpTo(300).map(() => parent.ask({ type: "pass", event }))),
+  );
+  await fleet.pass(2_000);
+  await ask("cancel");
+  assert.deepEqual(await workers(), []);
+});
+
+Deno.test("an output outlasts an onDone that throws, and arrives once after a retry", async () => {
+  const { fleet, parent, ask, pass, logged } = await setUp();
+  await ask("start");
+  bug.isThere = true;
+  await pass("finish");
+  await fleet.pass(600_000);
+  bug.isThere = false;
+  assert.equal((await fleet.sim.settle(parent.waiting())).for, "operator");
+  await fleet.sim.settle(parent.retry());
+  await fleet.pass(60_000);
+  assert.deepEqual(await logged(), ["note", 11]);
+});
+
+Deno.test("a deployment keeps the children", async () => {
+  const { fleet, host, a, b, ask, workers } = await setUp();
+  await ask("start");
+  const before = await workers();
+  await fleet.sim.settle(Promise.all([a.node.stop(), b.node.stop()]));
+  const parent = host(await fleet.start()).node.actor("boss", "1");
+  await fleet.pass(3_000);
+  assert.deepEqual(await workers(), before);
+  await fleet.sim.settle(
+    parent.ask({ type: "pass", event: { type: "finish" } }),
+  );
+  await fleet.pass(3_000);
+  assert.deepEqual((await fleet.sim.settle(parent.snapshot())).context.log, [
+    "note",
+    11,
+  ]);
+});
+
+Deno.test("a parent can have 500 children, and they go when it finishes", async () => {
+  const { fleet, a, workers } = await setUp();
+  const more = (count: number) =>
+    enqueueActions(({ enqueue }) => {
+      for (const key of keysUpTo(count)) {
+        enqueue.spawnChild("worker", {
+          id: `${count}.${key}`,
+          input: { sum: 0 },
+        });
+      }
+    });
+  a.node.host(
+    "fan",
+    createMachine({
+      entry: more(500),
+      initial: "open",
+      states: {
+        open: { on: { more: { actions: more(1) }, end: "done" } },
+        done: { type: "final" },
+      },
+    }, { actors: { worker: fromDurable("worker") } }),
+    { deleteDoneAfterMs: 0 },
+  );
+  const fan = a.node.actor("fan", "1");
+  await assert.rejects(
+    fleet.sim.settle(fan.ask({ type: "more" })),
+    /can have 500 durable children/,
+  );
+  await fleet.pass(5_000);
+  assert.equal((await workers()).length, 500);
+  await fleet.sim.settle(fan.ask({ type: "end" }));
+  await fleet.pass(70_000);
+  assert.deepEqual([await workers(), await a.node.count("fan")], [[], 0]);
+});
+
+Deno.test("outside a durable actor, fromDurable says what works", () => {
+  let error: unknown;
+  const actor = createActor(
+    createMachine({ entry: spawnChild(fromDurable("worker")) }),
+  );
+  actor.subscribe({ error: (thrown) => error = thrown });
+  actor.start();
+  assert.match(
+    String(error),
+    /Only a durable actor can start a durable worker/,
+  );
+  assert.throws(() => fromDurable(worker as never), /name of a hosted type/);
+});
+
+Deno.test("refTo reaches a durable actor from hosted and spawned machines, also from a stored context", async () => {
+  const fleet = new Fleet();
+  const { node } = await fleet.start();
+  const teller = createMachine({
+    context: { to: refTo("counter", "c") },
+    on: {
+      now: { actions: sendTo(refTo("counter", "c"), { type: "add" }) },
+      later: {
+        actions: sendTo(({ context }) => context.to, { type: "add" }, {
+          delay: 60_000,
+        }),
+      },
+    },
+  });
+  node.host("teller", teller);
+  for (
+    const actor of [node.actor("teller", "1"), node.spawn("plain", teller)]
+  ) {
+    for (const type of ["now", "later"]) {
+      await fleet.sim.settle(
+        (actor as ReturnType<typeof node.spawn>).ask({ type }),
+      );
+    }
+  }
+  await fleet.pass(70_000);
+  assert.equal(
+    (await fleet.sim.settle(node.actor("counter", "c").snapshot())).context.n,
+    4,
+  );
+  assert.throws(
+    () => refTo("counter", "c").send({ type: "add" }),
+    /without a node/,
+  );
+  assert.throws(() => refTo("counter", 7 as never), /must be a string/);
+});
