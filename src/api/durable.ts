@@ -177,6 +177,11 @@ export interface HostOptions<
   readonly deleteDoneAfterMs?: number;
   /** Only `create` creates actors. Other calls for a key without an actor fail with the code `noproc`. */
   readonly requireCreate?: boolean;
+  /**
+   * If this node hosts the type already, swaps its machine and options as a deployment would, for hot reloading. Promises that
+   * run finish, and callbacks start again. `erlang` can't change.
+   */
+  readonly replace?: boolean;
   /** Attempts, timeouts and limits for work, by its name in `setup({ actors })`. */
   readonly work?: WorkPolicies<Machine>;
   /** Fields for `node.list`, each computed from the snapshot. Give a field a new name when you change what it means. */

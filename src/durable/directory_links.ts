@@ -98,6 +98,14 @@ export class DirectoryLinks implements Links {
     }
   }
 
+  /** Lists a hosted type under another version of its machine. */
+  replace(type: string, before: string, version: string): void {
+    const groups = this.#parts.running.groups(DIRECTORY_SCOPE);
+    const receiver = this.#receivers.get(type)!;
+    groups.leave(directoryTerm("hosts", `${type}/${before}`), receiver);
+    groups.join(directoryTerm("hosts", `${type}/${version}`), receiver);
+  }
+
   offer(isTaking: boolean): void {
     const { running } = this.#parts;
     if (running.access.directory.isClosed) return;

@@ -174,14 +174,24 @@ export class NodeDurable {
         "Cannot host durable actors without a store. Pass one to startNode: { durable: { store } }",
       );
     }
-    const erlang = type.erlang &&
-      new ErlangCalls(
-        name,
-        type.erlang,
-        (key) => this.actor(name, key),
-        this.#parts.dropped,
-      );
-    this.#links.host(name, type.version, erlang);
+    const before = this.#replica.host.types.get(name);
+    if (before && options.replace) {
+      if (JSON.stringify(before.erlang) !== JSON.stringify(type.erlang)) {
+        throw new TypeError(
+          `Cannot replace ${name}: its option erlang has changed. Restart the node`,
+        );
+      }
+      this.#links.replace(name, before.version, type.version);
+    } else {
+      const erlang = type.erlang &&
+        new ErlangCalls(
+          name,
+          type.erlang,
+          (key) => this.actor(name, key),
+          this.#parts.dropped,
+        );
+      this.#links.host(name, type.version, erlang);
+    }
     outsideTraces(() => this.#replica!.add(name, type));
     for (const cause of ["failure", "recovery"]) {
       this.#parts.counters.repeats.add([name, cause], 0);

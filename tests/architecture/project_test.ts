@@ -77,7 +77,11 @@ Deno.test("the changelog has a section for this version", () => {
 const known = new Set(
   ["actors", "actor_types", "durable", "durable_lists", "durable_work", "reply"]
     .map((name) => `src/api/${name}.ts`)
-    .concat("src/client/types.ts", "src/serve/types.ts")
+    .concat(
+      "src/client/types.ts",
+      "src/serve/types.ts",
+      "src/durable/xstate/durable_child.ts",
+    )
     .flatMap((path) => {
       const text = Deno.readTextFileSync(new URL(path, root));
       const [imported = ""] = /^import type \{[^}]*\} from "xstate";/m

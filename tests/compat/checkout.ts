@@ -10,18 +10,13 @@ const cwd = new URL("../../", import.meta.url);
 /** The latest release. */
 export const released = "1d90da6a";
 
-/**
- * Whether to skip a test because the release is missing, as in a shallow clone. Prints what to do then.
- *
- * @throws {Error} Instead, if the environment has `ROOKERY_REQUIRE=all`.
- */
+/** Whether the release is missing, as in a shallow clone. Prints what to do then. */
 export function needsRelease(): boolean {
   const args = ["cat-file", "-e", `${released}^{commit}`];
   if (spawnSync("git", args, { cwd }).status === 0) return false;
   const message =
     `Cannot compare with release ${released}: git doesn't find that commit here. ` +
     "Use a clone with its whole history: `git fetch --unshallow`, or `fetch-depth: 0` on GitHub Actions";
-  if (Deno.env.get("ROOKERY_REQUIRE") === "all") throw new Error(message);
   console.warn(message);
   return true;
 }

@@ -31,31 +31,33 @@ const alarms = [
   "actor_crashed",
 ];
 
-Deno.test(
-  `replicas of ${released} are upgraded and rolled back under load, with no failed call and no repeated work`,
-  {
-    ignore: needs("postgres") || needsRelease(),
-  },
-  async (t) => {
-    await using stack = new AsyncDisposableStack();
-    const folder = temporaryFolder(stack);
-    checkOutRelease(folder);
-    const old = pathToFileURL(`${folder}/`);
-    const server = stack.use(await PostgresServer.start());
+if (!needsRelease()) {
+  Deno.test(
+    `replicas of ${released} are upgraded and rolled back under load, with no failed call and no repeated work`,
+    {
+      ignore: needs("postgres"),
+    },
+    async (t) => {
+      await using stack = new AsyncDisposableStack();
+      const folder = temporaryFolder(stack);
+      checkOutRelease(folder);
+      const old = pathToFileURL(`${folder}/`);
+      const server = stack.use(await PostgresServer.start());
 
-    // They mostly wait, so they run side by side.
-    const running = Object.entries({
-      "PostgreSQL, unconnected": upgradeAndRollBack(old, false, server),
-      "PostgreSQL, connected": upgradeAndRollBack(old, true, server),
-      "SQLite, unconnected": upgradeAndRollBack(old, false),
-      "SQLite, connected": upgradeAndRollBack(old, true),
-    });
-    await Promise.allSettled(running.map(([, history]) => history));
-    for (const [name, history] of running) {
-      await t.step(name, async () => check(await history));
-    }
-  },
-);
+      // They mostly wait, so they run side by side.
+      const running = Object.entries({
+        "PostgreSQL, unconnected": upgradeAndRollBack(old, false, server),
+        "PostgreSQL, connected": upgradeAndRollBack(old, true, server),
+        "SQLite, unconnected": upgradeAndRollBack(old, false),
+        "SQLite, connected": upgradeAndRollBack(old, true),
+      });
+      await Promise.allSettled(running.map(([, history]) => history));
+      for (const [name, history] of running) {
+        await t.step(name, async () => check(await history));
+      }
+    },
+  );
+}
 
 async function upgradeAndRollBack(
   old: URL,

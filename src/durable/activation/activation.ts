@@ -90,6 +90,7 @@ export class Activation {
   #hasInbox = false;
   /** Whether the latest turn was for timers. Timers and items take turns, so that neither starves the other. */
   #wasDue = false;
+  #isReplaced = false;
   /** Set after a wrong guess, until the turn is done. */
   #mustRead = false;
   /** Set once the lease is lost or the replica closes. The activation ends after the call that is under way. */
@@ -205,6 +206,13 @@ export class Activation {
     if (reason === "inbox") this.#hasInbox = true;
     else this.#trust = "suspect";
     this.#outdate();
+    this.#stopResting();
+  }
+
+  /** Its type has a new machine, which takes over with the next turn. */
+  replaceMachine(): void {
+    if (!this.#actor.loaded) return;
+    this.#isReplaced = true;
     this.#stopResting();
   }
 
@@ -394,7 +402,8 @@ export class Activation {
     if (!this.#isAbandoned && this.#host.phase !== "running") this.#drain();
     const untilMs = this.#dueAtMs;
     const hasWork = !this.#mailbox.isEmpty || this.#hasInbox ||
-      this.#trust === "suspect" || this.#actor.loaded.isChanged ||
+      this.#trust === "suspect" || this.#isReplaced ||
+      this.#actor.loaded.isChanged ||
       this.#isPast(untilMs);
     if (hasWork && !this.#isAbandoned) return false;
     if (this.#isAbandoned || !this.#isNeeded) this.#unload();
@@ -421,6 +430,11 @@ export class Activation {
 
   #beginTurn(): void {
     if (this.#restIfIdle()) return;
+    if (this.#isReplaced) {
+      this.#isReplaced = false;
+      this.#actor.dropCallbacks();
+      return this.#reload();
+    }
     // A reader may have taken the first step of an absent actor long ago. An event must take it anew, at its own time.
     if (!this.#actor.loaded.exists) this.#actor.restore();
     if (!this.#hasInbox || this.#mailbox.has("inbox_event")) {

@@ -198,6 +198,15 @@ export class Actor {
     for (const run of this.#running.values()) run.stop(cause);
   }
 
+  /** Stops all work but promises. It starts again after the next `restore`, from the machine that the type has then. */
+  dropCallbacks(): void {
+    for (const [id, run] of this.#running) {
+      if (run.isPromise || !run.isActive) continue;
+      run.stop("handover");
+      this.#running.delete(id);
+    }
+  }
+
   /** Stops the work, and ignores what it still sends. Call `restore` next. */
   forgetWork(cause: AbortCause): void {
     this.stopWork(cause);

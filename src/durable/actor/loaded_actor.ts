@@ -527,6 +527,10 @@ export class LoadedActor {
     );
     // No effect stops the callbacks of a parked actor, but they must give up their places too.
     if (isDone) this.tickets?.ending.forEach((id) => held.stopRun(id));
+    // After a hot reload, `migrate` may have removed work that still runs.
+    for (const id of running.keys()) {
+      if (isDone && !held.work.has(id)) held.stopRun(id);
+    }
     return isDone;
   }
 

@@ -24,6 +24,7 @@ const DAY_MS = 24 * 3_600_000;
 const isCount = (value: unknown): boolean =>
   Number.isSafeInteger(value) && Number(value) > 0;
 const count = expect("a whole number from 1", isCount);
+const flag = expect("true or false", (value) => typeof value === "boolean");
 const callable = expect("a function", (value) => typeof value === "function");
 // For valibot, an array is an object too.
 const object = expect<Record<string, unknown>>(
@@ -56,9 +57,8 @@ const fieldName = v.pipe(
   v.regex(/^(?!rookery\.)/, 'names that start with "rookery." are reserved'),
 );
 const schema = v.object({
-  requireCreate: v.optional(
-    expect("true or false", (value) => typeof value === "boolean"),
-  ),
+  requireCreate: v.optional(flag),
+  replace: v.optional(flag),
   work: v.optional(
     v.pipe(object, v.record(v.string(), v.optional(fields(policyFields)))),
   ),
@@ -74,6 +74,7 @@ const optionNames = Object.keys(
     index: true,
     input: true,
     migrate: true,
+    replace: true,
     requireCreate: true,
     work: true,
   } satisfies Record<keyof HostOptions | "input", true>,

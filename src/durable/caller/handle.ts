@@ -27,6 +27,7 @@ import {
   type Interest,
   ObservableHandle,
 } from "../../processes/typed/observable_handle.ts";
+import { refuseTransaction } from "../../processes/typed/no_transaction.ts";
 import { Observation } from "../../processes/typed/observation.ts";
 import { RELISTEN_MS } from "../../protocol/messaging/emitted.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
@@ -106,7 +107,8 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     this.#handles = handles;
   }
 
-  send(event: EventObject): boolean {
+  send(event: EventObject, options?: unknown): boolean {
+    refuseTransaction(options);
     const { mailer, references, sender, next } = this.#handles;
     let isFree = true;
     const trace = tracing.tracer?.current();
@@ -361,10 +363,12 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
   #request(
     message: Message,
     subject: string,
-    { timeoutMs = ASK_MS, signal }: AskOptions = {},
+    options: AskOptions = {},
     resolve: (outcome: Outcome) => void,
     reject: (error: unknown) => void,
   ): void {
+    refuseTransaction(options);
+    const { timeoutMs = ASK_MS, signal } = options;
     if (!(timeoutMs >= 0)) {
       throw new RangeError(`Cannot wait ${timeoutMs} ms`);
     }

@@ -170,8 +170,16 @@ export class DurableHost {
     return this.#phase === "running" && !this.#services.access.health.isFailing;
   }
 
+  /** Hosts a type, or replaces its machine. */
   add(name: string, type: HostedType): void {
     this.#types.set(name, type);
+    const isOfType = (id: string): boolean => partsOf(id)[0] === name;
+    for (const id of this.#broken.keys()) {
+      if (isOfType(id)) this.#broken.delete(id);
+    }
+    for (const activation of this.#driver.activations()) {
+      if (isOfType(activation.id)) activation.replaceMachine();
+    }
   }
 
   /** Like `accept`, for other nodes. */

@@ -48,7 +48,7 @@ export class Indexer {
   add(type: string, fields: readonly string[]): void {
     if (fields.length > 0) {
       this.#types.set(type, { fields, pass: newPass(), hasOlderPeer: false });
-    }
+    } else this.#types.delete(type);
   }
 
   /** The fields of this process, each after its type and a slash. */

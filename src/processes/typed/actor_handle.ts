@@ -22,6 +22,7 @@ import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { ActorReference } from "./actor_reference.ts";
 import { errorOf } from "./request_errors.ts";
+import { refuseTransaction } from "./no_transaction.ts";
 import {
   type Answered,
   type Interest,
@@ -79,7 +80,8 @@ export class ActorHandle extends ObservableHandle<Target>
     return !(this.target instanceof Pid);
   }
 
-  send(event: EventObject): boolean {
+  send(event: EventObject, options?: unknown): boolean {
+    refuseTransaction(options);
     const { messaging } = this.#handles;
     const text = eventText(event, this.#handles.references);
     return messaging.send(
@@ -199,10 +201,12 @@ export class ActorHandle extends ObservableHandle<Target>
     subject: OutgoingRequest["subject"],
     content: OutgoingRequest["content"],
     name: string,
-    { timeoutMs = ASK_MS, signal }: AskOptions = {},
+    options: AskOptions = {},
     resolve: (outcome: Success, node?: string) => void,
     reject: (error: unknown) => void,
   ): void {
+    refuseTransaction(options);
+    const { timeoutMs = ASK_MS, signal } = options;
     if (!(timeoutMs >= 0)) {
       throw new RangeError(`Cannot wait ${timeoutMs} ms`);
     }

@@ -10,6 +10,7 @@ import type { AskOptions, Group, Member } from "../../api/actors.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
 import type { Pid } from "../../wire/etf/mod.ts";
 import { ActorHandle, ASK_MS, type Handles } from "./actor_handle.ts";
+import { refuseTransaction } from "./no_transaction.ts";
 
 export class GroupHandle implements Group<any, any> {
   readonly name: string;
@@ -27,7 +28,8 @@ export class GroupHandle implements Group<any, any> {
       .map((pid) => new MemberHandle(this.name, pid, this.#handles));
   }
 
-  send(event: EventObject): boolean {
+  send(event: EventObject, options?: unknown): boolean {
+    refuseTransaction(options);
     return this.#anyMember().send(event);
   }
 
@@ -53,7 +55,8 @@ export class GroupHandle implements Group<any, any> {
     }
   }
 
-  broadcast(event: EventObject): boolean {
+  broadcast(event: EventObject, options?: unknown): boolean {
+    refuseTransaction(options);
     return this.members.map((member) => member.send(event)).every(Boolean);
   }
 

@@ -46,9 +46,9 @@ export class AddressedHandle extends ActorHandle implements DeprecatedProcess {
   }
 
   /** An object with a `type` is an event. Everything else is a term. */
-  override send(message: EventObject | Encodable): boolean {
+  override send(message: EventObject | Encodable, options?: unknown): boolean {
     return typeof (message as Partial<EventObject> | null)?.type === "string"
-      ? super.send(message as EventObject)
+      ? super.send(message as EventObject, options)
       : this.#process().send(message as Encodable);
   }
 

@@ -11,6 +11,7 @@ import type { DurableAskOptions } from "../../api/durable.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import { ActorReference, type DurableTarget } from "./actor_reference.ts";
 import type { Cursor, Observation } from "./observation.ts";
+import { refuseTransaction } from "./no_transaction.ts";
 import { notCreated } from "./request_errors.ts";
 
 /** What an observer wants: snapshots, also emitted events, or only the last snapshot of this incarnation. */
@@ -168,8 +169,10 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
 
   async waitFor(
     predicate: (snapshot: any) => boolean,
-    { timeoutMs = this.#askMs, signal }: AskOptions = {},
+    options: AskOptions = {},
   ): Promise<any> {
+    refuseTransaction(options);
+    const { timeoutMs = this.#askMs, signal } = options;
     const endMs = this.#parts.nowMs() + timeoutMs;
     for await (const seen of this.observations("snapshots", endMs, signal)) {
       const snapshot = this.#snapshotIn(seen);
