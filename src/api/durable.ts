@@ -55,7 +55,7 @@ export interface Schedule<Event> extends Required<Recurrence> {
   readonly nextAtMs: number;
 }
 
-/** Options for `enqueue`. */
+/** Options for `enqueue`, and for a `create` within a transaction. */
 export interface EnqueueOptions {
   /**
    * An open transaction on the PostgreSQL database of the store: a client of `pg`, anything else with such a `query`, or a
@@ -80,6 +80,14 @@ export interface DurableActor<
   Input = unknown,
   Emitted extends EventObject = AnyEmitted,
 > extends Actor<Event, State, Emitted> {
+  /**
+   * Starts the actor with this input if the transaction commits, unless it exists by then. Resolves to nothing. Needs a node
+   * with the store. If the machine throws, the actor's node publishes `message_dropped`.
+   */
+  create(
+    input: Input,
+    options: Required<EnqueueOptions> & AskOptions,
+  ): Promise<unknown>;
   /**
    * Starts the actor with this input, unless it exists. Resolves once it is stored.
    *

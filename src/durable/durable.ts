@@ -24,7 +24,7 @@ import type { References } from "../wire/values/encode.ts";
 import { DurableHandle, type DurableHandles } from "./caller/handle.ts";
 import { reportDrop } from "./caller/call_errors.ts";
 import { checkKey } from "./caller/ref_to.ts";
-import { enqueue } from "./caller/enqueue.ts";
+import { createWithin, enqueue } from "./caller/enqueue.ts";
 import { Mailer } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
@@ -98,6 +98,12 @@ export class NodeDurable {
       mailer: new Mailer(clock, router),
       counters: parts.counters,
       enqueue: (...given) => this.#enqueue(...given),
+      createWithin: (id, ...given) =>
+        this.#addToInbox(
+          "create within a transaction",
+          id,
+          ({ access }) => createWithin(access.store, id, ...given),
+        ),
       references: handles.references,
       nowMs: () => clock.nowMs(),
       // A restarted node numbers its messages from the start.
@@ -212,18 +218,21 @@ export class NodeDurable {
     );
   }
 
-  async #enqueue(
+  #enqueue(to: string, event: string, options: EnqueueOptions): Promise<void> {
+    return this.#addToInbox("enqueue", to, ({ host, access }) => {
+      const accepts = host.types.get(partsOf(to)[0])?.accepts;
+      decodeEvent(event, this.#handles.references, accepts);
+      return enqueue(access.store, to, event, options);
+    });
+  }
+
+  async #addToInbox(
+    purpose: string,
     to: string,
-    event: string,
-    options: EnqueueOptions,
+    add: (replica: Replica) => Promise<void>,
   ): Promise<void> {
-    const replica = this.#withStore("enqueue");
-    decodeEvent(
-      event,
-      this.#handles.references,
-      replica.host.types.get(partsOf(to)[0])?.accepts,
-    );
-    await enqueue(replica.access.store, to, event, options);
+    const replica = this.#withStore(purpose);
+    await add(replica);
     // The hint that inboxes have new events.
     await outsideTraces(() =>
       replica.host.receive({ to, from: NO_SENDER, messages: [] })

@@ -109,6 +109,7 @@ export class Rig {
       mayClaim: true as boolean,
       isLeaseSure: true as boolean,
       checksUnseen: false as boolean,
+      takesCreations: false as boolean,
       phase: "running" as ActivationHost["phase"],
       trials: { places: 0 },
       guesses: new Guesses(),

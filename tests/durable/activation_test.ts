@@ -413,3 +413,34 @@ Deno.test("a holder gives up its claim if a row that it has read again can't be 
   rig.host.typeOf = () => assert.fail("broken");
   assert.equal(rig.give(row(stored)).state, "giving_up");
 });
+
+const creation: Input = {
+  type: "inbox",
+  entries: [{ number: -7, body: "!null" }],
+};
+
+function withCreations(rig = new Rig()): Rig {
+  rig.host.takesCreations = true;
+  return rig;
+}
+
+Deno.test("the first event of an actor waits behind a creation from a transaction", () => {
+  const rig = withCreations().ask("add").give(row(undefined));
+  assert.deepEqual(rig.append.commit.unseen, ["creation"]);
+  const { commit } = rig.give(rejected, row(undefined), creation).append;
+  assert.deepEqual([commit.consumed, commit.unseen], [[-7], undefined]);
+  assert.deepEqual(withCreations(guessing()).ask("add").append.commit.unseen, [
+    "creation",
+  ]);
+});
+
+Deno.test("a read finds a creation, or verifies that no other replica has consumed one", () => {
+  const reading = () => withCreations().read().give(row(undefined));
+  expect(reading().give(creation, accepted), "resting", "snapshot 0");
+  expect(reading().give(inbox()), "verifying");
+});
+
+Deno.test("a deletion comes after a creation that waits, which would otherwise undo it", () => {
+  const rig = withCreations(Rig.after("add")).send([{ control: "delete" }]);
+  assert.deepEqual(rig.append.commit.unseen, ["creation"]);
+});

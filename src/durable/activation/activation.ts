@@ -7,6 +7,7 @@
  *
  * @module
  */
+import type { InboxEntry } from "../../ports/coordination.ts";
 import { Actor, type Intake } from "../actor/actor.ts";
 import { OpenBatch } from "../actor/open_batch.ts";
 import { failure } from "../actor/replies.ts";
@@ -34,6 +35,7 @@ import {
 } from "../format/message.ts";
 import type { DataRefused } from "../store/append_rows.ts";
 import { INBOX_PAGE } from "../store/store_access.ts";
+import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { isDeleted } from "../format/deletion.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
@@ -307,7 +309,8 @@ export class Activation {
     ) return this.#load({ type: "row" });
     this.#actor.restore();
     this.#mailbox.take();
-    this.#step({ isGuess: true });
+    const unseen = this.#mayBeCreated ? [UNSEEN_CREATION] : undefined;
+    this.#step({ isGuess: true, unseen });
   }
 
   /** Whether only messages wait, of which the first would create the actor. */
@@ -332,15 +335,18 @@ export class Activation {
       this.#actor.addReceipts(read.missing, input.found);
       // The receipts may belong to a newer state than ours, whose snapshot a repeated message must get.
       this.#outdate();
-      return this.#step({});
+      return this.#stepWithout(read.unseen);
     }
     if (input.type === "head" && input.seq !== this.#actor.seq) {
       // The actor may no longer be parked.
       this.#hasInbox = true;
       return this.#reload();
     }
+    if (input.type === "inbox" && read.type === "creations") {
+      return this.#putCreationsFirst(input.entries);
+    }
     if (input.type === "inbox") {
-      this.#hasInbox ||= input.entries.length === INBOX_PAGE &&
+      this.#hasInbox ||= input.entries.length >= INBOX_PAGE &&
         this.#host.phase === "running";
       for (const { number, body } of input.entries) {
         this.#mailbox.add(inboxItem(number, body));
@@ -445,20 +451,61 @@ export class Activation {
     this.#load(isParked ? { type: "parked_inbox", seq } : { type: "inbox" });
   }
 
-  /** Chooses between what is due and the waiting items, and gets the receipts that show which messages are repeats. */
+  /** Chooses between what is due and the waiting items. */
   #takeItems(): void {
     const actor = this.#actor, mailbox = this.#mailbox;
     this.#wasDue = this.#isPast(actor.loaded.nextDueAtMs) &&
       (!this.#wasDue || mailbox.isEmpty);
     if (this.#wasDue) return this.#step({ isDue: true });
     mailbox.take();
-    const missing = actor.missingReceipts(mailbox.taken);
-    if (!missing) return this.#step({});
-    // Most ids of requests are new, and the store can check that with the append.
-    const mayGuess = this.#host.checksUnseen && !this.#mustRead &&
-      missing.values().every((wanted) => "id" in wanted);
-    if (mayGuess) this.#step({ isGuess: true, unseen: [...missing.keys()] });
-    else this.#load({ type: "receipts", missing });
+    if (!this.#mayBeCreated) return this.#findReceipts([]);
+    // If the turn is going to write, the store can check with the append that no creation waits.
+    const first = mailbox.taken[0]!;
+    const writes = first.type !== "message" || creates(first.message) ||
+      isDeletion(first);
+    if (writes && !this.#mustRead) this.#findReceipts([UNSEEN_CREATION]);
+    else this.#load({ type: "creations" });
+  }
+
+  /** Whether a `create` from a transaction may wait that must go before the items of this turn. */
+  get #mayBeCreated(): boolean {
+    const [first] = this.#mailbox.taken;
+    if (!this.#host.takesCreations || !first) return false;
+    if (first.type === "inbox_event" && isCreation(first.number)) return false;
+    // After a deletion, a creation that should have found the actor there would bring it back.
+    return !this.#actor.loaded.exists || isDeletion(first);
+  }
+
+  #putCreationsFirst(entries: readonly InboxEntry[]): void {
+    const mailbox = this.#mailbox;
+    // Another replica may have consumed a creation since our row was read.
+    this.#outdate();
+    if (entries.length > 0) {
+      mailbox.putBack();
+      mailbox.remove("inbox_event", ({ number }) => isCreation(number));
+      mailbox.putBack(
+        entries.map(({ number, body }) => inboxItem(number, body)),
+      );
+      mailbox.take();
+    }
+    this.#findReceipts([]);
+  }
+
+  /** Gets the receipts that show which messages are repeats. `unseen` has what the append must check anyway. */
+  #findReceipts(unseen: readonly string[]): void {
+    const missing = this.#actor.missingReceipts(this.#mailbox.taken);
+    if (missing) {
+      // Most ids of requests are new, and the store can check that with the append.
+      const mayGuess = this.#host.checksUnseen && !this.#mustRead &&
+        missing.values().every((wanted) => "id" in wanted);
+      if (!mayGuess) return this.#load({ type: "receipts", missing, unseen });
+      unseen = [...unseen, ...missing.keys()];
+    }
+    this.#stepWithout(unseen);
+  }
+
+  #stepWithout(unseen: readonly string[]): void {
+    this.#step(unseen.length > 0 ? { isGuess: true, unseen } : {});
   }
 
   #step({ isDue = false, isGuess = false, unseen }: StepOptions): void {
@@ -612,7 +659,7 @@ export class Activation {
       } else if (
         item.type === "inbox_event" && answer.outcome.type === "failure" &&
         !staysInInbox(answer)
-      ) this.#host.refused(this.id, item.message.event, answer.outcome);
+      ) this.#host.refused(this.id, item.text, answer.outcome);
     });
     this.#mailbox.finish();
     this.#mustRead = false;

@@ -43,6 +43,8 @@ export interface ActivationHost
   readonly guesses: Guesses;
   /** Whether the store rejects an append if one of the receipts in its `unseen` exists. */
   readonly checksUnseen: boolean;
+  /** Whether `create` can join a transaction. The store then also checks `UNSEEN_CREATION`. */
+  readonly takesCreations: boolean;
   /** Asks for a renewal at once, since the lease may have been revoked. */
   doubtLease(): void;
   /** Work has begun to wait for a limit, or has left a place. */

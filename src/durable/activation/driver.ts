@@ -191,6 +191,8 @@ export class Driver {
         return { type: "row", row: await access.load(id) };
       case "inbox":
         return { type: "inbox", entries: await access.inbox(id) };
+      case "creations":
+        return { type: "inbox", entries: await access.creations(id) };
       case "receipts": {
         const all = await Promise.all(
           read.missing.keys().map((key) => access.receipt(id, key)),

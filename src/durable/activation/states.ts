@@ -60,7 +60,14 @@ export type Call =
 export type Read =
   | { readonly type: "row" }
   | { readonly type: "inbox" }
-  | { readonly type: "receipts"; readonly missing: MissingReceipts }
+  /** Only the calls of `create` that transactions have left in the inbox. */
+  | { readonly type: "creations" }
+  | {
+    readonly type: "receipts";
+    readonly missing:
+      MissingReceipts; /** What the append of the turn must still check. */
+    readonly unseen: readonly string[];
+  }
   /** The actor is parked. If its row still has this `seq`, its inbox is left out of the polls for a while. */
   | { readonly type: "parked_inbox"; readonly seq: number };
 

@@ -6,8 +6,9 @@
 import type { Commit, Head } from "../../ports/coordination.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
 import { NO_SENDER } from "../format/codes.ts";
+import { isCreation } from "../format/creations.ts";
 import { decodeInboxEvent } from "../format/inbox_event.ts";
-import type { EventMessage, Message } from "../format/message.ts";
+import type { Message } from "../format/message.ts";
 import type { Input } from "../xstate/run.ts";
 import type { OpenBatch } from "./open_batch.ts";
 import type { Slot } from "./replies.ts";
@@ -40,7 +41,10 @@ export interface MessageItem {
 export interface InboxItem {
   readonly type: "inbox_event";
   readonly number: number;
-  readonly message: EventMessage & { readonly event: string };
+  /** An event, or a `create` from a transaction. */
+  readonly message: Message;
+  /** What reports call it if it is refused. */
+  readonly text: string;
 }
 
 /** An event from the actor's own work or from one of its custom actions. */
@@ -92,10 +96,14 @@ export const fromInbox = { from: NO_SENDER, first: 0 } as const;
 
 export function inboxItem(number: number, body: string): InboxItem {
   const { origin, event, trace } = decodeInboxEvent(body);
+  if (isCreation(number)) {
+    const message = { n: 0, control: "create", input: event, trace } as const;
+    return { type: "inbox_event", number, message, text: '{"type":"create"}' };
+  }
   // As a request, an event that the machine ignores is reported. Actors may send such events on purpose.
   const isRequest = origin !== "actor", isOccurrence = origin === "schedule";
   const message = { n: 0, event, isRequest, isOccurrence, trace };
-  return { type: "inbox_event", number, message };
+  return { type: "inbox_event", number, message, text: event };
 }
 
 export function isDeletion(item: Item): boolean {

@@ -1,11 +1,15 @@
 /**
- * Puts an event into the inbox of an actor, perhaps within a transaction of the program.
+ * Puts an event, or the input that creates an actor, into an inbox, perhaps within a transaction of the program.
  *
  * @module
  */
 import type { EnqueueOptions } from "../../api/durable.ts";
+import type { Letter } from "../../ports/coordination.ts";
 import type { DurableStore, RunStatement } from "../../ports/store.ts";
+import { CREATIONS } from "../format/creations.ts";
 import { encodeInboxEvent } from "../format/inbox_event.ts";
+import { isChildId } from "../format/relatives.ts";
+import { takesCreations } from "../store/append_rows.ts";
 
 /** Characters of an event. A node reads many at once. */
 const LENGTH_MAX = 1_000_000;
@@ -32,25 +36,59 @@ export async function enqueue(
       "Invalid options for enqueue: pass { transaction: client }, or nothing",
     );
   }
-  if (event.length > LENGTH_MAX) {
-    throw new RangeError(
-      `Cannot enqueue an event with ${event.length} characters: the limit is ${LENGTH_MAX}`,
-    );
-  }
-  const text = encodeInboxEvent("enqueue", event);
-  const letter = { to, body: await store.sealText?.(text) ?? text };
+  const letter = await letterOf(store, to, event, "enqueue an event");
   if (transaction === undefined) {
     if (store.addLetter) return await store.addLetter(letter);
     throw new TypeError("Cannot enqueue: this store has no inboxes. Use ask");
   }
-  if (store.addLetterWithin) {
-    const run = runnerOf(transaction);
-    await requireTransaction(run);
-    return await store.addLetterWithin(letter, run);
-  }
+  if (store.addLetterWithin) return await addWithin(store, letter, transaction);
   throw new TypeError(
     "Cannot enqueue within a transaction: only the PostgreSQL store can do that. Call ask with an id after your commit",
   );
+}
+
+/** @throws {TypeError | RangeError} If the store or the transaction doesn't allow it. Nothing is stored then. */
+export async function createWithin(
+  store: DurableStore,
+  id: string,
+  input: string,
+  transaction: EnqueueOptions["transaction"],
+): Promise<void> {
+  if (isChildId(id)) {
+    throw new TypeError(`Cannot create ${id}: only its parent can`);
+  }
+  if (!takesCreations(store)) {
+    throw new TypeError(
+      "Cannot create within a transaction: only the PostgreSQL store can do that. Call create after your commit",
+    );
+  }
+  const letter = await letterOf(store, CREATIONS + id, input, "store an input");
+  await addWithin(store, letter, transaction);
+}
+
+async function letterOf(
+  store: DurableStore,
+  to: string,
+  text: string,
+  purpose: string,
+): Promise<Letter> {
+  if (text.length > LENGTH_MAX) {
+    throw new RangeError(
+      `Cannot ${purpose} with ${text.length} characters: the limit is ${LENGTH_MAX}`,
+    );
+  }
+  const body = encodeInboxEvent("enqueue", text);
+  return { to, body: await store.sealText?.(body) ?? body };
+}
+
+async function addWithin(
+  store: DurableStore,
+  letter: Letter,
+  transaction: EnqueueOptions["transaction"],
+): Promise<void> {
+  const run = runnerOf(transaction);
+  await requireTransaction(run);
+  await store.addLetterWithin!(letter, run);
 }
 
 /** A pool, or an ORM's root object, runs statements just as its transactions do. The event would outlive a rollback then. */

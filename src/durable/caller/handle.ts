@@ -8,7 +8,6 @@ import type { EventObject } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type { AskOptions } from "../../api/actors.ts";
 import type {
-  Creation,
   DurableActor,
   DurableAskOptions,
   EnqueueOptions,
@@ -82,6 +81,11 @@ export interface DurableHandles {
     event: string,
     options: EnqueueOptions,
   ) => Promise<void>;
+  readonly createWithin: (
+    id: string,
+    input: string,
+    transaction: EnqueueOptions["transaction"],
+  ) => Promise<void>;
   /** Why the store of this node fails, if it does. */
   readonly storeError: () => unknown;
   readonly references: References;
@@ -146,9 +150,16 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     });
   }
 
-  async create(given?: unknown, options?: AskOptions): Promise<Creation<any>> {
-    const { references, next } = this.#handles;
+  async create(
+    given?: unknown,
+    options?: AskOptions & EnqueueOptions,
+  ): Promise<any> {
+    const { references, next, createWithin } = this.#handles;
     const input = encodeValue(given, { references });
+    if (options && "transaction" in options) {
+      options.signal?.throwIfAborted();
+      return await createWithin(this.name, input, options.transaction);
+    }
     const outcome = await this.#call(
       { n: next(), control: "create", input },
       "create",

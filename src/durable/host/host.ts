@@ -102,6 +102,7 @@ export class DurableHost {
       ...services,
       isCoordinated: access.isCoordinated,
       checksUnseen: checksUnseen(access.store),
+      takesCreations: access.takesCreations,
       guesses: new Guesses(),
       trials: { places: 0 },
       get phase() {
@@ -219,7 +220,18 @@ export class DurableHost {
   }
 
   /** What an actor of a hosted type waits for. */
-  waiting(id: string): Promise<Waiting> {
+  async waiting(id: string): Promise<Waiting> {
+    const { access } = this.#services, waiting = await this.#explain(id);
+    const isAbsent = waiting.for === "nothing" && !waiting.exists;
+    if (!isAbsent || !access.takesCreations || !this.isTaking) return waiting;
+    // A transaction may have created the actor, and no replica has taken its first step yet.
+    if ((await access.creations(id)).length > 0 && this.isTaking) {
+      await this.#wake(id, true);
+    }
+    return await this.#explain(id);
+  }
+
+  #explain(id: string): Promise<Waiting> {
     return explain(id, this.#services, {
       type: this.#activationHost.typeOf(id),
       references: this.#services.references,

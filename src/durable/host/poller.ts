@@ -9,6 +9,7 @@ import type { Lease } from "../cluster/lease.ts";
 import type { Relay } from "../cluster/relay.ts";
 import type { Watchers } from "../activation/watchers.ts";
 import type { StoreAccess } from "../store/store_access.ts";
+import { actorOfRecipient } from "../format/creations.ts";
 import type { DurableHost } from "./host.ts";
 import { PAGE } from "./wakeups.ts";
 
@@ -84,7 +85,7 @@ export class Poller {
     this.#nextAtMs = 0;
     const news = await access.coordination.pollNews({
       lease,
-      types: [...host.types.keys()],
+      types: this.#parts.access.withCreations([...host.types.keys()]),
       wallMs,
       after: this.#after,
       limit: PAGE,
@@ -93,7 +94,7 @@ export class Poller {
     });
     this.#last = { cursor: news.cursor, lease, wallMs };
     for (const text of news.relayed) relay.handle(text).catch(failed);
-    for (const id of news.inboxes) host.hasMail(id);
+    for (const to of news.inboxes) host.hasMail(actorOfRecipient(to));
     this.#after = news.inboxes.length < PAGE ? "" : news.inboxes.at(-1)!;
 
     const isComplete = cursor !== null &&

@@ -35,6 +35,12 @@ export function checksUnseen(store: DurableStore): boolean {
   return (store as { [CHECKS_UNSEEN]?: boolean })[CHECKS_UNSEEN] === true;
 }
 
+/** Whether `create` can join a transaction. Only Rookery's own stores have the property, and know of creations. */
+export function takesCreations(store: DurableStore): boolean {
+  return store.addLetterWithin !== undefined &&
+    (store as { [CHECKS_UNSEEN]?: boolean })[CHECKS_UNSEEN] !== undefined;
+}
+
 export function rowOf(append: Append, leases: Leases): AppendRow {
   const { id, seq, state, status, value, writer, steps } = append;
   const commit: LoggedCommit | undefined = commitOf(append, leases);

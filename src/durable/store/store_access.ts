@@ -14,6 +14,8 @@ import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { LoggedCommit } from "../format/logs.ts";
 import { underWay } from "./legacy/copied_appends.ts";
 import { ByConnections, type Connections } from "./legacy/by_connections.ts";
+import { CREATIONS } from "../format/creations.ts";
+import { takesCreations } from "./append_rows.ts";
 import { groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";
 import { LogAccess } from "./log_access.ts";
@@ -28,6 +30,8 @@ const POSTPONED_MS = 30_000;
 export class StoreAccess {
   readonly store: DurableStore;
   readonly coordination: Coordination;
+  /** Whether `create` can join a transaction, so that an absent actor may have a creation waiting. */
+  readonly takesCreations: boolean;
   readonly health: StoreHealth = new StoreHealth();
   /** Undefined if the store has no logs. */
   readonly logs: LogAccess | undefined;
@@ -56,8 +60,13 @@ export class StoreAccess {
     const shared = this.coordination = this.#adapter ?? store as Coordination;
     const overlaps = store.appendsOverlap === true;
     this.head = groupReads((ids) => shared.readHeads(ids), overlaps);
+    this.takesCreations = takesCreations(store);
     this.postpone = groupReads(
-      (ids) => shared.postponeInboxes(ids, wallMs() + POSTPONED_MS),
+      (ids) =>
+        shared.postponeInboxes(
+          this.withCreations(ids),
+          wallMs() + POSTPONED_MS,
+        ),
       overlaps,
     );
     this.#receipt = groupReads((keys) => shared.readReceipts(keys), overlaps);
@@ -140,7 +149,28 @@ export class StoreAccess {
       : receipt;
   }
 
+  /** Adds the recipients of creations to ids, or their types to types. */
+  withCreations(names: readonly string[]): readonly string[] {
+    return this.takesCreations
+      ? [...names, ...names.map((name) => CREATIONS + name)]
+      : names;
+  }
+
+  /** The creations come first. */
   async inbox(id: string): Promise<readonly InboxEntry[]> {
+    const [creations, events] = await Promise.all([
+      this.takesCreations ? this.creations(id) : [],
+      this.#unsealedInbox(id),
+    ]);
+    return [...creations, ...events];
+  }
+
+  async creations(id: string): Promise<readonly InboxEntry[]> {
+    const entries = await this.#unsealedInbox(CREATIONS + id);
+    return entries.map(({ number, body }) => ({ number: -number, body }));
+  }
+
+  async #unsealedInbox(id: string): Promise<readonly InboxEntry[]> {
     const entries = await this.#inbox(id);
     return await Promise.all(
       entries.map(async ({ number, body }) => ({

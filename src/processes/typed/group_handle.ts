@@ -35,10 +35,10 @@ export class GroupHandle implements Group<any, any> {
 
   async ask(
     event: EventObject,
-    { timeoutMs = ASK_MS, retries = 0, signal }: AskOptions & {
-      readonly retries?: number;
-    } = {},
+    given: AskOptions & { readonly retries?: number } = {},
   ): Promise<any> {
+    refuseTransaction(given);
+    const { timeoutMs = ASK_MS, retries = 0, signal } = given;
     const { nowMs } = this.#handles;
     const endMs = nowMs() + timeoutMs;
     const member = this.#anyMember();

@@ -30,6 +30,11 @@ import {
   writeBatch,
 } from "../log_rules.ts";
 import { MemoryLogs } from "./memory_logs.ts";
+import {
+  CREATIONS,
+  isCreation,
+  UNSEEN_CREATION,
+} from "../../format/creations.ts";
 
 interface Process {
   lease: StoredLease;
@@ -219,7 +224,11 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
       const { lease, stamp, claims, unseen, logs } = commit;
       if ((before.holder ?? lease) !== lease) return false;
       if (claims && !this.#processes.has(lease)) return false;
-      if (unseen?.some((key) => this.#receipts.get(id)?.has(key))) return false;
+      const exists = (key: string): boolean | undefined =>
+        key === UNSEEN_CREATION
+          ? this.#inboxes.has(CREATIONS + id)
+          : this.#receipts.get(id)?.has(key);
+      if (unseen?.some(exists)) return false;
       if (logs) {
         checkChanges(this.logs.of(id), logs);
         applyChanges(this.logs.of(id), logs);
@@ -251,9 +260,12 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
   }
 
   #moveEvents(id: string, { consumed = [], sent = [] }: Partial<Commit>): void {
-    const own = this.#inboxes.get(id);
-    for (const number of consumed) own?.bodies.delete(number);
-    if (own?.bodies.size === 0) this.#inboxes.delete(id);
+    for (const number of consumed) {
+      const recipient = isCreation(number) ? CREATIONS + id : id;
+      const bodies = this.#inboxes.get(recipient)?.bodies;
+      bodies?.delete(Math.abs(number));
+      if (bodies?.size === 0) this.#inboxes.delete(recipient);
+    }
     for (const { to, body } of sent) {
       const bodies = this.#inboxes.get(to)?.bodies ?? new Map();
       this.#inboxes.set(to, {

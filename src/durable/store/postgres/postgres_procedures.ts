@@ -7,6 +7,7 @@
  * @module
  */
 import { rowsOfFields } from "./postgres_batch.ts";
+import { CREATIONS, UNSEEN_CREATION } from "../../format/creations.ts";
 import { HELD } from "../sql/sql.ts";
 
 /**
@@ -92,6 +93,7 @@ const append = (
     parameter = "",
     variable = "",
     condition = "",
+    insertCondition = "",
     before = "",
     after = "",
   },
@@ -110,7 +112,7 @@ const append = (
       inserted AS (
         INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
           SELECT id, 1, state, status, value, writer, coalesce(changed, extract(epoch FROM now()) * 1000), count, stamp,
-            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END FROM given
+            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END FROM given${insertCondition}
           ON CONFLICT DO NOTHING RETURNING id),
       written AS (SELECT id, count AS total, count, steps FROM given WHERE id IN (SELECT id FROM inserted) IS TRUE),
       ${withHistory}
@@ -193,7 +195,7 @@ export const procedures: string = append({}) + endLease + poll;
 
 /**
  * `durable_append` with `Commit.unseen` and long state values. Reading the receipts first is safe without a lock: only an
- * append of the same actor adds one, and then this append is outdated anyway. An actor without a row has none.
+ * append of the same actor adds one, and then this append is outdated anyway.
  */
 export const extendedAppend: string = append({
   name: "durable_append_extended",
@@ -201,9 +203,16 @@ export const extendedAppend: string = append({
   variable: " repeated text[];",
   before: `
     repeated = ARRAY(SELECT pair ->> 0 FROM json_array_elements(unseen) AS pair
-      WHERE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1));`,
+      WHERE CASE WHEN pair ->> 1 = '${UNSEEN_CREATION}'
+        THEN (SELECT true FROM durable_inbox WHERE recipient = '${CREATIONS}' || (pair ->> 0) LIMIT 1)
+        ELSE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1) END);`,
   condition: " AND a.id <> ALL (repeated)",
+  insertCondition: " WHERE id <> ALL (repeated)",
   after: `
+    IF others IS NOT NULL THEN
+      DELETE FROM durable_inbox USING json_array_elements(unseen) AS pair WHERE pair ->> 0 = ANY (accepted)
+        AND recipient = '${CREATIONS}' || (pair ->> 0) AND number = (pair ->> 2)::bigint;
+    END IF;
     IF long_values IS NOT NULL THEN
       FOREACH actor IN ARRAY accepted LOOP
         UPDATE durable_actor SET long_value = long_values ->> actor WHERE id = actor AND long_values -> actor IS NOT NULL;

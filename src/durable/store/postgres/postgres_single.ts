@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { CREATIONS, UNSEEN_CREATION } from "../../format/creations.ts";
 import { digest } from "../../format/receipts.ts";
 import type { AppendRow } from "../append_rows.ts";
 import { HELD, trimmedAtOnce } from "../sql/sql.ts";
@@ -92,8 +93,9 @@ export class SingleAppends {
  */
 function textOf(schema: string, history: number, hasUnseen: boolean): string {
   const isUnseen =
-    `AND NOT EXISTS (SELECT FROM unnest($14::text[]) AS unseen WHERE (
-    SELECT id = $1 AND key = unseen FROM ${schema}.durable_receipt WHERE (id, key) >= ($1, unseen) ORDER BY id, key LIMIT 1))`;
+    `AND NOT EXISTS (SELECT FROM unnest($14::text[]) AS unseen WHERE CASE WHEN unseen = '${UNSEEN_CREATION}'
+    THEN (SELECT recipient = '${CREATIONS}' || $1 FROM ${schema}.durable_inbox WHERE recipient >= '${CREATIONS}' || $1 ORDER BY recipient LIMIT 1)
+    ELSE (SELECT id = $1 AND key = unseen FROM ${schema}.durable_receipt WHERE (id, key) >= ($1, unseen) ORDER BY id, key LIMIT 1) END)`;
   return `WITH written AS (
     INSERT INTO ${schema}.durable_actor AS was (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
       SELECT $1::text, ($2::bigint = 0)::int, coalesce($3::text, CASE WHEN $2 > 0 THEN '' END), $4::text, $5::text, $6::text,

@@ -21,6 +21,7 @@ import type {
   PipeResult,
 } from "../../format/logs.ts";
 import { type AppendRow, CHECKS_UNSEEN, rowOf } from "../append_rows.ts";
+import { isCreation } from "../../format/creations.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
 import { sealWarnings } from "../seal_warning.ts";
 import {
@@ -263,11 +264,15 @@ export class PostgresStore extends SqlStore implements DurableStore {
     // All stores lock rows in the same order, so their appends can't deadlock.
     rows.sort((a, b) => a.id < b.id ? -1 : 1);
     const leases = new Set<string | undefined>();
-    const unseen: [id: string, key: string][] = [];
+    // The same list also carries the creations that are consumed.
+    const unseen: [id: string, key: string | null, creation?: number][] = [];
     let longValues: Record<string, string> | undefined;
     rows.forEach((row, at) => {
       leases.add(row.lease);
       row.unseen?.forEach((key) => unseen.push([row.id, key]));
+      for (const number of row.consumed ?? []) {
+        if (isCreation(number)) unseen.push([row.id, null, -number]);
+      }
       if (!this.#hasAdditions || !hasLongValue(row)) return;
       (longValues ??= {})[row.id] = row.value;
       rows[at] = { ...row, value: shortened(row.value) };
