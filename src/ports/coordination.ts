@@ -48,6 +48,11 @@ export interface Commit {
    * `rookery/durable` reject the append. Other stores may ignore it, since nodes read the receipts there.
    */
   readonly unseen?: readonly string[] | undefined;
+  /**
+   * Only with `seq` 0, and only in the stores of `rookery/durable`: the new row counts on from this number. The store rejects the
+   * append if it has forgotten an actor that may have used higher ones.
+   */
+  readonly floor?: number | undefined;
   /** Events for the inboxes of other actors, in order. */
   readonly sent?: readonly Letter[] | undefined;
   /** Numbers of the events to remove from its own inbox. */

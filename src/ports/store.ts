@@ -47,6 +47,8 @@ export interface Append extends StoredActor {
   readonly value: string;
   /** What led to this state, for people. Nothing is restored from it. */
   readonly steps: readonly Step[];
+  /** The time, in microseconds since the Unix epoch, if it creates the actor or writes a deleted one. */
+  readonly sinceUs?: number | undefined;
   /** What a store with {@link Coordination} writes in the same transaction. Pass it on as it is. */
   readonly commit?: Commit;
 }
@@ -76,6 +78,10 @@ export interface Listed extends Omit<StoredActor, "state" | "head"> {
   readonly value: string;
   /** Time of its latest step. */
   readonly changedAtMs: number;
+  /** Only in a list with an `order`: the `sinceUs` of its creation; 0 if that is unknown. */
+  readonly sinceUs?: number;
+  /** Only in a list `withTerms`. */
+  readonly terms?: Terms;
 }
 
 /** Conditions that only a store with {@link Searches} gets. */
@@ -113,7 +119,7 @@ export type RunStatement = (
   values: string[],
 ) => PromiseLike<unknown>;
 
-/** Which actors to list, ordered by id. Deleted ones are left out. */
+/** Which actors to list, by default ordered by id. Deleted ones are left out. */
 export interface ListQuery extends Filter {
   readonly type?: string;
   /** Beginning of the key. */
@@ -124,6 +130,12 @@ export interface ListQuery extends Filter {
   /** Only ids after this one, for the next page. */
   readonly after?: string;
   readonly limit: number;
+  /** Orders the actors of one `type` by `sinceUs`, and then by id. A store that can't do that ignores it. */
+  readonly order?: "newest" | "oldest";
+  /** With `order` and `after`: the `sinceUs` of that actor. */
+  readonly afterUs?: number;
+  /** Asks for the terms of each actor. A store may ignore it. */
+  readonly withTerms?: boolean;
 }
 
 /** Settings that all stores have. */

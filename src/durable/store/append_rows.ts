@@ -17,7 +17,7 @@ export class DataRefused extends Error {
 export interface AppendRow
   extends
     Partial<Omit<LoggedCommit, "keepsState">>,
-    Pick<Append, "id" | "seq" | "status" | "value" | "writer"> {
+    Pick<Append, "id" | "seq" | "status" | "value" | "writer" | "sinceUs"> {
   /** Null if it stays as it is. */
   readonly state: string | null;
   readonly due: number | null;
@@ -54,6 +54,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     writer,
     due: dueOf(append.dueAtMs),
     changed: last ? Math.floor(last.atMs) : null,
+    sinceUs: append.sinceUs,
     count: steps.length,
     steps: JSON.stringify(
       steps.map(({ atMs, event, value }) => [Math.floor(atMs), event, value]),
@@ -63,6 +64,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     stamp: commit?.stamp,
     claims: commit?.claims,
     unseen: commit?.unseen,
+    floor: commit?.floor,
     sent: commit?.sent,
     consumed: commit?.consumed,
     receipts: commit?.receipts,

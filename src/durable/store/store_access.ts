@@ -16,6 +16,7 @@ import { underWay } from "./legacy/copied_appends.ts";
 import { ByConnections, type Connections } from "./legacy/by_connections.ts";
 import { CREATIONS } from "../format/creations.ts";
 import { takesCreations } from "./append_rows.ts";
+import { canForget } from "./forgetting.ts";
 import { groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";
 import { LogAccess } from "./log_access.ts";
@@ -40,6 +41,8 @@ export class StoreAccess {
   readonly postpone: (id: string) => Promise<void>;
   /** Called after each write of appends. */
   onWrite: (() => void) | undefined;
+  /** The store's floor as it was last read. Undefined if the store forgets no actors. */
+  floor: number | undefined;
   readonly #adapter: ByConnections | undefined;
   readonly #receipt: (
     key: readonly [string, string],
@@ -54,6 +57,7 @@ export class StoreAccess {
   ) {
     this.store = store;
     this.logs = hasLogs(store) ? new LogAccess(store) : undefined;
+    if (canForget(store)) this.floor = 0;
     if (!store.renewLease) {
       this.#adapter = new ByConnections(store, connections);
     }
@@ -110,6 +114,9 @@ export class StoreAccess {
     underWay.add(batch);
     try {
       const accepted = await this.store.append(batch);
+      if (batch.some(({ seq }, at) => seq === 0 && !accepted[at])) {
+        await this.readFloor();
+      }
       if (this.health.fails("append")) this.health.succeeded("append");
       return accepted;
     } catch (error) {
@@ -119,6 +126,10 @@ export class StoreAccess {
       underWay.delete(batch);
       this.onWrite?.();
     }
+  }
+
+  async readFloor(): Promise<void> {
+    if (canForget(this.store)) this.floor = await this.store.readFloor();
   }
 
   async #sealed(append: Append): Promise<Append> {

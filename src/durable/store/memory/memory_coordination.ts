@@ -23,6 +23,7 @@ import type {
   PipeBatch,
   PipeResult,
 } from "../../format/logs.ts";
+import type { Forgotten } from "../forgetting.ts";
 import {
   applyChanges,
   checkChanges,
@@ -63,6 +64,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
   readonly #receipts = new Map<string, Map<string, Receipt>>();
   readonly #listeners = new Set<() => void>();
   #lastNumber = 0;
+  #floor = 0;
 
   takeLease(id: string, about: string): Promise<void> {
     this.takenLeases.add(id);
@@ -196,6 +198,24 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     return Promise.resolve();
   }
 
+  readFloor(): Promise<number> {
+    return Promise.resolve(this.#floor);
+  }
+
+  /** Removes all but the states of these actors. */
+  protected forgetHeads(actors: readonly Forgotten[], floor: number): void {
+    this.#floor = Math.max(this.#floor, floor);
+    for (const { id } of actors) {
+      this.#heads.delete(id);
+      this.#receipts.delete(id);
+      this.logs.forget(id);
+    }
+    const keys = new Set(actors.map(({ receipt }) => receipt));
+    for (const receipts of this.#receipts.values()) {
+      for (const key of keys.intersection(receipts)) receipts.delete(key);
+    }
+  }
+
   protected leaseIds(): readonly string[] {
     return [...this.#processes.keys()];
   }
@@ -221,7 +241,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
       { seq: 0, stamp: "", holder: null, isLost: false };
     if (before.seq !== seq) return false;
     if (commit) {
-      const { lease, stamp, claims, unseen, logs } = commit;
+      const { lease, stamp, claims, unseen, floor, logs } = commit;
       if ((before.holder ?? lease) !== lease) return false;
       if (claims && !this.#processes.has(lease)) return false;
       const exists = (key: string): boolean | undefined =>
@@ -229,12 +249,18 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
           ? this.#inboxes.has(CREATIONS + id)
           : this.#receipts.get(id)?.has(key);
       if (unseen?.some(exists)) return false;
+      if (floor !== undefined && floor < this.#floor) return false;
       if (logs) {
         checkChanges(this.logs.of(id), logs);
         applyChanges(this.logs.of(id), logs);
       }
       const holder = claims ? lease : null;
-      this.#heads.set(id, { seq: seq + 1, stamp, holder, isLost: false });
+      this.#heads.set(id, {
+        seq: (floor ?? seq) + 1,
+        stamp,
+        holder,
+        isLost: false,
+      });
       this.#moveEvents(id, commit);
       this.#keepReceipts(id, commit);
     } else {

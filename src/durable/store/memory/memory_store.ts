@@ -17,16 +17,20 @@ import {
 } from "../../../ports/store.ts";
 import type { DuePage, FreeActor, Terms } from "../../../ports/coordination.ts";
 import { CHECKS_UNSEEN, dueOf } from "../append_rows.ts";
+import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
 import { commitOf } from "../legacy/copied_appends.ts";
 import { MemoryQueues } from "./memory_queues.ts";
 
-interface Row extends Listed {
+interface Row extends Omit<Listed, "terms"> {
+  readonly sinceUs: number;
   readonly state: string;
   /** The latest steps. */
   readonly history: Step[];
   readonly steps: number;
   readonly terms: Terms | undefined;
 }
+
+type Place = Pick<Row, "id" | "sinceUs">;
 
 /** A {@link DurableStore} that ends with the process. */
 export class MemoryStore extends MemoryQueues implements DurableStore {
@@ -68,7 +72,7 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
   }
 
   #append(append: Append): boolean {
-    const { id, seq, state, status, value, writer, dueAtMs, steps } = append;
+    const { id, state, status, value, writer, dueAtMs, steps } = append;
     const before = this.#rows.get(id);
     const commit = commitOf(append, this.takenLeases);
     if (!this.commitAppend(append, commit)) return false;
@@ -78,16 +82,19 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
     if (history.length > 2 * this.#history) {
       history.splice(0, history.length - this.#history);
     }
+    const changedAtMs = steps.findLast(({ isNote }) => !isNote)?.atMs ??
+      before?.changedAtMs ?? Date.now();
     this.#rows.set(id, {
       id,
-      seq: seq + 1,
+      seq: this.headOf(id)!.seq,
       state,
       status,
       value,
       writer,
       dueAtMs: dueOf(dueAtMs),
-      changedAtMs: steps.findLast(({ isNote }) => !isNote)?.atMs ??
-        before?.changedAtMs ?? Date.now(),
+      changedAtMs,
+      sinceUs: append.sinceUs ?? before?.sinceUs ??
+        Math.floor(changedAtMs) * 1_000,
       steps: (before?.steps ?? 0) + steps.length,
       history: status === "deleted" ? [] : history,
       terms: status === "deleted" ? undefined : commit?.terms ?? before?.terms,
@@ -126,20 +133,60 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
   }
 
   list(query: ListQuery): Promise<readonly Listed[]> {
-    const rows = [...this.#rows.values()].filter((row) => matches(row, query));
-    return Promise.resolve(
-      rows.sort((a, b) => byCodePoints(a.id, b.id)).slice(0, query.limit).map(
-        (
-          {
-            state: _,
-            history: _history,
-            steps: _steps,
-            terms: _terms,
-            ...listed
-          },
-        ) => listed,
-      ),
+    const { after, afterUs = 0, order, withTerms, ...filter } = query;
+    const compare = (a: Place, b: Place): number =>
+      order === "newest"
+        ? bySince(b, a)
+        : order
+        ? bySince(a, b)
+        : byCodePoints(a.id, b.id);
+    const rows = [...this.#rows.values()].filter((row) =>
+      matches(row, filter) &&
+      (after === undefined || compare(row, { id: after, sinceUs: afterUs }) > 0)
     );
+    return Promise.resolve(
+      rows.sort(compare).slice(0, query.limit).map((
+        {
+          state: _,
+          history: _history,
+          steps: _steps,
+          terms = {},
+          sinceUs,
+          ...listed
+        },
+      ) => ({
+        ...listed,
+        ...(order && { sinceUs }),
+        ...(withTerms && { terms }),
+      })),
+    );
+  }
+
+  /** @internal */
+  findDeleted(
+    { type, beforeUs, limit, after }: DeletedPage,
+  ): Promise<readonly Deleted[]> {
+    const rows = [...this.#rows.values()].filter((row) =>
+      row.status === "deleted" && row.sinceUs < beforeUs &&
+      row.dueAtMs === null && row.id.startsWith(`${type}/`) &&
+      (!after || bySince(row, after) > 0)
+    );
+    return Promise.resolve(
+      rows.sort(bySince).slice(0, limit).map(({ id, sinceUs }) => ({
+        id,
+        sinceUs,
+      })),
+    );
+  }
+
+  /** @internal */
+  forget(actors: readonly Forgotten[], floor: number): Promise<void> {
+    const unchanged = actors.filter(({ id, seq }) =>
+      this.#rows.get(id)?.seq === seq
+    );
+    for (const { id } of unchanged) this.#rows.delete(id);
+    this.forgetHeads(unchanged, floor);
+    return Promise.resolve();
   }
 
   findValues(type: string): Promise<readonly string[]> {
@@ -232,6 +279,10 @@ function byTime(
   b: Pick<Due, "dueAtMs" | "id">,
 ): number {
   return a.dueAtMs - b.dueAtMs || byCodePoints(a.id, b.id);
+}
+
+function bySince(a: Place, b: Place): number {
+  return a.sinceUs - b.sinceUs || byCodePoints(a.id, b.id);
 }
 
 /** The order of the SQL stores. `<` would put emoji before the characters from U+E000 on. */

@@ -25,11 +25,20 @@ const columns: readonly (readonly [name: keyof AppendRow, type: string])[] = [
   ["claims", "boolean"],
 ];
 
+/** Those that follow them in `durable_append_extended`. */
+const addedColumns: typeof columns = [["sinceUs", "bigint"], [
+  "floor",
+  "bigint",
+]];
+
 /** SQL for the table `a` of the rows whose fields are in the array `fields`, in their order. */
-export const rowsOfFields: string = `(SELECT ${
-  columns.map(([name, type], at) => `fields[at + ${at}]::${type} AS ${name}`)
-    .join(", ")
-} FROM generate_series(1, cardinality(fields), ${columns.length}) AS at OFFSET 0) AS a`;
+export function rowsOfFields(isExtended: boolean): string {
+  const all = isExtended ? [...columns, ...addedColumns] : columns;
+  return `(SELECT ${
+    all.map(([name, type], at) => `fields[at + ${at}]::${type} AS ${name}`)
+      .join(", ")
+  } FROM generate_series(1, cardinality(fields), ${all.length}) AS at OFFSET 0) AS a`;
+}
 
 /** JSON never contains these characters, and other text seldom does. */
 const SEPARATOR = "\x1f", NULL = "\x1e";
@@ -37,6 +46,7 @@ const SEPARATOR = "\x1f", NULL = "\x1e";
 /** Returns the new rows, the changed rows, their separator, their text for NULL, and as JSON what rows write to other tables. */
 export function batchArguments(
   rows: readonly AppendRow[],
+  isExtended: boolean,
 ): readonly (string | null)[] {
   const unique = rows.every((row) => everyText(row, isPlain))
     ? ""
@@ -44,7 +54,11 @@ export function batchArguments(
   const separator = SEPARATOR + unique, none = NULL + unique;
   let added = "", changed = "";
   for (const row of rows) {
-    const text = textOf(row, separator, none);
+    let text = textOf(row, separator, none);
+    if (isExtended) {
+      text += separator + (row.sinceUs ?? none) + separator +
+        (row.floor ?? none);
+    }
     if (row.seq === 0) added += added === "" ? text : separator + text;
     else changed += changed === "" ? text : separator + text;
   }

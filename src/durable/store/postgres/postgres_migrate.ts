@@ -35,6 +35,7 @@ export async function migrate(
     for (const index of wanted.flatMap((each) => each.postgresIndexes ?? [])) {
       await buildIndex(execute, schema, index);
     }
+    for (const addition of wanted) await fill(execute, schema, addition);
   } catch (error) {
     const role = {
       "42501": `${version === 0 ? "may create" : "owns"} the tables`,
@@ -93,6 +94,23 @@ async function buildIndex(
   throw new Error(
     `Cannot use PostgreSQL: the index ${name} is still being built`,
   );
+}
+
+/** Fills a new table from the old ones, unless some node has finished that. */
+async function fill(
+  execute: Execute,
+  schema: string,
+  { name, postgresFill }: Addition,
+): Promise<void> {
+  if (!postgresFill) return;
+  const records = `${schema}.durable_addition`, values = [`${name} filled`];
+  const text = `SELECT FROM ${records} WHERE name = $1`;
+  if ((await execute({ text, values })).length > 0) return;
+  for (let last: unknown = '["", ""]'; last !== undefined;) {
+    const page = { text: postgresFill(schema), values: [last] };
+    last = (await execute(page, MIGRATE_MS))[0]?.last;
+  }
+  await execute({ text: `INSERT INTO ${records} VALUES ($1)`, values });
 }
 
 /**

@@ -90,10 +90,12 @@ const withHistory = `
 const append = (
   {
     name = "durable_append",
+    rows = rowsOfFields(false),
+    inserted = { condition: "", seq: "1", column: "", value: "" },
+    updated = "",
     parameter = "",
     variable = "",
     condition = "",
-    insertCondition = "",
     before = "",
     after = "",
   },
@@ -108,11 +110,11 @@ const append = (
     END IF;
     IF added <> '' THEN
       fields = string_to_array(added, separator, nothing);
-      WITH given AS (SELECT * FROM ${rowsOfFields} WHERE claims IS NOT TRUE OR lease = ANY (valid)),
+      WITH given AS (SELECT * FROM ${rows} WHERE claims IS NOT TRUE OR lease = ANY (valid)),
       inserted AS (
-        INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
-          SELECT id, 1, state, status, value, writer, coalesce(changed, extract(epoch FROM now()) * 1000), count, stamp,
-            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END FROM given${insertCondition}
+        INSERT INTO durable_actor (id, seq, state, status, value, writer, changed, steps, stamp, due, holder${inserted.column})
+          SELECT id, ${inserted.seq}, state, status, value, writer, coalesce(changed, extract(epoch FROM now()) * 1000), count, stamp,
+            CASE WHEN claims THEN ${HELD} ELSE due END, CASE WHEN claims THEN lease END${inserted.value} FROM given${inserted.condition}
           ON CONFLICT DO NOTHING RETURNING id),
       written AS (SELECT id, count AS total, count, steps FROM given WHERE id IN (SELECT id FROM inserted) IS TRUE),
       ${withHistory}
@@ -124,8 +126,8 @@ const append = (
             value = a.value, writer = a.writer, changed = coalesce(a.changed, was.changed), steps = was.steps + a.count,
             stamp = coalesce(a.stamp, was.stamp), lost = CASE WHEN a.lease IS NULL THEN lost END,
             holder = CASE WHEN coalesce(a.claims, a.status <> 'deleted') THEN coalesce(a.lease, holder) END,
-            due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END
-          FROM ${rowsOfFields}
+            due = CASE WHEN coalesce(a.claims, a.status <> 'deleted' AND holder IS NOT NULL) THEN ${HELD} ELSE a.due END${updated}
+          FROM ${rows}
           WHERE was.id BETWEEN a.id AND a.id AND was.seq = a.seq AND (holder <> a.lease) IS NOT TRUE
             AND (a.claims IS NOT TRUE OR a.lease = ANY (valid))${condition}
           RETURNING was.id, was.steps AS total, a.count, a.steps),
@@ -194,21 +196,35 @@ const poll = `
 export const procedures: string = append({}) + endLease + poll;
 
 /**
- * `durable_append` with `Commit.unseen` and long state values. Reading the receipts first is safe without a lock: only an
- * append of the same actor adds one, and then this append is outdated anyway.
+ * `durable_append` with `Commit.unseen`, `Commit.floor`, `sinceUs` and long state values.
+ *
+ * Reading the receipts first is safe without a lock: only an append of the same actor adds one, and then this append is
+ * outdated anyway. A row may be forgotten between the read of the floor and the insert,
+ * so the floor is read again, and the store repeats the call if it has risen.
  */
 export const extendedAppend: string = append({
   name: "durable_append_extended",
   parameter: "unseen json, long_values json, ",
-  variable: " repeated text[];",
+  variable: " repeated text[]; lowest bigint;",
+  rows: rowsOfFields(true),
+  inserted: {
+    condition: " WHERE id <> ALL (repeated) AND (floor < lowest) IS NOT TRUE",
+    seq: "coalesce(floor, 0) + 1",
+    column: ", since",
+    value: ", coalesce(sinceUs, extract(epoch FROM now()) * 1000000)",
+  },
+  updated: ", since = coalesce(a.sinceUs, was.since)",
   before: `
+    IF added <> '' THEN lowest = (SELECT max(n) FROM durable_floor); END IF;
     repeated = ARRAY(SELECT pair ->> 0 FROM json_array_elements(unseen) AS pair
       WHERE CASE WHEN pair ->> 1 = '${UNSEEN_CREATION}'
         THEN (SELECT true FROM durable_inbox WHERE recipient = '${CREATIONS}' || (pair ->> 0) LIMIT 1)
         ELSE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1) END);`,
   condition: " AND a.id <> ALL (repeated)",
-  insertCondition: " WHERE id <> ALL (repeated)",
   after: `
+    IF added <> '' THEN
+      IF lowest < (SELECT max(n) FROM durable_floor) THEN RAISE serialization_failure; END IF;
+    END IF;
     IF others IS NOT NULL THEN
       DELETE FROM durable_inbox USING json_array_elements(unseen) AS pair WHERE pair ->> 0 = ANY (accepted)
         AND recipient = '${CREATIONS}' || (pair ->> 0) AND number = (pair ->> 2)::bigint;

@@ -58,6 +58,8 @@ export class SingleAppends {
       row.stamp,
       claims ? HELD : row.due,
       claims ? lease : null,
+      row.sinceUs ?? null,
+      row.floor ?? null,
     ];
     if (unseen) values.push(unseen);
     const { name, text } = unseen ? this.#withUnseen : this.#plain;
@@ -89,23 +91,27 @@ export class SingleAppends {
 /**
  * A prepared plan stays while its table grows, and one for a tiny table would read all rows. So this is an upsert, which
  * always uses the index, and it asks for receipts in the order of theirs. If the row to be changed is missing, as after a
- * restore, the division undoes the insert. The history is written last, so its trigger sees `rookery.schema`.
+ * restore, the division undoes the insert. So it does below the floor, which is read once the insert has shown that the row
+ * is gone. The history is written last, so its trigger sees `rookery.schema`.
  */
 function textOf(schema: string, history: number, hasUnseen: boolean): string {
   const isUnseen =
-    `AND NOT EXISTS (SELECT FROM unnest($14::text[]) AS unseen WHERE CASE WHEN unseen = '${UNSEEN_CREATION}'
+    `AND NOT EXISTS (SELECT FROM unnest($16::text[]) AS unseen WHERE CASE WHEN unseen = '${UNSEEN_CREATION}'
     THEN (SELECT recipient = '${CREATIONS}' || $1 FROM ${schema}.durable_inbox WHERE recipient >= '${CREATIONS}' || $1 ORDER BY recipient LIMIT 1)
     ELSE (SELECT id = $1 AND key = unseen FROM ${schema}.durable_receipt WHERE (id, key) >= ($1, unseen) ORDER BY id, key LIMIT 1) END)`;
   return `WITH written AS (
-    INSERT INTO ${schema}.durable_actor AS was (id, seq, state, status, value, writer, changed, steps, stamp, due, holder)
-      SELECT $1::text, ($2::bigint = 0)::int, coalesce($3::text, CASE WHEN $2 > 0 THEN '' END), $4::text, $5::text, $6::text,
-        coalesce($7::bigint, extract(epoch FROM now()) * 1000), $8::bigint, $11::text, $12::bigint, $13::text
+    INSERT INTO ${schema}.durable_actor AS was (id, seq, state, status, value, writer, changed, steps, stamp, due, holder, since)
+      SELECT $1::text, CASE WHEN $2::bigint = 0 THEN coalesce($15::bigint, 0) + 1 ELSE 0 END,
+        coalesce($3::text, CASE WHEN $2 > 0 THEN '' END), $4::text, $5::text, $6::text,
+        coalesce($7::bigint, extract(epoch FROM now()) * 1000), $8::bigint, $11::text, $12::bigint, $13::text,
+        coalesce($14::bigint, extract(epoch FROM now()) * 1000000)
       WHERE ($13 IS NULL OR EXISTS (SELECT FROM ${schema}.durable_lease WHERE id = $13 FOR KEY SHARE))
         ${hasUnseen ? isUnseen : ""}
     ON CONFLICT (id) DO UPDATE SET seq = was.seq + 1, state = coalesce($3, was.state), status = $4, value = $5, writer = $6,
-        changed = coalesce($7, was.changed), steps = was.steps + $8, stamp = $11, lost = NULL, due = $12, holder = $13
+        changed = coalesce($7, was.changed), steps = was.steps + $8, stamp = $11, lost = NULL, due = $12, holder = $13,
+        since = coalesce($14, was.since)
       WHERE was.seq = $2 AND (was.holder <> $10::text) IS NOT TRUE
-    RETURNING id, steps, 1 / seq AS existed),
+    RETURNING id, steps, 1 / CASE WHEN $15 IS NULL THEN seq ELSE ($15 >= ${schema}.durable_floor_now())::int END AS existed),
   noted AS (INSERT INTO ${schema}.durable_history SELECT id, steps, $9::text FROM written WHERE $8 > 0 AND ${
     history > 0
   }),

@@ -57,6 +57,7 @@ import { parseUrl, type PostgresUrl, urlAdvice } from "./postgres_url.ts";
 const dialect: Dialect = {
   overlaps: true,
   finished: "finished",
+  objectOf: "json_object_agg",
   now: "floor(extract(epoch FROM clock_timestamp()) * 1000)",
   forEach: (table, rest) =>
     `CROSS JOIN LATERAL (SELECT * FROM ${table} ${rest}) AS hit`,
@@ -277,15 +278,19 @@ export class PostgresStore extends SqlStore implements DurableStore {
       (longValues ??= {})[row.id] = row.value;
       rows[at] = { ...row, value: shortened(row.value) };
     });
+    const logs = rows.flatMap(({ id, logs }) => logs ? [[id, logs]] : []);
+    const isExtended = unseen.length + logs.length > 0 ||
+      longValues !== undefined ||
+      this.#hasAdditions &&
+        rows.some(({ sinceUs, floor }) => (sinceUs ?? floor) !== undefined);
     const given = [
-      ...batchArguments(rows),
+      ...batchArguments(rows, isExtended),
       rows.some(({ claims }) => claims) ? [...leases] : [],
       leases.size === 1 ? rows[0]!.lease ?? null : null,
       this.#history,
       trimmedAtOnce(this.#history),
     ];
-    const logs = rows.flatMap(({ id, logs }) => logs ? [[id, logs]] : []);
-    if (unseen.length === 0 && !longValues && logs.length === 0) {
+    if (!isExtended) {
       return this.#call("durable_append", given);
     }
     given.push(

@@ -7,7 +7,7 @@
  * - Tables and routines. Their names start with `durable_`, and they get the grants of `durable_actor`.
  * - Columns, only to `durable_actor` and `durable_inbox`: older nodes fill other tables by position. A column is optional or
  *   has a default, and must not rewrite the table. No parameter or variable of a released procedure may have its name.
- * - Indexes, and triggers that only change added tables.
+ * - Indexes, and triggers that keep added tables and columns right whichever node writes.
  *
  * An open store has all additions, except after `openExisting`: commands must work without them.
  *
@@ -16,6 +16,7 @@
 import { postgresLogs } from "../postgres/postgres_logs.ts";
 import * as procedures from "../postgres/postgres_procedures.ts";
 import { sqliteLogs } from "../sqlite/sqlite_logs.ts";
+import { floor, times } from "./times.ts";
 
 export interface Addition {
   /** Recorded in the table `durable_addition`. Never edit an entry that was released. */
@@ -24,6 +25,11 @@ export interface Addition {
   readonly postgres?: string;
   /** Built afterwards, without blocking writes. `on` follows the name of the table in `CREATE INDEX`. */
   readonly postgresIndexes?: readonly PostgresIndex[];
+  /**
+   * Run afterwards again and again, to fill a new table without blocking writes. The statement gets the JSON text `["", ""]`,
+   * and then the `last` that it has returned, until it returns no row.
+   */
+  readonly postgresFill?: (schema: string) => string;
   /** Statements, those for indexes included. SQLite has one writer, so others wait for them. */
   readonly sqlite?: string;
 }
@@ -51,4 +57,6 @@ export const additions: readonly Addition[] = [
     ],
   },
   { name: "logs", postgres: postgresLogs, sqlite: sqliteLogs },
+  times,
+  floor,
 ];

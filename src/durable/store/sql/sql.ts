@@ -49,6 +49,8 @@ export interface Dialect {
   readonly among: string;
   /** A table `given` of the pairs in a parameter, which is a JSON array. Its column is `value`. */
   readonly pairs: string;
+  /** The aggregate that makes a JSON object of names and values. */
+  readonly objectOf: string;
   /** The time of the server in ms since the Unix epoch; NULL if there is no server. */
   readonly now: string;
   /** Selects `recipient`, `number` and `body` of the first events of some actors. Takes their ids as JSON, and a limit. */

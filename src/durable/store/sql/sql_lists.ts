@@ -2,7 +2,8 @@
  * Lists and counts actors in SQLite and PostgreSQL.
  *
  * Indexes order actors by status, state value and id. A page skips from one state value to the next, and merges the first ids of
- * each that matches. So its cost grows with the number of state values, and not with that of the actors.
+ * each that matches. So its cost grows with the number of state values, and not with that of the actors. Lists by time do
+ * the same with indexes that have the time before the id.
  *
  * @module
  */
@@ -34,6 +35,8 @@ const nothing = raw("");
 /** The index entries of a type, or of one of its terms. */
 interface Scope {
   readonly table: string;
+  /** The table that has the same entries with their times. */
+  readonly timed: string;
   readonly where: Query;
   /** Whether the actor with the id in this column has the other terms. */
   others(column: string): Query;
@@ -77,6 +80,42 @@ export class SqlLists {
   }
 
   #page(type: string, query: ListQuery): Query {
+    const { order, withTerms } = query;
+    const page = order ? this.#byTime(type, query) : this.#byId(type, query);
+    const terms =
+      `, (SELECT CAST(${this.#dialect.objectOf}(field, term) AS text) FROM durable_term WHERE id = page.id) AS terms`;
+    return sql`SELECT page.*, seq, status, value, due, writer, changed ${
+      withTerms ? raw(terms) : nothing
+    } FROM (${page}) AS page CROSS JOIN durable_actor AS actor
+      WHERE actor.id = page.id ORDER BY ${sorted("page.", order)}`;
+  }
+
+  #byTime(type: string, query: ListQuery): Query {
+    const { keyPrefix, after, afterUs = 0, order, limit } = query;
+    const scope = scopeOf(type, query), start = `${type}/${keyPrefix}`;
+    const beyond = after === undefined
+      ? nothing
+      : sql`AND (since, id) ${
+        raw(order === "newest" ? "<" : ">")
+      } (${afterUs}, ${after})`;
+    const within = keyPrefix
+      ? sql`AND substr(id, 1, length(${start})) = ${start}`
+      : nothing;
+    const first =
+      sql`WHERE ${scope.where} AND status = found.status AND value = found.value ${beyond} ${within}
+      AND ${scope.others(`${scope.timed}.id`)} ORDER BY ${
+        sorted("", order)
+      } LIMIT ${limit}`;
+    const hits = raw(
+      this.#dialect.forEach(scope.timed, first.text),
+      ...first.values,
+    );
+    return sql`SELECT hit.id, hit.since FROM (${
+      this.#groups(scope, query)
+    }) AS found ${hits} ORDER BY ${sorted("hit.", order)} LIMIT ${limit}`;
+  }
+
+  #byId(type: string, query: ListQuery): Query {
     const { keyPrefix = "", after = "", limit } = query;
     const scope = scopeOf(type, query);
     const start = `${type}/${keyPrefix}`;
@@ -93,11 +132,11 @@ export class SqlLists {
       this.#dialect.forEach(scope.table, first.text),
       ...first.values,
     );
-    return sql`SELECT actor.id, seq, status, value, due, writer, changed FROM (
-        SELECT hit.id FROM (${this.#groups(scope, query)}) AS found ${hits}
-          WHERE hit.id > ${after} AND substr(hit.id, 1, length(${start})) = ${start}
-          ORDER BY hit.id LIMIT ${limit}
-      ) AS page CROSS JOIN durable_actor AS actor WHERE actor.id = page.id ORDER BY page.id`;
+    return sql`SELECT hit.id FROM (${
+      this.#groups(scope, query)
+    }) AS found ${hits}
+      WHERE hit.id > ${after} AND substr(hit.id, 1, length(${start})) = ${start}
+      ORDER BY hit.id LIMIT ${limit}`;
   }
 
   /** Selects the pairs of `status` and `value` that exist and match. */
@@ -213,6 +252,7 @@ function scopeOf(type: string, { terms = {} }: Filter): Scope {
   const [first, ...rest] = Object.entries(terms);
   return {
     table: first ? "durable_term" : "durable_actor",
+    timed: first ? "durable_timed_term" : "durable_actor",
     where: first
       ? sql`type = ${type} AND field = ${first[0]} AND term = ${first[1]}`
       : sql`type = ${type} AND status <> 'deleted'`,
@@ -225,6 +265,12 @@ function scopeOf(type: string, { terms = {} }: Filter): Scope {
       );
     },
   };
+}
+
+/** What follows ORDER BY. `table` is empty or ends with a dot. */
+function sorted(table: string, order: ListQuery["order"]): Query {
+  const way = order === "newest" ? " DESC" : "";
+  return raw(order ? `${table}since${way}, ${table}id${way}` : `${table}id`);
 }
 
 /** Follows all ids of a type, and precedes those of the next one: in the order of text, `0` follows the slash. */
@@ -241,5 +287,7 @@ function listedOf(row: Row): Listed {
     dueAtMs: timeOf(row.due),
     writer: String(row.writer),
     changedAtMs: Number(row.changed),
+    ...("since" in row && { sinceUs: Number(row.since) }),
+    ...("terms" in row && { terms: JSON.parse(String(row.terms ?? "{}")) }),
   };
 }

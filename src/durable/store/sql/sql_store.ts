@@ -29,6 +29,7 @@ import type {
   StoredActor,
 } from "../../../ports/store.ts";
 import type { ListedLog } from "../../format/logs.ts";
+import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
 import { groupReads } from "../grouped_reads.ts";
 import {
   type Dialect,
@@ -42,6 +43,7 @@ import {
 } from "./sql.ts";
 import { SqlLists } from "./sql_lists.ts";
 import { listLogs } from "./sql_logs.ts";
+import { NEVER } from "./times.ts";
 
 /** Receipts that one statement removes. */
 const REMOVED_MAX = 10_000;
@@ -307,6 +309,56 @@ export class SqlStore {
         Math.floor(wallMs),
       );
     } while (removed.length === REMOVED_MAX);
+  }
+
+  /** @internal */
+  async readFloor(): Promise<number> {
+    const [row] = await this.#all("SELECT max(n) AS n FROM durable_floor");
+    return Number(row!.n);
+  }
+
+  /** @internal */
+  async findDeleted(
+    { type, beforeUs, limit, after = { id: "", sinceUs: -1 } }: DeletedPage,
+  ): Promise<readonly Deleted[]> {
+    const rows = await this.#run(sql`SELECT id, since FROM durable_actor
+      WHERE type = ${type} AND status = 'deleted' AND value = '' AND (since, id) > (${after.sinceUs}, ${after.id})
+        AND since < ${beforeUs} AND due IS NULL ORDER BY since, id LIMIT ${limit}`);
+    return rows.map(({ id, since }) => ({
+      id: String(id),
+      sinceUs: Number(since),
+    }));
+  }
+
+  /**
+   * Needs no transaction: the rows of the actors go last, so the next attempt finds what an interrupted one has left. An actor
+   * that is created again meanwhile keeps its new receipts, since they have a body, and its new messages have higher numbers.
+   *
+   * @internal
+   */
+  async forget(actors: readonly Forgotten[], floor: number): Promise<void> {
+    const { pairs, among } = this.#dialect;
+    if (floor > await this.readFloor()) {
+      await this.#run(sql`INSERT INTO durable_floor VALUES (${floor})`);
+      await this.#run(sql`DELETE FROM durable_floor WHERE n < ${floor}`);
+    }
+    await this.#all(
+      `DELETE FROM durable_receipt AS receipt WHERE expires = ${NEVER} AND key ${among}
+        AND n <= (SELECT CAST(given.value ->> 1 AS bigint) FROM ${pairs} WHERE given.value ->> 0 = receipt.key)`,
+      JSON.stringify(actors.map(({ receipt }) => receipt)),
+      JSON.stringify(
+        actors.map(({ receipt, lastSent }) => [receipt, lastSent]),
+      ),
+    );
+    const unchanged = raw(
+      `durable_actor WHERE id ${among} AND (id, seq) IN (SELECT given.value ->> 0, CAST(given.value ->> 1 AS bigint) FROM ${pairs})`,
+      JSON.stringify(actors.map(({ id }) => id)),
+      JSON.stringify(actors.map(({ id, seq }) => [id, seq])),
+    );
+    await this.#run(
+      sql`DELETE FROM durable_receipt WHERE body IS NULL AND id IN (SELECT id FROM ${unchanged})`,
+    );
+    await this.#run(sql`DELETE FROM ${unchanged}`);
   }
 
   async readLedger(name: string): Promise<Ledger> {

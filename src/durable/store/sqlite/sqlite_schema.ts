@@ -84,6 +84,18 @@ export function versionOf(database: Database): number {
   );
 }
 
+/** Whether the tables have all additions. */
+export function hasAdditions(database: Database): boolean {
+  const all = (text: string): readonly Row[] => database.prepare(text).all();
+  const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_addition'";
+  const made = all(tables).flatMap(() =>
+    all("SELECT name FROM durable_addition")
+  );
+  return additions.every(({ name, sqlite }) =>
+    sqlite === undefined || made.some((row) => row.name === name)
+  );
+}
+
 /** Brings the tables up to date. Call it in a transaction. */
 export function migrate(
   database: Database,

@@ -20,6 +20,7 @@ type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 export const dialect: Dialect = {
   overlaps: false,
   finished: "changed",
+  objectOf: "json_group_object",
   now: "NULL",
   forEach: (table, rest) =>
     `CROSS JOIN ${table} AS hit ON hit.rowid IN (SELECT rowid FROM ${table} ${rest})`,
@@ -58,7 +59,7 @@ export function appendAll(
 
 /** Compares the numbers first, because `RETURNING` takes longer than another query. */
 function append(run: Run, row: AppendRow, history: number): boolean {
-  const { id, seq, lease, status, count } = row;
+  const { id, seq, lease, status, count, floor } = row;
   const [known] = run(
     "SELECT rowid, seq, status, value, due, changed, steps, holder FROM durable_actor WHERE id = ?",
     id,
@@ -70,14 +71,18 @@ function append(run: Run, row: AppendRow, history: number): boolean {
     run("SELECT 1 FROM durable_receipt WHERE id = ? AND key = ?", id, key)
       .length > 0;
   if (row.unseen?.some(isSeen)) return false;
+  if (
+    floor !== undefined &&
+    run("SELECT 1 FROM durable_floor WHERE n > ?", floor).length > 0
+  ) return false;
 
   const kept = lease === undefined && status !== "deleted" ? before : null;
   const holder = row.claims ? lease! : kept;
   const last = Number(known?.steps ?? 0) + count;
   // SQLite rewrites the index of each column that it sets, even to the same value.
   const columns = Object.entries<SqlValue>({
-    seq: seq + 1,
-    checked: seq + 1,
+    seq: (floor ?? seq) + 1,
+    checked: (floor ?? seq) + 1,
     status,
     value: row.value,
     due: holder === null ? row.due : HELD,
@@ -85,6 +90,7 @@ function append(run: Run, row: AppendRow, history: number): boolean {
     changed: row.changed ?? Number(known?.changed ?? Date.now()),
     steps: last,
     holder,
+    ...(row.sinceUs !== undefined && { since: row.sinceUs }),
     ...(row.state !== null && { state: row.state }),
     ...(lease !== undefined && { stamp: row.stamp!, lost: null }),
   }).filter(([name, value]) => known?.[name] !== value);

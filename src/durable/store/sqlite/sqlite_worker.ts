@@ -16,7 +16,7 @@ import { type AppendRow, DataRefused } from "../append_rows.ts";
 import { readPage } from "../log_rules.ts";
 import type { Query, Row, SqlValue } from "../sql/sql.ts";
 import { logsOf, writeBatches } from "./sqlite_logs.ts";
-import { migrate, versionOf } from "./sqlite_schema.ts";
+import { hasAdditions, migrate, versionOf } from "./sqlite_schema.ts";
 import { appendAll, endLease, poll } from "./sqlite_statements.ts";
 import { resetBugWarnings } from "./wal_reset.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
@@ -67,6 +67,8 @@ class SqliteDatabase {
   lockTimeoutMs = 0;
   #database: DatabaseSync | undefined;
   #history = 0;
+  /** Commands also use tables that lack them. */
+  #hasAdditions = false;
   readonly #statements = new Map<string, StatementSync>();
 
   /** Returns the version of the tables; 0 if there are none. */
@@ -88,6 +90,7 @@ class SqliteDatabase {
       this.#transaction(() => migrate(database));
     }
     const version = versionOf(database);
+    this.#hasAdditions = hasAdditions(database);
     database.exec(`PRAGMA busy_timeout = ${BUSY_MS}`);
     return { version, warnings };
   }
@@ -96,7 +99,10 @@ class SqliteDatabase {
     return this.#run(text, ...values);
   }
 
-  append(rows: readonly AppendRow[]): readonly boolean[] {
+  append(given: readonly AppendRow[]): readonly boolean[] {
+    const rows = this.#hasAdditions
+      ? given
+      : given.map((row) => ({ ...row, sinceUs: undefined }));
     return this.#transaction(() => appendAll(this.#run, rows, this.#history));
   }
 

@@ -1,0 +1,47 @@
+/**
+ * What a store does to remove the rows of deleted actors.
+ *
+ * A row is all that keeps the next actor with its key from using the same numbers again. So the store has one number, the
+ * _floor_, which is at least as high as all that forgotten actors have used. An actor without a row counts on from there.
+ *
+ * @module
+ */
+import type { DurableStore } from "../../ports/store.ts";
+
+/** The row of a deleted actor. */
+export interface Deleted {
+  readonly id: string;
+  readonly sinceUs: number;
+}
+
+/** Which of them to find. */
+export interface DeletedPage {
+  readonly type: string;
+  readonly beforeUs: number;
+  readonly limit: number;
+  /** The last one of the page before. */
+  readonly after?: Deleted | undefined;
+}
+
+/** A deleted actor as it was read. */
+export interface Forgotten {
+  readonly id: string;
+  readonly seq: number;
+  /** The key of the receipts that other actors have for its messages, and the number of its last message. */
+  readonly receipt: string;
+  readonly lastSent: number;
+}
+
+export interface Forgetting {
+  readFloor(): Promise<number>;
+  /** Deleted actors that need no attention, the oldest first. */
+  findDeleted(page: DeletedPage): Promise<readonly Deleted[]>;
+  /** Raises the floor to this number, unless it is higher. Then removes all about those actors that still have this `seq`. */
+  forget(actors: readonly Forgotten[], floor: number): Promise<void>;
+}
+
+export function canForget(
+  store: DurableStore,
+): store is DurableStore & Forgetting {
+  return Boolean(store.renewLease && (store as Partial<Forgetting>).readFloor);
+}
