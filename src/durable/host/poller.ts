@@ -1,15 +1,18 @@
 /**
  * Asks the store what is new for this process: messages from other processes, events in inboxes, and changed actors. It is one
- * query, whatever the number of actors and subscribers, and more frequent while there is traffic.
+ * query, whatever the number of actors and subscribers, and more frequent while there is traffic. A type whose inboxes fill
+ * a page gets a query of its own, so that other types don't wait for all of its pages.
  *
  * @module
  */
+import type { Poll, Polled } from "../../ports/coordination.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { Lease } from "../cluster/lease.ts";
 import type { Relay } from "../cluster/relay.ts";
 import type { Watchers } from "../activation/watchers.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import { actorOfRecipient } from "../format/creations.ts";
+import { partsOf } from "../format/message.ts";
 import type { DurableHost } from "./host.ts";
 import { PAGE } from "./wakeups.ts";
 
@@ -49,7 +52,8 @@ export class Poller {
     readonly lease: string;
     readonly wallMs: number;
   } | undefined;
-  #after = "";
+  /** The types with a query of their own, and the id after which that continues. */
+  readonly #flooded = new Map<string, string>();
   /** The inboxes of the previous poll. Those that stay are no traffic. */
   #inboxes = "";
   #trafficAtMs = -Infinity;
@@ -70,12 +74,9 @@ export class Poller {
   async poll(idleMs: number): Promise<number> {
     const {
       clock,
-      access,
       lease: { id: lease },
-      relay,
       watchers,
       host,
-      failed,
     } = this.#parts;
     const startMs = clock.nowMs(), wallMs = clock.wallMs();
     const last = this.#last;
@@ -83,19 +84,18 @@ export class Poller {
     const isWatching = !watchers.isEmpty;
     this.#last = undefined;
     this.#nextAtMs = 0;
-    const news = await access.coordination.pollNews({
+    const news = await this.#ask({
       lease,
-      types: this.#parts.access.withCreations([...host.types.keys()]),
+      types: this.#parts.access.withCreations([...host.types.keys()]).filter((
+        type,
+      ) => !this.#flooded.has(type)),
       wallMs,
-      after: this.#after,
+      after: "",
       limit: PAGE,
       cursor,
       isWatching,
     });
     this.#last = { cursor: news.cursor, lease, wallMs };
-    for (const text of news.relayed) relay.handle(text).catch(failed);
-    for (const to of news.inboxes) host.hasMail(actorOfRecipient(to));
-    this.#after = news.inboxes.length < PAGE ? "" : news.inboxes.at(-1)!;
 
     const isComplete = cursor !== null &&
       clock.wallMs() - last!.wallMs < GAP_MS;
@@ -120,5 +120,33 @@ export class Poller {
       : Math.min(Math.max(BUSY_MS, calmMs / 20, nowMs - startMs), idleMs);
     this.#nextAtMs = nowMs + pauseMs;
     return pauseMs;
+  }
+
+  /** Runs the query, and one for each flooded type. Passes their messages and inboxes on at once. */
+  async #ask(query: Poll): Promise<Polled> {
+    const { access, relay, host, failed } = this.#parts;
+    const ask = async (part: Partial<Poll>): Promise<Polled> => {
+      const news = await access.coordination.pollNews({ ...query, ...part });
+      for (const text of news.relayed) relay.handle(text).catch(failed);
+      for (const to of news.inboxes) host.hasMail(actorOfRecipient(to));
+      return news;
+    };
+    const all = [await ask({})];
+    for (const [type, after] of this.#flooded) {
+      const news = await ask({ types: [type], after, cursor: null });
+      all.push(news);
+      const last = news.inboxes[PAGE - 1];
+      if (last === undefined && after === "") this.#flooded.delete(type);
+      else this.#flooded.set(type, last ?? "");
+    }
+    const { inboxes, cursor } = all[0]!, last = inboxes[PAGE - 1];
+    // Whichever types have filled the page, the next one ends at a later type.
+    if (last !== undefined) this.#flooded.set(partsOf(last)[0], last);
+    return {
+      cursor,
+      relayed: all.flatMap(({ relayed }) => relayed),
+      inboxes: all.flatMap(({ inboxes }) => inboxes),
+      changed: all.flatMap(({ changed }) => changed),
+    };
   }
 }
