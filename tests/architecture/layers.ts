@@ -227,6 +227,7 @@ export const durableFolders: readonly string[] = [
   "format",
   "store",
   "xstate",
+  "logs",
   "actor",
   "cluster",
   "caller",

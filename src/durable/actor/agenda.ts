@@ -217,7 +217,7 @@ export class Agenda {
    * @throws What `retryIf` throws.
    */
   attemptAgain({ run, change }: Input): Setback | undefined {
-    if (!run || change?.status !== "error") return undefined;
+    if (!run || run.isFinal || change?.status !== "error") return undefined;
     const { running, policies, random } = this.#host;
     const key = run.effectId, work = this.#held.work.get(key);
     const policy = work && policyOf(policies, work.name);

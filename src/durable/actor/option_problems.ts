@@ -15,6 +15,7 @@ import {
   type Logic,
   logicOf,
 } from "../xstate/xstate_internals.ts";
+import { LACKS_LOGS, logNameProblem } from "../format/logs.ts";
 import { shown } from "../format/term.ts";
 import { check } from "../../processes/typed/validated.ts";
 import { isLimited } from "./policy.ts";
@@ -62,6 +63,9 @@ const schema = v.object({
   work: v.optional(
     v.pipe(object, v.record(v.string(), v.optional(fields(policyFields)))),
   ),
+  logs: v.optional(
+    v.pipe(object, v.record(v.string(), fields({ keep: v.optional(count) }))),
+  ),
   index: v.optional(v.pipe(object, v.record(fieldName, callable))),
 });
 
@@ -73,6 +77,7 @@ const optionNames = Object.keys(
     erlang: true,
     index: true,
     input: true,
+    logs: true,
     migrate: true,
     replace: true,
     requireCreate: true,
@@ -93,8 +98,8 @@ export function optionProblems(
   const add = (isWrong: unknown, place: string, problem: string): void => {
     if (isWrong) found.push(`${place}: ${problem}`);
   };
-  const lacks = (method: keyof DurableStore): boolean =>
-    store !== undefined && !(store.renewLease && store[method]);
+  const lacks = (method: keyof DurableStore | "writeLogs"): boolean =>
+    store !== undefined && !(store.renewLease && Reflect.get(store, method));
   const advice = "Use SQLite, PostgreSQL or MemoryStore";
   add(
     options.requireCreate && options.input,
@@ -122,6 +127,11 @@ export function optionProblems(
   }
   for (const [name] of lacks("findUnindexed") ? entriesOf(options.index) : []) {
     found.push(`index.${name}: this store doesn't support indexes. ${advice}`);
+  }
+  for (const [name] of entriesOf(options.logs)) {
+    const problem = logNameProblem(name);
+    add(problem, `logs.${name}`, problem!);
+    add(lacks("writeLogs"), `logs.${name}`, LACKS_LOGS);
   }
   return found;
 }
