@@ -83,7 +83,9 @@ export function startNode<Actors extends object = AnyActors>(
   onEvent: (event: NodeEvent) => void = warnings(world, settings),
   signal?: AbortSignal,
 ): Promise<Node<Actors>> {
-  return runNode(settings, { world, onEvent, ...(signal && { signal }) });
+  const host = { world, onEvent, ...(signal && { signal }) };
+  // Which handles have `log` depends on `Actors`, but only in their types.
+  return runNode(settings, host) as Promise<never>;
 }
 
 /** Where a node runs, and what the program around it does for it. */

@@ -12,11 +12,20 @@ import type {
   SnapshotFrom,
 } from "xstate";
 
-/** In the interface of a cluster's actors: one actor for each key. `Fields` are those of its `index`. */
-export interface ByKey<Logic, Fields = unknown> {
+/**
+ * In the interface of a cluster's actors: one actor for each key. `Fields` are those of its `index`, and `Logs` has the
+ * type of the entries for the name of each log.
+ */
+export interface ByKey<Logic, Fields = unknown, Logs = unknown> {
   readonly byKey: Logic;
   readonly fields?: Fields;
+  readonly logs?: Logs;
 }
+
+/** The logs that `ByKey` declares; `unknown` if there are none. */
+export type LogsOf<Entry> = IsAny<Entry> extends true ? unknown
+  : Entry extends ByKey<unknown, unknown, infer Logs> ? Logs
+  : unknown;
 
 /** The entries of durable actors; all entries that are `any`. */
 export type DurableEntries<Actors> = {

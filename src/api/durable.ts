@@ -27,6 +27,7 @@ import type {
 import type { ErlangShapes } from "./erlang_shapes.ts";
 import type { RunStatement } from "../ports/store.ts";
 import type { FieldValue } from "./durable_lists.ts";
+import type { LogPolicy } from "./durable_logs.ts";
 import type { WorkPolicies } from "./durable_work.ts";
 import type { Waiting } from "./durable_waiting.ts";
 
@@ -138,7 +139,7 @@ export interface DurableActor<
   /** Repeats what has failed at once, also if the actor is parked, and counts its attempts anew. Resolves to its snapshot. */
   retry(options?: AskOptions): Promise<State>;
   /**
-   * Deletes the actor with its history and replies, also while it runs. Its work stops, and its timers never fire. A later
+   * Deletes the actor with its history, logs and replies, also while it runs. Its work stops, and its timers never fire. A later
    * event creates a new actor.
    */
   delete(options?: AskOptions): Promise<void>;
@@ -192,6 +193,8 @@ export interface HostOptions<
   readonly replace?: boolean;
   /** Attempts, timeouts and limits for work, by its name in `setup({ actors })`. */
   readonly work?: WorkPolicies<Machine>;
+  /** Limits for logs, by their names. A log without one needs no entry here. */
+  readonly logs?: Readonly<Record<string, LogPolicy>>;
   /** Fields for `node.list`, each computed from the snapshot. Give a field a new name when you change what it means. */
   readonly index?: Readonly<
     Record<string, Field<ReturnType<Machine["transition"]>>["read"]>

@@ -19,11 +19,13 @@ import type {
   EventOf,
   Fits,
   InputOf,
+  LogsOf,
   PlainEntries,
   StateOf,
 } from "./actor_types.ts";
 import type { DurableActor, HostArguments } from "./durable.ts";
 import type { ActorFilter, ActorPage, ListOptions } from "./durable_lists.ts";
+import type { WithLogs } from "./durable_logs.ts";
 import type { Encodable, Pid, Term } from "../wire/etf/mod.ts";
 import type { Actors as ErlangActors } from "./erlang.ts";
 import type { HttpHandle } from "./http.ts";
@@ -74,12 +76,15 @@ export interface Node<Actors extends object = AnyActors>
   actor<N extends keyof DurableEntries<Actors> & string>(
     name: N,
     key: string,
-  ): DurableActor<
-    EventOf<Actors[N]>,
-    StateOf<Actors[N]>,
-    InputOf<Actors[N]>,
-    EmittedOf<Actors[N]>
-  >;
+  ):
+    & DurableActor<
+      EventOf<Actors[N]>,
+      StateOf<Actors[N]>,
+      InputOf<Actors[N]>,
+      EmittedOf<Actors[N]>
+    >
+    & (unknown extends LogsOf<Actors[N]> ? unknown
+      : WithLogs<LogsOf<Actors[N]>>);
   /**
    * Lets this node run durable actors of a type. Call it on several nodes with the same store: if one of them fails, the
    * others continue its actors.

@@ -25,12 +25,15 @@ import { DurableHandle, type DurableHandles } from "./caller/handle.ts";
 import { reportDrop } from "./caller/call_errors.ts";
 import { checkKey } from "./caller/ref_to.ts";
 import { createWithin, enqueue } from "./caller/enqueue.ts";
+import { RemoteLogs } from "./caller/remote_logs.ts";
 import { Mailer } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
 import { eventOf } from "./host/problem_event.ts";
 import { type HostedType, hostedType } from "./actor/hosted_type.ts";
+import { type ReaderParts, Readers } from "./logs/reader.ts";
+import { LACKS_LOGS, type ListedLog } from "./format/logs.ts";
 import { NO_SENDER } from "./format/codes.ts";
 import { decodeEvent, partsOf, typeIn } from "./format/message.ts";
 import { Replica } from "./replica.ts";
@@ -66,6 +69,7 @@ export interface Inspected {
   readonly references: References;
   actor(type: string, key: string): DurableHandle;
   waiting(id: string): Promise<Waiting>;
+  logs(id: string): Promise<readonly ListedLog[]>;
 }
 
 export class NodeDurable {
@@ -105,6 +109,12 @@ export class NodeDurable {
           ({ access }) => createWithin(access.store, id, ...given),
         ),
       references: handles.references,
+      logs: {
+        clock,
+        references: handles.references,
+        readers: new Readers(),
+        source: (id) => this.#logSource(id),
+      },
       nowMs: () => clock.nowMs(),
       // A restarted node numbers its messages from the start.
       sender: process,
@@ -160,6 +170,7 @@ export class NodeDurable {
       references: this.#handles.references,
       actor: (type, key) => this.actor(type, key),
       waiting: (id) => this.#replica!.host.waiting(id),
+      logs: async (id) => await this.#replica!.access.logs?.list(id) ?? [],
     };
   }
 
@@ -239,6 +250,17 @@ export class NodeDurable {
     );
   }
 
+  /** The store of this node, unless the actor is known to be in another one. */
+  #logSource(id: string): ReturnType<ReaderParts["source"]> {
+    const replica = this.#replica, { router, references } = this.#handles;
+    const [type] = partsOf(id);
+    const isHere = replica && (replica.host.types.has(type) ||
+      replica.lease.isShared(type) || router.entryOf(id) === undefined);
+    if (!isHere) return new RemoteLogs(router, references);
+    if (replica.access.logs) return replica.access.logs;
+    throw new TypeError(`Cannot use the logs of ${id}: ${LACKS_LOGS}`);
+  }
+
   #withStore(purpose: string): Replica {
     if (this.#replica?.isClosed) {
       throw new ActorError("This node was stopped", "stopped");
@@ -259,7 +281,7 @@ export class NodeDurable {
     this.#stopping.resolve();
     const { mailer } = this.#handles;
     const isIdle = !this.#replica && !others && mailer.isIdle;
-    if (isIdle) mailer.close();
+    if (isIdle) this.#closeCallers();
     this.#closed = {
       done: isIdle ? undefined : this.#handOver(limitMs, others),
     };
@@ -277,7 +299,7 @@ export class NodeDurable {
       mailer.flush()
     );
     if (limitMs > 0) await waitUpTo(drained, limitMs, clock);
-    mailer.close();
+    this.#closeCallers();
     const closed = this.#replica?.close().then(() => this.#store!.close());
     const isClosed = !closed ||
       await waitUpTo(closed, CLOSE_MS, clock, CLOSE_MS);
@@ -289,6 +311,11 @@ export class NodeDurable {
     });
     // Nothing is left that could report or mend a failure of this.
     this.#store!.close().catch(() => {});
+  }
+
+  #closeCallers(): void {
+    this.#handles.mailer.close();
+    this.#handles.logs.readers.close();
   }
 
   #newReplica(

@@ -31,6 +31,7 @@ export type {
   Schedule,
   StoredState,
 } from "../api/durable.ts";
+export { append, logOf } from "./logs/own_logs.ts";
 export { refTo } from "./caller/ref_to.ts";
 export { fromDurable } from "./xstate/durable_child.ts";
 export { effectId } from "./xstate/effect_id.ts";
@@ -52,3 +53,4 @@ export type * from "../ports/queues.ts";
 export type * from "../api/durable_work.ts";
 export type * from "../api/durable_waiting.ts";
 export type * from "../api/durable_lists.ts";
+export type * from "../api/durable_logs.ts";

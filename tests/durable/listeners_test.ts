@@ -75,9 +75,10 @@ for (const requireCreate of [false, true]) {
   });
 }
 
-Deno.test("a listener learns of events that it missed, and gets later ones", async () => {
+Deno.test("a listener on another node learns of events that it missed, and gets later ones", async () => {
   await using all = new Replicas<Actors>();
-  const [actor] = await twoHandles(all);
+  (await all.start()).host("account", account);
+  const actor = (await all.start()).actor("account", "1");
   const seen: unknown[] = [];
   actor.on("noted", ({ text }) => seen.push(text.length), {
     onMissed: () => seen.push("gap"),

@@ -169,7 +169,7 @@ export class Activation {
   /** The stored snapshot, if that is at hand and newer. */
   viewAfter(seq: number): Outcome | undefined {
     return this.#state.type === "resting" && this.#actor.seq > seq
-      ? this.#actor.loaded.observed()
+      ? this.#actor.loaded.announced()
       : undefined;
   }
 
@@ -606,6 +606,9 @@ export class Activation {
       this.#isAbandoned = true;
       actor.stopWork();
     }
+    if (append.commit.logs || append.status === "deleted") {
+      host.logs?.access.changed(this.id);
+    }
     if (isRecovery) {
       host.counters?.repeats.add([partsOf(this.id)[0], "recovery"]);
     }
@@ -644,7 +647,7 @@ export class Activation {
     if (!turn) return this.#continue();
     const { sent, tickets, ticketsEnded } = turn.append!.commit;
     if (sent) host.sent(sent);
-    host.watchers.stored(this.id, seq, () => loaded.observed());
+    host.watchers.stored(this.id, seq, () => loaded.announced());
     if (tickets || ticketsEnded) host.dispatch();
     this.#answer(turn);
   }

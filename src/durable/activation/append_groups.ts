@@ -5,13 +5,14 @@
  */
 import type { Append } from "../../ports/store.ts";
 import type { Clock } from "../../ports/world.ts";
+import { charsOf, type LoggedCommit } from "../format/logs.ts";
 import { DataRefused } from "../store/append_rows.ts";
 import type { WriteResult } from "./states.ts";
 
 export interface GroupOptions {
   /** Limits of one transaction, which keep its duration and the size of its message small. */
   readonly appendsMax: number;
-  /** Characters of state. */
+  /** Characters of states and of entries for logs. */
   readonly stateLengthMax: number;
   /** Whether many appends make two groups, so that the node prepares one while the database writes the other. */
   readonly overlaps: boolean;
@@ -96,8 +97,9 @@ export class AppendGroups {
   #takeGroup(appendsMax: number): readonly Entry[] {
     const ids = new Set<string>();
     let stateLength = 0;
-    for (const { append: { id, state } } of this.#waiting) {
-      stateLength += state.length;
+    for (const { append } of this.#waiting) {
+      const { id, state } = append;
+      stateLength += state.length + entryLengthOf(append);
       const isFull = ids.size === appendsMax ||
         (ids.size > 0 && stateLength > this.#options.stateLengthMax);
       if (isFull || ids.has(id)) break;
@@ -150,6 +152,12 @@ export class AppendGroups {
       }
     }
   }
+}
+
+/** The characters that an append adds to logs. */
+export function entryLengthOf({ commit }: Append): number {
+  return (commit as LoggedCommit | undefined)?.logs?.writes
+    .reduce((sum, { bodies }) => sum + charsOf(bodies), 0) ?? 0;
 }
 
 function appendsOf(group: readonly Entry[]): readonly Append[] {

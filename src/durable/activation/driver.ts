@@ -16,7 +16,7 @@ import type { Committed } from "../actor/turn.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import { Activation } from "./activation.ts";
 import type { ActivationHost } from "./activation_host.ts";
-import { AppendGroups } from "./append_groups.ts";
+import { AppendGroups, entryLengthOf } from "./append_groups.ts";
 import type { End, Input, Read, State } from "./states.ts";
 
 /** Time in activations after which the event loop gets a turn, in ms. Otherwise the lease might not be renewed in time. */
@@ -216,7 +216,8 @@ export class Driver {
 
   /** `#run` flushes the lanes, and a lane calls `#run` once it has added its results. */
   #write(driven: Driven, state: State, append: Committed): void {
-    const isLarge = append.state.length > LARGE && !append.commit.keepsState;
+    const isLarge = append.state.length > LARGE && !append.commit.keepsState ||
+      entryLengthOf(append) > LARGE;
     const { called, woken, large } = this.#lanes;
     const lane = isLarge ? large : driven.activation.isCalled ? called : woken;
     lane.add(append, (input) => this.#add({ driven, state, input }));

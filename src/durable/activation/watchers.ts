@@ -1,10 +1,13 @@
 /**
  * Requests that wait for the next snapshot of durable actors. They keep no actor in memory, and read no state.
  *
+ * The followers of logs count as watchers too, since the same polls wake them.
+ *
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
 import type { Outcome } from "../format/message.ts";
+import type { LogAccess } from "../store/log_access.ts";
 
 interface Watcher {
   /** The latest state that it knows. */
@@ -15,6 +18,7 @@ interface Watcher {
 const unchanged: Outcome = { type: "done", isUnchanged: true };
 
 export class Watchers {
+  logs: LogAccess | undefined;
   readonly #clock: Clock;
   readonly #seqOf: (id: string) => Promise<number>;
   readonly #waiting = new Map<string, Set<Watcher>>();
@@ -25,15 +29,18 @@ export class Watchers {
   }
 
   get isEmpty(): boolean {
-    return this.#waiting.size === 0;
+    return this.#waiting.size === 0 && !this.logs?.followed.size;
   }
 
   get ids(): Iterable<string> {
-    return this.#waiting.keys();
+    return new Set([
+      ...this.#waiting.keys(),
+      ...this.logs?.followed.keys() ?? [],
+    ]);
   }
 
   has(id: string): boolean {
-    return this.#waiting.has(id);
+    return this.#waiting.has(id) || this.logs?.followed.has(id) === true;
   }
 
   /** Resolves to a snapshot after `seq`, or to `done` if the caller must read it or wait again. */
@@ -71,6 +78,7 @@ export class Watchers {
 
   /** Ends the requests for an actor that has changed in the store. */
   async check(id: string): Promise<void> {
+    this.logs?.changed(id);
     const asked = [...this.#waiting.get(id) ?? []];
     if (asked.length === 0) return;
     // If the store fails, so does the read that follows, which reports it.

@@ -336,6 +336,7 @@ export class Actor {
       sharesStore: host.isCoordinated ? host.sharesStore : undefined,
       durableIdOf: host.durableIdOf,
       nextOrder: host.nextOrder,
+      logs: host.logs,
       running,
       wallMs: () => clock.wallMs(),
       report: (error) => host.report(id, { type: "action", error }),

@@ -6,6 +6,7 @@
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import type { References } from "../../wire/values/encode.ts";
+import type { LogServices } from "../logs/actor_logs.ts";
 import type { HostedType } from "./hosted_type.ts";
 import type { Problem } from "./turn.ts";
 
@@ -25,6 +26,8 @@ export interface ActorHost {
   readonly isLeaseSure: boolean;
   /** The places that work on trial has taken. See `crashes.ts`. */
   readonly trials: { places: number };
+  /** Only if the store has logs. Work uses them, and no turn waits for them. */
+  readonly logs?: LogServices | undefined;
   typeOf(id: string): HostedType;
   /** Whether the actors of a type are known to be in the same store. */
   sharesStore(type: string): boolean;

@@ -12,9 +12,12 @@ import type { Random } from "../../ports/world.ts";
 import type { ActorReference } from "../../processes/typed/actor_reference.ts";
 import { remember as rememberHandle } from "../../processes/typed/own_handles.ts";
 import {
+  type Entry,
+  entryOf,
   listened,
   trimmed,
-  withEvent,
+  withEntry,
+  withLatest,
 } from "../../protocol/messaging/emitted.ts";
 import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { uuidOf } from "../../protocol/uuid.ts";
@@ -50,6 +53,7 @@ import { onClock } from "../xstate/now.ts";
 import type { Input, Run } from "../xstate/run.ts";
 import { keyOf } from "../xstate/timers.ts";
 import type { AnyEvent } from "../xstate/xstate_internals.ts";
+import { ActorLogs, actorLogs, type LogServices } from "../logs/actor_logs.ts";
 import { Agenda, type Firing, type Setback } from "./agenda.ts";
 import type { HostedType } from "./hosted_type.ts";
 import { machineText } from "./machine_text.ts";
@@ -70,6 +74,7 @@ export interface LoadedActorHost {
   readonly stateBytesMax: number;
   /** Only if the store has inboxes and receipts: whether the actors of a type are in it too. */
   readonly sharesStore?: ((type: string) => boolean) | undefined;
+  readonly logs?: LogServices | undefined;
   /** Running work, by effect id. It outlasts this object. */
   readonly running: Map<string, Run>;
   wallMs(): number;
@@ -104,6 +109,11 @@ export class LoadedActor {
   readonly tickets: Tickets | undefined;
   readonly #id: string;
   readonly #outgoings: Outgoings;
+  /** Set with the machine. */
+  #logs: ActorLogs | undefined;
+  /** What the machine has emitted since the latest append, and with it. The state may keep only a part of that. */
+  #emitting: Entry[] = [];
+  #emitted: readonly Entry[] = [];
   /** The last number that a deleted actor with this id has used. */
   readonly #lastNumber: number = 0;
   #seq: number;
@@ -266,6 +276,14 @@ export class LoadedActor {
       ? { possible, isLate, emitted }
       : { possible, isLate };
     return Object.assign(outcome, { seq: this.#seq, details });
+  }
+
+  /** The same right after an append, with all events of that append. Only this node can afford to get them. */
+  announced(): Observed {
+    const observed = this.observed(), { details } = observed;
+    if (!details?.emitted || this.#emitted.length === 0) return observed;
+    const emitted = withLatest(details.emitted, this.#emitted);
+    return { ...observed, details: { ...details, emitted } };
   }
 
   /** Creates an absent actor with the input that its type computes from the key. */
@@ -458,6 +476,7 @@ export class LoadedActor {
       );
       noteStarts(bookkeeping, runs.map(([id]) => id), running, wallMs);
     }
+    const logs = this.#logs!.take(bookkeeping, this.#held.work);
     const receipts = sharesStore && moveOut(bookkeeping, {
       machineLength: machine.length,
       seq: this.#seq,
@@ -492,6 +511,7 @@ export class LoadedActor {
         tickets: tickets?.tickets,
         ticketsEnded: tickets?.ticketsEnded,
         terms,
+        logs,
       },
     };
   }
@@ -504,6 +524,7 @@ export class LoadedActor {
   /** The store has accepted the latest state. */
   accepted(): void {
     this.#seq++;
+    this.#emitted = this.#emitting.splice(0);
     this.#isChanged = Boolean(this.tickets?.ending.length);
   }
 
@@ -575,6 +596,7 @@ export class LoadedActor {
       this.#bookkeeping.emitted = listened(emitted, this.host.wallMs());
     }
     this.#outgoings.take();
+    this.#emitting = [];
     const held = new HeldActor(this.#id, machine, this.#heldHost(), {
       input,
       lastNumber: this.#lastNumber,
@@ -663,17 +685,21 @@ export class LoadedActor {
       report: host.report,
       starting: (run, name) => host.starting?.(run, name),
       newEffectId: () => uuidOf(host.random.bytes(16)),
-      created: (self) =>
-        rememberHandle(self, this.#reference().handle as never),
+      created: (self) => {
+        rememberHandle(self, this.#reference().handle as never);
+        const { logs, running } = host;
+        this.#logs = new ActorLogs(this.#id, logs, running, this.type.logs);
+        actorLogs.set(self.system, this.#logs);
+      },
       input: (input) => host.post(input) || this.sendOn(input),
       emitted: (event) => {
         const bookkeeping = this.#bookkeeping;
-        bookkeeping.emitted &&= withEvent(
-          bookkeeping.emitted,
-          event,
-          host.wallMs(),
-          references,
-        );
+        const { emitted } = bookkeeping, nowMs = host.wallMs();
+        if (!emitted) return;
+        const entry = entryOf(emitted, event, nowMs, references, Infinity);
+        bookkeeping.emitted = withEntry(emitted, entry);
+        if (entry) this.#emitting.push(entry);
+        else this.#emitting = [];
       },
       outgoing: (target, event) => {
         const to = host.durableIdOf(target);

@@ -143,8 +143,8 @@ function receiveControl(
     case "snapshot":
       return message.isObserver ? actor.observed() : actor.view();
     default:
-      // The host answers these two. A later release may add kinds, and takes a snapshot for "not supported".
-      message.control satisfies "watch" | "waiting";
+      // The host answers these. A later release may add kinds, and takes a snapshot for "not supported".
+      message.control satisfies "watch" | "waiting" | "log";
       return actor.view();
   }
 }

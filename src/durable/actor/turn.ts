@@ -3,11 +3,12 @@
  *
  * @module
  */
-import type { Commit, Head } from "../../ports/coordination.ts";
+import type { Head } from "../../ports/coordination.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import { isCreation } from "../format/creations.ts";
 import { decodeInboxEvent } from "../format/inbox_event.ts";
+import type { LoggedCommit } from "../format/logs.ts";
 import type { Message } from "../format/message.ts";
 import type { Input } from "../xstate/run.ts";
 import type { OpenBatch } from "./open_batch.ts";
@@ -17,7 +18,7 @@ import type { Slot } from "./replies.ts";
 export type Row = StoredActor & { readonly head: Head };
 
 /** An append by a replica. Those of the command-line tool have no commit. */
-export type Committed = Append & { readonly commit: Commit };
+export type Committed = Append & { readonly commit: LoggedCommit };
 
 /** Something that waits in an actor's mailbox. */
 export type Item =

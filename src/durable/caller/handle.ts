@@ -40,6 +40,8 @@ import type { Router } from "./router.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import { REPEAT_MS_MAX } from "../format/receipts.ts";
 import type { StoredSchedule } from "../format/record.ts";
+import { checkLogName } from "../format/logs.ts";
+import { LogReader, type ReaderParts } from "../logs/reader.ts";
 import { declared } from "../actor/schedules.ts";
 import {
   callError,
@@ -89,6 +91,7 @@ export interface DurableHandles {
   /** Why the store of this node fails, if it does. */
   readonly storeError: () => unknown;
   readonly references: References;
+  readonly logs: ReaderParts;
   readonly nowMs: () => number;
   /** Unique to this run of the node. */
   readonly sender: string;
@@ -242,6 +245,11 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       await this.#call(message, "waiting", options),
       "waiting",
     );
+  }
+
+  log(name: string): LogReader<any> {
+    checkLogName(name);
+    return new LogReader(this.name, name, this.#handles.logs);
   }
 
   async retry(options?: AskOptions): Promise<any> {

@@ -9,7 +9,6 @@ import {
   type References,
   TooLongError,
 } from "../../wire/values/encode.ts";
-import { shown } from "./term.ts";
 
 /** Stands for no limit, since JSON and SQL have no infinity. */
 export const ENDLESS = Number.MAX_SAFE_INTEGER;
@@ -25,6 +24,9 @@ const NAME_CHARS_MAX = 128;
 
 /** Starts the name of the log that has the results of `fromSteps`. The effect id follows. */
 export const STEPS_PREFIX = "rookery.steps/";
+
+export const LACKS_LOGS =
+  "this store doesn't support logs. Use SQLite, PostgreSQL or MemoryStore";
 
 /** The entries of a log have the numbers from `first` to `last`. An empty log has `first = last + 1`. */
 export interface LogBounds {
@@ -103,7 +105,7 @@ export function logNameProblem(name: unknown): string | undefined {
   return isValid
     ? undefined
     : `Invalid name for a log: ${
-      shown(name)
+      typeof name === "string" ? JSON.stringify(name) : typeof name
     }. Use 1 to ${NAME_CHARS_MAX} characters that don't start with "rookery."`;
 }
 

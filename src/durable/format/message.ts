@@ -9,6 +9,7 @@ import type { Details } from "../../protocol/messaging/observers.ts";
 import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { copyPlain, type References } from "../../wire/values/encode.ts";
+import type { LogQuery } from "./logs.ts";
 import type { AnyEvent } from "./stored_machine.ts";
 
 /** An event as JSON, or as text written by `encodeValue` if JSON would lose a part. */
@@ -31,6 +32,15 @@ export interface SignalMessage {
   readonly control: "signal";
   readonly signal: Signal;
   readonly text: string;
+}
+
+/** Asks for a page of a log. It is alone in its batch. */
+export interface LogMessage {
+  readonly n: number;
+  readonly control: "log";
+  readonly query: LogQuery;
+  /** Holds the answer back for so long, while the page is empty and the log still starts at `first`. */
+  readonly wait?: { readonly first: number; readonly ms: number } | undefined;
 }
 
 /** A message to a durable actor. `trace` is the span that sent it. */
@@ -58,6 +68,7 @@ type Content =
   /** Creates the actor unless it exists. `input` is text written by `encodeValue`. */
   | { readonly n: number; readonly control: "create"; readonly input: string }
   | ScheduleMessage
+  | LogMessage
   | SignalMessage
   /** Brings its entries in the index of fields up to date. */
   | { readonly n: number; readonly control: "index" }

@@ -93,6 +93,8 @@ export interface Bookkeeping {
   schedules?: readonly StoredSchedule[];
   /** A digest of what the index of fields has about it. */
   indexed?: string;
+  /** The effect ids of its work from `fromSteps`. The store has a log for the results of each. */
+  steps?: readonly string[];
   /** Its durable children, each with the number of its stand-in in the machine. */
   children?: readonly (Relative & { readonly number: number })[];
   /** Stays after a deletion, so that a late signal starts nothing. With `hasEnded`, the parent needs no further signal. */
@@ -144,8 +146,8 @@ export function fenced(machine: string): string {
 
 /** Whether replicas of 1d90da6a would damage the state, since they don't know what it uses. */
 export function usesNewFeature(bookkeeping: Bookkeeping): boolean {
-  const { children, parent, outbox } = bookkeeping;
-  return (children ?? parent) !== undefined ||
+  const { children, parent, steps, outbox } = bookkeeping;
+  return (children ?? parent ?? steps) !== undefined ||
     outbox.some(({ signal }) => signal !== undefined);
 }
 
@@ -161,7 +163,7 @@ export function encodeMachine(
 ): string {
   const tooLarge = (bytes: number | string): RangeError =>
     new RangeError(
-      `The state would take ${bytes} bytes: the limit is ${bytesMax}. Store large data elsewhere and keep a reference to it`,
+      `The state would take ${bytes} bytes: the limit is ${bytesMax}. Put what keeps growing, such as messages, into a log with append(). Store other large data elsewhere and keep a reference to it`,
     );
   // Goes beyond the limit, to tell the size of a state that is only somewhat too large.
   const charsMax = 2 * bytesMax;

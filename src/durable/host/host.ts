@@ -9,11 +9,14 @@ import type { Address, Links } from "../cluster/links.ts";
 import { ownerOf } from "../cluster/placement.ts";
 import type { Router } from "../caller/router.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
+import { Readers } from "../logs/reader.ts";
+import { withinLimits } from "../../protocol/messaging/emitted.ts";
 import { Misfit } from "../actor/stored_fit.ts";
 import { deleteDone } from "../format/deletion.ts";
 import {
   type Batch,
   isRead,
+  type Observed,
   type Outcome,
   partsOf,
   type Reply,
@@ -31,6 +34,7 @@ import type { End } from "../activation/states.ts";
 import { NO_SENDER, stampOf } from "../format/codes.ts";
 import { hostError } from "../../processes/typed/request_errors.ts";
 import { checksUnseen } from "../store/append_rows.ts";
+import { answerLogRequest } from "./log_requests.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { explain } from "../operate/explain.ts";
@@ -87,6 +91,8 @@ export class DurableHost {
   readonly #hinted = new Set<string>();
   readonly #activationHost: ActivationHost;
   readonly #wakeups: Wakeups;
+  /** Those of work and actions. */
+  readonly #readers = new Readers();
   #tidying: unknown;
   /** Set while `close` waits for activations. */
   #closed: PromiseWithResolvers<void> | undefined;
@@ -98,6 +104,7 @@ export class DurableHost {
     const { clock, access } = this.#services = services;
     const phase = (): ActivationHost["phase"] => this.#phase;
     let stamps = 0, order = 0;
+    services.watchers.logs = access.logs;
     this.#activationHost = {
       ...services,
       isCoordinated: access.isCoordinated,
@@ -105,6 +112,18 @@ export class DurableHost {
       takesCreations: access.takesCreations,
       guesses: new Guesses(),
       trials: { places: 0 },
+      logs: access.logs && {
+        access: access.logs,
+        clock,
+        references: services.references,
+        readers: this.#readers,
+        lease: () => lease.id,
+        doubt: (id) => {
+          parts.renew();
+          this.check(id);
+        },
+        storeFailed: (id, error) => this.#activationHost.storeFailed(id, error),
+      },
       get phase() {
         return phase();
       },
@@ -199,7 +218,11 @@ export class DurableHost {
     }
     if (first.control === "watch") {
       const watch = this.watch(to, first.seq, first.waitMs ?? WATCH_MS);
-      return forward(watch.then((outcome) => [outcome]), reply);
+      return forward(watch.then((outcome) => [sendable(outcome)]), reply);
+    }
+    if (first.control === "log") {
+      const answer = answerLogRequest(first, this.#services);
+      return forward(answer.then((outcome) => [outcome]), reply);
     }
     const refusal = this.#refusal(batch);
     if (refusal instanceof Elsewhere) {
@@ -370,6 +393,7 @@ export class DurableHost {
     this.#services.clock.clearTimeout(this.#tidying);
     this.#services.watchers.release();
     this.abandon();
+    this.#readers.close();
     if (this.#driver.size > 0) {
       await (this.#closed ??= Promise.withResolvers()).promise;
     }
@@ -541,6 +565,14 @@ export class DurableHost {
       isFinal: true,
     }).catch(() => {});
   }
+}
+
+/** Other nodes get only the emitted events that fit into the state. */
+function sendable(outcome: Outcome): Outcome {
+  const { details } = outcome as Observed;
+  if (!details?.emitted) return outcome;
+  const emitted = withinLimits(details.emitted);
+  return { ...outcome, details: { ...details, emitted } } as Observed;
 }
 
 function forward(outcomes: Promise<readonly Outcome[]>, reply: Reply): void {

@@ -13,6 +13,8 @@ import {
   type PipeBatch,
   type PipeResult,
 } from "../format/logs.ts";
+import { TryAgain } from "../format/message.ts";
+import { DataRefused } from "./append_rows.ts";
 import { groupReads } from "./grouped_reads.ts";
 import type { LogStore } from "./log_store.ts";
 
@@ -52,8 +54,10 @@ export class LogAccess {
     return ++this.#generation;
   }
 
+  /** @throws {TryAgain} If the store fails. */
   async read(query: LogQuery): Promise<LogPage> {
-    const page = await this.#read(query), store = this.#store;
+    const page = await this.#read(query).catch(storeFailed),
+      store = this.#store;
     if (!store.unsealText) return page;
     const bodies = page.bodies.map((body) => store.unsealText!(body));
     return { ...page, bodies: await Promise.all(bodies) };
@@ -63,8 +67,11 @@ export class LogAccess {
     return this.#store.listLogs(id);
   }
 
+  /** @throws {TryAgain} If the store fails. The batch may be stored then. */
   async write(batch: PipeBatch): Promise<PipeResult> {
-    const result = await this.#write(await this.sealed(batch));
+    const result = await this.sealed(batch).then(this.#write).catch(
+      storeFailed,
+    );
     if (typeof result === "string") return result;
     const { id, name, offset, bodies } = batch;
     const from = result.start + offset;
@@ -96,7 +103,7 @@ export class LogAccess {
    * Yields the page for `query`, and then the next one whenever the log may have changed, until `signal` aborts. Nothing is
    * read or kept for a caller that doesn't ask for the next page.
    *
-   * @throws If the store fails.
+   * @throws {TryAgain} If the store fails.
    */
   async *pages(
     query: LogQuery,
@@ -140,6 +147,11 @@ export class LogAccess {
     const byKey = new Map(distinct.keys().map((key, at) => [key, pages[at]!]));
     return keys.map((key) => byKey.get(key)!);
   }
+}
+
+function storeFailed(cause: unknown): never {
+  if (cause instanceof DataRefused) throw cause;
+  throw new TryAgain("The store failed", { cause });
 }
 
 /** The query for what follows a page. */

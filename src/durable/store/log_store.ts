@@ -23,9 +23,6 @@ export interface LogStore {
   listLogs(id: string): Promise<readonly ListedLog[]>;
 }
 
-export const LACKS_LOGS =
-  "this store doesn't support logs. Use SQLite, PostgreSQL or MemoryStore";
-
 export function hasLogs(store: DurableStore): store is DurableStore & LogStore {
   return Boolean(store.renewLease && (store as Partial<LogStore>).writeLogs);
 }

@@ -44,7 +44,11 @@ export class PromiseStart {
   }
 
   abort(cause: AbortCause): void {
-    const reason = new DOMException(messages[cause], "AbortError");
-    this.#controller.abort(Object.assign(reason, { cause }));
+    this.#controller.abort(abortReason(cause));
   }
+}
+
+export function abortReason(cause: AbortCause): DOMException {
+  const reason = new DOMException(messages[cause], "AbortError");
+  return Object.assign(reason, { cause });
 }

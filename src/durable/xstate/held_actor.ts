@@ -46,7 +46,7 @@ export interface HeldActorHost {
   wallMs(): number;
   newEffectId(): string;
   /** Gets the `self` of the machine before its first step. */
-  created(self: object): void;
+  created(self: Ref): void;
   /** Gets each run of the work with this name before it starts. */
   starting?(run: Run, name: string): void;
   /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
@@ -80,6 +80,7 @@ const immediate = new Set([
   "xstate.spawnChild",
   "xstate.stopChild",
   "xstate.emit",
+  "rookery.append",
 ]);
 
 /** By the running work of an actor, which also lasts from one load to the next. */

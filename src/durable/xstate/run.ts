@@ -8,7 +8,12 @@
  */
 import { watchedCallback } from "../../otp/async_callback.ts";
 import type { Clock } from "../../ports/world.ts";
-import { type AbortCause, isPlainPromise, PromiseStart } from "./abortable.ts";
+import {
+  type AbortCause,
+  abortReason,
+  isPlainPromise,
+  PromiseStart,
+} from "./abortable.ts";
 import { effectIds } from "./effect_id.ts";
 import { numberOf } from "./family.ts";
 import type {
@@ -63,7 +68,10 @@ export class Run {
   /** The first one is under way. */
   readonly #tasks: (() => void)[] = [];
   observer: RunObserver | undefined;
+  /** Set by work that has used up the attempts of its policy itself, and is about to fail. */
+  isFinal = false;
   #isStopped = false;
+  #end: AbortController | undefined;
   #clearLimit: (() => void) | undefined;
 
   constructor(child: Ref, logic: Logic, host: RunHost) {
@@ -94,6 +102,13 @@ export class Run {
 
   get isActive(): boolean {
     return !this.#isStopped && this.#snapshot.status === "active";
+  }
+
+  /** Aborts when the run is stopped, and also when it ends by itself. */
+  get ended(): AbortSignal {
+    this.#end ??= new AbortController();
+    if (!this.isActive) this.#end.abort(workEnded());
+    return this.#end.signal;
   }
 
   get hasTimeout(): boolean {
@@ -134,6 +149,7 @@ export class Run {
     this.#clearLimit?.();
     this.#snapshot = { ...snapshot, status: "stopped" };
     this.observer?.ended(this.#snapshot);
+    this.#end?.abort(abortReason(cause));
     this.#do(() => {
       this.#promise?.abort(cause);
       this.#logic.transition(snapshot, stop, this.#scope);
@@ -146,6 +162,8 @@ export class Run {
     if (!this.isActive) {
       this.#clearLimit?.();
       this.observer?.ended(change);
+      // `#fail` gives its own reason.
+      if (event.type !== "xstate.error") this.#end?.abort(workEnded());
     }
     this.#host.input({ to: this.number, event, run: this, change });
   }
@@ -172,7 +190,23 @@ export class Run {
     // Otherwise each attempt of a callback would leave its resources behind.
     // Of a promise, only a timeout leads here.
     if (hasStarted) this.#cleanUp(before, "timeout");
+    this.#end?.abort(workEnded());
   }
+}
+
+/** Returns a signal that aborts when the work with this `self` has ended, also outside a durable actor. */
+export function endOf(self: Ref): AbortSignal {
+  const run = runs.get(self);
+  if (run) return run.ended;
+  const controller = new AbortController();
+  const end = (): void => controller.abort(workEnded());
+  if (self.getSnapshot().status !== "active") end();
+  else self.subscribe({ complete: end, error: end });
+  return controller.signal;
+}
+
+function workEnded(): DOMException {
+  return new DOMException("The work has ended", "AbortError");
 }
 
 const promiseLogics = new WeakMap<Logic, boolean>();

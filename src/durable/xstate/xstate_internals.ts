@@ -43,12 +43,18 @@ export interface Scope {
 
 export interface Logic {
   readonly config?: unknown;
+  /** Whether it comes from `fromSteps`. */
+  readonly hasSteps?: true;
   getPersistedSnapshot(snapshot: Snapshot): unknown;
   start?(snapshot: Snapshot, scope: Scope): void;
   transition(snapshot: Snapshot, event: AnyEvent, scope: Scope): Snapshot;
 }
 
 export interface System {
+  readonly _clock: {
+    setTimeout(fire: () => void, delayMs: number): unknown;
+    clearTimeout(timer: unknown): void;
+  };
   get(systemId: string): Ref | undefined;
   _relay(source: Ref | undefined, target: Ref, event: AnyEvent): void;
   _unregister(ref: Ref): void;

@@ -20,9 +20,12 @@ export interface EmittedLog {
   readonly last: number;
   /** Events after this time are only counted. */
   readonly untilMs: number;
-  /** The latest events, the oldest first. One that can't be sent has no text. */
-  readonly events: readonly (readonly [atMs: number, text: string | null])[];
+  /** The latest events, the oldest first. */
+  readonly events: readonly Entry[];
 }
+
+/** An event that can't be sent has no text. */
+export type Entry = readonly [atMs: number, text: string | null];
 
 /** Registers a listener. Returns the same log if that lasts long enough already. */
 export function listened(
@@ -39,23 +42,52 @@ export function withEvent(
   nowMs: number,
   references: References,
 ): EmittedLog {
-  const last = log.last + 1;
-  if (nowMs > log.untilMs) return { ...log, last, events: [] };
-  let text: string | null;
+  return withEntry(log, entryOf(log, event, nowMs, references, CHARS_MAX));
+}
+
+/** Returns an event as a log has it; undefined if nobody listens any more. */
+export function entryOf(
+  log: EmittedLog,
+  event: object,
+  nowMs: number,
+  references: References,
+  charsMax: number,
+): Entry | undefined {
+  if (nowMs > log.untilMs) return undefined;
   try {
-    text = encodeValue(event, {
-      references,
-      lenient: true,
-      charsMax: CHARS_MAX,
-    });
+    return [nowMs, encodeValue(event, { references, lenient: true, charsMax })];
   } catch {
     // A listener must not make a step fail. It learns that it missed an event.
-    text = null;
+    return [nowMs, null];
   }
-  return trimmed(
-    { ...log, last, events: [...log.events, [nowMs, text]] },
-    nowMs,
-  );
+}
+
+export function withEntry(
+  log: EmittedLog,
+  entry: Entry | undefined,
+): EmittedLog {
+  const last = log.last + 1;
+  if (!entry) return { ...log, last, events: [] };
+  const events = [...log.events, withinLimit(entry)];
+  return trimmed({ ...log, last, events }, entry[0]);
+}
+
+/** Puts the latest events back that the limits have removed or emptied. */
+export function withLatest(
+  log: EmittedLog,
+  latest: readonly Entry[],
+): EmittedLog {
+  const earlier = log.events.slice(0, -latest.length);
+  return { ...log, events: [...earlier, ...latest] };
+}
+
+/** Undoes {@linkcode withLatest}. */
+export function withinLimits(log: EmittedLog): EmittedLog {
+  return trimmed({ ...log, events: log.events.map(withinLimit) }, -Infinity);
+}
+
+function withinLimit(entry: Entry): Entry {
+  return (entry[1]?.length ?? 0) > CHARS_MAX ? [entry[0], null] : entry;
 }
 
 /** Removes what exceeds the limits. */

@@ -1,0 +1,34 @@
+/**
+ * Answers nodes without the store that read a log.
+ *
+ * @module
+ */
+import { hostError } from "../../processes/typed/request_errors.ts";
+import type { NodeServices } from "../activation/activation_host.ts";
+import { failure } from "../actor/replies.ts";
+import { LACKS_LOGS, type LogPage } from "../format/logs.ts";
+import { type LogMessage, type Outcome, TryAgain } from "../format/message.ts";
+
+/** @throws {TryAgain} If the store fails. */
+export async function answerLogRequest(
+  { query, wait }: LogMessage,
+  { access: { logs }, clock, references }: NodeServices,
+): Promise<Outcome> {
+  const end = new AbortController();
+  const timer = wait && clock.setTimeout(() => end.abort(), wait.ms);
+  try {
+    if (!logs) {
+      throw new TypeError(`Cannot use the logs of ${query.id}: ${LACKS_LOGS}`);
+    }
+    let page: LogPage | undefined;
+    for await (page of logs.pages(query, end.signal)) {
+      if (page.bodies.length > 0 || page.first !== wait?.first) break;
+    }
+    return { type: "reply", value: JSON.stringify(page) };
+  } catch (error) {
+    if (error instanceof TryAgain) throw error;
+    return failure("error", references, hostError(error));
+  } finally {
+    if (wait) clock.clearTimeout(timer);
+  }
+}

@@ -1,0 +1,161 @@
+/**
+ * The logs of one actor, as its actions and its work find them by their `self`.
+ *
+ * @module
+ */
+import type { LogPolicy } from "../../api/durable_logs.ts";
+import type { References } from "../../wire/values/encode.ts";
+import {
+  ENDLESS,
+  LACKS_LOGS,
+  type LogChanges,
+  mixedLogMessage,
+  STEPS_PREFIX,
+} from "../format/logs.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import type { LogAccess } from "../store/log_access.ts";
+import type { Work } from "../xstate/held_actor.ts";
+import type { Timers } from "./waits.ts";
+import { Pipe } from "./pipe.ts";
+import { LogReader, type Readers } from "./reader.ts";
+
+/** Characters of the entries of one append. Beyond them, the messages of a turn are processed one by one. */
+const APPENDED_CHARS_MAX = 64 * 2 ** 20;
+
+/** What the actors of a replica share. */
+export interface LogServices {
+  readonly access: LogAccess;
+  readonly clock: Timers;
+  readonly references: References;
+  readonly readers: Readers;
+  lease(): string;
+  /** The store doesn't name this replica as the holder of an actor whose work runs here. */
+  doubt(id: string): void;
+  storeFailed(id: string, error: unknown): void;
+}
+
+/** By the XState system of the actor. */
+export const actorLogs: WeakMap<object, ActorLogs> = new WeakMap();
+
+/** The latest pipe of each piped log. By the running work of an actor, which lasts from one load to the next. */
+const pipes = new WeakMap<object, Map<string, Pipe>>();
+
+export class ActorLogs {
+  readonly #id: string;
+  readonly #services: LogServices | undefined;
+  readonly #policies: Readonly<Record<string, LogPolicy | undefined>>;
+  readonly #running: object;
+  /** The entries since the latest append, by the name of their log. */
+  #appended: Map<string, string[]> | undefined;
+  #chars = 0;
+
+  constructor(
+    id: string,
+    services: LogServices | undefined,
+    running: object,
+    policies: Readonly<Record<string, LogPolicy | undefined>> = {},
+  ) {
+    this.#id = id;
+    this.#services = services;
+    this.#running = running;
+    this.#policies = policies;
+  }
+
+  /** @throws {TypeError} If the store has no logs. */
+  get services(): LogServices {
+    if (this.#services) return this.#services;
+    throw new TypeError(`Cannot use the logs of ${this.#id}: ${LACKS_LOGS}`);
+  }
+
+  reader<Value>(name: string): LogReader<Value> {
+    const { services } = this;
+    const source = (): LogAccess => services.access;
+    return new LogReader(this.#id, name, { ...services, source });
+  }
+
+  /** Adds an entry to the next append. */
+  append(name: string, body: string): void {
+    this.checkAppend(name);
+    if ((this.#chars += body.length) > APPENDED_CHARS_MAX) {
+      throw new RangeError(
+        `Cannot append more than ${APPENDED_CHARS_MAX} characters in one step. Use pipe`,
+      );
+    }
+    const appended = this.#appended ??= new Map<string, string[]>();
+    if (!appended.get(name)?.push(body)) appended.set(name, [body]);
+  }
+
+  /** The store knows of earlier pipes, but its refusal would hold up a timer or a result without parking the actor. */
+  checkAppend(name: string): void {
+    if (pipes.get(this.#running)?.has(name)) {
+      throw new TypeError(mixedLogMessage(name));
+    }
+  }
+
+  /** Returns what the next append changes in the logs, and notes in the bookkeeping which work has steps. */
+  take(
+    bookkeeping: Bookkeeping,
+    work: ReadonlyMap<string, Work>,
+  ): LogChanges | undefined {
+    const ids: string[] = [];
+    for (const [id, { logic }] of work) if (logic.hasSteps) ids.push(id);
+    const known = bookkeeping.steps ?? [];
+    const isSame = ids.length === known.length &&
+      ids.every((id, at) => id === known[at]);
+    if (!this.#services || isSame && !this.#appended) return undefined;
+    if (ids.length > 0) bookkeeping.steps = ids;
+    else if (bookkeeping.steps) delete bookkeeping.steps;
+    const writes = [...this.#appended ?? []].map(([name, bodies]) => (
+      { name, bodies, keep: this.#keepOf(name) }
+    ));
+    this.#appended = undefined;
+    this.#chars = 0;
+    const steps = isSame ? undefined : ids.map((id) => STEPS_PREFIX + id);
+    return { writes, steps };
+  }
+
+  /** Resolves once the log is empty. Close the pipe afterwards. */
+  async openPipe(name: string, ended: AbortSignal): Promise<Pipe> {
+    ended.throwIfAborted();
+    const all = pipes.get(this.#running) ?? new Map<string, Pipe>();
+    if (all.get(name)?.refused.aborted === false) {
+      throw new TypeError(
+        `Cannot pipe to the log "${name}" of ${this.#id}: another pipe is writing to it. Use a log for each`,
+      );
+    }
+    const pipe = this.#newPipe(name, false, ended);
+    pipes.set(this.#running, all.set(name, pipe));
+    try {
+      await pipe.write();
+    } catch (error) {
+      // The log may belong to `append`.
+      if (all.get(name) === pipe) all.delete(name);
+      throw error;
+    }
+    return pipe;
+  }
+
+  /** Returns a pipe that adds to the results of steps. */
+  continuePipe(name: string, ended: AbortSignal): Pipe {
+    return this.#newPipe(name, true, ended);
+  }
+
+  #newPipe(name: string, continues: boolean, ended: AbortSignal): Pipe {
+    const id = this.#id;
+    const { access, clock, lease, doubt, storeFailed } = this.services;
+    return new Pipe(
+      { id, name, continues, lease: lease(), keep: this.#keepOf(name) },
+      {
+        access,
+        clock,
+        ended,
+        doubt: () => doubt(id),
+        storeFailed: (error) => storeFailed(id, error),
+      },
+    );
+  }
+
+  #keepOf(name: string): number {
+    return Math.min(this.#policies[name]?.keep ?? ENDLESS, ENDLESS);
+  }
+}

@@ -1,0 +1,129 @@
+/**
+ * Writes entries for one run of work, without a step of its machine. Entries that arrive during a write form the next batch.
+ *
+ * @module
+ */
+import {
+  mixedLogMessage,
+  PAGE_CHARS,
+  PAGE_ENTRIES,
+  type PipeBatch,
+} from "../format/logs.ts";
+import { TryAgain } from "../format/message.ts";
+import type { LogAccess } from "../store/log_access.ts";
+import type { Timers } from "./waits.ts";
+import { pause } from "./reader.ts";
+
+export interface PipeParts {
+  readonly access: LogAccess;
+  readonly clock: Timers;
+  /** Aborts when the run has ended. */
+  readonly ended: AbortSignal;
+  /** The store doesn't name this replica as the holder. */
+  doubt(): void;
+  storeFailed(error: unknown): void;
+}
+
+type Target = Omit<PipeBatch, "bodies" | "offset" | "generation">;
+
+interface Batch extends PromiseWithResolvers<void> {
+  readonly bodies: string[];
+  chars: number;
+}
+
+export class Pipe {
+  readonly #target: Omit<PipeBatch, "bodies" | "offset">;
+  readonly #parts: PipeParts;
+  readonly #refused = new AbortController();
+  /** The first one is being written. */
+  readonly #batches: Batch[] = [];
+  #offset = 0;
+
+  constructor(target: Target, parts: PipeParts) {
+    const { access, ended } = this.#parts = parts;
+    this.#target = { ...target, generation: access.nextGeneration() };
+    if (ended.aborted) this.#end();
+    else ended.addEventListener("abort", this.#end);
+  }
+
+  /** Aborts once the pipe takes no more entries, with the reason. */
+  get refused(): AbortSignal {
+    return this.#refused.signal;
+  }
+
+  /** Whether the writer should wait for its latest entry before it adds another one. */
+  get isBehind(): boolean {
+    return this.#batches.length > 0 && isFull(this.#batches.at(-1)!);
+  }
+
+  /**
+   * Resolves once the entry and all before it are stored, and need not be awaited. Without an entry, it takes the log over.
+   *
+   * @throws If the pipe is refused.
+   */
+  write(body?: string): Promise<void> {
+    this.refused.throwIfAborted();
+    const batches = this.#batches;
+    if (batches.length < 2 || this.isBehind) {
+      const batch = { bodies: [], chars: 0, ...Promise.withResolvers<void>() };
+      // `refused` has the error too.
+      batch.promise.catch(() => {});
+      batches.push(batch);
+    }
+    const batch = batches.at(-1)!;
+    if (body !== undefined) batch.bodies.push(body);
+    batch.chars += body?.length ?? 0;
+    if (batches.length === 1) this.#send().catch((error) => this.close(error));
+    return batch.promise;
+  }
+
+  /** Resolves once all entries so far are stored. */
+  async flush(): Promise<void> {
+    this.refused.throwIfAborted();
+    await this.#batches.at(-1)?.promise;
+  }
+
+  /** Drops the entries that wait, and refuses further ones. */
+  close(reason: unknown): void {
+    this.#parts.ended.removeEventListener("abort", this.#end);
+    this.#refused.abort(reason);
+    for (const { reject } of this.#batches.splice(0)) reject(reason);
+  }
+
+  readonly #end = (): void => this.close(this.#parts.ended.reason);
+
+  /**
+   * The store ignores a repeated batch, so each is sent until it is answered. One that is outdated is repeated too: the run
+   * is about to be stopped, and an error before that would reach the machine as a failure of the work.
+   */
+  async #send(): Promise<void> {
+    const { access, clock, doubt, storeFailed } = this.#parts;
+    for (let failures = 0; this.#batches.length > 0;) {
+      const { bodies, resolve } = this.#batches[0]!;
+      const result = await access
+        .write({ ...this.#target, offset: this.#offset, bodies })
+        .catch((error) => {
+          if (!(error instanceof TryAgain)) throw error;
+          // One lost connection is not worth a warning.
+          if (failures === 1) storeFailed(error.cause);
+        });
+      if (this.refused.aborted) return;
+      if (result === "appended") {
+        throw new TypeError(mixedLogMessage(this.#target.name));
+      }
+      if (typeof result === "object") {
+        failures = 0;
+        this.#offset += bodies.length;
+        this.#batches.shift();
+        resolve();
+      } else {
+        if (result === "outdated") doubt();
+        await pause(clock, ++failures, this.refused);
+      }
+    }
+  }
+}
+
+function isFull({ bodies, chars }: Batch): boolean {
+  return bodies.length >= PAGE_ENTRIES || chars >= PAGE_CHARS;
+}

@@ -1,0 +1,225 @@
+/**
+ * Reads and follows one log, page by page and through failures of the way to it.
+ *
+ * @module
+ */
+import { ActorError } from "../../api/actor_error.ts";
+import type {
+  FollowOptions,
+  Log,
+  LogEntry,
+  LogRange,
+} from "../../api/durable_logs.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import type { References } from "../../wire/values/encode.ts";
+import { backoffMs } from "../backoff.ts";
+import {
+  ENDLESS,
+  type LogPage,
+  type LogQuery,
+  PAGE_ENTRIES,
+} from "../format/logs.ts";
+import { TryAgain } from "../format/message.ts";
+import { shown } from "../format/term.ts";
+import { type LogAccess, queryAfter } from "../store/log_access.ts";
+import { sleep, type Timers, untilAborted } from "./waits.ts";
+
+/** Default time limit of a read, in ms. */
+const READ_MS = 10_000;
+
+/** Time between two attempts, in ms. It doubles each time, up to the maximum. */
+const RETRY_MS = 20, RETRY_MS_MAX = 1_000;
+
+export interface ReaderParts {
+  readonly clock: Timers;
+  readonly references: References;
+  /** Asked for each attempt. What it returns throws `TryAgain` if another attempt may succeed. */
+  source(id: string): Pick<LogAccess, "read" | "pages">;
+  readonly readers: Readers;
+}
+
+/** The entries that are new for a follower. Those before `first` are gone from the log. */
+export interface LogNews<Value> {
+  readonly first: number;
+  readonly entries: readonly LogEntry<Value>[];
+}
+
+/** The reads that are under way on a node, which end with it. */
+export class Readers {
+  readonly #all = new Set<AbortController>();
+  #stopped: ActorError | undefined;
+
+  /** Returns a controller that aborts with `signal` and with the node. Abort it when the read is over. */
+  add(signal: AbortSignal | undefined): AbortController {
+    if (this.#stopped) throw this.#stopped;
+    signal?.throwIfAborted();
+    const own = new AbortController();
+    const abort = (): void => own.abort(signal!.reason);
+    signal?.addEventListener("abort", abort);
+    own.signal.addEventListener("abort", () => {
+      signal?.removeEventListener("abort", abort);
+      this.#all.delete(own);
+    });
+    this.#all.add(own);
+    return own;
+  }
+
+  close(): void {
+    this.#stopped = new ActorError("This node was stopped", "stopped");
+    for (const each of this.#all) each.abort(this.#stopped);
+  }
+}
+
+export class LogReader<Value = unknown> implements Log<Value> {
+  readonly #id: string;
+  readonly #name: string;
+  readonly #parts: ReaderParts;
+
+  constructor(id: string, name: string, parts: ReaderParts) {
+    this.#id = id;
+    this.#name = name;
+    this.#parts = parts;
+  }
+
+  async read(range: LogRange = {}): Promise<LogEntry<Value>[]> {
+    const { clock, readers } = this.#parts, { timeoutMs = READ_MS } = range;
+    if (!(timeoutMs >= 0)) throw new RangeError(`Cannot wait ${timeoutMs} ms`);
+    const limit = wholeNumber(range, "limit", ENDLESS);
+    let query = this.#queryOf(range), cause: unknown;
+    if (range.before !== undefined && range.after === undefined) {
+      query = { ...query, tail: Math.min(query.tail, limit) };
+    }
+    const end = readers.add(range.signal), { signal } = end;
+    const timer = clock.setTimeout(() => {
+      const message =
+        `Cannot read the log "${this.#name}" of ${this.#id} within ${timeoutMs} ms${
+          cause ? `: ${reasonOf(cause)}` : ""
+        }`;
+      end.abort(new ActorError(message, "timeout", undefined, { cause }));
+    }, Math.min(timeoutMs, 2 ** 31 - 1));
+    const readPage = (): Promise<LogPage> =>
+      this.#parts.source(this.#id).read(query);
+    try {
+      let entries: LogEntry<Value>[] = [];
+      for (let failures = 0;;) {
+        const left = Math.min(limit - entries.length, PAGE_ENTRIES);
+        query = { ...query, limit: left };
+        let page: LogPage;
+        try {
+          page = await untilAborted(readPage(), signal);
+        } catch (error) {
+          if (!(error instanceof TryAgain)) throw error;
+          cause = error;
+          await pause(clock, ++failures, signal);
+          continue;
+        }
+        // A new pipe or a deletion between two pages must not leave a mix of old and new entries.
+        if (entries[0] && entries[0].n < page.first) {
+          entries = entries.filter(({ n }) => n >= page.first);
+        }
+        entries.push(...this.#entriesOf(page, page.start));
+        // Entries that arrive during the read are left out, so that it ends.
+        const before = Math.min(query.before, page.last + 1);
+        query = { ...queryAfter(query, page), before };
+        if (entries.length >= limit || query.after + 1 >= before) {
+          return entries;
+        }
+      }
+    } finally {
+      clock.clearTimeout(timer);
+      end.abort(over);
+    }
+  }
+
+  async *follow(
+    options: FollowOptions = {},
+  ): AsyncGenerator<LogEntry<Value>, void, void> {
+    for await (const { entries } of this.pages(options)) {
+      for (const entry of entries) {
+        options.signal?.throwIfAborted();
+        yield entry;
+      }
+    }
+  }
+
+  /** Yields what is stored, even if that is nothing, and then whenever the log gets entries or loses some. */
+  async *pages(
+    options: FollowOptions = {},
+  ): AsyncGenerator<LogNews<Value>, void, void> {
+    const { clock, readers } = this.#parts;
+    let query = this.#queryOf(options), first = 0;
+    const end = readers.add(options.signal), { signal } = end;
+    try {
+      for (let failures = 1;; failures++) {
+        try {
+          const pages = this.#parts.source(this.#id).pages(query, signal);
+          while (true) {
+            const { value: page } = await untilAborted(pages.next(), signal);
+            if (!page) break;
+            failures = 1;
+            // `keep` may have removed the first entry of a new pipe. The follower must still drop what it has.
+            const isNewPipe = query.after > 0 && query.after < page.start &&
+              page.from === page.first;
+            const start = isNewPipe ? page.from : page.start;
+            query = queryAfter(query, page);
+            if (page.bodies.length === 0 && page.first <= first) continue;
+            first = Math.max(first, page.first);
+            yield { first, entries: this.#entriesOf(page, start) };
+          }
+        } catch (error) {
+          if (!(error instanceof TryAgain)) throw error;
+        }
+        await pause(clock, failures, signal);
+      }
+    } finally {
+      end.abort(over);
+    }
+  }
+
+  #queryOf(range: LogRange): LogQuery {
+    return {
+      id: this.#id,
+      name: this.#name,
+      after: wholeNumber(range, "after", 0),
+      before: wholeNumber(range, "before", ENDLESS),
+      tail: wholeNumber(range, "last", ENDLESS),
+      limit: PAGE_ENTRIES,
+    };
+  }
+
+  #entriesOf({ from, bodies }: LogPage, start: number): LogEntry<Value>[] {
+    return bodies.map((body, at) => {
+      const n = from + at;
+      const value = decodeValue(body, this.#parts.references) as Value;
+      return n === start ? { n, value, isFirst: true } : { n, value };
+    });
+  }
+}
+
+/** Nobody sees it. Without a reason, each `abort` would create an error with a stack. */
+const over = new Error("The read is over");
+
+function wholeNumber(
+  range: LogRange,
+  name: "after" | "before" | "limit" | "last",
+  fallback: number,
+): number {
+  const { [name]: value = fallback } = range;
+  if (value === Infinity && name !== "after") return ENDLESS;
+  if (Number.isSafeInteger(value) && value >= 0) return value;
+  throw new RangeError(
+    `Cannot read a log: ${name} must be a whole number from 0, but is ${
+      shown(value)
+    }`,
+  );
+}
+
+/** Waits before the next attempt to reach a log. */
+export function pause(
+  clock: Timers,
+  failures: number,
+  signal: AbortSignal,
+): Promise<void> {
+  return sleep(clock, backoffMs(failures, RETRY_MS, RETRY_MS_MAX), signal);
+}
