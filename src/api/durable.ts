@@ -184,6 +184,11 @@ export interface HostOptions<
   readonly migrate?: (stored: StoredState, version: string) => StoredState;
   /** Deletes actors that reached their final state so long ago. Without it, they stay. */
   readonly deleteDoneAfterMs?: number;
+  /**
+   * Removes all that is left of actors that were deleted so long ago; at least a day. A request that is repeated after that
+   * counts as new. Without it, each deleted actor keeps a small row.
+   */
+  readonly forgetDeletedAfterMs?: number;
   /** Only `create` creates actors. Other calls for a key without an actor fail with the code `noproc`. */
   readonly requireCreate?: boolean;
   /**

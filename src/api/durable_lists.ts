@@ -25,23 +25,30 @@ export interface ListOptions<Entry = unknown> extends ActorFilter<Entry> {
   readonly limit?: number | undefined;
   /** The `next` of the page before. */
   readonly after?: string | undefined;
+  /** By the time of creation, instead of by key. */
+  readonly order?: "newest" | "oldest" | undefined;
 }
 
-/** Actors in the order of their keys. */
-export interface ActorPage {
-  readonly actors: readonly ListedActor[];
+/** Actors in the order of their keys, or in the `order` that was asked for. */
+export interface ActorPage<Entry = unknown> {
+  readonly actors: readonly ListedActor<Entry>[];
   /** Undefined on the last page. */
   readonly next: string | undefined;
 }
 
 /** An actor in a list. */
-export interface ListedActor {
+export interface ListedActor<Entry = unknown> {
   readonly key: string;
   readonly status: "active" | "done" | "parked";
   /** For people, such as `open.paying`. Commas separate parallel states. */
   readonly state: string;
   /** The time of its latest step, in ms since the Unix epoch. */
   readonly changedAtMs: number;
+  /**
+   * The values of the fields in its type's `index`, if that has any. A field that can't be computed is missing. In a list
+   * without an `order`, this property is not enumerable, so JSON leaves it out.
+   */
+  readonly fields?: FieldsOf<Entry>;
 }
 
 /** The fields that `ByKey` declares, or else any. */

@@ -103,7 +103,7 @@ export interface Node<Actors extends object = AnyActors>
   list<N extends keyof DurableEntries<Actors> & string>(
     type: N,
     options?: ListOptions<Actors[N]>,
-  ): Promise<ActorPage>;
+  ): Promise<ActorPage<Actors[N]>>;
   /** Counts the durable actors that `list` would find. */
   count<N extends keyof DurableEntries<Actors> & string>(
     type: N,

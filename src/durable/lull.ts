@@ -6,6 +6,8 @@
  */
 import type { Clock } from "../ports/world.ts";
 import type { HostedType } from "./actor/hosted_type.ts";
+import { microseconds } from "./format/deletion.ts";
+import { canForget } from "./store/forgetting.ts";
 import type { StoreAccess } from "./store/store_access.ts";
 
 const LULL_MS_MAX = 24 * 3_600_000;
@@ -58,7 +60,14 @@ export class Lull {
 
   async #hasDue(untilMs: number): Promise<boolean> {
     const { access: { store, coordination }, types } = this.#parts;
-    for (const [type, { deleteDoneAfterMs = Infinity }] of types) {
+    for (const [type, options] of types) {
+      const { deleteDoneAfterMs = Infinity, forgetDeletedAfterMs = Infinity } =
+        options;
+      const beforeUs = microseconds(untilMs - forgetDeletedAfterMs);
+      if (
+        beforeUs > 0 && canForget(store) &&
+        (await store.findDeleted({ type, beforeUs, limit: 1 })).length > 0
+      ) return true;
       const beforeMs = untilMs - deleteDoneAfterMs;
       if (beforeMs > 0 && (await store.done(type, beforeMs, 1)).length > 0) {
         return true;

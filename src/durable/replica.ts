@@ -115,6 +115,7 @@ export class Replica implements Local {
         isTaking: this.host.isTaking,
         limited: this.#dispatcher.limited,
         indexed: this.#indexer.declared,
+        knowsFloor: access.floor !== undefined,
       }),
       lost: () => {
         this.host.abandon();
@@ -367,6 +368,7 @@ export class Replica implements Local {
         this.#parts.services.clock.wallMs(),
       );
       await this.host.deleteDone();
+      await this.host.forgetDeleted();
     }
     return Math.max(CLEAN_MS, this.#pace(CLEAN_MS));
   }

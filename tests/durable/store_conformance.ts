@@ -13,6 +13,7 @@ import type {
 } from "../../src/ports/store.ts";
 import { coordinationTests } from "./coordination_conformance.ts";
 import { logTests } from "./log_conformance.ts";
+import { timeTests } from "./time_conformance.ts";
 
 /** Two stores on one database, as two nodes have them; both are open. */
 export interface StorePair extends AsyncDisposable {
@@ -41,7 +42,7 @@ export function testStore(
     });
   };
 
-  const shared = { ...coordinationTests, ...logTests };
+  const shared = { ...coordinationTests, ...logTests, ...timeTests };
   for (const [behaviour, check] of Object.entries(shared)) {
     test(behaviour, async ({ one, other }) => {
       await one.takeLease!("a", "{}");

@@ -30,6 +30,7 @@ export const node = await startNode<Actors>({
 });
 node.host("expense", expense, {
   requireCreate: true,
+  forgetDeletedAfterMs: 7 * 24 * 3_600_000,
   index: {
     manager: ({ context }) => context.manager,
     employee: ({ context }) => context.employee,

@@ -44,7 +44,10 @@ const node = await startNode<Actors>({
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
   durable: { store: "orders.db" }, // both processes use this file
 });
-node.host("order", order, { input: (id) => ({ id }) });
+node.host("order", order, {
+  input: (id) => ({ id }),
+  forgetDeletedAfterMs: 7 * 24 * 3_600_000,
+});
 console.log("Ready for orders");
 
 const [id] = process.argv.slice(2);

@@ -39,6 +39,7 @@ export function addDurable(
     .option("--state <state>", "only in this state, or one within it")
     .option("--status <status>", "only active, done or parked ones")
     .option("--key <prefix>", "only keys that start with this")
+    .option("--order <order>", "newest or oldest first, instead of by key")
     .option("--after <id>", "start after this actor")
     .option("--limit <actors>", "how many to list (default: 20)", number)
     .action(async (type: string | undefined, options: ListOptions) => {

@@ -37,7 +37,9 @@ export async function deleteActors(
   { json = false, ...source }: StoreOptions,
 ): Promise<number> {
   const change: Change = (id, stored) =>
-    isDeleted(stored) ? undefined : deletionOf(id, stored, stored.writer);
+    isDeleted(stored)
+      ? undefined
+      : deletionOf(id, stored, stored.writer, Date.now());
   return await useStore(
     source,
     (store) => changeAll(store, ids, change, "doesn't exist", json),

@@ -4,7 +4,12 @@
  * @module
  */
 import { parkedReason } from "../../durable/operate/retry.ts";
-import type { DurableStore, Listed, StoredStatus } from "../../ports/store.ts";
+import type {
+  DurableStore,
+  Listed,
+  ListQuery,
+  StoredStatus,
+} from "../../ports/store.ts";
 import { storedTypes } from "../../durable/operate/stored_check.ts";
 import type { ListOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
@@ -26,20 +31,29 @@ export async function list(
   type: string | undefined,
   options: ListOptions,
 ): Promise<number> {
-  const { state, status, key, after, limit = limitDefault, json } = options;
+  const { state, status, key, limit = limitDefault, json } = options;
   if (status !== undefined && !statuses.includes(status)) {
     throw new UsageError(
       `Unknown status ${JSON.stringify(status)}. Use active, done or parked`,
     );
   }
+  const start = startOf(type, options);
   return await useStore(options, async (store) => {
     const listed = await store.list({
       ...(type !== undefined && { type }),
       ...(state !== undefined && { value: state }),
       ...(status !== undefined && { status: status as StoredStatus }),
       ...(key !== undefined && { keyPrefix: key }),
-      ...(after !== undefined && { after }),
+      ...start,
       limit,
+    }).catch((cause) => {
+      if (!start.order || !/\bsince\b|durable_timed_term/.test(cause.message)) {
+        throw cause;
+      }
+      throw new Error(
+        'These tables have no times of creation yet. Run "rookery durable migrate"',
+        { cause },
+      );
     });
     const actors = await Promise.all(
       listed.map((actor) => withReason(store, actor)),
@@ -57,11 +71,37 @@ export async function list(
       ]);
       printLines(tableLines(columns, rows));
       if (actors.length === limit && limit > 0) {
-        console.log(`Next page: --after ${shellWord(actors.at(-1)!.id)}`);
+        console.log(`Next page: --after ${shellWord(placeOf(actors.at(-1)!))}`);
       }
     }
     return storeCodes.ok;
   });
+}
+
+/** In a list by time, `--after` has the time, a slash and the id. */
+function startOf(
+  type: string | undefined,
+  { order, after }: ListOptions,
+): Pick<ListQuery, "order" | "after" | "afterUs"> {
+  if (order === undefined) return after === undefined ? {} : { after };
+  if (order !== "newest" && order !== "oldest") {
+    throw new UsageError(
+      `Unknown order ${JSON.stringify(order)}. Use newest or oldest`,
+    );
+  }
+  if (type === undefined) throw new UsageError("--order needs a type");
+  if (after === undefined) return { order };
+  const [, time, id] = /^(\d{1,16})\/(.*)$/s.exec(after) ?? [];
+  if (id?.startsWith(`${type}/`)) {
+    return { order, after: id, afterUs: Number(time) };
+  }
+  throw new UsageError(
+    "With --order, --after takes what the page before has printed",
+  );
+}
+
+function placeOf({ id, sinceUs }: Pick<Listed, "id" | "sinceUs">): string {
+  return sinceUs === undefined ? id : `${sinceUs}/${id}`;
 }
 
 type Actor = Listed & {
@@ -89,6 +129,7 @@ function jsonOf({ id, status, value, reason, ...actor }: Actor) {
     node: actor.writer,
     waiting: waitingJson(actor.waiting),
     ...(reason !== undefined && { reason }),
+    ...(actor.sinceUs !== undefined && { after: placeOf({ id, ...actor }) }),
   };
 }
 

@@ -14,6 +14,7 @@ export interface ListOptions extends StoreOptions {
   readonly state?: string;
   readonly status?: string;
   readonly key?: string;
+  readonly order?: string;
   readonly after?: string;
   readonly limit?: number;
 }

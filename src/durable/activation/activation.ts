@@ -569,6 +569,7 @@ export class Activation {
     const rejection = whyRejected(turn.append, row, {
       wasUnanswered,
       hasStamps: this.#host.isCoordinated,
+      floor: this.#host.floor,
     });
     if (rejection.type === "stored") {
       return this.#stored(turn, rejection.isHeld);
@@ -587,7 +588,10 @@ export class Activation {
     } else if (rejection.type === "lease_gone") {
       this.#host.doubtLease();
       return this.#fail(new TryAgain("The store has refused the claim"));
-    } else if (++this.#conflicts >= CONFLICTS_MAX && !row?.head.holder) {
+    } else if (
+      rejection.type === "conflict" && ++this.#conflicts >= CONFLICTS_MAX &&
+      !row?.head.holder
+    ) {
       return this.#fail(new Elsewhere(rejection.winner, false));
     }
     this.#adopt(row);

@@ -11,6 +11,8 @@ export type Rejection =
   | { readonly type: "stored"; readonly isHeld: boolean }
   /** Nobody else has written or claimed the actor, so the store has rejected our claim: our lease no longer exists. */
   | { readonly type: "lease_gone" }
+  /** The actor has no row, and must count from a higher floor. */
+  | { readonly type: "below_floor" }
   /** The lease `winner` has written first, or perhaps (`mayBeStored`) after an attempt of ours whose answer was lost. */
   | {
     readonly type: "conflict";
@@ -21,10 +23,11 @@ export type Rejection =
 export function whyRejected(
   sent: Committed,
   found: Row | undefined,
-  { wasUnanswered, hasStamps }: {
+  { wasUnanswered, hasStamps, floor = 0 }: {
     readonly wasUnanswered: boolean;
     /** A store without coordination keeps no stamps. */
     readonly hasStamps: boolean;
+    readonly floor?: number | undefined;
   },
 ): Rejection {
   const { lease, stamp, claims } = sent.commit;
@@ -34,6 +37,9 @@ export function whyRejected(
     : seq === sent.seq + 1 && found!.writer === sent.writer &&
       found!.state === sent.state;
   if (isOurs) return { type: "stored", isHeld: claims && holder === lease };
+  if (!found && (sent.commit.floor ?? floor) < floor) {
+    return { type: "below_floor" };
+  }
   if (seq === sent.seq && holder === undefined) return { type: "lease_gone" };
   // The row has only the latest stamp. After two more appends, the first of them may have been ours, unless we still hold
   // the actor: then the command-line tool has written.

@@ -177,7 +177,7 @@ export class Actor {
   /** The store has accepted the append of the latest turn, and names this holder now. */
   accepted(append: Committed, holder: string | undefined): void {
     const { state, dueAtMs, writer, commit: { stamp, receipts } } = append;
-    const seq = append.seq + 1;
+    const seq = (append.commit.floor ?? append.seq) + 1;
     const head = { seq, stamp, holder: holder ?? null, isLost: false };
     this.#row = { seq, state, dueAtMs, writer, head };
     this.#written = append;
@@ -337,6 +337,7 @@ export class Actor {
       durableIdOf: host.durableIdOf,
       nextOrder: host.nextOrder,
       logs: host.logs,
+      floor: this.#row ? undefined : host.floor,
       running,
       wallMs: () => clock.wallMs(),
       report: (error) => host.report(id, { type: "action", error }),

@@ -20,6 +20,8 @@ export interface ActorHost {
   /** Whether the store has leases, inboxes and receipts. */
   readonly isCoordinated: boolean;
   readonly lease: string;
+  /** The number above which an actor without a row counts. See `store/forgetting.ts`. */
+  readonly floor?: number | undefined;
   /** Whether the replica has a lease, and isn't stopping. */
   readonly mayClaim: boolean;
   /** Whether the replica's own clock proves that nobody can have revoked its lease. */

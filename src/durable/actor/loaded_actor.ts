@@ -23,7 +23,11 @@ import { possibleIn } from "../../protocol/messaging/possible.ts";
 import { uuidOf } from "../../protocol/uuid.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import { DUE_NOW, isParked, isRetried, retried } from "../format/codes.ts";
-import { afterDeletion, tombstoneOf } from "../format/deletion.ts";
+import {
+  afterDeletion,
+  microseconds,
+  tombstoneOf,
+} from "../format/deletion.ts";
 import {
   type Observed,
   type Outcome,
@@ -77,6 +81,8 @@ export interface LoadedActorHost {
   readonly logs?: LogServices | undefined;
   /** Running work, by effect id. It outlasts this object. */
   readonly running: Map<string, Run>;
+  /** Only if the actor has no row: the number above which it counts. */
+  readonly floor?: number | undefined;
   wallMs(): number;
   /** Receives events that work and actions send. Returns false if the actor has left the memory. */
   post(event: Input): boolean;
@@ -127,6 +133,8 @@ export class LoadedActor {
   #tombstone: Bookkeeping | undefined;
   /** Whether it has yet to start what was added to its machine. */
   #isBehind = false;
+  /** Whether the stored row has a machine. */
+  #isStored: boolean;
   #isChanged = false;
   /** The history, and the problems, since the latest append. */
   #steps: Step[] = [];
@@ -155,8 +163,10 @@ export class LoadedActor {
       this.tickets = new Tickets(partsOf(id)[0], type.work, host, tickets);
       this.#isChanged = this.tickets.wasInterrupted;
     }
+    this.#isStored = record?.machine !== undefined;
     if (!record?.machine) {
-      this.#tombstone = record?.bookkeeping ?? newBookkeeping(version);
+      this.#tombstone = record?.bookkeeping ??
+        newBookkeeping(version, host.floor);
       this.#bookkeeping = { ...this.#tombstone, version };
       this.#lastNumber = record?.lastNumber ?? 0;
       return;
@@ -267,15 +277,16 @@ export class LoadedActor {
 
   /** The snapshot for subscribers and listeners. */
   observed(isLate = false): Observed {
-    const { emitted } = this.stored;
+    const { emitted, deletions = 0 } = this.stored;
     const possible = this.isMissing || this.isParked
       ? []
       : onClock(this.host, () => possibleIn(this.snapshot));
     const outcome: Outcome = this.isMissing ? { type: "done" } : this.view();
     const details = emitted
-      ? { possible, isLate, emitted }
-      : { possible, isLate };
-    return Object.assign(outcome, { seq: this.#seq, details });
+      ? { possible, isLate, deletions, emitted }
+      : { possible, isLate, deletions };
+    const seq = this.exists ? this.#floor ?? this.#seq : this.#seq;
+    return Object.assign(outcome, { seq, details });
   }
 
   /** The same right after an append, with all events of that append. Only this node can afford to get them. */
@@ -451,10 +462,11 @@ export class LoadedActor {
   toAppend(before: string | undefined, signature: Signature): Committed {
     const { stateBytesMax, node, sharesStore, running, wallMs } = this.host;
     if (this.#tombstone) {
-      const row = { id: this.#id, seq: this.#seq, writer: node };
+      const sinceUs = microseconds(wallMs());
+      const row = { id: this.#id, seq: this.#seq, writer: node, sinceUs };
       const lastNumber = this.#machine?.held.lastNumber ?? this.#lastNumber;
       const tombstone = tombstoneOf(row, this.#tombstone, lastNumber);
-      return { ...tombstone, commit: signature };
+      return { ...tombstone, commit: { ...signature, floor: this.#floor } };
     }
     const machine = this.#machineText();
     const { status, snapshot } = this, bookkeeping = this.#bookkeeping;
@@ -498,12 +510,14 @@ export class LoadedActor {
       status,
       value: stateText(snapshot.value),
       steps,
+      sinceUs: this.#isStored ? undefined : this.host.nextOrder?.(),
       commit: {
         lease: signature.lease,
         stamp: signature.stamp,
         claims,
         consumed: signature.consumed,
         unseen: signature.unseen,
+        floor: this.#floor,
         keepsState: state === before || undefined,
         sent: this.#outgoings.take(),
         receipts: receipts?.receipts,
@@ -523,8 +537,9 @@ export class LoadedActor {
 
   /** The store has accepted the latest state. */
   accepted(): void {
-    this.#seq++;
     this.#emitted = this.#emitting.splice(0);
+    this.#seq = (this.#floor ?? this.#seq) + 1;
+    this.#isStored = this.exists;
     this.#isChanged = Boolean(this.tickets?.ending.length);
   }
 
@@ -567,6 +582,10 @@ export class LoadedActor {
     } catch (error) {
       this.host.report(error);
     }
+  }
+
+  get #floor(): number | undefined {
+    return this.#seq === 0 ? this.host.floor : undefined;
   }
 
   get #held(): HeldActor {

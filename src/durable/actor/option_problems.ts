@@ -16,6 +16,7 @@ import {
   logicOf,
 } from "../xstate/xstate_internals.ts";
 import { LACKS_LOGS, logNameProblem } from "../format/logs.ts";
+import { REPEAT_MS_MAX } from "../format/receipts.ts";
 import { shown } from "../format/term.ts";
 import { check } from "../../processes/typed/validated.ts";
 import { isLimited } from "./policy.ts";
@@ -58,6 +59,10 @@ const fieldName = v.pipe(
   v.regex(/^(?!rookery\.)/, 'names that start with "rookery." are reserved'),
 );
 const schema = v.object({
+  forgetDeletedAfterMs: v.optional(expect(
+    `at least one day (${REPEAT_MS_MAX} ms), since requests are repeated for so long`,
+    (value) => typeof value === "number" && value >= REPEAT_MS_MAX,
+  )),
   requireCreate: v.optional(flag),
   replace: v.optional(flag),
   work: v.optional(
@@ -75,6 +80,7 @@ const optionNames = Object.keys(
     context: true,
     deleteDoneAfterMs: true,
     erlang: true,
+    forgetDeletedAfterMs: true,
     index: true,
     input: true,
     logs: true,
@@ -98,13 +104,20 @@ export function optionProblems(
   const add = (isWrong: unknown, place: string, problem: string): void => {
     if (isWrong) found.push(`${place}: ${problem}`);
   };
-  const lacks = (method: keyof DurableStore | "writeLogs"): boolean =>
+  const lacks = (
+    method: keyof DurableStore | "writeLogs" | "readFloor",
+  ): boolean =>
     store !== undefined && !(store.renewLease && Reflect.get(store, method));
   const advice = "Use SQLite, PostgreSQL or MemoryStore";
   add(
     options.requireCreate && options.input,
     "input",
     "is never used, since requireCreate is set. Remove one of them",
+  );
+  add(
+    options.forgetDeletedAfterMs && lacks("readFloor"),
+    "forgetDeletedAfterMs",
+    `this store can't forget actors. ${advice}`,
   );
   const names = [...new Set(workIn(machine, new Set()))];
   for (const [name, given] of entriesOf(options.work)) {
@@ -140,7 +153,7 @@ export function optionProblems(
 function unknownOptions(options: object): readonly string[] {
   const names = Object.keys(options);
   const isStrict = names.some((name) =>
-    /^(works?|index(es)?|indices|require_?created?)$/i.test(name) ||
+    /^(works?|index(es)?|indices|require_?created?|forget.*)$/i.test(name) ||
     Object.hasOwn(policyFields, name)
   );
   return names.filter((name) => isStrict && !optionNames.includes(name)).map(

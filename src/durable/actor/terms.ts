@@ -5,11 +5,12 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import type { HostOptions } from "../../api/durable.ts";
+import type { FieldValue } from "../../api/durable_lists.ts";
 import type { Terms } from "../../ports/coordination.ts";
 import type { StoredStatus } from "../../ports/store.ts";
 import type { Setback } from "./agenda.ts";
 import { digest } from "../format/receipts.ts";
-import type { Bookkeeping } from "../format/record.ts";
+import { type Bookkeeping, parseRecord } from "../format/record.ts";
 import { shown, termOf } from "../format/term.ts";
 
 /** The term of a field that can't be computed. No value has it. */
@@ -21,6 +22,9 @@ export const failingTerms: Terms = { "rookery.failing": "true" };
 /**
  * Returns the terms if the index has others, or another state, and notes them in `books`. A field that fails doesn't stop the
  * actor, but is added to `setbacks`.
+ *
+ * The note is a digest of what the index has, followed by the values that the index has only as digests. Earlier releases
+ * replace or remove it as a whole, so those values are never out of date, and don't outlast a deletion.
  */
 export function changedTerms(
   books: Bookkeeping,
@@ -37,9 +41,12 @@ export function changedTerms(
   }
   const terms: Record<string, string> = { ...(isFailing && failingTerms) },
     failed: Setback[] = [];
+  let values: Record<string, unknown> | undefined;
   for (const [field, read] of Object.entries(index ?? {})) {
     try {
-      terms[field] = fieldTerm(read(snapshot) ?? null, "its value");
+      const value = read(snapshot) ?? null;
+      terms[field] = fieldTerm(value, "its value");
+      if (isDigest(terms[field])) (values ??= {})[field] = value;
     } catch (cause) {
       terms[field] = FAILED;
       failed.push({
@@ -48,11 +55,43 @@ export function changedTerms(
       });
     }
   }
-  const indexed = digest(JSON.stringify([terms, status, snapshot.value]));
+  const indexed = digest(JSON.stringify([terms, status, snapshot.value])) +
+    (values ? JSON.stringify(values) : "");
   if (indexed === books.indexed) return undefined;
   books.indexed = indexed;
   setbacks.push(...failed);
   return terms;
+}
+
+/** Whether only the stored state has the value of this term. */
+export function isDigest(term: string): boolean {
+  return term.startsWith("#");
+}
+
+/**
+ * The values of these fields, or else of all, as far as they are known. `isComplete` unless indexing the actor again would
+ * add some. `state` is needed only if a term is a digest.
+ */
+export function fieldsOf(
+  terms: Terms,
+  names: readonly string[] = Object.keys(terms),
+  state?: string,
+): { fields: Record<string, FieldValue>; isComplete: boolean } {
+  const note = (state && parseRecord(state).bookkeeping.indexed) ?? "";
+  const values: Record<string, FieldValue> = JSON.parse(
+    note.replace(/^[^{]*/, "") || "{}",
+  );
+  for (const [name, term] of Object.entries(terms)) {
+    if (term !== FAILED && !isDigest(term)) values[name] = JSON.parse(term);
+  }
+  const wanted = names.filter((name) =>
+    terms[name] !== FAILED && !Object.hasOwn(failingTerms, name)
+  );
+  const known = wanted.filter((name) => Object.hasOwn(values, name));
+  return {
+    fields: Object.fromEntries(known.map((name) => [name, values[name]!])),
+    isComplete: known.length === wanted.length,
+  };
 }
 
 /** @throws {TypeError} If no field can have this value. */

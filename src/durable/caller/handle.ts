@@ -175,10 +175,20 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
   async result(
     { timeoutMs = Infinity, ...options }: AskOptions = {},
   ): Promise<any> {
-    const last = await this.waitFor(({ status }) => status === "done", {
-      ...options,
-      timeoutMs,
-    });
+    let known = Infinity;
+    const last = await this.waitChecking(
+      ({ status }) => status === "done",
+      { ...options, timeoutMs },
+      ({ deletions, snapshot }) => {
+        if (deletions === undefined) return;
+        // Without a snapshot, the error is `noproc`.
+        if (snapshot && deletions > known) {
+          const message = `${this.name} was deleted before it had finished`;
+          throw new ActorError(message, "exit");
+        }
+        known = deletions;
+      },
+    );
     return last.output;
   }
 

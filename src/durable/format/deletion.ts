@@ -11,14 +11,19 @@ import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 /** Actors that are deleted at once. */
 const PAGE = 500;
 
+export function microseconds(ms: number): number {
+  return Math.floor(ms) * 1_000;
+}
+
 /** Returns what deletes an actor whose machine need not be known. */
 export function deletionOf(
   id: string,
   { seq, state }: Pick<StoredActor, "seq" | "state">,
   writer: string,
+  wallMs?: number,
 ): Append {
   const { bookkeeping, machine } = parseRecord(state);
-  const row = { id, seq, writer };
+  const row = { id, seq, writer, sinceUs: wallMs && microseconds(wallMs) };
   return tombstoneOf(row, afterDeletion(id, bookkeeping), machine!.lastNumber);
 }
 
@@ -27,15 +32,18 @@ export function isDeleted({ state }: Pick<StoredActor, "state">): boolean {
   return !parseRecord(state).machine;
 }
 
-/** Returns the row of an actor that doesn't exist, but has received messages or still has some to deliver. */
+/**
+ * Returns the row of an actor that doesn't exist, but has received messages or still has some to deliver. The state
+ * repeats the time, because earlier releases write the row without changing that column.
+ */
 export function tombstoneOf(
-  row: Pick<Append, "id" | "seq" | "writer">,
+  row: Pick<Append, "id" | "seq" | "writer" | "sinceUs">,
   bookkeeping: Bookkeeping,
   lastNumber: number,
 ): Append {
   return {
     ...row,
-    state: encodeTombstone(bookkeeping, lastNumber),
+    state: encodeTombstone(bookkeeping, lastNumber, row.sinceUs),
     status: "deleted",
     value: "",
     dueAtMs: bookkeeping.outbox.length > 0 ? DUE_NOW : null,
@@ -62,6 +70,7 @@ export function afterDeletion(
   } = withFarewells(id, bookkeeping);
   return {
     ...kept,
+    deletions: (kept.deletions ?? 0) + 1,
     senders: senders.map(({ from, n, first }) => ({
       from,
       n,
@@ -80,6 +89,7 @@ export async function deleteDone(
   beforeMs: number,
   writer: string,
   isStopped: () => boolean,
+  wallMs: number,
 ): Promise<void> {
   let done;
   do {
@@ -87,7 +97,9 @@ export async function deleteDone(
     // Through `load`, which a subclass may have changed to decrypt the state.
     const loaded = await Promise.all(done.map(({ id }) => store.load(id)));
     const batch = done.flatMap(({ id, seq }, at) =>
-      loaded[at]?.seq === seq ? [deletionOf(id, loaded[at], writer)] : []
+      loaded[at]?.seq === seq
+        ? [deletionOf(id, loaded[at], writer, wallMs)]
+        : []
     );
     if (batch.length === 0) return;
     await store.append(batch);

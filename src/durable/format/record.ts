@@ -91,7 +91,7 @@ export interface Bookkeeping {
   /** Work that waits for a limit or runs under one, by effect id. */
   tickets?: Readonly<Record<string, StoredTicket>>;
   schedules?: readonly StoredSchedule[];
-  /** A digest of what the index of fields has about it. */
+  /** What the index of fields has about it; see `changedTerms`. */
   indexed?: string;
   /** The effect ids of its work from `fromSteps`. The store has a log for the results of each. */
   steps?: readonly string[];
@@ -99,6 +99,8 @@ export interface Bookkeeping {
   children?: readonly (Relative & { readonly number: number })[];
   /** Stays after a deletion, so that a late signal starts nothing. With `hasEnded`, the parent needs no further signal. */
   parent?: Relative & { readonly hasEnded?: true };
+  /** How many actors with this id were deleted since it was last forgotten. */
+  deletions?: number;
 }
 
 export interface StoredTicket {
@@ -151,8 +153,18 @@ export function usesNewFeature(bookkeeping: Bookkeeping): boolean {
     outbox.some(({ signal }) => signal !== undefined);
 }
 
-export function newBookkeeping(version: string): Bookkeeping {
-  return { version, senders: [], answers: [], outbox: [], lastSent: 0 };
+/** Messages and emitted events are numbered above `floor`, since a forgotten actor with this id may have used those below. */
+export function newBookkeeping(version: string, floor = 0): Bookkeeping {
+  const books = {
+    version,
+    senders: [],
+    answers: [],
+    outbox: [],
+    lastSent: floor,
+  };
+  return floor === 0
+    ? books
+    : { ...books, emitted: { last: floor, untilMs: 0, events: [] } };
 }
 
 /** Text of the machine's state. */
@@ -206,8 +218,9 @@ export function encodeRecord(
 export function encodeTombstone(
   bookkeeping: Bookkeeping,
   lastNumber: number,
+  sinceUs: number | undefined,
 ): string {
-  const text = JSON.stringify({ bookkeeping, lastNumber });
+  const text = JSON.stringify({ bookkeeping, lastNumber, sinceUs });
   return usesNewFeature(bookkeeping)
     ? `{"machine":{"fence2":${FENCE}},${text.slice(1)}`
     : text;
@@ -235,6 +248,8 @@ export type StoredRecord =
     readonly machine?: never;
     /** Of a deleted actor: the last number of its work. */
     readonly lastNumber: number;
+    /** When the row was written. Earlier releases leave it out. */
+    readonly sinceUs?: number;
   });
 
 /** Returns new objects each time, since restoring an actor changes them. */

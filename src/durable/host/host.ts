@@ -35,6 +35,8 @@ import { NO_SENDER, stampOf } from "../format/codes.ts";
 import { hostError } from "../../processes/typed/request_errors.ts";
 import { checksUnseen } from "../store/append_rows.ts";
 import { answerLogRequest } from "./log_requests.ts";
+import { canForget } from "../store/forgetting.ts";
+import { forgetDeleted } from "./forgetter.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 import { explain } from "../operate/explain.ts";
@@ -129,6 +131,9 @@ export class DurableHost {
       },
       get lease() {
         return lease.id;
+      },
+      get floor() {
+        return access.floor;
       },
       get mayClaim() {
         return lease.isHeld && phase() === "running";
@@ -368,7 +373,24 @@ export class DurableHost {
         beforeMs,
         node,
         () => this.#phase !== "running",
+        clock.wallMs(),
       );
+    }
+  }
+
+  /** Forgets actors that were deleted long ago, but not while a replica hosts their type that would use their numbers again. */
+  async forgetDeleted(): Promise<void> {
+    const { clock, access } = this.#services, { store } = access;
+    for (const [name, { forgetDeletedAfterMs: afterMs }] of this.#types) {
+      if (afterMs === undefined || !canForget(store)) continue;
+      const isStopped = (): boolean =>
+        this.#phase !== "running" || !this.#isOwner(`${name}/`) ||
+        this.#parts.lease.others.some(({ knowsFloor, types }) =>
+          !knowsFloor && types.some(([type]) => type === name)
+        );
+      const times = { wallMs: clock.wallMs(), afterMs };
+      if (!isStopped()) await forgetDeleted(store, name, times, isStopped);
+      await access.readFloor();
     }
   }
 

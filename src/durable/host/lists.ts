@@ -21,15 +21,20 @@ import type { Lease } from "../cluster/lease.ts";
 import type { Mailer } from "../caller/sender.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
 import { nodesOf } from "../xstate/machine_nodes.ts";
+import { NO_SENDER } from "../format/codes.ts";
+import { partsOf } from "../format/message.ts";
 import { shown } from "../format/term.ts";
 import type { Indexer } from "./indexer.ts";
 import { hasState, isStateOf } from "./state_paths.ts";
-import { fieldTerm } from "../actor/terms.ts";
+import { fieldsOf, fieldTerm, isDigest } from "../actor/terms.ts";
 
 const LIMIT = 100, LIMIT_MAX = 1_000;
 
 /** How often, and for how long each time, a search waits for a new field to be filled in. */
 const WAITS_MAX = 200, WAIT_MS = 50;
+
+/** How long a list waits for an actor whose fields are missing, in ms. */
+const INDEX_MS = 2_000;
 
 /** The message for a value that breaks a rule. */
 const must = (rule: string) => ({ input }: v.BaseIssue<unknown>): string =>
@@ -48,6 +53,16 @@ const limitSchema = v.message(
 const afterSchema = v.message(
   v.pipe(v.string(), v.excludes("\0")),
   must("after must be the `next` of a page"),
+);
+
+/** In a list by time, it is the time and the key. */
+const timedAfterSchema = v.message(
+  v.pipe(afterSchema, v.regex(/^$|^\d{1,16}\//)),
+  must("after must be the `next` of a page in the same order"),
+);
+
+const orderSchema = v.optional(
+  v.picklist(["newest", "oldest"], must('order must be "newest" or "oldest"')),
 );
 
 /** Strict, since a condition that is left out would show too many actors. */
@@ -88,7 +103,7 @@ interface ListsParts {
   readonly types: ReadonlyMap<string, HostedType>;
   readonly lease: Pick<Lease, "others">;
   readonly indexer: Indexer;
-  readonly mailer: Pick<Mailer, "pause">;
+  readonly mailer: Pick<Mailer, "pause" | "send">;
 }
 
 export class Lists {
@@ -100,40 +115,95 @@ export class Lists {
 
   async list(
     type: string,
-    { limit = LIMIT, after = "", ...given }: ListOptions,
+    { limit = LIMIT, after = "", order, ...given }: ListOptions,
   ): Promise<ActorPage> {
     parse(limitSchema, limit, RangeError);
-    parse(afterSchema, after);
-    const filter = await this.#filterOf(type, given);
-    const found: Listed[] = [];
-    // A store without `Searches` ignores `values`.
-    for (
-      let from: string | undefined = `${type}/${after}`;
-      from !== undefined && found.length <= limit;
-    ) {
-      const page = await this.#parts.store.list({
-        ...filter,
-        type,
-        after: from,
-        limit: limit + 1,
-      });
-      found.push(
-        ...page.filter(({ value }) => filter.values?.includes(value) ?? true),
-      );
-      from = page[limit]?.id;
-    }
-    const actors = found.slice(0, limit).map((
-      { id, status, value, changedAtMs },
-    ) => ({
-      key: id.slice(type.length + 1),
-      status: status as ListedActor["status"],
-      state: value,
-      changedAtMs,
-    }));
-    return {
-      actors,
-      next: found.length > limit ? actors.at(-1)!.key : undefined,
+    parse(orderSchema, order);
+    parse(order ? timedAfterSchema : afterSchema, after);
+    const query = {
+      ...await this.#filterOf(type, given),
+      ...startOf(type, order, after),
+      type,
+      limit,
     };
+    const { page, incomplete } = await this.#page(query);
+    if (incomplete.length === 0) return page;
+    await Promise.all(incomplete.map((id) => this.#index(id)));
+    return (await this.#page(query)).page;
+  }
+
+  /** `incomplete` are the ids of the actors that were stored without some of their fields. */
+  async #page(
+    query: ListQuery & { readonly type: string },
+  ): Promise<{ page: ActorPage; incomplete: readonly string[] }> {
+    const { store, types } = this.#parts, { type, order, limit } = query;
+    const hosted = types.get(type);
+    const names = hosted && Object.keys(hosted.index ?? {});
+    const found = await this.#find({
+      ...query,
+      ...(names?.length !== 0 && { withTerms: true }),
+    });
+    if (order && found.some(({ sinceUs }) => sinceUs === undefined)) {
+      throw new TypeError(
+        "This store doesn't support lists by time. Use SQLite, PostgreSQL or MemoryStore",
+      );
+    }
+    const incomplete: string[] = [];
+    const actors = await Promise.all(
+      found.slice(0, limit).map(async (listed): Promise<ListedActor> => {
+        const { id, status, value, changedAtMs, terms = {} } = listed;
+        const stored = Object.values(terms).some(isDigest)
+          ? await store.load(id)
+          : undefined;
+        const { fields, isComplete } = fieldsOf(terms, names, stored?.state);
+        if (!isComplete && listed.terms) incomplete.push(id);
+        const actor = {
+          key: id.slice(type.length + 1),
+          status: status as ListedActor["status"],
+          state: value,
+          changedAtMs,
+        };
+        if ((names ?? Object.keys(fields)).length === 0) return actor;
+        // Released programs pass lists by key on as JSON, and must not begin to show the fields.
+        const enumerable = order !== undefined;
+        return Object.defineProperty(actor, "fields", {
+          value: fields,
+          enumerable,
+        });
+      }),
+    );
+    const next = found.length > limit
+      ? (order ? `${found[limit - 1]!.sinceUs}/` : "") + actors.at(-1)!.key
+      : undefined;
+    return { page: { actors, next }, incomplete };
+  }
+
+  /** Returns more than `limit` actors if there is a next page. A store without `Searches` ignores `values`. */
+  async #find(query: ListQuery): Promise<readonly Listed[]> {
+    const { values, limit } = query, found: Listed[] = [];
+    for (let next = query; found.length <= limit;) {
+      const page = await this.#parts.store.list({ ...next, limit: limit + 1 });
+      found.push(
+        ...page.filter(({ value }) => values?.includes(value) ?? true),
+      );
+      const last = page[limit];
+      if (!last) break;
+      next = { ...query, after: last.id, afterUs: last.sinceUs ?? 0 };
+    }
+    return found;
+  }
+
+  /** The host reports actors that can't be restored or written. They are listed without the fields. */
+  #index(to: string): Promise<unknown> {
+    return new Promise((done) =>
+      this.#parts.mailer.send({
+        from: NO_SENDER,
+        to,
+        message: { n: 0, control: "index" },
+        timeoutMs: INDEX_MS,
+        done,
+      })
+    );
   }
 
   async count(type: string, given: ActorFilter): Promise<number> {
@@ -211,4 +281,16 @@ export class Lists {
       "busy",
     );
   }
+}
+
+/** Where a page begins that follows the one with this `next`. */
+function startOf(
+  type: string,
+  order: ListOptions["order"],
+  next: string,
+): Pick<ListQuery, "order" | "after" | "afterUs"> {
+  if (!order) return { after: `${type}/${next}` };
+  if (next === "") return { order };
+  const [time, key] = partsOf(next);
+  return { order, after: `${type}/${key}`, afterUs: Number(time) };
 }

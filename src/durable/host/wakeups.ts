@@ -6,6 +6,7 @@
 import type { FreeActor } from "../../ports/coordination.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { Found } from "../store/legacy/by_connections.ts";
+import { WakeQueue } from "./wake_queue.ts";
 
 /** Actors between their wake-up and their first append. Work that runs for days takes no place. */
 const WAKING_MAX = 64;
@@ -52,8 +53,7 @@ export class Wakeups {
     string,
     { readonly atMs: number; readonly timer: unknown }
   >();
-  /** In order, with whether their inboxes have events. */
-  readonly #queue = new Map<string, boolean>();
+  readonly #queue = new WakeQueue();
   #waking = 0;
   /** When each woken actor started its work, by id. */
   readonly #started = new Map<string, number>();
@@ -73,7 +73,7 @@ export class Wakeups {
 
   /** Reads a page of the actors that are due before the next search. Returns the time until the next call, in ms. */
   async scan(intervalMs: number): Promise<number> {
-    if (this.#queue.size >= WAITING_MAX / 2) return FULL_MS;
+    if (this.#queue.dueCount >= WAITING_MAX / 2) return FULL_MS;
     const { clock, find, isWanted } = this.#parts;
     const search = this.#search;
     this.#untilMs = clock.wallMs() + intervalMs + 1_000;
@@ -119,12 +119,14 @@ export class Wakeups {
     this.#alarms.set(id, { atMs, timer });
   }
 
-  /** Returns false if too many actors wait. Their events stay in the store, where a poll finds them. */
+  /** Returns false if too many actors of its type wait. Their events stay in the store, where a poll finds them. */
   now(id: string, hasMail: boolean): boolean {
-    if (this.#isClosed || hasMail && this.#queue.size >= WAITING_MAX / 4) {
+    if (
+      this.#isClosed || hasMail && this.#queue.sizeFor(id) >= WAITING_MAX / 4
+    ) {
       return false;
     }
-    this.#queue.set(id, this.#queue.get(id) || hasMail);
+    this.#queue.add(id, hasMail);
     this.#continue();
     return true;
   }
@@ -140,10 +142,10 @@ export class Wakeups {
 
   #continue(): void {
     const { clock, wake, isWorking } = this.#parts;
-    for (const [id, hasMail] of this.#queue) {
+    while (this.#queue.size > 0) {
       if (this.#waking >= WAKING_MAX || this.#pause !== undefined) return;
       if (this.#hasStartedEnough()) return this.#continueIn(RECOUNT_MS);
-      this.#queue.delete(id);
+      const [id, hasMail] = this.#queue.take();
       this.#waking++;
       void Promise.resolve(wake(id, hasMail)).then(() => {
         this.#waking--;

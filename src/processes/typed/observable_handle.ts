@@ -171,10 +171,20 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     predicate: (snapshot: any) => boolean,
     options: AskOptions = {},
   ): Promise<any> {
+    return await this.waitChecking(predicate, options);
+  }
+
+  /** `check` gets each observation first, and may throw. */
+  protected async waitChecking(
+    predicate: (snapshot: any) => boolean,
+    options: AskOptions,
+    check?: (seen: Observation) => void,
+  ): Promise<any> {
     refuseTransaction(options);
     const { timeoutMs = this.#askMs, signal } = options;
     const endMs = this.#parts.nowMs() + timeoutMs;
     for await (const seen of this.observations("snapshots", endMs, signal)) {
+      check?.(seen);
       const snapshot = this.#snapshotIn(seen);
       if (predicate(snapshot)) return snapshot;
       if (snapshot.status === "active") continue;

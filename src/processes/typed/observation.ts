@@ -63,6 +63,11 @@ export class Observation {
     return this.snapshot !== undefined && this.snapshot.status !== "active";
   }
 
+  /** Undefined if the actor's node can't tell. */
+  get deletions(): number | undefined {
+    return this.#details?.deletions;
+  }
+
   isAfter(other: Observation | undefined): boolean {
     if (this.epoch !== other?.epoch) return true;
     if (this.version !== other.version) return this.version > other.version;

@@ -21,6 +21,8 @@ export interface Details {
   readonly emitted?: EmittedLog;
   /** Whether the actor has processed later messages of the listener before this answer. */
   readonly isLate?: boolean;
+  /** Of a durable actor: how many with its key were deleted. */
+  readonly deletions?: number;
 }
 
 interface Host {

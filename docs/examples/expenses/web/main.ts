@@ -37,10 +37,11 @@ app.get("/keys", async (c) => {
   const user = identify(c.req.raw);
   if (!user) return c.body(null, 401);
   // A list returns only the newest 100, so those that wait for this manager are listed separately.
+  const order = "newest";
   const lists = await Promise.all([
-    node.list("expense", { where: { employee: user } }),
-    node.list("expense", { where: { manager: user } }),
-    node.list("expense", { where: { manager: user }, state: "waiting" }),
+    node.list("expense", { where: { employee: user }, order }),
+    node.list("expense", { where: { manager: user }, order }),
+    node.list("expense", { where: { manager: user }, state: "waiting", order }),
   ]);
   return c.json([
     ...new Set(lists.flatMap(({ actors }) => actors.map(({ key }) => key))),

@@ -64,8 +64,7 @@ function Expense({ id }: { id: string }): ReactNode {
 function NewExpense({ onCreated }: { onCreated(): void }): ReactNode {
   const [problem, create, isSending] = useActionState(
     (_: string, form: FormData) => {
-      // Lists are ordered by key, so this puts the newest first.
-      const key = `${1e13 - Date.now()}-${crypto.randomUUID()}`;
+      const key = crypto.randomUUID();
       const claim = {
         purpose: String(form.get("purpose")),
         cents: Math.round(Number(form.get("amount")) * 100),

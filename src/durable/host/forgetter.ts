@@ -1,0 +1,61 @@
+/**
+ * Removes the rows of actors that were deleted long ago.
+ *
+ * @module
+ */
+import type { Append, DurableStore } from "../../ports/store.ts";
+import { microseconds, tombstoneOf } from "../format/deletion.ts";
+import { keyOf } from "../format/receipts.ts";
+import { parseRecord } from "../format/record.ts";
+import type { Deleted, Forgetting, Forgotten } from "../store/forgetting.ts";
+
+/** Actors that are forgotten at once. */
+const PAGE = 500;
+
+/** The floor rises in such steps, and so seldom: each rise makes every replica repeat the creations that are under way. */
+const FLOOR_STEP = 1_000;
+
+/** Forgets the actors of a type whose rows were last written `afterMs` ago, until `isStopped` returns true. */
+export async function forgetDeleted(
+  store: DurableStore & Forgetting,
+  type: string,
+  { wallMs, afterMs }: { readonly wallMs: number; readonly afterMs: number },
+  isStopped: () => boolean,
+): Promise<void> {
+  const beforeUs = microseconds(Math.max(0, wallMs - afterMs));
+  let after: Deleted | undefined;
+  do {
+    const page = await store.findDeleted({
+      type,
+      beforeUs,
+      limit: PAGE,
+      after,
+    });
+    // Through `load`, which a subclass may have changed to decrypt the state.
+    const rows = await Promise.all(page.map(({ id }) => store.load(id)));
+    const old: Forgotten[] = [], undated: Append[] = [];
+    let highest = 0;
+    page.forEach(({ id }, at) => {
+      const row = rows[at];
+      if (!row || row.dueAtMs !== null) return;
+      const { seq, writer, state } = row;
+      const record = parseRecord(state);
+      if (record.machine) return;
+      const { bookkeeping, lastNumber, sinceUs } = record;
+      if (sinceUs === undefined) {
+        // An earlier release has written it, perhaps a moment ago. Its time begins now.
+        const dated = { id, seq, writer, sinceUs: microseconds(wallMs) };
+        undated.push(tombstoneOf(dated, bookkeeping, lastNumber));
+      } else if (sinceUs < beforeUs) {
+        const { lastSent, emitted } = bookkeeping;
+        old.push({ id, seq, receipt: keyOf({ from: id }), lastSent });
+        highest = Math.max(highest, seq, lastSent, emitted?.last ?? 0);
+      }
+    });
+    if (undated.length > 0) await store.append(undated);
+    if (old.length > 0) {
+      await store.forget(old, Math.ceil(highest / FLOOR_STEP) * FLOOR_STEP);
+    }
+    after = page[PAGE - 1];
+  } while (after && !isStopped());
+}
