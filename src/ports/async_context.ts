@@ -1,5 +1,5 @@
 /**
- * Carries the values of all `AsyncLocalStorage` objects to code that runs later, from a queue that serves many callers.
+ * For a queue that serves many callers: when it runs, and the values of `AsyncLocalStorage` objects that each caller had.
  *
  * @module
  */
@@ -9,4 +9,15 @@ export type AsyncContext = Pick<AsyncResource, "runInAsyncScope">;
 
 export function currentContext(): AsyncContext {
   return new AsyncResource("rookery");
+}
+
+const resolved = Promise.resolve();
+
+/** Browsers, where the tour runs, have no `nextTick`. */
+const nextTick = globalThis.process?.nextTick ?? queueMicrotask;
+
+/** Calls `run` once the microtasks that wait, and those that they add, are done. No timer or I/O comes in between. */
+export function afterMicrotasks(run: () => void): void {
+  // From a macrotask, a tick would come before the microtasks.
+  void resolved.then(() => nextTick(run));
 }

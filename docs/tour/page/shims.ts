@@ -13,7 +13,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/inspector\/bundles\/(page|elk)\.ts$/,
     `export const pageScript="",pageCommon="",pageViews="",pageHtml="",pageStyle="",pageIcon="",elkWorker="";`,
   ],
-  without("durable/caller/enqueue", "enqueue"),
+  without("durable/caller/enqueue", "enqueue", "createWithin"),
   without("durable/erlang_calls", "ErlangCalls"),
   without("durable/store/legacy/by_connections", "ByConnections"),
   without("durable/actor/tickets", "Tickets"),

@@ -168,7 +168,8 @@ export class Activation {
 
   /** The stored snapshot, if that is at hand and newer. */
   viewAfter(seq: number): Outcome | undefined {
-    return this.#state.type === "resting" && this.#actor.seq > seq
+    const { type } = this.#state;
+    return (type === "resting" || type === "ready") && this.#actor.seq > seq
       ? this.#actor.loaded.announced()
       : undefined;
   }

@@ -7,6 +7,7 @@
  * @module
  */
 import {
+  afterMicrotasks,
   type AsyncContext,
   currentContext,
 } from "../../ports/async_context.ts";
@@ -44,7 +45,6 @@ interface Task {
 }
 
 const turn: Input = { type: "turn" }, time: Input = { type: "time" };
-const resolved = Promise.resolve();
 
 export class Driver {
   readonly #host: ActivationHost;
@@ -240,7 +240,7 @@ export class Driver {
   #plan(): void {
     if (this.#isPlanned) return;
     this.#isPlanned = true;
-    void outsideTraces(() => resolved.then(this.#run));
+    outsideTraces(() => afterMicrotasks(this.#run));
   }
 
   #add(task: Task): void {

@@ -3,9 +3,10 @@
  *
  * @module
  */
+import { Attached } from "../../otp/attached.ts";
 
 /** Ids by the `self` of an actor. */
-export const effectIds = new WeakMap<object, string>();
+export const effectIds: Attached<string> = new Attached<string>();
 
 /**
  * Returns an id for the work of an invoked actor, to pass on as an idempotency key, for example in an HTTP header.

@@ -12,6 +12,7 @@ import {
   enqueueActions,
   toObserver,
 } from "xstate";
+import { Attached } from "../../otp/attached.ts";
 import { refuseStop } from "../../otp/own_system.ts";
 import type { AbortCause } from "./abortable.ts";
 import { Audience } from "./audience.ts";
@@ -84,7 +85,7 @@ const immediate = new Set([
 ]);
 
 /** By the running work of an actor, which also lasts from one load to the next. */
-const audiences = new WeakMap<object, Audience>();
+const audiences = new Attached<Audience>();
 
 export class HeldActor {
   readonly timers: Timers;

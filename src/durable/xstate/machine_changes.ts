@@ -79,9 +79,11 @@ export function markSettled(
     if (gaps.length > 0) {
       snapshot.settled = [...irregular, ...gaps.map(({ key }) => key)];
     }
-    for (const { id } of active.flatMap(({ invoke }) => invoke)) {
-      const child = snapshot.children![id];
-      if (child) child.isInvoked = true;
+    for (const { invoke } of active) {
+      for (const { id } of invoke) {
+        const child = snapshot.children![id];
+        if (child) child.isInvoked = true;
+      }
     }
   }
 }

@@ -3,13 +3,14 @@
  *
  * @module
  */
+import { Attached } from "../../otp/attached.ts";
 
 interface WallClock {
   wallMs(): number;
 }
 
 /** By the system of a durable actor. */
-export const clocks: WeakMap<object, WallClock> = new WeakMap();
+export const clocks: Attached<WallClock> = new Attached();
 
 let current: WallClock | undefined;
 

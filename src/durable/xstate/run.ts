@@ -7,6 +7,7 @@
  * @module
  */
 import { watchedCallback } from "../../otp/async_callback.ts";
+import { Attached } from "../../otp/attached.ts";
 import type { Clock } from "../../ports/world.ts";
 import {
   type AbortCause,
@@ -48,7 +49,7 @@ interface RunObserver {
 }
 
 /** Runs by their `self`. */
-export const runs = new WeakMap<object, Run>();
+export const runs: Attached<Run> = new Attached();
 
 const stop = { type: "xstate.stop" };
 
@@ -86,12 +87,11 @@ export class Run {
     this.startedAtMs = host.wallMs();
     this.#snapshot = { ...child._snapshot, status: "active" };
     // With `child` as its prototype, each `self` would have a shape of its own, which slows XState down.
-    const self: Ref = Object.assign(
-      Object.create(Object.getPrototypeOf(child)),
-      child,
+    const self: Ref = Object.setPrototypeOf(
+      { ...child },
+      Object.getPrototypeOf(child),
     );
     self.getSnapshot = () => this.#snapshot;
-    effectIds.set(self, this.effectId);
     runs.set(self, this);
     this.#scope = {
       ...child._actorScope,

@@ -5,8 +5,9 @@
  */
 import type { EventObject } from "xstate";
 import type { Actor } from "../../api/actors.ts";
+import { Attached } from "../../otp/attached.ts";
 
-const handles = new WeakMap<object, Actor<EventObject>>();
+const handles = new Attached<Actor<EventObject>>();
 
 /** Stores the handle of a started actor. */
 export function remember(self: object, handle: Actor<EventObject>): void {

@@ -1,0 +1,23 @@
+/**
+ * Values that belong to objects of another library, kept under a symbol on each object.
+ *
+ * A `WeakMap` would do the same, but its entries outlive the collections of young garbage, and keep whole actors alive with them.
+ *
+ * @module
+ */
+
+export class Attached<Value> {
+  readonly #key = Symbol("rookery");
+
+  get(owner: object): Value | undefined {
+    return (owner as Record<symbol, Value | undefined>)[this.#key];
+  }
+
+  has(owner: object): boolean {
+    return this.get(owner) !== undefined;
+  }
+
+  set(owner: object, value: Value): void {
+    (owner as Record<symbol, Value>)[this.#key] = value;
+  }
+}
