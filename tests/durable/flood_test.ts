@@ -1,0 +1,25 @@
+import assert from "node:assert/strict";
+import { counter, Fleet, keysUpTo } from "./fleet.ts";
+
+Deno.test("a flood of inbox events for one type doesn't hold up those of another", async () => {
+  const fleet = new Fleet();
+  const { node, clock } = await fleet.start();
+  node.host("zebra", counter);
+  await fleet.start({ hosts: false });
+  const { store } = fleet, load = store.load.bind(store);
+  store.load = (id) =>
+    new Promise((resolve) => clock.setTimeout(() => resolve(load(id)), 200));
+  await fleet.sim.settle(node.actor("counter", "x").enqueue({ type: "add" }));
+  const [[{ body }]] = await store.readInboxes!(["counter/x"], 1) as never;
+  const FLOOD = 5_000;
+  for (const key of keysUpTo(FLOOD)) {
+    await store.addLetter!({ to: `counter/${key}`, body });
+  }
+  await fleet.pass(1_000);
+  await store.addLetter!({ to: "zebra/1", body });
+  await fleet.pass(1_000);
+  assert.equal(await node.count("zebra"), 1);
+  assert.ok(await node.count("counter") < FLOOD / 4);
+  await fleet.pass(20_000);
+  assert.equal(await node.count("counter"), FLOOD + 1);
+});
