@@ -66,6 +66,7 @@ export function afterDeletion(
     causes: _causes,
     schedules: _schedules,
     indexed: _indexed,
+    steps: _steps,
     ...kept
   } = withFarewells(id, bookkeeping);
   return {
