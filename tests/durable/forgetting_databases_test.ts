@@ -46,7 +46,7 @@ async function besideRelease(store: string, folder: string): Promise<void> {
     await using node = await startAt(store, 0);
     await node.actor("job", "z").create();
     await node.actor("job", "y").create();
-    await old("create:x", "ask:z");
+    await old("create:x", "ask:z", "create:w", "delete:w");
     for (const where of [{}, { owner: "Zoë" }]) {
       const { actors } = await node.list("job", { where, order: "oldest" });
       assert.deepEqual(
@@ -68,7 +68,7 @@ async function besideRelease(store: string, folder: string): Promise<void> {
   for (const wrong of [["latest"], ["newest", "--after", "job/x"]]) {
     assert.equal((await list("--order", ...wrong)).code, 2);
   }
-  // The release's deletion has no time, so the time of `c` begins when a cleaner finds it. `z` is deleted then, since it is done.
+  // The release's deletion has no time, so the time of `w` begins when a cleaner finds it, which also deletes `z`.
   for (const [days, left] of [[2, 6], [4, 4]]) {
     await using _node = await startAt(store, days!);
     await eventually(async () =>

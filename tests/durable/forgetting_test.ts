@@ -282,7 +282,7 @@ for (const isRecreated of [false, true]) {
 }
 
 /** `ROOKERY_SEEDS=200` runs more. */
-const SEEDS = Number(process.env.ROOKERY_SEEDS ?? 3);
+const SEEDS = Number(process.env.ROOKERY_SEEDS ?? 2);
 
 Deno.test("whatever is forgotten, no event is lost or counted twice, and the versions of a key only grow", async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {

@@ -28,12 +28,21 @@ const lists: readonly Partial<ListQuery>[] = [
   { terms: { boss: "1" }, values: ["open.b"] },
 ];
 
+const timed: readonly Partial<ListQuery>[] = [
+  { order: "newest", withTerms: true },
+  { order: "oldest", status: "active", after: "job/", afterUs: ROWS / 20 },
+  { order: "newest", value: "open", after: "job/", afterUs: ROWS / 20 },
+  { order: "newest", terms: { boss: "1" } },
+  { order: "oldest", terms: { boss: "1" }, values: ["open.b"] },
+];
+
 const queue = { queue: "job/run", nowMs: 0, limit: 20 };
 
 const reads: readonly ((store: SqlStore) => Promise<unknown>)[] = [
-  ...lists.map((query) => (store: SqlStore) =>
+  ...[...lists, ...timed].map((query) => (store: SqlStore) =>
     store.list({ type: "job", limit: 50, ...query })
   ),
+  (store) => store.findDeleted({ type: "job", beforeUs: ROWS, limit: 50 }),
   (store) => store.findValues("job"),
   (store) => store.findUnindexed("job", ["boss"], { after: "", limit: 50 }),
   (store) => store.readQueue(queue.queue, 0),
@@ -52,9 +61,11 @@ function filling(from: number, to: number, isSqlite = false): string {
   const [checked, one, type] = isSqlite
     ? [", checked", ", 1", ", 'job'"]
     : ["", "", ""];
-  return `${rows} INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, state ${checked})
-      SELECT id, 1, status, value, '', 0, 0, '{}' ${one} FROM made;
+  return `${rows} INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, state, since ${checked})
+      SELECT id, 1, status, value, '', 0, 0, '{}', n + 1 ${one} FROM made;
     ${rows} INSERT INTO durable_term SELECT id, 'boss', n % 5, status, value ${type} FROM made WHERE n % 4 > 0;
+    ${rows} INSERT INTO durable_timed_term SELECT id, 'boss', n % 5, status, value, 'job', n + 1 FROM made
+      WHERE n % 4 > 0 AND ${!isSqlite};
     ${rows} INSERT INTO durable_ticket SELECT id, 'w', 'job/run', n % 5, n, NULL, 0 FROM made WHERE n % 4 = 3;`;
 }
 
@@ -143,10 +154,12 @@ Deno.test("SQLite: pages and queues seek in their indexes, and counts give way",
     await read(explaining);
     assert.doesNotMatch(
       plan,
-      /SCAN (durable_(actor|term|ticket)|actor|hit)(?! USING.* durable_ticket_waiting)/,
+      /SCAN (durable_(actor|term|timed_term|ticket)|actor|hit)(?! USING.* durable_ticket_waiting)/,
     );
     if (at < lists.length) {
       assert.match(plan, /status=\? AND \(value,id\)>\(\?,\?\) AND value<\?/);
+    } else if (at <= lists.length + timed.length) {
+      assert.match(plan, /INDEX \w+_since \(.*status=\? AND value=\?/);
     }
   }
   await assertCountsGiveWay(store);
