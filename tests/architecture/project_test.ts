@@ -78,6 +78,7 @@ const known = new Set(
   ["actors", "actor_types", "durable", "durable_lists", "durable_work", "reply"]
     .map((name) => `src/api/${name}.ts`)
     .concat(
+      "src/api/durable_steps.ts",
       "src/client/types.ts",
       "src/serve/types.ts",
       "src/durable/xstate/durable_child.ts",
@@ -88,7 +89,7 @@ const known = new Set(
         .exec(text) ?? [];
       const own = text.matchAll(/^(?:export )?type (\w+)/gm);
       return [
-        ...[...imported.matchAll(/^ {2}(\w+),$/gm)].map(([, name]) => name),
+        ...[...imported.matchAll(/\b[A-Z]\w+/g)].map(([name]) => name),
         ...[...own].map(([, name]) => name),
       ];
     }),

@@ -23,6 +23,7 @@ import { receive, refuse } from "./messages.ts";
 import { recoveryNote } from "./notes.ts";
 import { limitTime } from "./policy.ts";
 import type { Slot } from "./replies.ts";
+import { governSteps } from "./step_policy.ts";
 import {
   type Committed,
   fromInbox,
@@ -345,7 +346,8 @@ export class Actor {
       post: (event) => running !== this.#running || this.#post(event),
       starting: (run, name) => {
         spans?.work(this.loaded, run, name);
-        limitTime(run, name, host.typeOf(id).work, clock);
+        if (run.hasSteps) governSteps(id, run, name, host);
+        else limitTime(run, name, host.typeOf(id).work, clock);
       },
       firing: (key, name, lateMs, step) => {
         if (lateMs !== undefined) {

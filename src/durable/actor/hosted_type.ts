@@ -9,6 +9,7 @@ import type { DurableStore } from "../../ports/store.ts";
 import { refuseXState6 } from "../../processes/typed/xstate_version.ts";
 import { optionProblems } from "./option_problems.ts";
 import { problemsOf } from "../xstate/machine_problems.ts";
+import { stepsMachine } from "../xstate/steps_machine.ts";
 import { versionOf } from "../xstate/machine_version.ts";
 
 /** A machine whose actors this node can run. */
@@ -26,8 +27,15 @@ export function hostedType(
   store?: DurableStore,
 ): HostedType {
   refuseXState6(machine, "host", name);
+  if ("hasSteps" in machine) {
+    const requireCreate = options.requireCreate ?? !options.input;
+    const own = stepsMachine(name, machine);
+    return hostedType(name, own, { ...options, requireCreate }, store);
+  }
   if (!("root" in machine)) {
-    throw new TypeError(`Cannot host ${name}: only machines can be stored`);
+    throw new TypeError(
+      `Cannot host ${name}: only machines can be stored, and functions from fromSteps`,
+    );
   }
   const problems = problemsOf(machine);
   const invalid = [...optionProblems(machine, options, store)];

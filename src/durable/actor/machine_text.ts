@@ -20,6 +20,11 @@ export function isStorageError(error: unknown): boolean {
   return storageErrors.has(error as object);
 }
 
+/** Makes an error about what can't be stored elsewhere count in the same way. */
+export function markStorageError(error: Error): void {
+  storageErrors.add(error);
+}
+
 /**
  * Omits results of children if they prevent storing. Failures don't count for the limit, so that they can always be
  * recorded.

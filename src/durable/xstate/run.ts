@@ -104,6 +104,10 @@ export class Run {
     return !this.#isStopped && this.#snapshot.status === "active";
   }
 
+  get hasSteps(): boolean {
+    return this.#logic.hasSteps === true;
+  }
+
   /** Aborts when the run is stopped, and also when it ends by itself. */
   get ended(): AbortSignal {
     this.#end ??= new AbortController();

@@ -1,0 +1,49 @@
+/**
+ * Work in steps: one function whose finished steps don't run again.
+ *
+ * @module
+ */
+import type { PromiseActorLogic, PromiseActorRef } from "xstate";
+import type { HostOptions } from "./durable.ts";
+import type { WorkPolicy } from "./durable_work.ts";
+
+/**
+ * Runs `work`, unless a step with this name has finished in an earlier run of the function. Resolves to a copy of the
+ * result once that is stored.
+ *
+ * `id` is an idempotency key: it stays the same in all attempts of this step. `signal` aborts at the step's timeout, and
+ * when the function is stopped or has ended.
+ *
+ * @throws The error of the last attempt that the policy allows.
+ * @throws {TypeError | RangeError} If this run has used the name already, or if the result can't be stored.
+ */
+export type RunStep = <Result>(
+  name: string,
+  work: (
+    given: { readonly id: string; readonly signal: AbortSignal },
+  ) => Result,
+) => Promise<Awaited<Result>>;
+
+/** What the function of `fromSteps` gets. */
+export interface StepsArguments<Input, Output = unknown> {
+  readonly input: Input;
+  readonly step: RunStep;
+  /** For `logOf`, `effectId` and `now`. */
+  readonly self: PromiseActorRef<Output>;
+  /** Aborts when the function is stopped. */
+  readonly signal: AbortSignal;
+}
+
+/** What `fromSteps` returns. A machine invokes it like a promise, and `node.host` takes it in place of a machine. */
+export type StepsLogic<Output, Input = unknown> =
+  & PromiseActorLogic<Output, Input>
+  & { readonly hasSteps: true };
+
+/** How a node runs a function that it hosts under this `Name`. Without `input`, only `create` starts it. */
+export interface StepsHostOptions<Name extends string, Input>
+  extends Omit<HostOptions, "accepts" | "erlang" | "context" | "work"> {
+  readonly input?: (key: string) => Input;
+  readonly work?: {
+    readonly [Key in Name]?: WorkPolicy<Input, { readonly input: Input }>;
+  };
+}
