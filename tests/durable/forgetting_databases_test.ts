@@ -107,6 +107,10 @@ for (const name of ["SQLite", "PostgreSQL"]) {
       },
     });
     if (!server) return;
+    await t.step(
+      "an interrupted copy of the index of fields is finished by the next start",
+      async () => await copiesTerms(await newStore()),
+    );
     for (const others of [[], ["t/b"]]) {
       await t.step(
         `a creation that waits for the removal of its row sees the new floor (batch of ${
@@ -118,6 +122,17 @@ for (const name of ["SQLite", "PostgreSQL"]) {
   });
 }
 
+async function copiesTerms(url: string) {
+  await using stack = new AsyncDisposableStack();
+  await stack.use(new PostgresStore(url)).open();
+  const client = stack.adopt(new pg.Client(url), (open) => open.end());
+  await client.connect();
+  await client.query(`DELETE FROM durable_addition WHERE name = 'times filled';
+    INSERT INTO durable_term SELECT 't/' || n / 3, n % 3, '', 'active', '' FROM generate_series(1, 11000) AS n`);
+  await stack.use(new PostgresStore(url)).open();
+  assert.equal((await rowCounts(url)).durable_timed_term, 11_000);
+}
+
 async function racesWithForgetting(url: string, others: readonly string[]) {
   await using stack = new AsyncDisposableStack();
   const store = stack.use(new PostgresStore(url));
@@ -126,7 +141,7 @@ async function racesWithForgetting(url: string, others: readonly string[]) {
   const client = stack.adopt(new pg.Client(url), (open) => open.end());
   await client.connect();
   await client.query(
-    "BEGIN; INSERT INTO durable_floor VALUES (9); DELETE FROM durable_actor",
+    "BEGIN; UPDATE durable_floor SET n = 9; DELETE FROM durable_actor",
   );
   const commit = { lease: "a", stamp: "a 1", claims: false, floor: 0 };
   const appending = store.append(

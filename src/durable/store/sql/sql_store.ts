@@ -338,10 +338,13 @@ export class SqlStore {
    */
   async forget(actors: readonly Forgotten[], floor: number): Promise<void> {
     const { pairs, among } = this.#dialect;
-    if (floor > await this.readFloor()) {
-      await this.#run(sql`INSERT INTO durable_floor VALUES (${floor})`);
-      await this.#run(sql`DELETE FROM durable_floor WHERE n < ${floor}`);
-    }
+    // Someone may have emptied all tables.
+    await this.#all(
+      "INSERT INTO durable_floor SELECT 0, 0 WHERE NOT EXISTS (SELECT 1 FROM durable_floor)",
+    );
+    await this.#run(
+      sql`UPDATE durable_floor SET n = ${floor} WHERE n < ${floor}`,
+    );
     await this.#all(
       `DELETE FROM durable_receipt AS receipt WHERE expires = ${NEVER} AND key ${among}
         AND n <= (SELECT CAST(given.value ->> 1 AS bigint) FROM ${pairs} WHERE given.value ->> 0 = receipt.key)`,

@@ -73,13 +73,16 @@ export const times = {
       BEGIN DELETE FROM durable_timed_term WHERE id = OLD.id AND field = OLD.field; END;`,
 };
 
-/** The floor is the highest number in its table. That has no key, so that a restore of data alone can add its own. */
+/**
+ * The floor is the highest `n` in its table, and that of log entries the highest `log`. The table has one row, but no key, so
+ * that a restore of data alone can add its own.
+ */
 export const floor = {
   name: "floor",
   // A volatile function also sees what was committed while its statement ran.
   postgres: `
-    CREATE TABLE durable_floor (n bigint NOT NULL);
-    INSERT INTO durable_floor VALUES (0);
+    CREATE TABLE durable_floor (n bigint NOT NULL, log bigint NOT NULL);
+    INSERT INTO durable_floor VALUES (0, 0);
     CREATE FUNCTION durable_floor_now() RETURNS bigint VOLATILE RETURN (SELECT coalesce(max(n), 0) FROM durable_floor);`,
   postgresIndexes: [
     {
@@ -89,7 +92,7 @@ export const floor = {
     },
   ],
   sqlite: `
-    CREATE TABLE durable_floor (n INTEGER NOT NULL);
-    INSERT INTO durable_floor VALUES (0);
+    CREATE TABLE durable_floor (n INTEGER NOT NULL, log INTEGER NOT NULL);
+    INSERT INTO durable_floor VALUES (0, 0);
     CREATE INDEX durable_receipt_sender ON durable_receipt ${senderIndex};`,
 };
