@@ -144,10 +144,12 @@ Deno.test("SQLite: pages and queues seek in their indexes, and counts give way",
   );
   database.exec(filling(0, ROWS, true));
   let plan = "";
+  const plans: string[] = [];
   const explaining = new SqlStore(({ text, values }) => {
     plan = database.prepare(`EXPLAIN QUERY PLAN ${text}`).all(...values).map((
       { detail },
     ) => detail).join("\n");
+    plans.push(plan);
     return Promise.resolve([]);
   }, dialect);
   for (const [at, read] of reads.entries()) {
@@ -162,5 +164,12 @@ Deno.test("SQLite: pages and queues seek in their indexes, and counts give way",
       assert.match(plan, /INDEX \w+_since \(.*status=\? AND value=\?/);
     }
   }
+  plans.length = 0;
+  await explaining.forget([], 0);
+  assert.match(plans.join(), /durable_receipt_sender/);
+  assert.doesNotMatch(
+    plans.join(),
+    /durable_receipt_expires|SCAN (durable_(actor|receipt)|hit)/,
+  );
   await assertCountsGiveWay(store);
 });

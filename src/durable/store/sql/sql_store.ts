@@ -337,7 +337,7 @@ export class SqlStore {
    * @internal
    */
   async forget(actors: readonly Forgotten[], floor: number): Promise<void> {
-    const { pairs, among } = this.#dialect;
+    const { pairs, among, forEach } = this.#dialect;
     // Someone may have emptied all tables.
     await this.#all(
       "INSERT INTO durable_floor SELECT 0, 0 WHERE NOT EXISTS (SELECT 1 FROM durable_floor)",
@@ -345,9 +345,13 @@ export class SqlStore {
     await this.#run(
       sql`UPDATE durable_floor SET n = ${floor} WHERE n < ${floor}`,
     );
+    const hits = forEach(
+      "durable_receipt",
+      `WHERE expires = ${NEVER} AND key = given.value ->> 0 AND n <= CAST(given.value ->> 1 AS bigint)`,
+    );
     await this.#all(
-      `DELETE FROM durable_receipt AS receipt WHERE expires = ${NEVER} AND key ${among}
-        AND n <= (SELECT CAST(given.value ->> 1 AS bigint) FROM ${pairs} WHERE given.value ->> 0 = receipt.key)`,
+      `DELETE FROM durable_receipt WHERE expires = ${NEVER} AND key ${among}
+        AND (id, key, n) IN (SELECT hit.id, hit.key, hit.n FROM ${pairs} ${hits})`,
       JSON.stringify(actors.map(({ receipt }) => receipt)),
       JSON.stringify(
         actors.map(({ receipt, lastSent }) => [receipt, lastSent]),

@@ -15,7 +15,8 @@ const COPIED_MAX = 5_000;
 
 const actorIndex = "(type, status, value, since, id)";
 const termIndex = "(type, field, term, status, value, since, id)";
-const senderIndex = `(key) WHERE expires = ${NEVER}`;
+/** With only the key, SQLite would prefer the index of `expires`, and read all these receipts for each sender. */
+const senderIndex = `(expires, key) WHERE expires = ${NEVER}`;
 
 /** Selects the row of `durable_timed_term` for this row of `durable_term`. */
 const timed = (term: string, actors = "durable_actor"): string =>
