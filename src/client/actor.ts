@@ -12,6 +12,7 @@ import type {
 } from "../protocol/served.ts";
 import { type Connection, observerOf, type Topic } from "./connection.ts";
 import { ClientError, isTransient, mayPass } from "./error.ts";
+import type { RemoteLog } from "./log.ts";
 import { type Snapshot, snapshotOf } from "./snapshot.ts";
 import { newId, type Outgoing, type Transport } from "./transport.ts";
 import type { ClientObserver, SendOptions, WaitOptions } from "./types.ts";
@@ -33,6 +34,7 @@ interface Watcher extends ClientObserver<Snapshot> {
 
 export class RemoteActor implements Topic {
   error: ClientError | undefined;
+  readonly log: (name: string, options?: { last?: number }) => RemoteLog;
   readonly #target: Wanted;
   readonly #transport: Transport;
   readonly #connection: Connection;
@@ -52,7 +54,13 @@ export class RemoteActor implements Topic {
   /** Keeps calls in order. */
   #queue: Promise<unknown> = Promise.resolve();
 
-  constructor(target: Wanted, transport: Transport, connection: Connection) {
+  constructor(
+    target: Wanted,
+    transport: Transport,
+    connection: Connection,
+    log: RemoteActor["log"],
+  ) {
+    this.log = log;
     this.#target = target;
     this.#transport = transport;
     this.#connection = connection;

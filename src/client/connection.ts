@@ -5,6 +5,7 @@
  * @module
  */
 import {
+  type Failure,
   KEEP_ALIVE_MS,
   REVISION,
   type Update,
@@ -21,7 +22,13 @@ const SILENCE_MS = 7 * KEEP_ALIVE_MS;
 /** Time after which a stream has proved to work, so that pauses start small again, in ms. */
 const STABLE_MS = 15_000;
 
-/** An actor with subscribers or listeners. */
+/** A server from before logs answers with snapshots. During a deployment, the next attempt may reach a newer one. */
+const noLogs: Failure = {
+  code: "unavailable",
+  detail: "The server's version of Rookery has no logs",
+};
+
+/** An actor or a log with subscribers or listeners. */
 export interface Topic {
   /** Called for each new stream. */
   wanted(): Wanted;
@@ -76,15 +83,18 @@ export class Connection implements Observable<ConnectionState> {
     const snapshots: Update["snapshot"][] = [];
     try {
       this.#expect(ATTEMPT_MS);
+      const wanted = topics.map((topic) => topic.wanted());
       const body = JSON.stringify({
         revision: REVISION,
-        subscriptions: topics.map((topic) => topic.wanted()),
+        subscriptions: wanted,
       });
       const response = await this.#transport.post("stream", body, signal);
       for await (const { data } of eventsOf(this.#chunks(response, signal))) {
         if (signal.aborted) return;
         const update: Update = JSON.parse(data);
-        const { at, failure, isSame, isExcess } = update;
+        const { at, isSame, isExcess } = update;
+        const failure = update.failure ??
+          (wanted[at]!.log && update.version ? noLogs : undefined);
         if (!isSame) snapshots[at] = update.snapshot;
         if (!failure) {
           topics[at]!.update({ ...update, snapshot: snapshots[at] });

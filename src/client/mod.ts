@@ -6,6 +6,7 @@
  */
 import { RemoteActor } from "./actor.ts";
 import { Connection } from "./connection.ts";
+import { RemoteLog } from "./log.ts";
 import { Transport } from "./transport.ts";
 import type { Client, ConnectOptions, UnknownApi } from "./types.ts";
 
@@ -14,6 +15,7 @@ export type { ServedErrorCode } from "../protocol/served.ts";
 export type {
   Client,
   ClientActor,
+  ClientLog,
   ClientObserver,
   ClientSnapshot,
   ConnectionState,
@@ -38,8 +40,22 @@ export function connect<
 ): Client<NonNullable<Api["contracts"]>> {
   const transport = new Transport(String(url), options);
   const connection = new Connection(transport);
-  const actors = new Map<string, WeakRef<RemoteActor>>();
+  const remotes = new Map<string, WeakRef<RemoteActor | RemoteLog>>();
   let sweepAt = 0;
+  /** Returns the same object for the same name, as long as the program keeps it. */
+  const shared = <Remote extends RemoteActor | RemoteLog>(
+    name: readonly unknown[],
+    make: () => Remote,
+  ): Remote => {
+    if (remotes.size > sweepAt) {
+      for (const [id, known] of remotes) if (!known.deref()) remotes.delete(id);
+      sweepAt = 2 * remotes.size;
+    }
+    const id = JSON.stringify(name);
+    let remote = remotes.get(id)?.deref();
+    if (!remote) remotes.set(id, new WeakRef(remote = make()));
+    return remote as Remote;
+  };
   return {
     connection,
     actor(type: string, ...[key]: readonly unknown[]): never {
@@ -48,21 +64,24 @@ export function connect<
           `Invalid key for ${type}: it must be a string. Convert it with String(key)`,
         );
       }
-      if (actors.size > sweepAt) {
-        for (const [id, known] of actors) if (!known.deref()) actors.delete(id);
-        sweepAt = 2 * actors.size;
-      }
-      const id = JSON.stringify([type, key]);
-      let actor = actors.get(id)?.deref();
-      if (!actor) {
-        actor = new RemoteActor({ type, key }, transport, connection);
-        actors.set(id, new WeakRef(actor));
-      }
-      return actor as never;
+      const log: RemoteActor["log"] = (name, { last } = {}) => {
+        if (last !== undefined && !(Number.isSafeInteger(last) && last > 0)) {
+          throw new RangeError(`Cannot follow the last ${last} entries`);
+        }
+        return shared(
+          [type, key, name, last],
+          () =>
+            new RemoteLog({ type, key }, { name, last }, transport, connection),
+        );
+      };
+      return shared(
+        [type, key],
+        () => new RemoteActor({ type, key }, transport, connection, log),
+      ) as never;
     },
     reconnect(): void {
       transport.login++;
-      for (const actor of actors.values()) actor.deref()?.doubt();
+      for (const remote of remotes.values()) remote.deref()?.doubt();
       connection.renew();
     },
     close(): void {

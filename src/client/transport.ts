@@ -25,7 +25,7 @@ export const ATTEMPT_MS = 12_000;
 const RETRY_MS = 200, RETRY_MS_MAX = 5_000;
 
 export interface Outgoing {
-  readonly operation: "create" | "ask" | "send" | "snapshot";
+  readonly operation: "create" | "ask" | "send" | "snapshot" | "log";
   readonly body: object;
   readonly id: string | undefined;
   readonly repeats: boolean;
@@ -113,7 +113,9 @@ export class Transport {
       ),
     );
     const text = JSON.stringify({ ...body, timeoutMs }, refuseLoss);
-    const login = operation === "snapshot" ? undefined : this.login;
+    const login = operation === "snapshot" || operation === "log"
+      ? undefined
+      : this.login;
     const bytes = new TextEncoder().encode(text).length;
     let failures = 0, unanswered = 0, last: ClientError | undefined;
     const attempt = async (signal: AbortSignal): Promise<Result> => {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { Clock } from "../ports/world.ts";
+import type { ShownEntry } from "../protocol/served.ts";
 import type { ClientError } from "./error.ts";
 
 /** A value after its way through JSON. */
@@ -150,6 +151,34 @@ export interface ClientActor<Of extends Contract>
   ): { unsubscribe(): void };
 }
 
+/** A log of an actor on the server. It has no entries until they have arrived, and while the user may not read it. */
+export interface ClientLog<Value>
+  extends Observable<readonly ShownEntry<Value>[]> {
+  /** Why subscribers get no entries at the moment. */
+  readonly error: ClientError | undefined;
+  /** Reads entries from the server, oldest first: 100, or up to 1,000. With `last`, or only `before`, it counts from the end. */
+  read(
+    range?: WaitOptions & {
+      readonly after?: number;
+      readonly before?: number;
+      readonly limit?: number;
+      readonly last?: number;
+    },
+  ): Promise<ShownEntry<Value>[]>;
+}
+
+/** Programs implement `ClientActor`, so only actors whose logs are served have the method. */
+type WithLogs<Of> = Of extends { logs?: infer Logs }
+  ? [keyof Logs] extends [never] ? unknown
+  : {
+    /** Follows the whole log, or its `last` entries. Returns the same object for the same arguments. */
+    log<Name extends keyof Logs & string>(
+      name: Name,
+      options?: { readonly last?: number },
+    ): ClientLog<Json<Exclude<Logs[Name], undefined>>>;
+  }
+  : unknown;
+
 /** The state of a client's stream. */
 export interface ConnectionState {
   /** `idle` without subscriptions. After `refused`, such as without a login, call `reconnect`. */
@@ -169,7 +198,9 @@ export interface Client<Contracts> {
   actor<Name extends keyof Contracts & string>(
     name: Name,
     ...key: Extract<Contracts[Name], Contract>["key"]
-  ): ClientActor<Extract<Contracts[Name], Contract>>;
+  ):
+    & ClientActor<Extract<Contracts[Name], Contract>>
+    & WithLogs<Contracts[Name]>;
   readonly connection: Observable<ConnectionState>;
   /**
    * Subscribes again with the current credentials. Call it when the user or the permissions have changed. An earlier

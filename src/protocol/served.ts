@@ -1,6 +1,6 @@
 /**
  * The messages between `rookery/client` and `rookery/serve`. Each request is a POST with JSON to `create`, `ask`, `send`,
- * `snapshot`, `stream` or `limits`. No request depends on an earlier one, so any replica can take it.
+ * `snapshot`, `log`, `stream` or `limits`. No request depends on an earlier one, so any replica can take it.
  *
  * @module
  */
@@ -38,11 +38,20 @@ export interface Shown {
   } | undefined;
 }
 
+/** An entry of a log, after its view. */
+export interface ShownEntry<Value = unknown> {
+  readonly n: number;
+  readonly value: Value;
+  /** On the first entry of a `pipe`. */
+  readonly isFirst?: true;
+}
+
 /** The response to a call. It shows the actor only to a caller that may read it. */
 export interface Result extends Partial<Shown> {
   readonly isReply?: true;
   readonly reply?: unknown;
   readonly existed?: boolean;
+  readonly entries?: readonly ShownEntry[];
 }
 
 /** An element of `subscriptions` in the request for a stream. */
@@ -53,6 +62,15 @@ export interface Wanted {
   readonly listens?: boolean | undefined;
   /** The last of those that the client has. */
   readonly cursor?: Position | undefined;
+  /** Asks for this log instead of snapshots. Servers from before logs ignore it. */
+  readonly log?: WantedLog | undefined;
+}
+
+/** Of the entries after `after`, the `last` ones, and all that follow. */
+export interface WantedLog {
+  readonly name: string;
+  readonly after?: number | undefined;
+  readonly last?: number | undefined;
 }
 
 /** An event of a stream. */
@@ -68,6 +86,14 @@ export interface Update extends Partial<Shown> {
   readonly events?: readonly { readonly type: string }[];
   readonly cursor?: Position;
   readonly hasGap?: boolean;
+  /** The log has no entries before this one any more. */
+  readonly first?: number;
+  /** The number of the last entry that this update covers, which its view may have hidden. */
+  readonly upTo?: number | undefined;
+  /** Missing if the updates before have brought them as parts. */
+  readonly entries?: readonly ShownEntry[];
+  /** A piece of the JSON of entries that are too long for one update. */
+  readonly part?: string;
 }
 
 /** Sent as `revision` in the request for a stream, to say which updates the client understands. The first clients send none. */

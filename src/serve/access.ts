@@ -4,13 +4,14 @@
  * @module
  */
 import type { EventObject } from "xstate";
+import type { LogEntry } from "../api/durable_logs.ts";
 import type { Node } from "../api/node.ts";
 import type { DurableHandle } from "../durable/caller/handle.ts";
 import type { Clock } from "../ports/world.ts";
 import type { Answered } from "../processes/typed/observable_handle.ts";
 import type { Observation } from "../processes/typed/observation.ts";
 import { reasonOf } from "../protocol/reason.ts";
-import type { Result, Shown, Wanted } from "../protocol/served.ts";
+import type { Result, Shown, ShownEntry, Wanted } from "../protocol/served.ts";
 import type { Feeds } from "./feeds.ts";
 import type { Caller, Spec } from "./options.ts";
 import { Refusal } from "./refusal.ts";
@@ -126,6 +127,26 @@ export class Access {
     const { type } = event;
     const fields = own(this.spec.view.emitted, type)?.(event, this.viewer);
     return fields === undefined ? undefined : { ...this.#fields(fields), type };
+  }
+
+  /**
+   * Returns a function that leaves out the entries that stay on the server.
+   *
+   * @throws {Refusal} If the log isn't exposed.
+   */
+  logView(
+    name: string,
+  ): (entries: readonly LogEntry<unknown>[]) => ShownEntry[] {
+    const view = own<(value: unknown, viewer: Viewer<Caller>) => unknown>(
+      this.spec.view.logs as never,
+      name,
+    );
+    if (!view) throw new Refusal("invalid", "This log isn't served", 404);
+    return (entries) =>
+      entries.map((entry) => ({
+        ...entry,
+        value: view(entry.value, this.viewer),
+      })).filter(({ value }) => value !== undefined);
   }
 
   /** Undefined if replies to this type stay on the server. */

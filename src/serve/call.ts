@@ -1,5 +1,5 @@
 /**
- * Handles `create`, `ask`, `send` and `snapshot`.
+ * Handles `create`, `ask`, `send`, `snapshot` and `log`.
  *
  * @module
  */
@@ -16,7 +16,11 @@ import {
   isMachineError,
   NotCreated,
 } from "../processes/typed/request_errors.ts";
-import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
+import {
+  CALL_MS_MAX,
+  type Result,
+  type ShownEntry,
+} from "../protocol/served.ts";
 import {
   Access,
   idOf,
@@ -25,16 +29,38 @@ import {
   type Service,
   type Session,
 } from "./access.ts";
-import { parsed, parsedLater } from "./json.ts";
+import { count, parsed, parsedLater } from "./json.ts";
 import { Refusal } from "./refusal.ts";
 
 const ID_CHARS_MAX = 255;
+
+/** The most entries of a log that one call returns. */
+const ENTRIES_MAX = 1_000;
+
+const entryCount = v.optional(
+  v.pipe(count, v.minValue(1), v.maxValue(ENTRIES_MAX)),
+);
+
+const logBody = v.pipe(
+  v.object({
+    name: v.string(),
+    after: v.optional(count),
+    before: v.optional(count),
+    limit: entryCount,
+    last: entryCount,
+  }),
+  v.check(
+    ({ limit, last }) => !(limit && last),
+    "can't have both limit and last",
+  ),
+);
 
 const callBody = v.object({
   type: v.string(),
   key: v.optional(v.string()),
   event: v.optional(v.unknown()),
   input: v.optional(v.unknown()),
+  log: v.optional(logBody),
   timeoutMs: v.optional(
     v.pipe(v.number(), v.minValue(1), v.maxValue(CALL_MS_MAX)),
     10_000,
@@ -61,6 +87,37 @@ export class Call {
     const seen = await (this.#before ?? this.#read());
     if (!seen.snapshot) throw new Refusal("noproc");
     return this.#access.shown(seen);
+  }
+
+  async log(): Promise<Result> {
+    if (!this.#body.log) throw new Refusal("invalid", "log is required");
+    const { name, last, limit = last ?? 100, ...bounds } = this.#body.log;
+    const view = this.#access.logView(name);
+    const log = this.#access.handle.log(name);
+    const isBackwards = last !== undefined ||
+      (bounds.before !== undefined && bounds.after === undefined);
+    await this.#authorize({ operation: "read" });
+    const entries: ShownEntry[] = [];
+    // A short page tells the client that the log ends there, so others take the place of hidden entries.
+    while (entries.length < limit) {
+      const page = await log.read({
+        ...bounds,
+        ...this.#options,
+        [isBackwards ? "last" : "limit"]: limit,
+      });
+      if (page.length === 0) break;
+      if (isBackwards) bounds.before = page[0]!.n;
+      else bounds.after = page.at(-1)!.n;
+      entries.splice(isBackwards ? 0 : entries.length, 0, ...view(page));
+    }
+    // The step that has appended an entry may also have taken the permission away.
+    if (this.#before) {
+      this.#before = undefined;
+      await this.#authorize({ operation: "read" });
+    }
+    return {
+      entries: isBackwards ? entries.slice(-limit) : entries.slice(0, limit),
+    };
   }
 
   async create(): Promise<Result> {

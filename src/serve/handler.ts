@@ -20,6 +20,7 @@ const operations = [
   "ask",
   "send",
   "snapshot",
+  "log",
   "stream",
   "limits",
 ] as const;

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import * as v from "valibot";
 import type { StandardSchema } from "../api/actors.ts";
 import { jsonOfValue } from "../http/bodies/value_json.ts";
 import {
@@ -14,6 +15,13 @@ import { MARK } from "../wire/values/encode.ts";
 import { Refusal } from "./refusal.ts";
 
 const DEPTH_MAX = 32;
+
+/** A position, or a number of entries. */
+export const count: v.GenericSchema<number> = v.pipe(
+  v.number(),
+  v.safeInteger(),
+  v.minValue(0),
+);
 
 /** Keys that could turn data into a reference to an actor, or change a prototype. */
 const reserved: ReadonlySet<string> = new Set([

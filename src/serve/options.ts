@@ -5,6 +5,7 @@
  */
 import * as v from "valibot";
 import type { AnyActors } from "../api/actors.ts";
+import { logNameProblem } from "../durable/format/logs.ts";
 import { check } from "../processes/typed/validated.ts";
 import { BODY_BYTES } from "../protocol/served.ts";
 import type { Exposed, Identity, ServeLimits, Views } from "./types.ts";
@@ -30,6 +31,13 @@ const views = v.strictObject({
   snapshot: fn,
   replies: byType,
   emitted: byType,
+  logs: v.optional(v.record(
+    v.pipe(
+      v.string(),
+      v.check((name) => !logNameProblem(name), "is no valid name for a log"),
+    ),
+    fn,
+  )),
   error: v.optional(fn),
 }, keys);
 
@@ -103,15 +111,15 @@ export function resolve(
       actors as Record<string, AnyExposed>,
     )
   ) {
-    if (rest.spawned && rest.create) {
+    const views = typeof view === "function" ? { snapshot: view } : view;
+    if (rest.spawned && (rest.create || views.logs)) {
       throw new TypeError(
-        `Cannot serve ${name}: only durable actors have create`,
+        `Cannot serve ${name}: only durable actors have ${
+          rest.create ? "create" : "logs"
+        }`,
       );
     }
-    specs.set(name, {
-      ...rest,
-      view: typeof view === "function" ? { snapshot: view } : view,
-    });
+    specs.set(name, { ...rest, view: views });
   }
   return { specs, limits: v.parse(limits, given.limits) };
 }

@@ -8,7 +8,8 @@ import * as v from "valibot";
 import { KEEP_ALIVE_MS, type Update } from "../protocol/served.ts";
 import { lineCharsMax } from "../wire/event_stream.ts";
 import { idOf, type Service, type Session } from "./access.ts";
-import { jsonText, parsed } from "./json.ts";
+import { count, jsonText, parsed } from "./json.ts";
+import { LogSubscription } from "./log_subscription.ts";
 import { Refusal, refusalOf } from "./refusal.ts";
 import { type Outlet, Subscription } from "./subscription.ts";
 import type { Sink, Source } from "./transports.ts";
@@ -26,12 +27,12 @@ const streamBody = v.object({
       type: v.string(),
       key: v.optional(v.string()),
       listens: v.optional(v.boolean()),
-      cursor: v.optional(
-        v.tuple([
-          v.string(),
-          v.pipe(v.number(), v.safeInteger(), v.minValue(0)),
-        ]),
-      ),
+      cursor: v.optional(v.tuple([v.string(), count])),
+      log: v.optional(v.object({
+        name: v.string(),
+        after: v.optional(count),
+        last: v.optional(count),
+      })),
     })),
     v.nonEmpty(),
   ),
@@ -68,8 +69,8 @@ export class Streams {
     if (this.#isClosed || this.#open.size >= streams) {
       throw new Refusal("unavailable", "This server takes no more streams");
     }
-    const id = idOf(session.caller), count = this.#counts.get(id) ?? 0;
-    if (id !== undefined && count >= streamsPerCaller) {
+    const id = idOf(session.caller), held = this.#counts.get(id) ?? 0;
+    if (id !== undefined && held >= streamsPerCaller) {
       throw new Refusal(
         "unavailable",
         `A user can have ${streamsPerCaller} streams at most`,
@@ -84,7 +85,7 @@ export class Streams {
       else this.#counts.delete(id);
     });
     this.#open.add(stream);
-    this.#counts.set(id, count + 1);
+    this.#counts.set(id, held + 1);
     return stream;
   }
 
@@ -107,7 +108,7 @@ class Stream implements Outlet, Source {
   isReady = true;
   readonly #asked: Asked;
   readonly #ended: () => void;
-  readonly #subscriptions: Subscription[] = [];
+  readonly #subscriptions: (Subscription | LogSubscription)[] = [];
   /** Counts the turns of subscriptions, so that a busy actor can't keep the others from a slow client. */
   #turn = 0;
   #sink: Sink | undefined;
@@ -137,7 +138,9 @@ class Stream implements Outlet, Source {
     this.#expireLater();
     const { subscriptions } = this.#asked;
     subscriptions.forEach((wanted, at) => {
-      const subscription = new Subscription(this, at, wanted);
+      const subscription = wanted.log
+        ? new LogSubscription(this, at, wanted)
+        : new Subscription(this, at, wanted);
       this.#subscriptions.push(subscription);
       void subscription.start();
     });
@@ -196,7 +199,7 @@ class Stream implements Outlet, Source {
     const failure = {
       code: "invalid",
       detail:
-        `A client can subscribe to ${limits.subscriptions} actors at most`,
+        `A client can subscribe to ${limits.subscriptions} actors and logs at most`,
     } as const;
     if (this.revision >= 2) {
       return this.write({ at: first, failure, isExcess: true });

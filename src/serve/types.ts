@@ -10,6 +10,7 @@ import type {
   EmittedOf,
   EventOf,
   InputOf,
+  LogsOf,
   Received,
   StateOf,
   WithoutReply,
@@ -30,7 +31,7 @@ export interface Viewer<Caller = undefined> {
   readonly key: string;
 }
 
-/** What `authorize` decides on. `send` includes `ask`; `read` covers each snapshot and emitted event. */
+/** What `authorize` decides on. `send` includes `ask`; `read` covers each snapshot, emitted event and entry of a log. */
 export type Attempt<Entry, Caller = undefined> =
   & Viewer<Caller>
   & {
@@ -83,6 +84,13 @@ export interface Views<Entry, Caller> {
       viewer: Viewer<Caller>,
     ) => object | undefined;
   };
+  /** By the name of the log, for the value of each entry. Undefined hides the entry from this viewer. */
+  readonly logs?: {
+    readonly [Name in keyof LogsOf<Entry>]?: (
+      value: LogsOf<Entry>[Name],
+      viewer: Viewer<Caller>,
+    ) => unknown;
+  };
   /** Returns a message for an error with which the machine has refused an event or its input. It gets no error of the store. */
   readonly error?: (
     error: unknown,
@@ -122,7 +130,7 @@ export interface ServeLimits {
   readonly bodyMs?: number;
   /** Time in which `identify` must return; 10,000. */
   readonly identifyMs?: number;
-  /** Actors in one stream; 256. */
+  /** Actors and logs in one stream; 256. */
   readonly subscriptions: number;
   /** Open streams; 10,000. */
   readonly streams: number;
@@ -218,4 +226,5 @@ export interface ContractOf<Entry, Spec, View = Part<Spec, "view">> {
   view: Returned<View | Part<View, "snapshot">>;
   replies: Results<Part<View, "replies">>;
   emitted: Typed<Results<Part<View, "emitted">>>;
+  logs?: Results<Part<View, "logs">>;
 }

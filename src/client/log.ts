@@ -1,0 +1,131 @@
+/**
+ * A log of an actor on the server, as a client sees it. A new stream continues after the last entry that it has.
+ *
+ * @module
+ */
+import type {
+  ShownEntry,
+  Update,
+  Wanted,
+  WantedLog,
+} from "../protocol/served.ts";
+import { type Connection, observerOf, type Topic } from "./connection.ts";
+import { type ClientError, mayPass } from "./error.ts";
+import type { Transport } from "./transport.ts";
+import type { ClientLog, ClientObserver } from "./types.ts";
+
+type Entries = readonly ShownEntry[];
+
+export class RemoteLog implements Topic, ClientLog<unknown> {
+  error: ClientError | undefined;
+  readonly #target: Wanted;
+  readonly #log: WantedLog;
+  readonly #transport: Transport;
+  readonly #connection: Connection;
+  /** Each with the entries or the error that it got last. */
+  readonly #observers = new Map<ClientObserver<Entries>, unknown>();
+  #entries: Entries = [];
+  /** The number of the last entry that has arrived or was hidden. Without one, the next update replaces all entries. */
+  #after: number | undefined;
+  #parts = "";
+  /** Whether something has arrived since the first observer came. */
+  #isLive = false;
+
+  constructor(
+    target: Wanted,
+    log: WantedLog,
+    transport: Transport,
+    connection: Connection,
+  ) {
+    this.#target = target;
+    this.#log = log;
+    this.#transport = transport;
+    this.#connection = connection;
+  }
+
+  readonly getSnapshot = (): Entries => this.#entries;
+
+  readonly subscribe: ClientLog<unknown>["subscribe"] = (given) => {
+    const observer = observerOf(given), { topics } = this.#connection;
+    this.#observers.set(observer, undefined);
+    if (!topics.has(this)) {
+      this.#isLive = false;
+      topics.add(this);
+      this.#connection.renew();
+    }
+    queueMicrotask(() => this.#publish());
+    const unsubscribe = (): void => {
+      this.#observers.delete(observer);
+      if (this.#observers.size === 0 && topics.delete(this)) {
+        this.#connection.renew();
+      }
+    };
+    return { unsubscribe };
+  };
+
+  readonly read: ClientLog<unknown>["read"] = async (options = {}) => {
+    const { after, before, limit, last } = options;
+    const log = { name: this.#log.name, after, before, limit, last };
+    const { entries } = await this.#transport.call({
+      operation: "log",
+      body: { ...this.#target, log },
+      id: undefined,
+      repeats: true,
+      after: Promise.resolve(),
+    }, options);
+    return entries as ShownEntry[];
+  };
+
+  /** The user may be another one now, with another view of the same entries. */
+  doubt(): void {
+    this.#after = undefined;
+    this.#isLive = false;
+    if (this.#observers.size === 0) this.#entries = [];
+  }
+
+  wanted(): Wanted {
+    this.#parts = "";
+    return { ...this.#target, log: { ...this.#log, after: this.#after } };
+  }
+
+  update({ part, first, upTo = this.#after ?? 0, entries }: Update): void {
+    if (part) return void (this.#parts += part);
+    const added: Entries = entries ?? JSON.parse(this.#parts);
+    const from = Math.max(first!, upTo + 1 - (this.#log.last ?? Infinity));
+    const next = (this.#after === undefined ? [] : this.#entries)
+      .concat(added).filter(({ n }) => n >= from);
+    if (added.length > 0 || next.length < this.#entries.length) {
+      this.#entries = next;
+    }
+    this.#parts = "";
+    this.#after = upTo;
+    this.#setError(undefined);
+  }
+
+  fail(error: ClientError): void {
+    if (!mayPass(error)) {
+      this.#after = undefined;
+      this.#entries = [];
+    }
+    this.#setError(error);
+  }
+
+  #setError(error: ClientError | undefined): void {
+    this.#isLive = true;
+    if (error?.code !== this.error?.code) this.error = error;
+    this.#publish();
+  }
+
+  /** Gives each observer the current entries or error, unless it has that. */
+  #publish(): void {
+    const { error } = this, entries = this.#entries;
+    if (!this.#isLive) return;
+    for (const [observer, known] of this.#observers) {
+      if (known === (error ?? entries)) continue;
+      this.#observers.set(observer, error ?? entries);
+      this.#transport.notify(() =>
+        error ? observer.error?.(error) : observer.next?.(entries)
+      );
+    }
+  }
+}

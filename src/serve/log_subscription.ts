@@ -1,0 +1,131 @@
+/**
+ * One log in a stream. It has no queue: it reads the next page of the log only when it has written the one before.
+ *
+ * @module
+ */
+import type { Observation } from "../processes/typed/observation.ts";
+import type { ShownEntry, Update, Wanted } from "../protocol/served.ts";
+import { Access } from "./access.ts";
+import { jsonText } from "./json.ts";
+import { Refusal, refusalOf } from "./refusal.ts";
+import { actorIn } from "./report.ts";
+import type { Outlet } from "./subscription.ts";
+
+/** Longer entries travel in parts, since they can be larger than a line of the stream. Escaping can double a part. */
+const PART_CHARS = 400_000;
+
+export class LogSubscription {
+  readonly #outlet: Outlet;
+  readonly #at: number;
+  readonly #wanted: Wanted;
+  readonly #stop = new AbortController();
+  #access!: Access;
+  /** The state for which the permission holds, if `authorize` has read it. */
+  #allowed: Observation | undefined;
+  /** Calls of `authorize` that haven't agreed yet. Nothing is written meanwhile. */
+  #authorizing = 0;
+  /** The page that the client has yet to get. */
+  #unsent: { readonly updates: Update[]; sent(): void } | undefined;
+
+  constructor(outlet: Outlet, at: number, wanted: Wanted) {
+    this.#outlet = outlet;
+    this.#at = at;
+    this.#wanted = wanted;
+  }
+
+  async start(): Promise<void> {
+    const { service, session } = this.#outlet, { signal } = this.#stop;
+    const { name, ...range } = this.#wanted.log!;
+    try {
+      this.#access = new Access(service, session, this.#wanted);
+      const view = this.#access.logView(name);
+      if (!await this.#authorize()) throw new Refusal("forbidden");
+      const pages = this.#access.handle.log(name).pages({ ...range, signal });
+      for await (const { first, entries } of pages) {
+        // The step that has appended an entry may also have taken the permission away.
+        const seen = this.#allowed && await this.#read();
+        if (seen?.isAfter(this.#allowed)) await this.#reauthorize(seen);
+        if (signal.aborted) return;
+        const head = { at: this.#at, first, upTo: entries.at(-1)?.n };
+        await new Promise<void>((sent) => {
+          this.#unsent = { updates: updatesOf(head, view(entries)), sent };
+          this.flush();
+        });
+      }
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  /** Sends nothing more until `authorize` has agreed again. */
+  expire(): void {
+    if (!this.#stop.signal.aborted) void this.#reauthorize();
+  }
+
+  flush(): void {
+    while (this.#unsent && this.#outlet.isReady && this.#authorizing === 0) {
+      this.#outlet.write(this.#unsent.updates.shift()!);
+      if (this.#unsent?.updates.length === 0) this.#release();
+    }
+  }
+
+  stop(): void {
+    this.#stop.abort();
+    this.#release();
+  }
+
+  #release(): void {
+    this.#unsent?.sent();
+    this.#unsent = undefined;
+  }
+
+  async #authorize(seen?: Observation): Promise<boolean> {
+    let read: Promise<Observation> | Observation | undefined;
+    this.#authorizing++;
+    const verdict = await this.#access.authorize(
+      { operation: "read" },
+      () => read ??= seen ?? this.#read(),
+    );
+    this.#allowed = await read;
+    if (verdict) this.#authorizing--;
+    return Boolean(verdict);
+  }
+
+  async #reauthorize(seen?: Observation): Promise<void> {
+    try {
+      // The credentials may only be old. The client comes back with its current ones, and gets the refusal then.
+      if (await this.#authorize(seen)) this.flush();
+      else this.#outlet.end();
+    } catch (error) {
+      this.#fail(error);
+    }
+  }
+
+  #read(): Promise<Observation> {
+    return this.#outlet.service.feeds.read(this.#access.handle, "snapshots");
+  }
+
+  #fail(error: unknown): void {
+    if (this.#stop.signal.aborted) return;
+    this.stop();
+    const during = { operation: "stream", actor: actorIn(this.#wanted) };
+    const { failure } = refusalOf(
+      error,
+      (hidden) => this.#outlet.service.report(hidden, during),
+    );
+    this.#outlet.write({ at: this.#at, failure });
+  }
+}
+
+function updatesOf(head: Update, entries: readonly ShownEntry[]): Update[] {
+  const text = jsonText(entries);
+  if (text.length <= PART_CHARS) return [{ ...head, entries }];
+  const parts = Array.from(
+    { length: Math.ceil(text.length / PART_CHARS) },
+    (_, index) => ({
+      at: head.at,
+      part: text.slice(index * PART_CHARS, (index + 1) * PART_CHARS),
+    }),
+  );
+  return [...parts, head];
+}
