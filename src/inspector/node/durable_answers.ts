@@ -21,10 +21,12 @@ import {
   type DurableActor,
   type DurableAnswers,
   type DurableDetail,
+  type DurableLog,
   durablePage,
   type DurableRequest,
   type DurableStatus,
   type DurableType,
+  logPage,
 } from "../watch/durable.ts";
 import type { ActorTimer, Json } from "../watch/frame.ts";
 import { jsonOf } from "../watch/json_value.ts";
@@ -32,6 +34,7 @@ import { payloadOf } from "../watch/payload.ts";
 import { previewOf } from "../watch/preview.ts";
 import type { NoPreview, Preview, SentEvent } from "../watch/source.ts";
 import { eventSchema } from "./event_schema.ts";
+import type { Log } from "../../api/durable_logs.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 
 /** Steps shown of an actor. */
@@ -47,7 +50,9 @@ export interface DurableNode {
   readonly types: ReadonlyMap<string, HostedType>;
   readonly references: References;
   waiting(id: string): Promise<Waiting>;
+  logs(id: string): Promise<readonly DurableLog[]>;
   actor(type: string, key: string): {
+    log(name: string): Log;
     snapshot(
       options: { readonly timeoutMs: number },
     ): Promise<{ readonly context: unknown }>;
@@ -111,6 +116,14 @@ async function answer(
     }
     case "actor":
       return await detailOf(node, request.id, chartOf);
+    case "log": {
+      const { id, name, before } = request;
+      const known = (await node.logs(id)).some((log) => log.name === name);
+      if (!known) return [];
+      const log = node.actor(...partsOf(id)).log(name);
+      const entries = await log.read({ before, last: logPage });
+      return entries.map(({ n, value }) => ({ n, value: jsonOf(value) }));
+    }
     case "preview":
       return await preview(node, request.id, request.event).catch(refusal);
     case "send":
@@ -216,7 +229,7 @@ async function detailOf(
   const found = await store.list({ type, keyPrefix: key, limit: 1 });
   const listed = found.find((each) => each.id === id);
   if (!listed) return null;
-  const [loaded, stored, history] = await Promise.all([
+  const [loaded, stored, history, logs] = await Promise.all([
     // A changed machine may not fit the stored state.
     actor(type, key).snapshot({ timeoutMs: contextMs }).then(
       ({ context }) => ({ context: jsonOf(context) }),
@@ -224,6 +237,7 @@ async function detailOf(
     ),
     store.load(id),
     store.history(id, { limit: stepsMax }),
+    node.logs(id),
   ]);
   return {
     ...chartIn(types.get(type)?.machine, chartOf),
@@ -237,6 +251,7 @@ async function detailOf(
       ...payloadOf(JSON.parse(event)),
       value,
     })),
+    logs,
   };
 }
 

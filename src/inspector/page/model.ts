@@ -12,6 +12,7 @@ import {
 } from "@preact/signals";
 import type { About } from "../server/about.ts";
 import type { ChartNode } from "../chart/chart.ts";
+import type { DurableLog } from "../watch/durable.ts";
 import type { ActorDetail, ActorRow, Frame } from "../watch/frame.ts";
 import type { ActionOutcome, ActorAction } from "../watch/source.ts";
 import { Names } from "./names.ts";
@@ -58,6 +59,7 @@ interface StoredActor {
   /** Undefined if it can't be loaded. */
   readonly detail: ActorDetail | undefined;
   readonly history: ActorHistory;
+  readonly logs: readonly DurableLog[];
 }
 
 /** The selected durable actor, such as `order/42`, or a type of them. No other actor is selected meanwhile. */

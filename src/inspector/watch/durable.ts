@@ -29,6 +29,13 @@ export type DurableRequest =
   }
   /** An actor with its latest steps. Returns {@linkcode DurableDetail}, or null. */
   | { readonly what: "actor"; readonly id: string }
+  /** The last entries of an actor's log, or those before an entry. Returns {@linkcode DurableEntry}s. */
+  | {
+    readonly what: "log";
+    readonly id: string;
+    readonly name: string;
+    readonly before?: number | undefined;
+  }
   /** `preview` returns what an event would do. `send` returns `{ reply }` or null once it is stored. Both return `{ reason }` on failure. */
   | {
     readonly what: "preview" | "send";
@@ -76,7 +83,12 @@ export interface DurableActor {
   /** Why it fails, or why it can't be loaded. */
   readonly reason?: string;
   /** As `waiting()` of its handle returns it. Nodes of earlier releases don't know it. */
-  readonly waiting?: { readonly for: string; readonly text: string };
+  readonly waiting?: {
+    readonly for: string;
+    readonly text: string;
+    readonly parent?: string;
+    readonly children?: readonly string[];
+  };
 }
 
 export interface DurableDetail extends DurableActor {
@@ -95,7 +107,25 @@ export interface DurableDetail extends DurableActor {
     /** State value after it. */
     readonly value: string;
   }[];
+  /** Nodes of earlier releases don't know them. */
+  readonly logs?: readonly DurableLog[];
 }
+
+export interface DurableLog {
+  readonly name: string;
+  /** The numbers of its oldest and its newest entry. If it is empty, `first` is the higher one. */
+  readonly first: number;
+  readonly last: number;
+  readonly isPiped: boolean;
+}
+
+export interface DurableEntry {
+  readonly n: number;
+  readonly value: Json;
+}
+
+/** Entries in one page of a log. */
+export const logPage = 20;
 
 /** Actors in one page of a list. */
 export const durablePage = 50;

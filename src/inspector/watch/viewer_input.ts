@@ -52,6 +52,12 @@ const durableRequest = v.variant("what", [
     keyPrefix: v.optional(id),
     after: v.optional(id),
   }),
+  v.object({
+    what: v.literal("log"),
+    id: durableId,
+    name: id,
+    before: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
+  }),
   v.object({ what: v.picklist(["preview", "send"]), id: durableId, event }),
   v.object({ what: v.picklist(["actor", "retry", "delete"]), id: durableId }),
 ]);

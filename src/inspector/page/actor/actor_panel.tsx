@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { useChart } from "../chart/use_chart.ts";
+import { Logs } from "../durable/logs.tsx";
 import { selectedPath, selectedRow } from "../model.ts";
 import { crashShown } from "../timeline/steps.ts";
 import { Context } from "./context.tsx";
@@ -26,6 +27,7 @@ export function ActorPanel(): JSX.Element {
           ? <CrashCard crash={crash} chart={chart ?? undefined} />
           : row && chart && <NextList row={row} chart={chart} />}
         {row && <Context row={row} />}
+        <Logs />
       </div>
       <EventList chart={chart ?? undefined} />
     </section>

@@ -18,6 +18,7 @@ import { valueShown } from "../timeline/steps.ts";
 import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
 import { isTroubled, keyOf, WaitsFor } from "./durable_row.tsx";
+import { Relatives } from "./relatives.tsx";
 import { storedActorOf } from "./stored_actor.ts";
 import { useUpdates } from "./updates.ts";
 
@@ -93,6 +94,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
           <WaitsFor actor={actor.value} />
         </p>
       )}
+      <Relatives waiting={actor.value?.waiting} />
       {stored.value
         ? <ChartView />
         : <div class="empty">{problem.value ?? "Loading…"}</div>}

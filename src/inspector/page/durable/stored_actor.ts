@@ -45,5 +45,6 @@ export function storedActorOf(
       ? undefined
       : { id, context, timers, mailbox: 0 },
     history: new HistoryReader(id, [frame]).history,
+    logs: actor.logs ?? [],
   };
 }

@@ -1,0 +1,40 @@
+/**
+ * Links to the durable actor that another one belongs to, and to those that it waits for.
+ *
+ * @module
+ */
+import type { JSX } from "preact";
+import type { DurableActor } from "../../watch/durable.ts";
+import { selectDurable } from "../model.ts";
+
+export function Relatives(
+  { waiting }: Pick<DurableActor, "waiting">,
+): JSX.Element {
+  return (
+    <>
+      <Links label="Parent" ids={waiting?.parent ? [waiting.parent] : []} />
+      <Links label="Children" ids={waiting?.children ?? []} />
+    </>
+  );
+}
+
+function Links(
+  { label, ids }: { readonly label: string; readonly ids: readonly string[] },
+): JSX.Element | null {
+  if (ids.length === 0) return null;
+  return (
+    <nav class="durable-relatives" aria-label={label}>
+      {label}
+      {ids.map((id) => (
+        <button
+          key={id}
+          type="button"
+          class="link"
+          onClick={() => selectDurable(id)}
+        >
+          {id}
+        </button>
+      ))}
+    </nav>
+  );
+}
