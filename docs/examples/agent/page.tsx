@@ -1,0 +1,227 @@
+/** @jsxRuntime automatic */
+/** @jsxImportSource react */
+/** @jsxImportSourceTypes @types/react */
+import { useSelector } from "@xstate/react";
+// @ts-types="@types/react"
+import { type ReactNode, useEffect, useState } from "react";
+import { createRoot } from "react-dom/client";
+import { connect } from "rookery/client";
+import type { Api } from "./api.ts";
+import type { Call, Message } from "./model.ts";
+
+// This file is checked together with the server, without the types of the DOM.
+declare const document: { getElementById(id: string): Element };
+declare const history: { replaceState(_: null, __: "", url: string): void };
+
+const key = new URLSearchParams(location.search).get("chat") ??
+  crypto.randomUUID();
+history.replaceState(null, "", `?chat=${encodeURIComponent(key)}`);
+
+const client = connect<Api>("/api");
+const chat = client.actor("chat", key);
+const PAGE = 40;
+const messages = chat.log("messages", { last: PAGE });
+const answer = chat.log("answer");
+
+type Entries = ReturnType<typeof messages.getSnapshot>;
+type Send = (event: Parameters<typeof chat.send>[0]) => Promise<boolean>;
+
+const euros = new Intl.NumberFormat("en", {
+  style: "currency",
+  currency: "EUR",
+});
+
+function App(): ReactNode {
+  const snapshot = useSelector(chat, (snapshot) => snapshot);
+  const { status } = useSelector(client.connection, (state) => state);
+  const [problem, setProblem] = useState("");
+  const attempt = async (work: Promise<unknown>): Promise<boolean> => {
+    const failure = await work.then(() => "", ({ message }: Error) => message);
+    setProblem(failure);
+    return !failure;
+  };
+  const send: Send = (event) => attempt(chat.ask(event));
+  const { entries, loadEarlier } = useTranscript();
+  const state = snapshot?.value, call = snapshot?.call;
+  return (
+    <>
+      <header>
+        <div>
+          <h1>Tea shop support</h1>
+          <small role="status" className={status}>
+            {status === "connected" ? snapshot?.model : status}
+          </small>
+        </div>
+        <a href="/">New chat</a>
+      </header>
+      <main tabIndex={0}>
+        <div role="log" aria-label="Conversation">
+          {(entries[0]?.n ?? 1) > 1 && (
+            <button
+              type="button"
+              onClick={() => attempt(loadEarlier())}
+            >
+              Show earlier messages
+            </button>
+          )}
+          {entries.length === 0 && state === "idle" && <Welcome send={send} />}
+          {entries.map(({ n, value }) => <Said key={n} message={value} />)}
+          <Draft last={entries.at(-1)} isThinking={state === "thinking"} />
+          {state === "researching" && call && (
+            <Card call={call}>
+              <p className="busy">A sub-agent is looking into it</p>
+            </Card>
+          )}
+          {state === "approving" && call && (
+            <Card call={call}>
+              <p>This waits for the shop’s staff. Here, that is you.</p>
+              <button
+                type="button"
+                className="primary"
+                onClick={() => send({ type: "approve" })}
+              >
+                Approve
+              </button>
+              <button type="button" onClick={() => send({ type: "reject" })}>
+                Decline
+              </button>
+            </Card>
+          )}
+        </div>
+      </main>
+      <footer>
+        {problem && <p role="alert">{problem}</p>}
+        <Composer
+          send={send}
+          canSay={state === "idle"}
+          canStop={snapshot?.can({ type: "stop" }) ?? false}
+        />
+      </footer>
+    </>
+  );
+}
+
+/** The page follows only the newest messages. It keeps those that it has shown, and reads earlier ones on demand. */
+function useTranscript(): { entries: Entries; loadEarlier(): Promise<void> } {
+  const newest = useSelector(messages, (entries) => entries);
+  const [kept, setKept] = useState<Entries>([]);
+  useEffect(() => setKept((kept) => joined(kept, newest)), [newest]);
+  const entries = joined(kept, newest);
+  const loadEarlier = async (): Promise<void> => {
+    const earlier = await messages.read({ before: entries[0]!.n, limit: PAGE });
+    setKept((kept) => joined(earlier, kept));
+  };
+  return { entries, loadEarlier };
+}
+
+/** Drops the older entries if some are missing between the two, as after a long time offline. */
+function joined(older: Entries, newer: Entries): Entries {
+  const end = older.findIndex(({ n }) => n + 1 === newer[0]?.n) + 1;
+  return [...older.slice(0, end), ...newer];
+}
+
+/** The answer while it is written. Once it is in the transcript, its tokens no longer follow the last message. */
+function Draft(
+  { last, isThinking }: { last?: Entries[number]; isThinking: boolean },
+): ReactNode {
+  const text = useSelector(
+    answer,
+    (tokens) =>
+      tokens.map(({ value }) => value.after === last?.n ? value.text : "")
+        .join(""),
+  );
+  const isDue = isThinking && last && last.value.role !== "assistant";
+  if (!text && !isDue) return null;
+  return <p className="assistant busy" aria-busy>{text}</p>;
+}
+
+function Said({ message }: { message: Message }): ReactNode {
+  if (message.role === "tool") {
+    return (
+      <Card call={message.call}>
+        <p>{message.text}</p>
+      </Card>
+    );
+  }
+  return message.text && <p className={message.role}>{message.text}</p>;
+}
+
+function Card(
+  { call: { tool, input }, children }: { call: Call; children: ReactNode },
+): ReactNode {
+  return (
+    <section>
+      <small>{tool}</small>
+      <h2>
+        {tool === "refund"
+          ? `${euros.format(input.cents / 100)} for order ${input.order}`
+          : input.question}
+      </h2>
+      {children}
+    </section>
+  );
+}
+
+function Welcome({ send }: { send: Send }): ReactNode {
+  return (
+    <div className="welcome">
+      <h2>How can we help?</h2>
+      {["Where is my order?", "I want a refund", "What can you do?"].map(
+        (text) => (
+          <button
+            key={text}
+            type="button"
+            onClick={() => send({ type: "say", text })}
+          >
+            {text}
+          </button>
+        ),
+      )}
+    </div>
+  );
+}
+
+function Composer(
+  { send, canSay, canStop }: { send: Send; canSay: boolean; canStop: boolean },
+): ReactNode {
+  const [text, setText] = useState("");
+  const isReady = canSay && text.trim() !== "";
+  const submit = async (): Promise<void> => {
+    setText("");
+    if (!await send({ type: "say", text })) setText((next) => next || text);
+  };
+  return (
+    <form
+      onSubmit={(event) => {
+        event.preventDefault();
+        if (isReady) void submit();
+      }}
+    >
+      <input
+        aria-label="Message"
+        placeholder="Write a message"
+        autoComplete="off"
+        maxLength={4_000}
+        value={text}
+        onChange={({ target }) => setText(Reflect.get(target, "value"))}
+      />
+      {canStop
+        ? (
+          <button
+            key="stop"
+            type="button"
+            onClick={() => send({ type: "stop" })}
+          >
+            Stop
+          </button>
+        )
+        : (
+          <button type="submit" className="primary" disabled={!isReady}>
+            Send
+          </button>
+        )}
+    </form>
+  );
+}
+
+createRoot(document.getElementById("app")).render(<App />);
