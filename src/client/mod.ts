@@ -11,7 +11,10 @@ import { Transport } from "./transport.ts";
 import type { Client, ConnectOptions, UnknownApi } from "./types.ts";
 
 export { ClientError, type ClientErrorCode } from "./error.ts";
-export type { ServedErrorCode } from "../protocol/served.ts";
+export type {
+  ServedErrorCode,
+  ShownEntry as LogEntry,
+} from "../protocol/served.ts";
 export type {
   Client,
   ClientActor,

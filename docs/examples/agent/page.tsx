@@ -5,7 +5,7 @@ import { useSelector } from "@xstate/react";
 // @ts-types="@types/react"
 import { type ReactNode, useEffect, useState } from "react";
 import { createRoot } from "react-dom/client";
-import { connect } from "rookery/client";
+import { connect, type LogEntry } from "rookery/client";
 import type { Api } from "./api.ts";
 import type { Call, Message } from "./model.ts";
 
@@ -23,7 +23,7 @@ const PAGE = 40;
 const messages = chat.log("messages", { last: PAGE });
 const answer = chat.log("answer");
 
-type Entries = ReturnType<typeof messages.getSnapshot>;
+type Entries = readonly LogEntry<Message>[];
 type Send = (event: Parameters<typeof chat.send>[0]) => Promise<boolean>;
 
 const euros = new Intl.NumberFormat("en", {
@@ -122,7 +122,7 @@ function joined(older: Entries, newer: Entries): Entries {
 
 /** The answer while it is written. Once it is in the transcript, its tokens no longer follow the last message. */
 function Draft(
-  { last, isThinking }: { last?: Entries[number]; isThinking: boolean },
+  { last, isThinking }: { last?: LogEntry<Message>; isThinking: boolean },
 ): ReactNode {
   const text = useSelector(
     answer,
