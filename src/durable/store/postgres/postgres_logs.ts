@@ -17,7 +17,7 @@ const tables = `
     lease text COLLATE "C", generation bigint NOT NULL, PRIMARY KEY (id, name)) WITH (fillfactor = 70);
   CREATE TABLE durable_entry (
     id text COLLATE "C", name text COLLATE "C", n bigint, body text NOT NULL, PRIMARY KEY (id, name, n));
-  CREATE FUNCTION durable_end_logs() RETURNS trigger LANGUAGE plpgsql SET search_path = '' SET enable_seqscan = off AS $body$
+  CREATE FUNCTION durable_end_logs() RETURNS trigger LANGUAGE plpgsql SET search_path = '' SET enable_seqscan = off SET jit = off AS $body$
   BEGIN
     PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA), true);
     IF NOT EXISTS (SELECT FROM durable_log WHERE id = OLD.id) THEN RETURN NULL; END IF;

@@ -3,7 +3,7 @@
  *
  * Triggers on `durable_actor` end the life of logs, so that it doesn't matter which release deletes an actor. A deletion
  * removes the entries, and keeps the heads for their numbers. Removing the actor's row removes the heads too, and raises
- * the floor, above which all new logs start. The floor is `last` in the head with an empty id.
+ * the floor, above which all new logs start. The floor is `log` in `durable_floor`.
  *
  * @module
  */
@@ -20,7 +20,7 @@ export const isStepLog: string = `(name >= '${STEPS_PREFIX}' AND name < '${
 }')`;
 
 export const floor: string =
-  "coalesce((SELECT last FROM durable_log WHERE id = '' AND name = ''), 0)";
+  "coalesce((SELECT max(log) FROM durable_floor), 0)";
 
 /** The statements of the trigger for a deletion. */
 export const emptyLogs: string = `
@@ -30,9 +30,8 @@ export const emptyLogs: string = `
 
 /** The statements of the trigger for a removed row. */
 export const forgetLogs: string = `
-  INSERT INTO durable_log SELECT '', '', last + 1, last, 0, NULL, 0 FROM durable_log
-    WHERE id = OLD.id AND last > ${floor} ORDER BY last DESC LIMIT 1
-    ON CONFLICT (id, name) DO UPDATE SET first = excluded.first, last = excluded.last WHERE durable_log.last < excluded.last;
+  UPDATE durable_floor SET log = (SELECT max(last) FROM durable_log WHERE id = OLD.id)
+    WHERE log < (SELECT max(last) FROM durable_log WHERE id = OLD.id);
   DELETE FROM durable_entry WHERE id = OLD.id;
   DELETE FROM durable_log WHERE id = OLD.id;`;
 
