@@ -26,7 +26,7 @@ import type {
 import type { DurableActor, HostArguments } from "./durable.ts";
 import type { ActorFilter, ActorPage, ListOptions } from "./durable_lists.ts";
 import type { WithLogs } from "./durable_logs.ts";
-import type { StepsHostOptions } from "./durable_steps.ts";
+import type { StepsHostOptions, StepsLogic } from "./durable_steps.ts";
 import type { Encodable, Pid, Term } from "../wire/etf/mod.ts";
 import type { Actors as ErlangActors } from "./erlang.ts";
 import type { HttpHandle } from "./http.ts";
@@ -87,23 +87,34 @@ export interface Node<Actors extends object = AnyActors>
     & (unknown extends LogsOf<Actors[N]> ? unknown
       : WithLogs<LogsOf<Actors[N]>>);
   /**
-   * Lets this node run a function from `fromSteps` as durable actors. `create` starts one, and `result` waits for it. In
-   * `work`, the function has the name of the type.
-   */
-  host<
-    N extends keyof DurableEntries<Actors> & string,
-    Steps extends AnyActorLogic & { readonly hasSteps: true },
-  >(
-    name: N & (N extends unknown ? Fits<Steps, Actors[N]> : never),
-    steps: Steps,
-    options?: StepsHostOptions<N, InputOf<Steps>>,
-  ): void;
-  /**
    * Lets this node run durable actors of a type. Call it on several nodes with the same store: if one of them fails, the
    * others continue its actors.
    *
    * @throws {TypeError} If the machine can't be stored. The message lists all problems.
    */
+  host<
+    N extends keyof DurableEntries<Actors> & string,
+    Machine extends AnyStateMachine,
+  >(
+    name: N & (N extends unknown ? Fits<Machine, Actors[N]> : never),
+    machine: Machine,
+    ...options: HostArguments<Machine>
+  ): void;
+  /**
+   * Lets this node run a function from `fromSteps` as durable actors. `create` starts one, and `result` waits for it. In
+   * `work`, the function has the name of the type.
+   */
+  host<
+    N extends keyof DurableEntries<Actors> & string,
+    Steps extends AnyActorLogic,
+    Input,
+  >(
+    name: N & (N extends unknown ? Fits<Steps, Actors[N]> : never),
+    // deno-lint-ignore no-explicit-any -- `Steps` has the output
+    steps: Steps & StepsLogic<any, Input>,
+    options?: StepsHostOptions<N, NoInfer<Input>>,
+  ): void;
+  /** Repeats the first form, since `Parameters` and the errors of the compiler go by the last one. */
   host<
     N extends keyof DurableEntries<Actors> & string,
     Machine extends AnyStateMachine,

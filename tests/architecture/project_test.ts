@@ -79,6 +79,7 @@ const known = new Set(
     .map((name) => `src/api/${name}.ts`)
     .concat(
       "src/api/durable_steps.ts",
+      "src/durable/logs/own_logs.ts",
       "src/client/types.ts",
       "src/serve/types.ts",
       "src/durable/xstate/durable_child.ts",

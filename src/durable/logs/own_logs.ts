@@ -5,6 +5,7 @@
  */
 import type {
   ActionArgs,
+  AnyEventObject,
   EventObject,
   MachineContext,
   ParameterizedObject,
@@ -33,7 +34,7 @@ import { PlainLogs } from "./plain_logs.ts";
  */
 export function append<
   Context extends MachineContext,
-  Expression extends EventObject,
+  Expression extends AnyEventObject,
   Params extends ParameterizedObject["params"] | undefined,
   Event extends EventObject,
 >(
