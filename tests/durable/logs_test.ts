@@ -20,6 +20,7 @@ import {
   setup,
   waitFor,
 } from "xstate";
+import type { LogReader } from "../../src/durable/logs/reader.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -422,6 +423,41 @@ Deno.test("delete removes all logs, and their numbers grow on", async () => {
   assert.deepEqual(entries, [{ n: 1, value: "a" }, { n: 2, value: "b" }]);
 });
 
+Deno.test("a reader of pages learns at once that entries are gone", async () => {
+  await using chats = new Chats();
+  const { chat, ask } = await chats.open();
+  await ask("say", "a");
+  const pages = (chat.log("messages") as LogReader).pages({ last: 0 });
+  const next = async () => (await chats.sim.settle(pages.next())).value;
+  assert.deepEqual(await next(), { first: 1, entries: [] });
+  const emptied = next();
+  void chat.delete();
+  assert.deepEqual(await emptied, { first: 2, entries: [] });
+  await pages.return();
+});
+
+Deno.test("a read of several pages mixes no two answers", async () => {
+  await using chats = new Chats();
+  let between = () => Promise.resolve<unknown>(undefined);
+  const { chat, think, values } = await chats.open(
+    {},
+    intercepted(chats.store, async (call, method) => {
+      const result = await call();
+      if (String(method) === "readLogs") await between();
+      return result;
+    }),
+  );
+  chats.work = ({ self }) => logOf(self, "answer").pipe("x".repeat(1_001));
+  await think();
+  chats.work = ({ self }) => logOf(self, "answer").pipe("new");
+  between = async () => {
+    between = () => Promise.resolve();
+    await chat.ask({ type: "think" });
+    await chat.waitFor(({ value }) => value === "idle");
+  };
+  assert.deepEqual(await values("answer"), [..."new"]);
+});
+
 Deno.test("sealText covers appended and piped entries", async () => {
   await using chats = new Chats();
   const store = Object.assign(new MemoryStore(), {
@@ -586,6 +622,13 @@ Deno.test("an actor that is parked for its size points to logs", async () => {
 export async function types(node: Node<Actors & { plain: ByKey<never> }>) {
   const [entry] = await node.actor("chat", "1").log("answer").read();
   entry!.value satisfies string;
+  createMachine({
+    on: { say: { actions: append("a", ({ event }) => event.x) } },
+  });
+  setup({ types: { events: {} as { type: "say" } } }).createMachine({
+    // @ts-expect-error the event has no such field
+    on: { say: { actions: append("a", ({ event }) => event.x) } },
+  });
   // @ts-expect-error no such log
   node.actor("chat", "1").log("other");
   // @ts-expect-error it declares no logs

@@ -184,6 +184,17 @@ Deno.test("an error outside the steps counts as an attempt of the function", asy
   assert.deepEqual(shop.ran, ["a"]);
 });
 
+Deno.test("a step's error gets no further attempts if the function wraps it", async () => {
+  await using shop: Shop = new Shop(({ step }) =>
+    step("a", shop.work("a")).catch((cause) => {
+      throw new Error("Cannot ship", { cause });
+    })
+  );
+  shop.failing.add("a");
+  await shop.create(await shop.open({ attempts: 2 }), "order", 60_000);
+  assert.deepEqual(shop.ran, ["a", "a"]);
+});
+
 Deno.test("limits apply to the whole function", async () => {
   await using shop: Shop = new Shop(async ({ step, input }) => {
     for (const name of "ab") await step(name, shop.work(name + input));
@@ -308,7 +319,7 @@ Deno.test("leaving the state aborts the step and removes the results, and enteri
   assert.deepEqual(shop.ran, [..."ababc"]);
 });
 
-Deno.test("1,000 steps write linear bytes, and are replayed", async () => {
+Deno.test("1,500 steps write linear bytes, and are replayed", async () => {
   let runs = 0, steps = 0, written = 0;
   await using shop = new Shop(async ({ step }) => {
     for (let n = 0; n < 1_500; n++) {

@@ -226,7 +226,7 @@ export class DurableHost {
       return forward(watch.then((outcome) => [sendable(outcome)]), reply);
     }
     if (first.control === "log") {
-      const answer = answerLogRequest(first, this.#services);
+      const answer = answerLogRequest(first, this.#services, this.#readers);
       return forward(answer.then((outcome) => [outcome]), reply);
     }
     const refusal = this.#refusal(batch);

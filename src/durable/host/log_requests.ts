@@ -7,14 +7,16 @@ import { hostError } from "../../processes/typed/request_errors.ts";
 import type { NodeServices } from "../activation/activation_host.ts";
 import { failure } from "../actor/replies.ts";
 import { LACKS_LOGS, type LogPage } from "../format/logs.ts";
+import type { Readers } from "../logs/reader.ts";
 import { type LogMessage, type Outcome, TryAgain } from "../format/message.ts";
 
 /** @throws {TryAgain} If the store fails. */
 export async function answerLogRequest(
   { query, wait }: LogMessage,
   { access: { logs }, clock, references }: NodeServices,
+  readers: Readers,
 ): Promise<Outcome> {
-  const end = new AbortController();
+  const end = readers.add(undefined);
   const timer = wait && clock.setTimeout(() => end.abort(), wait.ms);
   try {
     if (!logs) {
@@ -30,5 +32,6 @@ export async function answerLogRequest(
     return failure("error", references, hostError(error));
   } finally {
     if (wait) clock.clearTimeout(timer);
+    end.abort();
   }
 }

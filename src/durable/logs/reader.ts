@@ -90,7 +90,7 @@ export class LogReader<Value = unknown> implements Log<Value> {
     if (range.before !== undefined && range.after === undefined) {
       query = { ...query, tail: Math.min(query.tail, limit) };
     }
-    const end = readers.add(range.signal), { signal } = end;
+    const whole = query, end = readers.add(range.signal), { signal } = end;
     const timer = clock.setTimeout(() => {
       const message =
         `Cannot read the log "${this.#name}" of ${this.#id} within ${timeoutMs} ms${
@@ -114,9 +114,13 @@ export class LogReader<Value = unknown> implements Log<Value> {
           await pause(clock, ++failures, signal);
           continue;
         }
-        // A new pipe or a deletion between two pages must not leave a mix of old and new entries.
+        // A new pipe, a deletion or `keep` has removed entries between two pages. The result must show one moment.
         if (entries[0] && entries[0].n < page.first) {
           entries = entries.filter(({ n }) => n >= page.first);
+          if (entries.length === 0) {
+            query = whole;
+            continue;
+          }
         }
         entries.push(...this.#entriesOf(page, page.start));
         // Entries that arrive during the read are left out, so that it ends.

@@ -121,9 +121,10 @@ class StepsRun {
         !this.#isCaught(each, error)
       );
       await this.#journal?.forget(escaped.map(({ name }) => name));
-      if (run && this.#failures.some((each) => each.error === error)) {
-        run.isFinal = true;
-      }
+      // Attempts of the function would multiply those of the step.
+      const isFromStep = escaped.length > 0 ||
+        this.#failures.some((each) => each.error === error);
+      if (run && isFromStep) run.isFinal = true;
       throw error;
     }
   }

@@ -1,0 +1,166 @@
+import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
+import { fileURLToPath, pathToFileURL } from "node:url";
+import { type ByKey, startNode } from "rookery";
+import { append, logOf } from "rookery/durable";
+import { createMachine, fromPromise } from "xstate";
+import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import { storeAt } from "../compat/databases.ts";
+import { needs } from "../support/needs.ts";
+import { PostgresServer, sql } from "../support/postgres.ts";
+import { hostShip, names, points } from "./steps_process.ts";
+
+const lacksPostgres = needs("postgres"), lacksRelease = needsRelease();
+const timeoutMs = 120_000;
+
+let server: PostgresServer, folder: string;
+Deno.test.beforeAll(async () => {
+  folder = await Deno.makeTempDir();
+  if (!lacksPostgres) server = await PostgresServer.start();
+  if (!lacksRelease) checkOutRelease(`${folder}/released`);
+});
+Deno.test.afterAll(async () => {
+  await server?.[Symbol.asyncDispose]();
+  await Deno.remove(folder, { recursive: true });
+});
+
+const chat = createMachine({
+  types: { events: {} as { type: "say"; text: string } },
+  initial: "idle",
+  states: {
+    idle: {
+      on: {
+        say: {
+          actions: append("messages", ({ event }) => event.text),
+          target: "thinking",
+        },
+      },
+    },
+    thinking: {
+      invoke: {
+        src: fromPromise(({ self }) => logOf(self, "answer").pipe("ok")),
+        onDone: "idle",
+      },
+    },
+  },
+});
+
+type Actors = {
+  chat: ByKey<typeof chat, unknown, Record<"messages" | "answer", string>>;
+};
+
+async function query(source: string, text: string) {
+  if (source.startsWith("postgres:")) return await sql(source, text);
+  const database = new DatabaseSync(source);
+  try {
+    database.exec("PRAGMA busy_timeout = 60000");
+    return database.prepare(text).all().map((row) => Object.values(row));
+  } finally {
+    database.close();
+  }
+}
+
+async function count(source: string, rows: string) {
+  return Number((await query(source, `SELECT count(*) FROM ${rows}`))[0]![0]);
+}
+
+for (const kind of ["SQLite", "PostgreSQL"]) {
+  const ignore = kind === "PostgreSQL" && lacksPostgres || lacksRelease;
+  Deno.test(
+    `${kind}: logs reach other replicas and end with their actor, also if the last release deletes it`,
+    { ignore },
+    async () => {
+      const store = kind === "SQLite"
+        ? `${folder}/logs.db`
+        : await server.newSchema();
+      const durable = { store, lease_ms: 60_000 };
+      await using node = await startNode<Actors>({ topologies: {}, durable });
+      await using other = await startNode<Actors>({ topologies: {}, durable });
+      node.host("chat", chat);
+      const actor = node.actor("chat", "1");
+      const answer = other.actor("chat", "1").log("answer").follow();
+      const say = async (text: string) => {
+        const first = answer.next();
+        await actor.ask({ type: "say", text }, { timeoutMs });
+        await actor.waitFor(({ value }) => value === "idle", { timeoutMs });
+        return [
+          ...await actor.log("messages").read({ timeoutMs }),
+          (await first).value!,
+          (await answer.next()).value!,
+        ].map(({ n, value }) => `${n}=${value}`).join(" ");
+      };
+      assert.equal(await say("a\0🐦"), "1=a\0🐦 1=o 2=k");
+
+      const old = (path: string) =>
+        import(pathToFileURL(`${folder}/released/src/${path}`).href);
+      const stores = await old("durable/mod.ts");
+      await using released =
+        new (stores[kind === "SQLite" ? "SqliteStore" : "PostgresStore"])(
+          store,
+        );
+      await released.open();
+      const { seq, state } = await released.load("chat/1");
+      const { bookkeeping, machine: { lastNumber } } = JSON.parse(state);
+      const tombstone = {
+        id: "chat/1",
+        seq,
+        state: JSON.stringify({ bookkeeping, lastNumber }),
+        status: "deleted",
+        value: "",
+        dueAtMs: null,
+        writer: "command",
+        steps: [],
+      };
+      assert.deepEqual(await released.append([tombstone]), [true]);
+      assert.equal(await count(store, "durable_entry"), 0);
+      assert.equal(await say("b"), "2=b 3=o 4=k");
+
+      await actor.delete({ timeoutMs });
+      await using today = storeAt(store);
+      await today.open();
+      const gone = { id: "chat/1", seq: (await today.load("chat/1"))!.seq };
+      await today.forget([{ ...gone, receipt: "", lastSent: 0 }], 100);
+      assert.equal(await count(store, "durable_log"), 0);
+      assert.equal(await say("c"), "5=c 5=o 6=k");
+    },
+  );
+}
+
+Deno.test(
+  "PostgreSQL: after kill -9 at each point of a function, only the interrupted step runs again",
+  { ignore: lacksPostgres },
+  async () => {
+    const store = await server.newSchema();
+    const program = fileURLToPath(new URL("steps_process.ts", import.meta.url));
+    const { stdout, signal } = await new Deno.Command(Deno.execPath(), {
+      args: ["run", "-A", "--no-check", program, store],
+      stderr: "inherit",
+      signal: AbortSignal.timeout(timeoutMs),
+    }).output();
+    assert.equal(signal, "SIGKILL");
+    const lines = new TextDecoder().decode(stdout).trim().split("\n");
+    // Saves the wait for the lease.
+    await using direct = storeAt(store);
+    await direct.open();
+    for (const { id, renewals } of await direct.renewLease("", "")) {
+      await direct.endLease(id, renewals);
+    }
+
+    const durable = { store, lease_ms: 60_000 };
+    await using node = await startNode({ topologies: {}, durable });
+    hostShip(node, (line) => lines.push(line), () => {});
+    for (const key of points) {
+      const ids = await node.actor("ship", key).result({ timeoutMs });
+      assert.equal(new Set(ids).size, names.length);
+      assert.deepEqual(
+        lines.filter((line) => line.startsWith(`${key},`)),
+        names.flatMap((name, at) =>
+          Array(key === `in ${name}` ? 2 : 1).fill(`${key},${name},${ids[at]}`)
+        ),
+      );
+    }
+    for (const table of ["durable_log", "durable_entry"]) {
+      assert.equal(await count(store, `${table} WHERE name <> 'progress'`), 0);
+    }
+  },
+);

@@ -1,0 +1,42 @@
+import assert from "node:assert/strict";
+import type { PipeBatch } from "../../src/durable/format/logs.ts";
+import { scenario } from "../support/sim_scenario.ts";
+import type { Mutation } from "./model_cluster.ts";
+import { logViolationsOf } from "./model_logs.ts";
+import { intercepted } from "./world.ts";
+
+scenario("logs and steps lose nothing and repeat nothing", async (seed) => {
+  assert.deepEqual(await logViolationsOf(seed), []);
+}, { count: 24 });
+
+/** Changes what one method of the store gets. */
+function changing<Given>(
+  method: string,
+  change: (each: Given) => Given,
+): Mutation {
+  return (store) =>
+    intercepted(store, (call, name, given) => {
+      if (name === method) given[0] = (given[0] as Given[]).map(change);
+      return call();
+    });
+}
+
+const mutations: Record<string, Mutation> = {
+  "all pipes of a lease have one generation": changing<PipeBatch>(
+    "writeLogs",
+    (batch) => ({ ...batch, generation: 1 }),
+  ),
+  "a new run loses the results of earlier ones": changing<{ name: string }>(
+    "readLogs",
+    (query) => ({ ...query, name: query.name.replace("rookery.", "") }),
+  ),
+};
+
+for (const [rule, mutation] of Object.entries(mutations)) {
+  Deno.test(`the model of logs notices that ${rule}`, async () => {
+    for (let seed = 1; seed <= 100; seed++) {
+      if ((await logViolationsOf(seed, mutation, "rough")).length > 0) return;
+    }
+    assert.fail("it has noticed nothing");
+  });
+}
