@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
+import { MemoryStore } from "rookery/durable";
 import type { Append } from "rookery/durable";
 import { createMachine, forwardTo, fromCallback } from "xstate";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
+import { intercepted } from "./world.ts";
 
 const harmless: Record<
   string,
@@ -301,4 +303,20 @@ Deno.test("an actor that can't be loaded is tried again slowly", async () => {
   assert.ok(fleet.calls.load! <= 12, `${fleet.calls.load} loads`);
   a.link.fails = b.link.fails = () => false;
   await fleet.sim.settle(bad.waitFor(({ context }) => context.n === 1));
+});
+
+Deno.test("a lease whose first renewal fails is taken again under a new id, and leaves no row", async () => {
+  let renewals = 0;
+  const store = intercepted(
+    new MemoryStore(),
+    (call, method) =>
+      method === "renewLease" && ++renewals === 1
+        ? call().then(() => Promise.reject(new Error("The answer was lost")))
+        : call(),
+  );
+  const fleet = new Fleet(false, store);
+  await fleet.start();
+  await fleet.pass(1_000);
+  const ids = (await store.renewLease!("", "")).map(({ id }) => id);
+  assert.deepEqual(ids.map((id) => id.split(".")[1]), ["2"]);
 });

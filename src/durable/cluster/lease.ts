@@ -100,6 +100,8 @@ export class Lease {
   /** The start of the previous renewal, if that succeeded. */
   #renewedAtMs = -Infinity;
   #sureUntilMs = -Infinity;
+  /** The id of the latest attempt to take or renew the lease. */
+  #triedId = "";
   /** Whether another process may have come since the latest renewal started. */
   #hasNews = false;
   /** What was stored at the first renewal. */
@@ -206,7 +208,13 @@ export class Lease {
     const isJudging = this.#peers.values().some(({ isStale }) => isStale);
     if (isJudging || access.health.fails("append")) await access.probe();
     if (isOver()) return;
-    const { id } = this;
+    if (!this.#isHeld && this.#triedId === this.id) {
+      // The earlier attempt may have been stored and revoked. Under its id, a late revocation could end the new lease.
+      await access.coordination.endLease(this.id);
+      if (isOver()) return;
+      this.#number++;
+    }
+    const id = this.#triedId = this.id;
     const about = JSON.stringify(this.#parts.about());
     if (!this.#isHeld) await access.coordination.takeLease(id, about);
     const all = await access.coordination.renewLease(id, about);
