@@ -53,6 +53,11 @@ export interface Commit {
    * append if it has forgotten an actor that may have used higher ones.
    */
   readonly floor?: number | undefined;
+  /**
+   * Queues in which its `tickets` use reserved places. If a ticket waits in one of them, the stores of `rookery/durable`
+   * reject the append. Other stores never get it.
+   */
+  readonly unqueued?: readonly string[] | undefined;
   /** Events for the inboxes of other actors, in order. */
   readonly sent?: readonly Letter[] | undefined;
   /** Numbers of the events to remove from its own inbox. */

@@ -13,7 +13,7 @@ export interface Ticket {
   readonly queue: string;
   /** Never empty. */
   readonly key: string;
-  /** Lower ones start first. */
+  /** Lower ones start first. It includes the priority, and may be negative. */
   readonly order: number;
   /** The lease under which it runs; null while it waits. */
   readonly lease: string | null;

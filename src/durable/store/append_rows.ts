@@ -30,7 +30,7 @@ export interface AppendRow
 /** The key of a property of Rookery's own stores; see {@link checksUnseen}. */
 export const CHECKS_UNSEEN: unique symbol = Symbol("checksUnseen");
 
-/** Whether a store is known to honour `Commit.unseen`. Other stores, and subclasses with their own `append`, may drop it. */
+/** Whether a store is known to honour `unseen` and `unqueued`. Others, and subclasses with their own `append`, may drop them. */
 export function checksUnseen(store: DurableStore): boolean {
   return (store as { [CHECKS_UNSEEN]?: boolean })[CHECKS_UNSEEN] === true;
 }
@@ -64,6 +64,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     stamp: commit?.stamp,
     claims: commit?.claims,
     unseen: commit?.unseen,
+    unqueued: commit?.unqueued,
     floor: commit?.floor,
     sent: commit?.sent,
     consumed: commit?.consumed,

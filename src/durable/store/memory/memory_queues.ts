@@ -120,6 +120,9 @@ export class MemoryQueues extends MemoryCoordination implements WorkQueues {
     append: Append,
     commit: Commit | undefined,
   ): boolean {
+    if (commit?.unqueued?.some((queue) => this.#waiting.has(queue))) {
+      return false;
+    }
     if (!super.commitAppend(append, commit)) return false;
     const { id, status } = append;
     const ended = status === "deleted"

@@ -104,7 +104,7 @@ function textOf(row: AppendRow, gap: string, none: string): string {
 
 function othersOf(row: AppendRow): Partial<AppendRow> {
   const { id, status, value, sent, consumed, terms } = row;
-  const { receipts, receiptsKept, tickets, ticketsEnded } = row;
+  const { receipts, receiptsKept, tickets, ticketsEnded, unqueued } = row;
   return {
     id,
     status,
@@ -116,6 +116,7 @@ function othersOf(row: AppendRow): Partial<AppendRow> {
     receiptsKept,
     tickets,
     ticketsEnded,
+    unqueued,
   };
 }
 

@@ -196,7 +196,7 @@ const poll = `
 export const procedures: string = append({}) + endLease + poll;
 
 /**
- * `durable_append` with `Commit.unseen`, `Commit.floor`, `sinceUs` and long state values.
+ * `durable_append` with `Commit.unseen`, `Commit.unqueued`, `Commit.floor`, `sinceUs` and long state values.
  *
  * Reading the receipts first is safe without a lock: only an append of the same actor adds one, and then this append is
  * outdated anyway. A row may be forgotten between the read of the floor and the insert,
@@ -205,10 +205,10 @@ export const procedures: string = append({}) + endLease + poll;
 export const extendedAppend: string = append({
   name: "durable_append_extended",
   parameter: "unseen json, long_values json, ",
-  variable: " repeated text[]; lowest bigint;",
+  variable: " rejected text[]; lowest bigint;",
   rows: rowsOfFields(true),
   inserted: {
-    condition: " WHERE id <> ALL (repeated) AND (floor < lowest) IS NOT TRUE",
+    condition: " WHERE id <> ALL (rejected) AND (floor < lowest) IS NOT TRUE",
     seq: "coalesce(floor, 0) + 1",
     column: ", since",
     value: ", coalesce(sinceUs, extract(epoch FROM now()) * 1000000)",
@@ -216,11 +216,17 @@ export const extendedAppend: string = append({
   updated: ", since = coalesce(a.sinceUs, was.since)",
   before: `
     IF added <> '' THEN lowest = (SELECT max(n) FROM durable_floor); END IF;
-    repeated = ARRAY(SELECT pair ->> 0 FROM json_array_elements(unseen) AS pair
+    rejected = ARRAY(SELECT pair ->> 0 FROM json_array_elements(unseen) AS pair
       WHERE CASE WHEN pair ->> 1 = '${UNSEEN_CREATION}'
         THEN (SELECT true FROM durable_inbox WHERE recipient = '${CREATIONS}' || (pair ->> 0) LIMIT 1)
-        ELSE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1) END);`,
-  condition: " AND a.id <> ALL (repeated)",
+        ELSE (SELECT true FROM durable_receipt WHERE id = pair ->> 0 AND key = pair ->> 1) END);
+    IF others IS NOT NULL THEN
+      rejected = rejected || ARRAY(SELECT unnest(ids) FROM (
+          SELECT wanted, array_agg(id) AS ids FROM json_to_recordset(others) AS given (id text, unqueued text[]),
+            unnest(unqueued) AS wanted GROUP BY wanted OFFSET 0
+        ) AS queues WHERE (SELECT true FROM durable_ticket WHERE queue = wanted AND lease IS NULL ORDER BY key LIMIT 1));
+    END IF;`,
+  condition: " AND a.id <> ALL (rejected)",
   after: `
     IF added <> '' THEN
       IF lowest < (SELECT max(n) FROM durable_floor) THEN RAISE serialization_failure; END IF;

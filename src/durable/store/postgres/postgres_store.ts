@@ -280,7 +280,7 @@ export class PostgresStore extends SqlStore implements DurableStore {
     });
     const logs = rows.flatMap(({ id, logs }) => logs ? [[id, logs]] : []);
     const isExtended = unseen.length + logs.length > 0 ||
-      longValues !== undefined ||
+      longValues !== undefined || rows.some(({ unqueued }) => unqueued) ||
       this.#hasAdditions &&
         rows.some(({ sinceUs, floor }) => (sinceUs ?? floor) !== undefined);
     const given = [

@@ -70,7 +70,12 @@ function append(run: Run, row: AppendRow, history: number): boolean {
   const isSeen = (key: string): boolean =>
     run("SELECT 1 FROM durable_receipt WHERE id = ? AND key = ?", id, key)
       .length > 0;
-  if (row.unseen?.some(isSeen)) return false;
+  const hasWaiting = (queue: string): boolean =>
+    run(
+      "SELECT 1 FROM durable_ticket WHERE queue = ? AND lease IS NULL LIMIT 1",
+      queue,
+    ).length > 0;
+  if (row.unseen?.some(isSeen) || row.unqueued?.some(hasWaiting)) return false;
   if (
     floor !== undefined &&
     run("SELECT 1 FROM durable_floor WHERE n > ?", floor).length > 0
