@@ -20,12 +20,25 @@ export interface WorkPolicy<Input = unknown, Context = unknown>
   readonly attempts?: number;
   /** Whether an error deserves another attempt. By default all do. */
   retryIf?(error: unknown): boolean;
+  /**
+   * The pause that an error asks for in ms, such as HTTP's Retry-After, or undefined for the usual one. It is kept exactly,
+   * whatever `pauseMsMax` says.
+   */
+  // deno-lint-ignore no-explicit-any -- only the program knows the fields of its errors
+  retryAfter?(error: any): number | undefined;
   /** The pause after the first failure; 1,000. It doubles each time, and a random part of up to half is left out. */
   readonly pauseMs?: number;
   /** The longest pause; 5 minutes, or `pauseMs` if that is longer. */
   readonly pauseMsMax?: number;
   /** Aborts an attempt after this time. It fails with an error named `TimeoutError`. */
   readonly timeoutMs?: number;
+  /**
+   * Among work that waits for a limit, higher numbers start first; with `perKey`, among the work of each key. Returns a whole
+   * number from -1,000 to 1,000. Work without it has 0.
+   */
+  priority?(
+    given: { readonly input: Input; readonly context: Context },
+  ): number;
   /** Further limits for each value of a key, such as a tenant. Keys take turns. */
   readonly perKey?: WorkLimits & {
     /** Gets the input of the work, and the context of the durable actor. */

@@ -22,6 +22,7 @@ import { Lull } from "./lull.ts";
 import type { HostedType } from "./actor/hosted_type.ts";
 import { type Batch, type Outcome, partsOf } from "./format/message.ts";
 import { MissedEvents } from "./xstate/missed_events.ts";
+import { checksUnseen } from "./store/append_rows.ts";
 import { storeReason, type Use } from "./store/health.ts";
 import { StoreAccess } from "./store/store_access.ts";
 import { Dispatcher } from "./host/dispatcher.ts";
@@ -149,6 +150,12 @@ export class Replica implements Local {
       router,
       renew,
       dispatch,
+      queues: {
+        takePlace: (queue) =>
+          checksUnseen(store) ? this.#dispatcher.takePlace(queue) : undefined,
+        whenClear: (queues, done) => this.#dispatcher.whenClear(queues, done),
+        ticketsStored: (id, commit) => this.#dispatcher.stored(id, commit),
+      },
       rescan: () => this.duties.scanner.wake(),
       expect,
     });

@@ -47,6 +47,7 @@ const anyType = /(?<![\w$.])any(?![\w$]|\s*\()/g;
 
 /** Files outside src/otp that may use `any`, with the reason. */
 const anyAllowed: Readonly<Record<string, string>> = {
+  "src/api/durable_work.ts": "only the program knows the fields of its errors",
   "src/ports/world.ts": "a Clock is also an XState Clock, whose timers are any",
   "src/api/actors.ts": "actors without a declared type accept any event",
   "src/api/actor_types.ts": "as src/api/actors.ts",

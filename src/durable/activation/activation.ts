@@ -521,7 +521,11 @@ export class Activation {
     }
     // Polls leave the inbox of a parked actor out for a while.
     if (wasParked && !this.#actor.loaded.isParked) this.#hasInbox = true;
-    if (turn?.append) return this.#write(turn, isGuess ? "guess" : "read");
+    if (turn?.append) {
+      // Work in a reserved place rests on the guess that no other work waits.
+      const basis = isGuess || turn.append.commit.unqueued ? "guess" : "read";
+      return this.#write(turn, basis);
+    }
     // No append will check the guess, and the outcome may be wrong for the actor as it is stored.
     if (isGuess) return this.#retract();
     if (!turn) {
@@ -547,6 +551,10 @@ export class Activation {
         return this.#stored(turn, turn.append.commit.claims);
       case "rejected": {
         const wasUnanswered = input.wasUnanswered || failures > 0;
+        if (turn.append.commit.unqueued) {
+          if (wasUnanswered) return this.#forfeit(state);
+          this.#actor.places!.rejected();
+        }
         const type = "comparing";
         return this.#call({ type, turn, basis, wasUnanswered, failures: 0 });
       }
@@ -554,6 +562,7 @@ export class Activation {
         if (input.wasUnanswered || failures > 0) {
           (this.#unanswered ??= []).push(turn);
         }
+        if (turn.append.commit.unqueued) this.#actor.places!.rejected();
         if (basis === "guess") return this.#retract();
         return this.#refused(state, input.error);
       default:
@@ -561,6 +570,22 @@ export class Activation {
         // `comparing` finds our stamp in the row.
         return this.#stall(state, input);
     }
+  }
+
+  /**
+   * An attempt without an answer could still be stored once no ticket waits any more. So the append is sent without that
+   * condition, and its work gives up its places and waits.
+   */
+  #forfeit({ turn, basis }: Write): void {
+    const { append } = turn;
+    const commit = { ...append.commit, unqueued: undefined };
+    this.#actor.loaded.tickets!.forfeit();
+    this.#call({
+      type: "writing",
+      turn: { ...turn, append: { ...append, commit } },
+      basis,
+      failures: 1,
+    });
   }
 
   #compare(
@@ -650,10 +675,10 @@ export class Activation {
       this.#outbox.post(loaded.outbox);
     }
     if (!turn) return this.#continue();
-    const { sent, tickets, ticketsEnded } = turn.append!.commit;
+    const { commit } = turn.append!, { sent, tickets, ticketsEnded } = commit;
     if (sent) host.sent(sent);
     host.watchers.stored(this.id, seq, () => loaded.announced());
-    if (tickets || ticketsEnded) host.dispatch();
+    if (tickets || ticketsEnded) host.ticketsStored(this.id, commit);
     this.#answer(turn);
   }
 
@@ -671,6 +696,7 @@ export class Activation {
     });
     this.#mailbox.finish();
     this.#mustRead = false;
+    this.#actor.places?.endTurn();
     this.#continue();
     this.#endTurn();
   }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Letter } from "../../ports/coordination.ts";
+import type { Commit, Letter } from "../../ports/coordination.ts";
 import type { ActorHost } from "../actor/actor_host.ts";
 import type { Mailer, MailFailure } from "../caller/sender.ts";
 import type { Outcome } from "../format/message.ts";
@@ -47,8 +47,12 @@ export interface ActivationHost
   readonly takesCreations: boolean;
   /** Asks for a renewal at once, since the lease may have been revoked. */
   doubtLease(): void;
-  /** Work has begun to wait for a limit, or has left a place. */
+  /** Work has left a place under a limit. */
   dispatch(): void;
+  /** An append of this actor has changed its tickets. */
+  ticketsStored(id: string, commit: Commit): void;
+  /** Calls `done` once an append with places in these queues is worth writing, or with false if it isn't. */
+  whenClear(queues: readonly string[], done: (mayWrite: boolean) => void): void;
   /** These events are in their inboxes now. */
   sent(letters: readonly Letter[]): void;
   /** Reports that the store fails for one actor, unless it is known to fail for all. */

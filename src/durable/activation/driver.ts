@@ -45,6 +45,7 @@ interface Task {
 }
 
 const turn: Input = { type: "turn" }, time: Input = { type: "time" };
+const rejected: Input = { type: "rejected", wasUnanswered: false };
 
 export class Driver {
   readonly #host: ActivationHost;
@@ -162,8 +163,14 @@ export class Driver {
         return this.#await(driven, state, this.#read(id, { type: "row" }));
       case "verifying":
         return this.#await(driven, state, access.head(id).then(headInput));
-      case "writing":
-        return this.#write(driven, state, state.turn.append);
+      case "writing": {
+        const { append } = state.turn, { unqueued } = append.commit;
+        if (!unqueued) return this.#write(driven, state, append);
+        return this.#host.whenClear(unqueued, (mayWrite) => {
+          if (mayWrite) this.#write(driven, state, append);
+          else this.#pass(driven, state, rejected);
+        });
+      }
       case "giving_up":
         return this.#write(driven, state, state.append);
       case "resting":

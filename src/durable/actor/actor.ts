@@ -24,6 +24,7 @@ import { recoveryNote } from "./notes.ts";
 import { limitTime } from "./policy.ts";
 import type { Slot } from "./replies.ts";
 import { governSteps } from "./step_policy.ts";
+import { TakenPlaces } from "./taken_places.ts";
 import {
   type Committed,
   fromInbox,
@@ -46,6 +47,8 @@ export interface Intake {
 
 export class Actor {
   readonly claim: Claim;
+  /** Only if its type has policies. */
+  places: TakenPlaces | undefined;
   readonly spans: ActorSpans | undefined;
   readonly #id: string;
   readonly #host: ActorHost;
@@ -113,9 +116,11 @@ export class Actor {
    */
   restore(): void {
     this.spans?.end("undone");
+    this.places?.sweep(this.#running);
     const row = this.#row, type = this.#host.typeOf(this.#id);
     const loaded = new LoadedActor(this.#id, type, this.#loadedHost(), row);
     this.#loaded = loaded;
+    if (loaded.tickets) this.places ??= new TakenPlaces(this.#host);
     this.#receipts.recall(loaded.bookkeeping);
     const hasCrashed = row?.head.isLost &&
       (loaded.isWorking || loaded.tickets?.wasInterrupted);
@@ -184,6 +189,7 @@ export class Actor {
     this.#written = append;
     this.#receipts = new KnownReceipts(receipts);
     this.claim.set(holder);
+    this.places?.stored();
     this.loaded.accepted();
   }
 
@@ -197,6 +203,7 @@ export class Actor {
 
   stopWork(cause: AbortCause = "handover"): void {
     for (const run of this.#running.values()) run.stop(cause);
+    this.places?.sweep(this.#running);
   }
 
   /** Stops all work but promises. It starts again after the next `restore`, from the machine that the type has then. */
@@ -264,7 +271,11 @@ export class Actor {
     const { loaded, claim } = this, host = this.#host;
     const consumed = consumedBy(items, answers);
     loaded.signalRelatives();
-    const isGranted = this.#admit(items);
+    const isGranted = this.#admit(items), { places } = this;
+    places?.sweep(this.#running);
+    if (places && host.mayClaim) {
+      loaded.place(host.lease, (work, queue) => places.take(work, queue));
+    }
     const claims = this.#decideClaim();
     if (!claims) loaded.tickets?.withdraw();
     const needsAppend = loaded.isChanged || consumed !== undefined ||
@@ -337,6 +348,7 @@ export class Actor {
       sharesStore: host.isCoordinated ? host.sharesStore : undefined,
       durableIdOf: host.durableIdOf,
       nextOrder: host.nextOrder,
+      ticketOrder: () => this.places!.nextOrder(),
       logs: host.logs,
       floor: this.#row ? undefined : host.floor,
       running,

@@ -214,7 +214,7 @@ export class Agenda {
   /**
    * Plans another attempt if work has failed and its policy allows one. The machine must not get the input then.
    *
-   * @throws What `retryIf` throws.
+   * @throws What `retryIf` or `retryAfter` throws.
    */
   attemptAgain({ run, change }: Input): Setback | undefined {
     if (!run || run.isFinal || change?.status !== "error") return undefined;

@@ -90,6 +90,7 @@ export interface LoadedActorHost {
   report(error: unknown): void;
   durableIdOf(target: object): string | undefined;
   nextOrder?(): number;
+  ticketOrder?(): number;
   readonly firing?: Firing;
   /** Gets each run of the work with this name before it starts. */
   starting?(run: Run, name: string): void;
@@ -443,6 +444,15 @@ export class LoadedActor {
     this.#isChanged = true;
   }
 
+  /** Lets the work that the steps so far ask for start with their append, if `take` finds reserved places for it. */
+  place(lease: string, take: (work: string, queue: string) => boolean): void {
+    // After crashes, the claim may have to wait.
+    if (!this.exists || !this.#isChanged || this.#bookkeeping.recoveries) {
+      return;
+    }
+    this.tickets?.place(this.#agenda.ready, lease, take);
+  }
+
   markChanged(): void {
     this.#isChanged = true;
   }
@@ -524,6 +534,7 @@ export class LoadedActor {
         receiptsKept: receipts?.receiptsKept,
         tickets: tickets?.tickets,
         ticketsEnded: tickets?.ticketsEnded,
+        unqueued: tickets?.unqueued,
         terms,
         logs,
       },
@@ -540,7 +551,7 @@ export class LoadedActor {
     this.#emitted = this.#emitting.splice(0);
     this.#seq = (this.#floor ?? this.#seq) + 1;
     this.#isStored = this.exists;
-    this.#isChanged = Boolean(this.tickets?.ending.length);
+    this.#isChanged = this.tickets?.needsWrite === true;
   }
 
   /**

@@ -43,11 +43,13 @@ const policyFields = {
     (value) => isCount(value) || value === Infinity,
   )),
   retryIf: v.optional(callable),
+  retryAfter: v.optional(callable),
   pauseMs: v.optional(time(366)),
   pauseMsMax: v.optional(time(366)),
   // Timers of runtimes overflow after that.
   timeoutMs: v.optional(time(24)),
   ...limits,
+  priority: v.optional(callable),
   perKey: v.optional(fields({ key: callable, ...limits })),
 };
 const fieldName = v.pipe(
@@ -129,10 +131,22 @@ export function optionProblems(
         names.join(", ") || "none"
       }`,
     );
-    for (const option of ["retryIf", "pauseMs", "pauseMsMax"] as const) {
+    for (
+      const option of [
+        "retryIf",
+        "retryAfter",
+        "pauseMs",
+        "pauseMsMax",
+      ] as const
+    ) {
       const isIdle = policy.attempts === undefined && policy[option];
       add(isIdle, `${place}.${option}`, "has no effect without attempts");
     }
+    add(
+      policy.priority && !isLimited(policy),
+      `${place}.priority`,
+      "has no effect without concurrency, rate or perKey",
+    );
     const isInverted = Number(policy.pauseMs) > Number(policy.pauseMsMax);
     add(isInverted, `${place}.pauseMsMax`, "is less than pauseMs");
     const isUnfit = isLimited(policy) && lacks("readQueue");
@@ -149,12 +163,15 @@ export function optionProblems(
   return found;
 }
 
+/** Released programs may have properties with these names among their options. */
+const laterFields: readonly string[] = ["priority", "retryAfter"];
+
 /** Released programs may pass other properties, which are ignored. But none of them uses or means the newer options. */
 function unknownOptions(options: object): readonly string[] {
   const names = Object.keys(options);
   const isStrict = names.some((name) =>
     /^(works?|index(es)?|indices|require_?created?|forget.*)$/i.test(name) ||
-    Object.hasOwn(policyFields, name)
+    Object.hasOwn(policyFields, name) && !laterFields.includes(name)
   );
   return names.filter((name) => isStrict && !optionNames.includes(name)).map(
     (name) => `${name}: unknown option. Use ${optionNames.join(", ")}`,

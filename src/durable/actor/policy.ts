@@ -6,9 +6,13 @@
 import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { Clock, Random } from "../../ports/world.ts";
 import { backoffMs } from "../backoff.ts";
+import { shown } from "../format/term.ts";
 import type { Run } from "../xstate/run.ts";
 
 const PAUSE_MS = 1_000, PAUSE_MS_MAX = 300_000;
+
+/** The longest pause that an error can ask for, in ms. */
+const ASKED_MS_MAX = 366 * 24 * 3_600_000;
 
 /** By the name of the work. */
 export type Policies = Readonly<Record<string, WorkPolicy | undefined>>;
@@ -24,10 +28,15 @@ export function isLimited(policy: WorkPolicy | undefined): boolean {
   return (policy?.concurrency ?? policy?.rate ?? policy?.perKey) !== undefined;
 }
 
+/** Whether `concurrency` is the only limit, so that replicas can reserve places. */
+export function isPlain(policy: WorkPolicy | undefined): boolean {
+  return policy?.concurrency !== undefined && !policy.rate && !policy.perKey;
+}
+
 /**
  * Returns the time until the next attempt after so many `failures`, in ms; undefined if there is none.
  *
- * @throws What `retryIf` throws.
+ * @throws What `retryIf` or `retryAfter` throws.
  */
 export function pauseAfter(
   policy: WorkPolicy,
@@ -50,8 +59,25 @@ export function pauseAfter(
     });
   }
   if (!isWanted) return undefined;
+  const askedMs = askedPause(policy, error);
+  if (askedMs !== undefined) return askedMs;
   const fullMs = backoffMs(failures, pauseMs, pauseMsMax);
   return Math.ceil(fullMs * (1 - random.next() / 2));
+}
+
+function askedPause(policy: WorkPolicy, error: unknown): number | undefined {
+  const ms: unknown = policy.retryAfter?.(error) ?? NaN;
+  if (typeof ms !== "number") {
+    // The error below is reported instead.
+    if (ms instanceof Promise) ms.catch(() => {});
+    throw new TypeError(
+      `retryAfter must return milliseconds or undefined, not ${shown(ms)}`,
+      { cause: error },
+    );
+  }
+  // A header may be missing, or name a time that has passed.
+  if (Number.isNaN(ms)) return undefined;
+  return Math.ceil(Math.min(Math.max(ms, 1), ASKED_MS_MAX));
 }
 
 /** Applies the timeout of a policy to a run that is about to start. */

@@ -1,5 +1,6 @@
 /**
- * The limited work of one actor. It starts only after an append has marked its ticket as running.
+ * The limited work of one actor. It starts only after an append has marked its ticket as running, under a grant or in a
+ * reserved place.
  *
  * @module
  */
@@ -10,16 +11,28 @@ import { rootOf } from "../xstate/family.ts";
 import type { Work } from "../xstate/held_actor.ts";
 import type { Bookkeeping, StoredTicket } from "../format/record.ts";
 import { shown, termOf } from "../format/term.ts";
-import { isLimited, type Policies, policyOf } from "./policy.ts";
+import { isLimited, isPlain, type Policies, policyOf } from "./policy.ts";
 
 interface TicketHost {
   readonly running: ReadonlyMap<string, { readonly isActive: boolean }>;
   /** The order of a new ticket. */
-  nextOrder?(): number;
+  ticketOrder?(): number;
 }
 
 /** The key of work that has none. */
 const NO_KEY = termOf(null)!;
+
+/**
+ * In the store, each level of priority counts as so much time in the queue, in microseconds: 58 days. So replicas of earlier
+ * releases keep the order too, and all orders are safe integers.
+ */
+const LEVEL_US = 5e12, PRIORITY_MAX = 1_000;
+
+/** When a ticket with this order in the store began to wait, in microseconds. Clocks may differ by up to an hour. */
+export function arrivalOf(order: number, nowMs: number): number {
+  const latest = (nowMs + 3_600_000) * 1_000;
+  return order + Math.floor((latest - order) / LEVEL_US) * LEVEL_US;
+}
 
 /** Names the part of a queue that has this key. A grant holds only there. */
 export function keyQueue(queue: string, key: string): string {
@@ -33,6 +46,11 @@ export class Tickets {
   readonly #tickets: Map<string, StoredTicket>;
   /** Work whose step can't be refused any more. */
   readonly #stored = new WeakSet<Work>();
+  /** Work that has a reserved place, and no ticket yet, with the lease of that place. */
+  readonly #placed = new Map<string, string>();
+  /** The work that the latest `write` has put into reserved places. */
+  #newlyPlaced: readonly string[] = [];
+  #hasForfeited = false;
   /** Whether work was stored as running, and doesn't run here. It waits again, with its former order. */
   readonly wasInterrupted: boolean = false;
   /** Work that the latest `write` has ended, but that still ran. Abort it, and write again to free its place. */
@@ -78,10 +96,15 @@ export class Tickets {
     return [...this.#tickets.keys()].filter((work) => this.#takesPlace(work));
   }
 
+  /** Whether the tickets of the latest `write` are out of date as soon as they are stored. */
+  get needsWrite(): boolean {
+    return this.ending.length > 0 || this.#hasForfeited;
+  }
+
   /** Whether no limit holds this work back. */
   admits(work: string, name: string): boolean {
     return !isLimited(policyOf(this.#policies, name)) ||
-      this.#tickets.get(work)?.lease !== undefined;
+      this.#tickets.get(work)?.lease !== undefined || this.#placed.has(work);
   }
 
   /** Lets work run after the next append. Returns whether it was waiting in this `keyQueue`. */
@@ -95,41 +118,73 @@ export class Tickets {
     return true;
   }
 
+  /** Lets new work run after the next append, as far as `take` finds reserved places for it. */
+  place(
+    ready: Iterable<readonly [string, Work]>,
+    lease: string,
+    take: (work: string, queue: string) => boolean,
+  ): void {
+    for (const [work, { name }] of ready) {
+      const isNew = !this.#tickets.has(work) && !this.#host.running.has(work);
+      if (
+        isNew && isPlain(policyOf(this.#policies, name)) &&
+        take(work, `${this.#type}/${name}`)
+      ) this.#placed.set(work, lease);
+    }
+  }
+
+  /** Makes the work wait that the latest `write` has put into reserved places. */
+  forfeit(): void {
+    this.#hasForfeited = true;
+    for (const work of this.#newlyPlaced) this.#makeWait(work);
+  }
+
   /** Makes all work wait, since the actor gets no holder. */
   withdraw(): void {
-    for (const [work, { lease, ...waiting }] of this.#tickets) {
-      if (lease !== undefined) this.#tickets.set(work, waiting);
-    }
+    this.#placed.clear();
+    for (const work of this.#tickets.keys()) this.#makeWait(work);
   }
 
   /**
    * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `books` were
    * stored.
    *
-   * @throws If the key of new work can't be determined. Stored work gets the key `null` then, and is added to `setbacks`.
+   * @throws If the key or the priority of new work can't be determined. Stored work gets the key `null` or the priority 0
+   * then, and is added to `setbacks`.
    */
   write(
     books: Bookkeeping,
     ready: Iterable<readonly [string, Work]>,
     context: unknown,
     setbacks: Setback[],
-  ): Pick<Commit, "tickets" | "ticketsEnded"> {
+  ): Pick<Commit, "tickets" | "ticketsEnded" | "unqueued"> {
     const before = books.tickets ?? {};
     const after: Record<string, StoredTicket> = {}, tickets: Ticket[] = [];
+    const placed: string[] = [], queues = new Set<string>();
     for (const [work, about] of ready) {
       if (!isLimited(policyOf(this.#policies, about.name))) continue;
       const ticket = after[work] = this.#tickets.get(work) ??
         {
           name: about.name,
           key: this.#keyOf(about, context, setbacks),
-          order: before[work]?.order ?? this.#host.nextOrder?.() ?? 0,
+          order: before[work]?.order ?? this.#host.ticketOrder?.() ?? 0,
+          ...this.#priorityOf(about, context, setbacks),
+          ...(this.#placed.has(work) && { lease: this.#placed.get(work)! }),
         };
       if (ticket === before[work]) continue;
       this.#stored.add(about);
       this.#tickets.set(work, ticket);
-      const { name, key, order, lease = null } = ticket;
-      tickets.push({ work, queue: `${this.#type}/${name}`, key, order, lease });
+      const { name, key, priority = 0, lease = null } = ticket;
+      const queue = `${this.#type}/${name}`;
+      const order = ticket.order - priority * LEVEL_US;
+      tickets.push({ work, queue, key, order, lease });
+      if (!this.#placed.has(work)) continue;
+      placed.push(work);
+      queues.add(queue);
     }
+    this.#placed.clear();
+    this.#newlyPlaced = placed;
+    this.#hasForfeited = false;
     // Another replica may use a free place at once, while the answer to this append, and so the abort, may be late.
     this.ending = this.running.filter((work) => !after[work]);
     for (const work of this.ending) after[work] = before[work]!;
@@ -142,9 +197,15 @@ export class Tickets {
     if (this.#tickets.size > 0) books.tickets = after;
     else delete books.tickets;
     return {
-      ...(tickets.length > 0 && { tickets }),
-      ...(ticketsEnded.length > 0 && { ticketsEnded }),
+      tickets: tickets.length > 0 ? tickets : undefined,
+      ticketsEnded: ticketsEnded.length > 0 ? ticketsEnded : undefined,
+      unqueued: queues.size > 0 ? [...queues] : undefined,
     };
+  }
+
+  #makeWait(work: string): void {
+    const { lease, ...waiting } = this.#tickets.get(work)!;
+    if (lease !== undefined) this.#tickets.set(work, waiting);
   }
 
   #takesPlace(work: string): boolean {
@@ -154,23 +215,53 @@ export class Tickets {
 
   #keyOf(work: Work, context: unknown, setbacks: Setback[]): string {
     const perKey = policyOf(this.#policies, work.name)?.perKey;
-    const place = `work.${work.name}.perKey.key`;
-    try {
-      const value = perKey
-        ? perKey.key({ input: work.ref._snapshot.input, context })
-        : null;
+    if (!perKey) return NO_KEY;
+    return this.#compute(work, "perKey.key", setbacks, (place) => {
+      const value = perKey.key({ input: work.ref._snapshot.input, context });
       const key = termOf(value);
       if (key !== undefined) return key;
       throw new TypeError(
         `${place} must return a string or a number, not ${shown(value)}`,
       );
+    }) ?? NO_KEY;
+  }
+
+  #priorityOf(
+    work: Work,
+    context: unknown,
+    setbacks: Setback[],
+  ): Pick<StoredTicket, "priority"> | undefined {
+    const policy = policyOf(this.#policies, work.name);
+    if (!policy?.priority) return undefined;
+    return this.#compute(work, "priority", setbacks, (place) => {
+      const { input } = work.ref._snapshot;
+      const priority = policy.priority!({ input, context });
+      if (Number.isInteger(priority) && Math.abs(priority) <= PRIORITY_MAX) {
+        return { priority };
+      }
+      throw new TypeError(
+        `${place} must return a whole number from -${PRIORITY_MAX} to ${PRIORITY_MAX}, not ${
+          shown(priority)
+        }`,
+      );
+    });
+  }
+
+  /** Calls a function of the policy. If it throws, the step of new work is refused, and stored work goes without its result. */
+  #compute<Result>(
+    work: Work,
+    option: string,
+    setbacks: Setback[],
+    call: (place: string) => Result,
+  ): Result | undefined {
+    const place = `work.${work.name}.${option}`;
+    try {
+      return call(place);
     } catch (cause) {
       if (!this.#stored.has(work)) throw cause;
-      setbacks.push({
-        type: "action",
-        error: new Error(`Cannot compute ${place}`, { cause }),
-      });
-      return NO_KEY;
+      const error = new Error(`Cannot compute ${place}`, { cause });
+      setbacks.push({ type: "action", error });
+      return undefined;
     }
   }
 }

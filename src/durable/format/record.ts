@@ -110,6 +110,8 @@ export interface StoredTicket {
   readonly key: string;
   /** When it began to wait, in microseconds since the Unix epoch. */
   readonly order: number;
+  /** Only if its policy has one. */
+  readonly priority?: number;
   /** Only while it runs. */
   readonly lease?: string;
 }

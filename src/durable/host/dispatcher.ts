@@ -3,8 +3,10 @@
  *
  * @module
  */
+import type { Commit } from "../../ports/coordination.ts";
 import { partsOf } from "../format/message.ts";
 import { isLimited, type Policies } from "../actor/policy.ts";
+import type { Place } from "../actor/taken_places.ts";
 import { type QueueParts, WorkQueue } from "./work_queue.ts";
 
 /** Time between two searches for former queues, in ms, in case a process came and went unnoticed. */
@@ -23,14 +25,52 @@ export class Dispatcher {
     this.#parts = parts;
   }
 
+  /** Sets the policies of a type, or replaces them. */
   add(type: string, policies: Policies = {}): void {
     this.#types.add(type);
-    for (const [name, policy] of Object.entries(policies)) {
-      if (isLimited(policy)) {
-        const queue = `${type}/${name}`;
-        this.#queues.set(queue, new WorkQueue(queue, policy!, this.#parts));
-      }
+    for (const [name, queue] of this.#queuesOf(type)) {
+      queue.setPolicy({});
+      this.#former.add(name);
     }
+    for (const [work, policy] of Object.entries(policies)) {
+      if (!isLimited(policy)) continue;
+      const name = `${type}/${work}`, known = this.#queues.get(name);
+      if (known) known.setPolicy(policy!);
+      else this.#queues.set(name, new WorkQueue(name, policy!, this.#parts));
+      this.#former.delete(name);
+    }
+  }
+
+  takePlace(queue: string): Place | undefined {
+    return this.#queues.get(queue)?.reservation.take(this.#parts.lease.id);
+  }
+
+  /** Calls `done` once an append with places in these queues is worth writing, or with false if it isn't. */
+  whenClear(
+    [name, ...others]: readonly string[],
+    done: (mayWrite: boolean) => void,
+  ): void {
+    if (name === undefined) return done(true);
+    const queue = this.#queues.get(name);
+    if (!queue) return done(false);
+    queue.reservation.whenClear((mayWrite) =>
+      mayWrite ? this.whenClear(others, done) : done(false)
+    );
+  }
+
+  /** An append of this actor has changed tickets. Asks for a round, unless its type runs in reserved places and nothing waits. */
+  stored(id: string, { tickets = [] }: Commit): void {
+    for (const { queue, lease } of tickets) {
+      if (lease === null) this.#queues.get(queue)?.reservation.alert();
+    }
+    const all = this.#queuesOf(partsOf(id)[0]);
+    const isCalm = all.some(([, { reservation }]) => reservation.isOpen) &&
+      all.every(([, { reservation }]) => reservation.isClear);
+    if (!isCalm) this.#parts.hurry();
+  }
+
+  #queuesOf(type: string): readonly (readonly [string, WorkQueue])[] {
+    return [...this.#queues].filter(([name]) => name.startsWith(`${type}/`));
   }
 
   /** Looks for work that still waits for limits that no process applies any more. */

@@ -77,6 +77,10 @@ export interface DurableHostParts {
   expect(): void;
   /** Asks for a look at the work that waits for limits. */
   dispatch(): void;
+  readonly queues: Pick<
+    ActivationHost,
+    "takePlace" | "whenClear" | "ticketsStored"
+  >;
 }
 
 export class DurableHost {
@@ -144,6 +148,7 @@ export class DurableHost {
       stamp: () => stampOf(lease.id, ++stamps),
       doubtLease: parts.renew,
       dispatch: parts.dispatch,
+      ...parts.queues,
       nextOrder: () =>
         order = Math.max(order + 1, Math.floor(clock.wallMs() * 1_000)),
       typeOf: (id) => this.#types.get(partsOf(id)[0])!,

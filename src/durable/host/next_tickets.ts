@@ -1,5 +1,5 @@
 /**
- * Chooses the work that starts next: keys take turns, and the work of each key keeps its order.
+ * Chooses the work that starts next: keys take turns, and the work of each key starts by priority, and then in order.
  *
  * @module
  */
@@ -9,10 +9,17 @@ import type {
   WaitingTicket,
   WorkQueues,
 } from "../../ports/queues.ts";
+import { arrivalOf } from "../actor/tickets.ts";
 import type { Lap, QueueLedger } from "./queue_ledger.ts";
 
 /** Keys read from the store at once. */
 const KEYS_PAGE = 64;
+
+/**
+ * The order of a key's first ticket shows whether the key waited when the lap began. With priorities it doesn't, so up to so
+ * many keys get a turn without that proof. Without a limit, new keys could keep a lap from ending.
+ */
+const LATE_MAX = 64;
 
 /** Returns up to `page.limit` tickets for whose keys the ledger has room, and moves its lap on. */
 export async function nextTickets(
@@ -22,7 +29,7 @@ export async function nextTickets(
 ): Promise<readonly WaitingTicket[]> {
   const { grants } = ledger;
   const turns = new Map<string, Lap>();
-  for await (const lap of turnsFrom(store, page, ledger.lap)) {
+  for await (const lap of turnsFrom(store, page, ledger)) {
     if (!turns.has(lap.after) && ledger.room(lap.after) > 0) {
       turns.set(lap.after, lap);
     }
@@ -59,11 +66,12 @@ export async function nextTickets(
 async function* turnsFrom(
   store: WorkQueues,
   page: QueuePage,
-  current: Lap,
+  { lap: current, hasPriorities }: QueueLedger,
 ): AsyncGenerator<Lap> {
   const read = (after: string): Promise<readonly WaitingKey[]> =>
     store.findWaitingKeys({ ...page, limit: KEYS_PAGE }, after);
   const first = await read("");
+  let { late = 0 } = current;
   for (
     const lap of [current, { after: "", orderMax: (page.nowMs + 1) * 1_000 }]
   ) {
@@ -73,8 +81,10 @@ async function* turnsFrom(
     while (keys.length > 0) {
       for (const { key, order } of keys) {
         if (order === null || key <= lap.after) continue;
-        if (lap !== current || order <= lap.orderMax) {
-          yield { ...lap, after: key };
+        if (lap !== current || arrivalOf(order, page.nowMs) <= lap.orderMax) {
+          yield { ...lap, after: key, ...(lap === current && { late }) };
+        } else if (hasPriorities && late < LATE_MAX) {
+          yield { ...lap, after: key, late: ++late };
         }
       }
       keys = keys.length < KEYS_PAGE ? [] : await read(keys.at(-1)!.key);

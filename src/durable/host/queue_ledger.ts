@@ -18,6 +18,9 @@ const SKEW_MS = 2_000;
 /** Stands for all keys together. */
 const ALL = "";
 
+/** A reserved place is stored as a grant with this key, so that replicas of earlier releases count it too. */
+const PLACE = "-";
+
 /** Work that a process may start, or has just started. */
 export interface Grant {
   readonly id: string;
@@ -32,6 +35,8 @@ export interface Grant {
 export interface Lap {
   readonly after: string;
   readonly orderMax: number;
+  /** The turns that keys got although their first tickets are newer. See `next_tickets.ts`. */
+  readonly late?: number;
 }
 
 type Starts = [untilMs: number, count: number][];
@@ -45,7 +50,9 @@ export class QueueLedger {
   readonly #perMs: (number | undefined)[];
   /** What need not be written. */
   readonly #stored: string | undefined;
-  grants: Grant[];
+  /** The number of reserved places, by lease. */
+  readonly places = new Map<string, number>();
+  grants: Grant[] = [];
   lap: Lap;
 
   constructor(state: QueueState, policy: WorkPolicy) {
@@ -57,7 +64,13 @@ export class QueueLedger {
       starts = [],
       perMs,
     } = JSON.parse(state.text ?? "{}");
-    this.grants = grants;
+    for (const grant of grants as Grant[]) {
+      const { key, lease } = grant;
+      if (key !== PLACE) this.grants.push(grant);
+      else if (state.leases.includes(lease)) {
+        this.places.set(lease, (this.places.get(lease) ?? 0) + 1);
+      }
+    }
     this.lap = lap;
     this.#perMs = [policy, policy.perKey].map((limits, at) =>
       limits?.rate?.perMs ?? perMs?.[at]
@@ -80,8 +93,17 @@ export class QueueLedger {
   }
 
   get text(): string {
-    const { grants, lap } = this, perMs = this.#perMs;
+    const { lap } = this, perMs = this.#perMs;
+    const grants = this.grants.concat(
+      ...this.places.entries().map(([lease, count]) =>
+        Array(count).fill({ id: "", work: "", key: PLACE, lease })
+      ),
+    );
     return JSON.stringify({ grants, lap, starts: [...this.#starts], perMs });
+  }
+
+  get hasPriorities(): boolean {
+    return this.#policy.priority !== undefined;
   }
 
   get isChanged(): boolean {
@@ -100,8 +122,12 @@ export class QueueLedger {
   room(key: string = ALL): number {
     const { concurrency = Infinity, rate } = this.#limitsOf(key);
     const { running } = this.#state;
-    const granted =
-      this.grants.filter((grant) => key === ALL || grant.key === key).length;
+    const granted = key === ALL
+      ? this.places.values().reduce(
+        (sum, count) => sum + count,
+        this.grants.length,
+      )
+      : this.grants.filter((grant) => grant.key === key).length;
     const runs = key === ALL
       ? running.values().reduce((sum, count) => sum + count, 0)
       : running.get(key) ?? 0;

@@ -2,18 +2,21 @@
  * This process's part in one queue of limited work. In each round it reads the queue, notes what has started, grants what the
  * limits allow, and writes the ledger. If another process has written it meanwhile, the round has no effect.
  *
- * It starts the work itself, unless another process holds the actor. That one is offered the grant.
+ * It starts the work itself, unless another process holds the actor. That one is offered the grant. While the queue has
+ * room to spare, it also reserves places for work that is yet to come.
  *
  * @module
  */
 import type { WorkPolicy } from "../../api/durable_work.ts";
 import type { QueueState, WorkQueues } from "../../ports/queues.ts";
 import type { Clock } from "../../ports/world.ts";
+import { isPlain } from "../actor/policy.ts";
 import { keyQueue } from "../actor/tickets.ts";
 import type { Lease } from "../cluster/lease.ts";
 import { TryAgain } from "../format/message.ts";
 import { nextTickets } from "./next_tickets.ts";
 import { type Grant, QueueLedger } from "./queue_ledger.ts";
+import { IDLE_MS, Reservation } from "./reservation.ts";
 
 /** Work between its grant and its start, in one process. */
 const STARTING_MAX = 128;
@@ -50,13 +53,16 @@ export interface QueueParts {
 type Result = "starting" | "started" | number;
 
 export class WorkQueue {
+  readonly reservation: Reservation;
   readonly #name: string;
-  readonly #policy: WorkPolicy;
+  #policy: WorkPolicy;
   readonly #parts: QueueParts;
   /** For the grants that this process has taken. */
   readonly #results = new Map<string, Result>();
   #round = 0;
   #hasLost = false;
+  /** Rounds in a row in which work waited, and none had a grant. */
+  #stuckRounds = 0;
   /** Resolves once the actors of all grants so far are loaded. Otherwise those in memory would start first. */
   #prepared: Promise<void> = Promise.resolve();
   /** By the time of the store. */
@@ -70,6 +76,12 @@ export class WorkQueue {
     this.#name = name;
     this.#policy = policy;
     this.#parts = parts;
+    this.reservation = new Reservation(parts.clock, parts.hurry);
+  }
+
+  setPolicy(policy: WorkPolicy): void {
+    this.#policy = policy;
+    this.reservation.close();
   }
 
   /** Work that can't start here for now must not step aside for that, or it would lose its turn. */
@@ -86,7 +98,9 @@ export class WorkQueue {
     const round = ++this.#round;
     // Only what has started before the store is read shows in its tickets and its time.
     const results = new Map(this.#results);
+    const { reservation } = this, start = reservation.start();
     const state = await store.readQueue(this.#name, clock.wallMs());
+    if (round === this.#round) reservation.see(start, state);
     const ledger = new QueueLedger(state, this.#policy);
     await this.#settle(ledger, state, lease, results);
     const isTaking = this.#isTaking && state.leases.includes(lease);
@@ -106,9 +120,21 @@ export class WorkQueue {
     });
     // A round that took too long was given up, and the next one doesn't know its grants.
     if (round !== this.#round) return 0;
-    this.#hasLost = (ledger.isChanged || taken.length > 0) &&
+    const placesBefore = ledger.places.get(lease) ?? 0;
+    const grown = isShort ? undefined : reservation.resize(
+      start,
+      ledger,
+      state,
+      {
+        lease,
+        most: isTaking ? this.#placesMax : 0,
+        isCrowded: this.#isCrowded(ledger, state, lease),
+      },
+    );
+    this.#hasLost = Boolean(ledger.isChanged || taken.length > 0 || grown) &&
       !await store.writeLedger(this.#name, state.version, ledger.text);
     if (this.#hasLost || round !== this.#round) return 0;
+    grown?.();
     for (const [key, result] of results) {
       if (result !== "starting") this.#results.delete(key);
     }
@@ -116,13 +142,33 @@ export class WorkQueue {
     this.#prepared = Promise.all([this.#prepared, ...loads]).then(() => {});
     for (const grant of taken) void this.#start(grant);
     this.isIdle = !state.hasWaiting && ledger.grants.length === 0;
-    if (isShort) return 0;
-    if (!state.hasWaiting) return Infinity;
+    const places = ledger.places.get(lease) ?? 0;
+    if (isShort || state.hasWaiting && places < placesBefore) return 0;
+    if (!state.hasWaiting) return places > 0 ? IDLE_MS : Infinity;
     return Math.min(
+      places > 0 ? BUSY_MS : Infinity,
       ledger.freeInMs,
       state.nowMs < this.#asideUntilMs ? UNREADY_MS : Infinity,
       state.nowMs < this.#busyUntilMs ? BUSY_MS : Infinity,
     );
+  }
+
+  /** Half of the limit, since the ticket of work in a reserved place counts a second time. */
+  get #placesMax(): number {
+    const policy = this.#policy;
+    return isPlain(policy) ? Math.floor(policy.concurrency! / 2) : 0;
+  }
+
+  /** Whether work waits that this round couldn't grant. In a single round, another process may just have started it. */
+  #isCrowded(
+    ledger: QueueLedger,
+    { hasWaiting }: QueueState,
+    lease: string,
+  ): boolean {
+    const isStuck = hasWaiting && ledger.grants.length === 0;
+    this.#stuckRounds = isStuck ? this.#stuckRounds + 1 : 0;
+    return hasWaiting &&
+      (grantable(ledger, lease) <= 0 || this.#stuckRounds > 1);
   }
 
   /** Removes the grants that are used or void. */
@@ -161,10 +207,7 @@ export class WorkQueue {
     { nowMs }: QueueState,
     lease: string,
   ): Promise<void> {
-    const own = ledger.grants.filter((grant) =>
-      grant.lease === lease || grant.offeredUntilMs !== undefined
-    );
-    const limit = Math.min(ledger.room(), STARTING_MAX - own.length);
+    const limit = grantable(ledger, lease);
     if (limit <= 0) return;
     const page = { queue: this.#name, nowMs, limit };
     for (
@@ -197,6 +240,14 @@ export class WorkQueue {
     this.#results.set(keyOf(grant), result);
     hurry();
   }
+}
+
+/** How much more work the process with this lease may grant. */
+function grantable(ledger: QueueLedger, lease: string): number {
+  const own = ledger.grants.filter((grant) =>
+    grant.lease === lease || grant.offeredUntilMs !== undefined
+  );
+  return Math.min(ledger.room(), STARTING_MAX - own.length);
 }
 
 function keyOf({ lease, work, id }: Grant): string {

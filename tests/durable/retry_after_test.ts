@@ -1,0 +1,48 @@
+import assert from "node:assert/strict";
+import { fromPromise, setup } from "xstate";
+import { Replicas } from "./replicas.ts";
+
+/** Returns the pauses after errors that ask for these. */
+async function pausesAfter(all: Replicas, asked: readonly unknown[]) {
+  const times: number[] = [];
+  const send = fromPromise(() => {
+    const waitMs = asked[times.push(all.sim.clock.wallMs()) - 1];
+    return Promise.reject(Object.assign(new Error("429"), { waitMs }));
+  });
+  const mail = setup({ actors: { send } }).createMachine({
+    invoke: { src: "send", onError: { actions: () => {} } },
+  });
+  const node = await all.start();
+  node.host("mail", mail, {
+    work: {
+      send: {
+        attempts: asked.length + 1,
+        pauseMs: 100,
+        pauseMsMax: 100,
+        retryAfter: (error) => error.waitMs,
+      },
+    },
+  });
+  await all.sim.settle(node.actor("mail", "1").create(undefined));
+  await all.sim.advanceAsync(60_000);
+  return times.slice(1).map((atMs, at) => atMs - times[at]!);
+}
+
+Deno.test("retryAfter sets the pause exactly, and leaves the usual one if an error names none", async () => {
+  await using all = new Replicas();
+  const asked = [30_000, 7, -5, undefined, NaN, null];
+  const pauses = await pausesAfter(all, asked);
+  assert.deepEqual(pauses.splice(0, 3), [30_000, 7, 1]);
+  assert.deepEqual(pauses.map((ms) => ms >= 50 && ms <= 100), [
+    true,
+    true,
+    true,
+  ]);
+});
+
+Deno.test("retryAfter that returns no number parks the actor, and says so", async () => {
+  await using all = new Replicas();
+  assert.deepEqual(await pausesAfter(all, ["120"]), []);
+  assert.equal((await all.store.list({ limit: 1 }))[0]!.status, "parked");
+  assert.match(JSON.stringify(all.events), /retryAfter must return millisec/);
+});
