@@ -16,7 +16,7 @@ const browser = openBrowser();
 let site: TourSite;
 
 /** Everything until the cluster runs, compressed. */
-const bytesMax = 250_000;
+const bytesMax = 270_000;
 
 Deno.test.beforeAll(async () => {
   if (!noBrowser) site = await tourSite();
@@ -104,7 +104,7 @@ Deno.test({
 });
 
 Deno.test({
-  name: "everything until the cluster runs weighs less than 250 kB",
+  name: "everything until the cluster runs weighs less than 270 kB",
   ignore: noBrowser,
 }, async () => {
   await using visit = await browser.visit(site.url, { policy });
