@@ -20,7 +20,7 @@ import { Indexer } from "./host/indexer.ts";
 import { Lists } from "./host/lists.ts";
 import { Lull } from "./lull.ts";
 import type { HostedType } from "./actor/hosted_type.ts";
-import { type Batch, type Outcome, partsOf } from "./format/message.ts";
+import { partsOf } from "./format/message.ts";
 import { MissedEvents } from "./xstate/missed_events.ts";
 import { checksUnseen } from "./store/append_rows.ts";
 import { storeReason, type Use } from "./store/health.ts";

@@ -9,7 +9,7 @@ import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { type Node, startNode } from "rookery";
 import { type DurableStore, MemoryStore } from "rookery/durable";
-import { createMachine, fromPromise, setup } from "xstate";
+import { fromPromise, setup } from "xstate";
 import { keyOf } from "../../src/durable/format/receipts.ts";
 import { realClock } from "../../src/ports/clock.ts";
 import { realWorld } from "../../src/ports/real_world.ts";
