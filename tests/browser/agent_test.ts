@@ -125,7 +125,7 @@ Deno.test({
     await shows("fifth", "Before, ");
     const { child, port } = replicas.get(answer.replica)!;
     child.kill("SIGTERM");
-    await eventually(() => assert.rejects(fetch(`http://127.0.0.1:${port}`)));
+    await eventually(() => assert.rejects(reach(port)));
     answer.say("during, ");
     await shows("fifth", "Before, during, ");
     answer.end("after.");
@@ -188,10 +188,12 @@ async function startReplica(
   const ended = child.status.then(() => void (hasEnded = true));
   // SIGTERM would wait for the answers of a failed test.
   made.defer(() => (hasEnded || child.kill("SIGKILL"), ended));
-  await eventually(async () =>
-    void await (await fetch(`http://127.0.0.1:${port}`)).text()
-  );
+  await eventually(() => reach(port));
   return { child, port };
+}
+
+async function reach(port: number): Promise<void> {
+  await (await fetch(`http://127.0.0.1:${port}`)).text();
 }
 
 async function open(made: AsyncDisposableStack, port: number): Promise<Page> {

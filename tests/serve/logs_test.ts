@@ -84,6 +84,7 @@ async function chats(changes: object = {}) {
     network: (body: string): string => body,
     /** Clients read nothing until it resolves. */
     reading: Promise.resolve(),
+    arrived: (_text: string): unknown => undefined,
     settle: <Value>(work: Promise<Value>) => all.sim.settle(work),
     pass: (ms = 1_500) => all.sim.advanceAsync(ms),
     async ask(event: Event): Promise<void> {
@@ -113,7 +114,9 @@ async function chats(changes: object = {}) {
           const recorder = new TransformStream({
             async transform(chunk, controller) {
               await world.reading;
-              world.received += new TextDecoder().decode(chunk);
+              const text = new TextDecoder().decode(chunk);
+              world.received += text;
+              world.arrived(text);
               controller.enqueue(chunk);
             },
           });
@@ -228,11 +231,19 @@ Deno.test("nothing queues up for a slow reader, which gets all entries once it r
   assert.deepEqual([seen.at(-1), viewed], [numbers(15).join(""), 15]);
 });
 
-Deno.test("an entry that is longer than a line of the stream arrives whole", async () => {
+Deno.test("an entry that is longer than a line of the stream arrives whole, also if the stream ends within it", async () => {
   await using world = await chats();
-  const seen = follow(world.tab().log("messages"));
+  const tab = world.tab(), seen = follow(tab.log("messages"));
   const long = '"😀\n'.repeat(300_000);
+  await world.pass();
+  world.arrived = (text) => {
+    if (text.includes('"part"')) world.reading = new Promise(() => {});
+  };
   await world.say(long);
+  assert.deepEqual(seen, [""]);
+  world.arrived = () => {};
+  world.reading = Promise.resolve();
+  tab.subscribe(() => {}); // replaces the stream
   await world.say("end");
   assert.ok(seen.at(-1) === `${long}end`);
 });
@@ -300,6 +311,35 @@ Deno.test("a quiet log is authorized again each minute, in the context of its re
   isAllowed = false;
   await world.pass(70_000);
   assert.deepEqual([seen, [...contexts]], [["", "a", "forbidden"], ["ann"]]);
+});
+
+Deno.test("no entry leaves while authorize runs again", async () => {
+  let verdict: boolean | Promise<boolean> = true;
+  await using world = await chats({ authorize: () => verdict });
+  const seen = follow(world.tab().log("messages"));
+  await world.pass();
+  const { promise, resolve } = Promise.withResolvers<boolean>();
+  verdict = promise;
+  await world.pass(70_000);
+  await world.say("a");
+  assert.deepEqual(seen, [""]);
+  resolve(true);
+  await world.pass();
+  assert.deepEqual(seen, ["", "a"]);
+});
+
+Deno.test("a log without subscribers leaves the stream, and forgets its entries at reconnect()", async () => {
+  await using world = await chats();
+  const client = world.client(),
+    log = client.actor("chat", "7").log("messages");
+  const { unsubscribe } = log.subscribe(() => {});
+  await world.say("a");
+  unsubscribe();
+  await world.say("b");
+  assert.equal(client.connection.getSnapshot().status, "idle");
+  assert.equal(log.getSnapshot().length, 1);
+  client.reconnect();
+  assert.deepEqual(log.getSnapshot(), []);
 });
 
 Deno.test("after reconnect(), a log has the entries of the new user's view", async () => {
