@@ -27,6 +27,7 @@ function viewerOf(
     references: { write: () => undefined, read: () => ({}) },
     actor: (_, key) => orderOf(key) as unknown as DurableHandle,
     waiting: (id) => orderOf(id.slice("order/".length)).waiting(),
+    logs: () => Promise.resolve([]),
   }));
   return <Answer>(request: DurableRequest) =>
     sim.settle(answer(request, () => "a chart")) as unknown as Promise<Answer>;
@@ -188,4 +189,10 @@ Deno.test("a preview starts from the migrated state, and stores nothing", async 
   });
   assert.equal((await ask<Preview>(request)).value, "settled");
   assert.deepEqual(await store.load("order/1"), stored);
+});
+
+Deno.test("a log that an actor doesn't have is empty, whatever its name", async () => {
+  await using shop = await openShop();
+  const request = { what: "log", id: "order/1", name: "" } as const;
+  assert.deepEqual(await viewerOf(shop)(request), []);
 });
