@@ -20,7 +20,14 @@ Deno.test("a flood of inbox events for one type doesn't hold up those of another
   await fleet.pass(1_000);
   assert.equal(await node.count("zebra"), 1);
   assert.ok(await node.count("counter") < FLOOD / 2);
+  // Two floods share the replica.
+  for (const key of keysUpTo(1_100)) {
+    await store.addLetter!({ to: `zebra/z${key}`, body });
+  }
+  await fleet.pass(2_000);
+  assert.ok(await node.count("zebra") > 250);
   store.load = load;
   await fleet.pass(1_000);
   assert.equal(await node.count("counter"), FLOOD + 1);
+  assert.equal(await node.count("zebra"), 1_101);
 });

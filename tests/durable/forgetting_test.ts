@@ -84,7 +84,7 @@ class Notes extends Fleet {
 Deno.test("a deleted actor is forgotten after its time, and a later repetition counts as new", async () => {
   await using all = new Replicas();
   const node = await all.start();
-  node.host("note", note, { forgetDeletedAfterMs: 7 * DAY_MS });
+  node.host("note", note, { forgetDeletedAfterMs: 7.5 * DAY_MS });
   node.host("kept", note);
   const add = () =>
     all.sim.settle(node.actor("note", "a").ask({ type: "add" }, { id: "1" }));
@@ -94,7 +94,7 @@ Deno.test("a deleted actor is forgotten after its time, and a later repetition c
   for (const type of ["note", "kept"]) {
     await all.sim.settle(node.actor(type, "a").delete());
   }
-  await all.sim.advanceAsync(7 * DAY_MS - MINUTE_MS);
+  await all.sim.advanceAsync(7.5 * DAY_MS - MINUTE_MS);
   await assert.rejects(add, /was deleted/);
   await all.sim.advanceAsync(3 * MINUTE_MS);
   assert.equal(await all.store.load("note/a"), undefined);
