@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { type Node, startNode } from "rookery";
-import { type DurableStore, MemoryStore } from "rookery/durable";
+import { append, type DurableStore, MemoryStore } from "rookery/durable";
 import { fromPromise, setup } from "xstate";
 import { keyOf } from "../../src/durable/format/receipts.ts";
 import { realClock } from "../../src/ports/clock.ts";
@@ -23,11 +23,17 @@ const job = setup({ actors: { run: fromPromise(() => Promise.resolve()) } })
   .createMachine({
     initial: "waiting",
     states: {
-      waiting: { on: { go: "running" } },
+      waiting: {
+        on: { go: { target: "running", actions: append("notes", () => "go") } },
+      },
       running: { invoke: { src: "run", onDone: "done" } },
       done: { type: "final" },
     },
   });
+
+interface Logged {
+  log(name: string): { read(page: object): Promise<readonly { n: number }[]> };
+}
 
 /** Starts a node that hosts `job`, so many days from now. */
 export async function startAt(
@@ -119,6 +125,11 @@ export async function churnDatabase(
   const before = await rowCounts(source);
   await churn(source, count, actors, timeoutMs);
   assert.deepEqual(await rowCounts(source), before);
+  await using node = await startAt(source, 3);
+  const again = node.actor("job", "0");
+  await again.ask({ type: "go" });
+  const [entry] = await (again as unknown as Logged).log("notes").read({});
+  assert.equal(entry!.n, 2);
 }
 
 /** The same in memory, where only the rows of actors and their receipts can be seen. */

@@ -10,7 +10,7 @@ Deno.test("a flood of inbox events for one type doesn't hold up those of another
   store.load = (id) =>
     new Promise((resolve) => clock.setTimeout(() => resolve(load(id)), 200));
   await fleet.sim.settle(node.actor("counter", "x").enqueue({ type: "add" }));
-  const [[{ body }]] = await store.readInboxes!(["counter/x"], 1) as never;
+  const { body } = (await store.readInboxes!(["counter/x"], 1))[0]![0]!;
   const FLOOD = 4_000;
   for (const key of keysUpTo(FLOOD)) {
     await store.addLetter!({ to: `counter/${key}`, body });

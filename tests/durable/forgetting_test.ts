@@ -2,7 +2,13 @@ import assert from "node:assert/strict";
 import process from "node:process";
 import type { Node } from "rookery";
 import { fromDurable, MemoryStore } from "rookery/durable";
-import { assign, createMachine, emit, sendTo } from "xstate";
+import {
+  type AnyEventObject,
+  assign,
+  createMachine,
+  emit,
+  sendTo,
+} from "xstate";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -22,7 +28,11 @@ const note = createMachine({
             emit({ type: "added" }),
           ],
         },
-        tell: { actions: sendTo(({ event }) => event.to, { type: "add" }) },
+        tell: {
+          actions: sendTo(({ event }) => (event as AnyEventObject).to, {
+            type: "add",
+          }),
+        },
         close: "closed",
       },
     },
@@ -56,7 +66,7 @@ class Notes extends Fleet {
           nowMs: nowMs.bind(clock),
           setTimeout: setTimeout.bind(clock),
           clearTimeout: clearTimeout.bind(clock),
-        },
+        } as never,
       };
     };
   }
@@ -294,7 +304,9 @@ Deno.test("whatever is forgotten, no event is lost or counted twice, and the ver
     const fleet = new Notes(
       seed % 2 === 0,
       intercepted(store, async (call, method, [batch]) => {
-        if (method === "forget" && below(4) === 0) throw new Error("lost");
+        if (String(method) === "forget" && below(4) === 0) {
+          throw new Error("lost");
+        }
         const result = await call();
         if (method !== "append") return result;
         for (const [at, { id }] of (batch as { id: string }[]).entries()) {
