@@ -46,9 +46,14 @@ export interface ListedActor<Entry = unknown> {
   readonly changedAtMs: number;
   /**
    * The values of the fields in its type's `index`, if that has any. A field that can't be computed is missing. In a list
-   * without an `order`, this property is not enumerable, so JSON leaves it out.
+   * without an `order`, this property is not enumerable, so JSON leaves it out. If the types declare no fields, any can be read.
    */
-  readonly fields?: FieldsOf<Entry>;
+  readonly fields?: FieldsOf<Entry> extends infer Fields
+    ? Fields extends unknown
+      ? keyof Fields extends never ? Readonly<Record<string, FieldValue>>
+      : Fields
+    : never
+    : never;
 }
 
 /** The fields that `ByKey` declares, or else any. */
