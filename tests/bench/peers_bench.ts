@@ -2,8 +2,13 @@
  * Durable actors on PostgreSQL: at ten times the usual size, and beside plain SQL, DBOS and Restate. The programs in `peers/`
  * use the npm package, and print their own tables.
  *
- * Needs root, PostgreSQL, and a temporary folder on a disk. Variables: `NODE` (`node26`), `ONLY` (scenarios and systems, such as
- * `timers,plain,rookery:postgres`), `ROUNDS`, `MS` and `WARM_MS`, and `PARTITIONS` of Restate.
+ * Needs root, PostgreSQL, and a temporary folder on a disk. The comparison takes about six minutes. Variables:
+ *
+ * - `SCALE=1` runs the scenarios at ten times the usual size instead.
+ * - `ONLY` selects systems or scenarios, such as `plain,rookery:postgres` or `timers`, and `WORKS` some of `workflow`,
+ *   `limited`, `steps` and `counter`.
+ * - `ROUNDS` (3), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), and `PAUSE_MS` (10000).
+ * - `NODE` (`node26`), and `PARTITIONS` of Restate (1).
  *
  * @module
  */

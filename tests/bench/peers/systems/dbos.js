@@ -27,8 +27,7 @@ export async function start() {
     logLevel: "warn",
   });
   await DBOS.launch();
-  return {
-    counter: (key) => counter(key),
-    workflow: (id, value) => DBOS.withNextWorkflowID(id, () => flow(value)),
-  };
+  const workflow = (id, value) =>
+    DBOS.withNextWorkflowID(id, () => flow(value));
+  return { counter: (key) => counter(key), workflow, steps: workflow };
 }

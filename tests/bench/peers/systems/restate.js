@@ -1,9 +1,13 @@
 // One server, which syncs its log by default. Calls use node:http, which costs less than fetch.
+//
+// At its start, the server asks GitHub for the latest release, and no setting prevents that (`check_if_latest_version` in
+// its server/src/main.rs). So it only starts where there is no network but loopback.
 import process from "node:process";
 import { spawn } from "node:child_process";
 import { Agent, request } from "node:http";
 import { createServer } from "node:http2";
 import { createRequire } from "node:module";
+import { networkInterfaces } from "node:os";
 import { runStep, whenUp } from "../shared.js";
 
 const agent = new Agent({ keepAlive: true });
@@ -24,6 +28,9 @@ const post = (port, path, body) =>
   });
 
 export async function start() {
+  if (Object.keys(networkInterfaces()).join() !== "lo") {
+    throw new Error("Restate needs a namespace without network. Use run.sh");
+  }
   const partitions = process.env.PARTITIONS; // the default is 24
   process.env.RESTATE_LOGGING = "WARN";
   const restate = createRequire(import.meta.url)("@restatedev/restate-sdk");
