@@ -26,7 +26,7 @@ if (import.meta.main) {
         tell: {
           actions: sendTo(
             () => refTo(other, "1"),
-            ({ event }) => ({ type: "hear", n: event.n }),
+            ({ event }) => ({ ...event, type: "hear" }),
           ),
         },
         hear: {
