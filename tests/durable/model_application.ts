@@ -7,6 +7,7 @@ import { effectId, now } from "rookery/durable";
 import {
   type AnyStateMachine,
   assign,
+  enqueueActions,
   fromCallback,
   fromPromise,
   setup,
@@ -40,6 +41,9 @@ const KEYS = 24, STEPS = 50, ATTEMPTS = 3, TICK_MS = 5_000;
 const limits = { concurrency: 3, rate: { count: 4, perMs: 2_000 } };
 const tenantLimits = { concurrency: 2, rate: { count: 2, perMs: 1_500 } };
 
+/** The limit of `ship`, for which replicas reserve places, and the most runs of it that one event asks for. */
+const SHIPS = 8, BURST = 4;
+
 /** Returns what went wrong in the run of a seed. */
 export function applicationViolationsOf(
   seed: number,
@@ -52,6 +56,7 @@ export function applicationViolationsOf(
 class Run {
   readonly #cluster: ModelCluster;
   readonly #attempts: Attempt[] = [];
+  readonly #ships: { readonly lease: string; isOver: boolean }[] = [];
   /** By call of `create`. */
   readonly #existed = new Map<number, boolean>();
   /** Whether nodes that start now have the index. */
@@ -76,6 +81,7 @@ class Run {
       const node = cluster.anyNode();
       // Any call may time out, or find no actor.
       if (node) this.#act(node, step).catch(() => {});
+      if (node) this.#ship(node, step).catch(() => {});
       await cluster.clock.advanceAsync(cluster.below(600));
     }
     if (cluster.nodes.some(({ host }) => !host.types.get("m")!.index)) {
@@ -115,6 +121,17 @@ class Run {
     await Promise.all(
       cluster.nodes.map((each) => each.call(to, { control: "schedules", set })),
     );
+  }
+
+  /** Calm stretches let replicas reserve places, and bursts exceed the limit. */
+  async #ship(node: TestNode, step: number): Promise<void> {
+    const cluster = this.#cluster, isBurst = step % 16 > 12;
+    for (let left = 2; left > 0; left--) {
+      const count = isBurst ? BURST : 1, ms = isBurst ? 900 : 100;
+      const to = `m/${cluster.below(Math.min(KEYS, step + 1))}`;
+      node.ask(to, { type: "SHIP", count, ms }).catch(() => {});
+      await cluster.wait(cluster.below(200));
+    }
   }
 
   #expect(holds: boolean, problem: string): void {
@@ -222,7 +239,10 @@ class Run {
     };
     return {
       requireCreate: true,
-      work: { pay: { attempts: ATTEMPTS, pauseMs: 300, ...limits, perKey } },
+      work: {
+        pay: { attempts: ATTEMPTS, pauseMs: 300, ...limits, perKey },
+        ship: { concurrency: SHIPS, priority: ({ context }) => context.tenant },
+      },
       ...(this.#isIndexed &&
         { index: { touches: ({ context }) => context.touches } }),
     };
@@ -251,18 +271,37 @@ class Run {
         before < input.failures || input.failures === ATTEMPTS
       ) throw new Error("504");
     });
+    const ship = fromPromise<void, number>(async ({ input, signal }) => {
+      const { endedLeases } = this.#cluster;
+      const run = { lease: process.node.replica.lease.id, isOver: false };
+      this.#ships.push(run);
+      const running = this.#ships.filter(({ isOver, lease }) =>
+        !isOver && !endedLeases.has(lease)
+      );
+      this.#expect(running.length <= SHIPS, "too many ships ran at once");
+      signal.onabort = () => run.isOver = true;
+      await this.#cluster.wait(input);
+      run.isOver = true;
+    });
     return setup({
       types: {
         input: {} as Input,
         context: {} as Input & { touches: number; ticks: number[] },
       },
-      actors: { pay, listen: fromCallback(() => {}) },
+      actors: { pay, ship, listen: fromCallback(() => {}) },
     }).createMachine({
       id: "m",
       context: ({ input }) => ({ ...input, touches: 0, ticks: [] }),
       on: {
         TOUCH: {
           actions: assign({ touches: ({ context }) => context.touches + 1 }),
+        },
+        SHIP: {
+          actions: enqueueActions(({ event: { count, ms }, enqueue }) => {
+            for (let at = 0; at < count; at++) {
+              enqueue.spawnChild("ship", { input: ms });
+            }
+          }),
         },
         BAD: {
           actions: assign(() => {

@@ -14,7 +14,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "0a3d8b17b3bbc8a9";
+const CHECKED = "d70fdc4dc4288067";
 
 const digest = [
   "model.ts",
@@ -89,6 +89,34 @@ function applicationMutations(): Readonly<Record<string, [RegExp, Mutation]>> {
           running: new Map(),
         }),
       })],
+    "reserved places aren't counted": [
+      /too many ships/,
+      (store) =>
+        changed(store, {
+          writeLedger: (name, version, text) =>
+            store.writeLedger(
+              name,
+              version,
+              JSON.stringify({
+                ...JSON.parse(text),
+                grants: JSON.parse(text).grants?.filter((
+                  { id }: { id: string },
+                ) => id),
+              }),
+            ),
+        }),
+    ],
+    "an append in a reserved place ignores tickets": [
+      /passed a ticket/,
+      (store) =>
+        changed(store, {
+          append: (batch) =>
+            store.append(batch.map(({ commit, ...rest }) => ({
+              ...rest,
+              ...(commit && { commit: { ...commit, unqueued: undefined } }),
+            }))),
+        }),
+    ],
     "starts are forgotten": [
       /too often/,
       (store) =>

@@ -1,5 +1,6 @@
 /**
- * Checks that no work gets a place before earlier work of its key that the end of a lease has interrupted.
+ * Checks that no work gets a place before earlier work of its key that the end of a lease has interrupted, and that
+ * none starts in a reserved place while other work waits.
  *
  * @module
  */
@@ -25,6 +26,10 @@ export function turnChecker(cluster: ModelCluster): ModelCluster["onCall"] {
     } else if (method === "append") {
       for (const [at, { commit }] of (given[0] as Append[]).entries()) {
         if (!(result as boolean[])[at]) continue;
+        const isPassing = tickets.values().some(({ queue, lease }) =>
+          lease === null && commit?.unqueued?.includes(queue)
+        );
+        if (isPassing) cluster.wrong.push("work passed a ticket that waited");
         for (const work of commit?.ticketsEnded ?? []) tickets.delete(work);
         for (const ticket of commit?.tickets ?? []) {
           tickets.set(ticket.work, ticket);
@@ -34,7 +39,8 @@ export function turnChecker(cluster: ModelCluster): ModelCluster["onCall"] {
       const granted = JSON.parse(given[2] as string).grants.map((
         { work }: Grant,
       ) => work);
-      const passed = [...tickets.values()].filter(({ work, lease }) =>
+      const passed = [...tickets.values()].filter(({ work, queue, lease }) =>
+        queue === QUEUE &&
         ended.get(given[1])?.has(lease!) && !postponed.has(work) &&
         !granted.includes(work)
       );
