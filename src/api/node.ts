@@ -4,7 +4,7 @@
  * @module
  */
 import type { AnyRef, LogicKind } from "../otp/mod.ts";
-import type { AnyActorLogic, AnyStateMachine } from "xstate";
+import type { AnyActorLogic, AnyStateMachine, OutputFrom } from "xstate";
 import type {
   Actor,
   AnyActors,
@@ -74,7 +74,12 @@ export interface Node<Actors extends object = AnyActors>
     & Actor<EventOf<Actors[N]>, StateOf<Actors[N]>, EmittedOf<Actors[N]>>
     & DeprecatedRemote<N>;
   /** The durable actor with that key, on whichever node it runs. */
-  actor<N extends keyof DurableEntries<Actors> & string>(
+  actor<
+    N extends keyof DurableEntries<Actors> & string,
+    // As a condition in the result, this would keep a `Node` from being a `Node<Actors>` in generic code.
+    Logs = unknown extends LogsOf<Actors[N]> ? unknown
+      : WithLogs<LogsOf<Actors[N]>>,
+  >(
     name: N,
     key: string,
   ):
@@ -84,8 +89,7 @@ export interface Node<Actors extends object = AnyActors>
       InputOf<Actors[N]>,
       EmittedOf<Actors[N]>
     >
-    & (unknown extends LogsOf<Actors[N]> ? unknown
-      : WithLogs<LogsOf<Actors[N]>>);
+    & NoInfer<Logs>;
   /**
    * Lets this node run durable actors of a type. Call it on several nodes with the same store: if one of them fails, the
    * others continue its actors.
@@ -110,8 +114,7 @@ export interface Node<Actors extends object = AnyActors>
     Input,
   >(
     name: N & (N extends unknown ? Fits<Steps, Actors[N]> : never),
-    // deno-lint-ignore no-explicit-any -- `Steps` has the output
-    steps: Steps & StepsLogic<any, Input>,
+    steps: Steps & StepsLogic<OutputFrom<Steps>, Input>,
     options?: StepsHostOptions<N, NoInfer<Input>>,
   ): void;
   /** Repeats the first form, since `Parameters` and the errors of the compiler go by the last one. */
