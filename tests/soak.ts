@@ -49,6 +49,12 @@ for (const args of values.filter ? [] : chaos) {
   if (!success) Deno.exit(1);
 }
 
+// The gate leaves these out unless the model has changed.
+const mutations = test({ ROOKERY_SEEDS: "all" }, [
+  "tests/durable/model_mutations_test.ts",
+]);
+if (!(await mutations.status).success) Deno.exit(1);
+
 const endsAtMs = Date.now() + durationMs;
 const seconds = Math.ceil(durationMs / 1_000);
 const watching = test({ ROOKERY_LOAD_SECONDS: `${seconds}` }, [

@@ -92,6 +92,7 @@ export class Activation {
   #hasInbox = false;
   /** Whether the latest turn was for timers. Timers and items take turns, so that neither starves the other. */
   #wasDue = false;
+  /** Whether its type has a new machine that hasn't taken over yet. */
   #isReplaced = false;
   /** Set after a wrong guess, until the turn is done. */
   #mustRead = false;
