@@ -7,7 +7,12 @@
  */
 
 export class Attached<Value> {
-  readonly #key = Symbol("rookery");
+  readonly #key: symbol;
+
+  /** With a name, every copy of this code in the process finds the values. `bun --hot` makes such copies. */
+  constructor(name?: string) {
+    this.#key = name ? Symbol.for(`rookery.${name}`) : Symbol("rookery");
+  }
 
   get(owner: object): Value | undefined {
     return (owner as Record<symbol, Value | undefined>)[this.#key];

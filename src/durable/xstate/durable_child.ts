@@ -4,8 +4,8 @@
  *
  * @module
  */
+// deno-lint-ignore-file no-explicit-any -- see the result of `fromDurable`
 import type {
-  ActorLogic,
   AnyActorLogic,
   EventFromLogic,
   InputFrom,
@@ -13,6 +13,7 @@ import type {
   Snapshot as XStateSnapshot,
 } from "xstate";
 import { tracing } from "../../protocol/tracing.ts";
+import { perProcess } from "../../wire/copies.ts";
 import { clocks } from "./now.ts";
 import type { AnyEvent, Logic, Ref, Snapshot } from "./xstate_internals.ts";
 
@@ -36,8 +37,8 @@ interface Unsent {
   readonly events: ForChild[];
 }
 
-const types = new WeakMap<object, string>();
-const unsent = new WeakMap<object, Unsent>();
+const types = perProcess("childTypes", new WeakMap<object, string>());
+const unsent = perProcess("unsent", new WeakMap<object, Unsent>());
 
 /**
  * Returns logic that runs a new durable actor of a hosted `type`, on any replica. Invoke or spawn it in a durable actor.
@@ -47,11 +48,19 @@ const unsent = new WeakMap<object, Unsent>();
  */
 export function fromDurable<Child extends AnyActorLogic = AnyActorLogic>(
   type: string,
-): ActorLogic<
-  XStateSnapshot<OutputFrom<Child>>,
-  EventFromLogic<Child>,
-  InputFrom<Child>
-> {
+): {
+  // Unlike `ActorLogic`, this takes any snapshot, so that a test can `provide` the child's machine in its place.
+  transition: (
+    snapshot: any,
+    event: EventFromLogic<Child>,
+    scope: any,
+  ) => XStateSnapshot<OutputFrom<Child>>;
+  getInitialSnapshot: (
+    scope: any,
+    input: InputFrom<Child>,
+  ) => XStateSnapshot<OutputFrom<Child>>;
+  getPersistedSnapshot: (snapshot: any) => XStateSnapshot<unknown>;
+} {
   if (typeof type !== "string" || !/^[^/\0]+$/.test(type)) {
     throw new TypeError(
       "fromDurable needs the name of a hosted type, such as the first argument of node.host",
@@ -65,7 +74,7 @@ export function fromDurable<Child extends AnyActorLogic = AnyActorLogic>(
         );
       }
       unsent.set(self, { input: traced(value), events: [] });
-      return { status: "active" };
+      return { status: "active", isDurable: true };
     },
     transition,
     getPersistedSnapshot: (snapshot: Snapshot): Snapshot => snapshot,
@@ -77,6 +86,11 @@ export function fromDurable<Child extends AnyActorLogic = AnyActorLogic>(
 /** The type of the durable child for which an actor stands; undefined for other actors. */
 export function childTypeOf({ logic }: Ref): string | undefined {
   return types.get(logic);
+}
+
+/** Whether a deployment has put other logic in the place of a running durable child, or the other way round. */
+export function isSwapped(logic: object, stored: object): boolean {
+  return types.has(logic) !== ("isDurable" in stored);
 }
 
 export function takeUnsent(ref: Ref): Unsent | undefined {

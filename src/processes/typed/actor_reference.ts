@@ -5,6 +5,7 @@
  */
 import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
+import { acceptCopies } from "../../wire/copies.ts";
 
 /** Type and key of a durable actor. */
 export interface DurableTarget {
@@ -36,6 +37,10 @@ export class ActorReference {
     this.hasNode = hasNode;
     this.handle = handle;
     this.id = this.sessionId = handle.name;
+  }
+
+  static {
+    acceptCopies(this, "ActorReference");
   }
 
   send(event: EventObject): void {

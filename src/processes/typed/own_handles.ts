@@ -7,7 +7,7 @@ import type { EventObject } from "xstate";
 import type { Actor } from "../../api/actors.ts";
 import { Attached } from "../../otp/attached.ts";
 
-const handles = new Attached<Actor<EventObject>>();
+const handles = new Attached<Actor<EventObject>>("handle");
 
 /** Stores the handle of a started actor. */
 export function remember(self: object, handle: Actor<EventObject>): void {
