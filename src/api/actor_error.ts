@@ -4,6 +4,7 @@
  * @module
  */
 import type { Term } from "../wire/etf/mod.ts";
+import { acceptCopies } from "../wire/copies.ts";
 
 /** Why something could not be done with an actor. */
 export type ActorErrorCode =
@@ -46,5 +47,9 @@ export class ActorError extends Error {
     super(message, options);
     this.code = code;
     this.reason = reason;
+  }
+
+  static {
+    acceptCopies(this, "ActorError");
   }
 }

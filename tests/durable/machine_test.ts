@@ -28,7 +28,7 @@ Deno.test("host lists everything that can't be stored, with its place", () => {
   } as never);
   assert.deepEqual(problemsOf(machine), [
     "m, entry: spawnChild needs the name of an actor. Add it to setup({ actors })",
-    "m, entry: a durable actor has no parent. Use sendTo with the `ref` of an actor",
+    "m, entry: a durable actor has no parent in its own process. Use sendTo with the `ref` of an actor, or with the `self` that a durable parent passes in the input",
     'm, entry: the action "ship" is not implemented. Add it to setup({ actions })',
     'm, entry: the delay "soon" is not implemented. Add it to setup({ delays })',
     'm, on BUY: the guard "isOpen" is not implemented. Add it to setup({ guards })',

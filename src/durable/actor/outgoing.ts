@@ -60,8 +60,9 @@ export class Outgoings {
   #usesInbox(bookkeeping: Bookkeeping, type: string): boolean {
     if (!this.#sharesStore) return false;
     if (bookkeeping.inboxTypes?.includes(type)) return true;
-    const wouldOvertake = bookkeeping.outbox.some(({ to }) =>
-      to.startsWith(`${type}/`)
+    // Signals always go through the outbox, and are no reason for events to do without an inbox.
+    const wouldOvertake = bookkeeping.outbox.some(({ to, signal }) =>
+      !signal && to.startsWith(`${type}/`)
     );
     if (wouldOvertake || !this.#sharesStore(type)) return false;
     bookkeeping.inboxTypes = [...bookkeeping.inboxTypes ?? [], type];

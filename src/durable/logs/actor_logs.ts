@@ -15,6 +15,7 @@ import {
 import type { Bookkeeping } from "../format/record.ts";
 import type { LogAccess } from "../store/log_access.ts";
 import type { Work } from "../xstate/held_actor.ts";
+import { perProcess } from "../../wire/copies.ts";
 import type { Timers } from "./waits.ts";
 import { Pipe } from "./pipe.ts";
 import { LogReader, type Readers } from "./reader.ts";
@@ -35,7 +36,10 @@ export interface LogServices {
 }
 
 /** By the XState system of the actor. */
-export const actorLogs: WeakMap<object, ActorLogs> = new WeakMap();
+export const actorLogs: WeakMap<object, ActorLogs> = perProcess(
+  "actorLogs",
+  new WeakMap(),
+);
 
 /** The latest pipe of each piped log. By the running work of an actor, which lasts from one load to the next. */
 const pipes = new WeakMap<object, Map<string, Pipe>>();

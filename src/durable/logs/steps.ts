@@ -17,6 +17,7 @@ import { effectId } from "../xstate/effect_id.ts";
 import { placeOf } from "../xstate/family.ts";
 import { endOf, type Run, runs } from "../xstate/run.ts";
 import type { Ref } from "../xstate/xstate_internals.ts";
+import { perProcess } from "../../wire/copies.ts";
 import type { LogServices } from "./actor_logs.ts";
 import { logsOf } from "./own_logs.ts";
 import { StepJournal, type StepOutcome } from "./step_journal.ts";
@@ -32,7 +33,10 @@ export interface StepPolicy {
 }
 
 /** Work outside durable actors has none. */
-export const stepPolicies: WeakMap<Run, StepPolicy> = new WeakMap();
+export const stepPolicies: WeakMap<Run, StepPolicy> = perProcess(
+  "stepPolicies",
+  new WeakMap(),
+);
 
 /**
  * Returns promise logic whose function can store its progress. After a crash or a retry the function runs again from its

@@ -6,7 +6,7 @@
 import { Attached } from "../../otp/attached.ts";
 
 /** Ids by the `self` of an actor. */
-export const effectIds: Attached<string> = new Attached<string>();
+export const effectIds: Attached<string> = new Attached("effectId");
 
 /**
  * Returns an id for the work of an invoked actor, to pass on as an idempotency key, for example in an HTTP header.

@@ -24,6 +24,7 @@ import {
   type StoredMachine,
   type StoredSnapshot,
 } from "../format/stored_machine.ts";
+import { isSwapped } from "./durable_child.ts";
 import { isMachine, isWork, logicOf } from "./xstate_internals.ts";
 
 /** Something new in an active state of the actor at `path`, and the actions that start it. */
@@ -363,7 +364,7 @@ function misfitOf(
   const wasMachine = snapshot.value !== undefined &&
     snapshot.children !== undefined;
   if (
-    isMachine(logic) !== wasMachine ||
+    isMachine(logic) !== wasMachine || isSwapped(logic, snapshot) ||
     (effectId !== undefined && !isWork(logic))
   ) {
     return `The actor "${src}" of the child "${id}" is another kind of logic now. Remove the child in \`migrate\``;

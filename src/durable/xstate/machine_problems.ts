@@ -64,7 +64,7 @@ function problemsIn(
     }
     if (type === "xstate.sendTo" && to === "#_parent") {
       found.push(
-        `${place}: a durable actor has no parent. Use sendTo with the \`ref\` of an actor`,
+        `${place}: a durable actor has no parent in its own process. Use sendTo with the \`ref\` of an actor, or with the \`self\` that a durable parent passes in the input`,
       );
     }
     check(place, "delay", delay);

@@ -4,20 +4,21 @@
  * @module
  */
 import { Attached } from "../../otp/attached.ts";
+import { perProcess } from "../../wire/copies.ts";
 
 interface WallClock {
   wallMs(): number;
 }
 
 /** By the system of a durable actor. */
-export const clocks: Attached<WallClock> = new Attached();
+export const clocks: Attached<WallClock> = new Attached("clock");
 
-let current: WallClock | undefined;
+const current = perProcess<{ clock?: WallClock | undefined }>("now", {});
 
 /** Sets the clock for `now()`, and returns the one before. */
 export function useClock(clock: WallClock | undefined): WallClock | undefined {
-  const before = current;
-  current = clock;
+  const before = current.clock;
+  current.clock = clock;
   return before;
 }
 
@@ -38,6 +39,6 @@ export function onClock<Result>(clock: WallClock, run: () => Result): Result {
  */
 export function now(self?: { readonly system: object }): number {
   const system: { _clock?: Partial<WallClock> } | undefined = self?.system;
-  const clock = system ? clocks.get(system) ?? system._clock : current;
+  const clock = system ? clocks.get(system) ?? system._clock : current.clock;
   return Math.floor(clock?.wallMs?.() ?? Date.now());
 }

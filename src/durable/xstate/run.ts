@@ -49,7 +49,7 @@ interface RunObserver {
 }
 
 /** Runs by their `self`. */
-export const runs: Attached<Run> = new Attached();
+export const runs: Attached<Run> = new Attached("run");
 
 const stop = { type: "xstate.stop" };
 
