@@ -11,6 +11,7 @@ import {
   spawnChild,
 } from "xstate";
 import { deletionOf } from "../../src/durable/format/deletion.ts";
+import { parseRecord } from "../../src/durable/format/record.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 
 /** Adds what it is sent to its input, and has `below` levels of children. */
@@ -59,7 +60,10 @@ const bug = { isThere: false };
 const boss = createMachine({
   context: { log: [] },
   initial: "idle",
-  on: { note: { actions: log(() => "note") } },
+  on: {
+    note: { actions: log(() => "note") },
+    tell: { actions: sendTo(refTo("worker", "other"), { type: "add" }) },
+  },
   states: {
     idle: { on: { start: "waiting" } },
     waiting: {
@@ -213,6 +217,21 @@ Deno.test("a parked child is deleted at once, although events wait for it", asyn
   assert.deepEqual(await workers(), []);
 });
 
+Deno.test("signals that wait don't keep other events from their inboxes", async () => {
+  const { fleet, ask, pass } = await setUp();
+  await ask("start");
+  await pass("jam");
+  await fleet.pass(600_000);
+  await pass("add", { n: 1 });
+  await ask("tell");
+  const { bookkeeping } = parseRecord(
+    (await fleet.store.load("boss/1"))!.state,
+  );
+  assert.deepEqual([bookkeeping.outbox.length, bookkeeping.inboxTypes], [1, [
+    "worker",
+  ]]);
+});
+
 Deno.test("an output outlasts an onDone that throws, and arrives once after a retry", async () => {
   const { fleet, parent, ask, pass, logged } = await setUp();
   await ask("start");
@@ -242,6 +261,30 @@ Deno.test("a deployment keeps the children", async () => {
     "note",
     11,
   ]);
+});
+
+Deno.test("a deployment that swaps a running child for other logic damages nothing", async () => {
+  const { fleet, a, b, parent, ask, pass, logged, workers } = await setUp();
+  const deploy = (machine: typeof boss) =>
+    [a, b].forEach(({ node }) => node.host("boss", machine, { replace: true }));
+  await ask("start");
+  const promise = fromPromise(() => Promise.resolve("promise"));
+  deploy(boss.provide({ actors: { worker: promise } }));
+  await assert.rejects(
+    fleet.sim.settle(parent.snapshot()),
+    /another kind of logic/,
+  );
+  assert.equal((await workers()).length, 1);
+  deploy(boss);
+  await pass("finish");
+  assert.deepEqual(await logged(), ["note", 11]);
+});
+
+Deno.test("a child's machine can take the place of fromDurable in a plain test", () => {
+  const parent = createActor(boss.provide({ actors: { worker } })).start();
+  parent.send({ type: "start" });
+  parent.send({ type: "pass", event: { type: "finish" } });
+  assert.deepEqual(parent.getSnapshot().context.log, ["note", 11]);
 });
 
 Deno.test("a parent can have 500 children, and they go when it finishes", async () => {

@@ -1,0 +1,63 @@
+import assert from "node:assert/strict";
+import type { Append } from "../../src/ports/store.ts";
+import { scenario } from "../support/sim_scenario.ts";
+import { childViolationsOf } from "./children_model.ts";
+import type { Mutation } from "./model_cluster.ts";
+import { intercepted } from "./world.ts";
+
+scenario(
+  "durable children get their events in order, end once, and go with their parents",
+  async (seed) => assert.deepEqual(await childViolationsOf(seed), []),
+  { count: 24 },
+);
+
+/** Changes each append on its way to the store. */
+function changing(change: (append: Append) => Append): Mutation {
+  return (store) =>
+    intercepted(
+      store,
+      (call, method, [batch]) =>
+        method === "append"
+          ? store.append((batch as Append[]).map(change))
+          : call(),
+    );
+}
+
+const replacing = (pattern: RegExp, text: string) =>
+  changing((append) => ({
+    ...append,
+    state: append.state.replace(pattern, text),
+  }));
+
+const mutations: [string, Mutation, RegExp][] = [
+  [
+    "forgets which signals have arrived",
+    replacing(/(?<="parent":\{"id":"[^"]+","n":)\d+/, "0"),
+    /^(?!audit).* got the events/,
+  ],
+  [
+    "forgets the children of a parent",
+    replacing(/,"children":\[[^\]]*\]/, ""),
+    /started twice|orphan/,
+  ],
+  [
+    "writes a new actor without looking for its creation",
+    changing((append) => ({
+      ...append,
+      commit: { ...append.commit!, unseen: undefined },
+    })),
+    /input/,
+  ],
+];
+
+for (const [name, mutation, expected] of mutations) {
+  Deno.test(`the model of children notices a store that ${name}`, async () => {
+    for (let seed = 1; seed <= 100; seed++) {
+      const violations = await childViolationsOf(seed, mutation);
+      if (violations.some((text) => expected.test(text))) {
+        return;
+      }
+    }
+    assert.fail("no seed notices it");
+  });
+}
