@@ -4,7 +4,7 @@
  * @module
  */
 import type { Term } from "../wire/etf/mod.ts";
-import { acceptCopies } from "../wire/copies.ts";
+import { acceptCopies } from "../otp/copies.ts";
 
 /** Why something could not be done with an actor. */
 export type ActorErrorCode =

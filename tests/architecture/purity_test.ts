@@ -56,6 +56,7 @@ const anyAllowed: Readonly<Record<string, string>> = {
   "src/api/legacy/methods.ts": "one result has had two types",
   "src/api/durable.ts": "another version of a machine wrote a stored context",
   "src/durable/caller/handle.ts": "src/api/durable.ts has the types",
+  "src/durable/xstate/durable_child.ts": "a test may provide any other logic",
   "src/processes/typed/actor_handle.ts": "src/api/actors.ts has the types",
   "src/processes/erlang/pubsub.ts": "src/api/erlang_events.ts has the types",
   "src/processes/erlang/erlang_process.ts":

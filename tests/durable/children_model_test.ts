@@ -31,9 +31,9 @@ const replacing = (pattern: RegExp, text: string) =>
 
 const mutations: [string, Mutation, RegExp][] = [
   [
-    "forgets which signals have arrived",
-    replacing(/(?<="parent":\{"id":"[^"]+","n":)\d+/, "0"),
-    /^(?!audit).* got the events/,
+    "takes new signals for repeats",
+    replacing(/(?<="parent":\{"id":"[^"]+","n":)\d+/, "999"),
+    /^(?!audit).* (got the|has lost) events/,
   ],
   [
     "forgets the children of a parent",

@@ -15,7 +15,7 @@ import {
 import type { Bookkeeping } from "../format/record.ts";
 import type { LogAccess } from "../store/log_access.ts";
 import type { Work } from "../xstate/held_actor.ts";
-import { perProcess } from "../../wire/copies.ts";
+import { perProcess } from "../../otp/copies.ts";
 import type { Timers } from "./waits.ts";
 import { Pipe } from "./pipe.ts";
 import { LogReader, type Readers } from "./reader.ts";

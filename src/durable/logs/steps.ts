@@ -17,7 +17,7 @@ import { effectId } from "../xstate/effect_id.ts";
 import { placeOf } from "../xstate/family.ts";
 import { endOf, type Run, runs } from "../xstate/run.ts";
 import type { Ref } from "../xstate/xstate_internals.ts";
-import { perProcess } from "../../wire/copies.ts";
+import { perProcess } from "../../otp/copies.ts";
 import type { LogServices } from "./actor_logs.ts";
 import { logsOf } from "./own_logs.ts";
 import { StepJournal, type StepOutcome } from "./step_journal.ts";

@@ -13,7 +13,7 @@ import type {
   Snapshot as XStateSnapshot,
 } from "xstate";
 import { tracing } from "../../protocol/tracing.ts";
-import { perProcess } from "../../wire/copies.ts";
+import { perProcess } from "../../otp/copies.ts";
 import { clocks } from "./now.ts";
 import type { AnyEvent, Logic, Ref, Snapshot } from "./xstate_internals.ts";
 

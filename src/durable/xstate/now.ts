@@ -4,7 +4,7 @@
  * @module
  */
 import { Attached } from "../../otp/attached.ts";
-import { perProcess } from "../../wire/copies.ts";
+import { perProcess } from "../../otp/copies.ts";
 
 interface WallClock {
   wallMs(): number;

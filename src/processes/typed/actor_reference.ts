@@ -5,7 +5,7 @@
  */
 import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
-import { acceptCopies } from "../../wire/copies.ts";
+import { acceptCopies } from "../../otp/copies.ts";
 
 /** Type and key of a durable actor. */
 export interface DurableTarget {
