@@ -741,8 +741,11 @@ export class Activation {
     for (const grant of mailbox.remove("grant")) grant.reject(error);
     // An earlier attempt, whose answer was lost, may still be stored.
     this.#trust = "suspect";
-    if (mailbox.has("message") || this.#isAbandoned) this.#continue();
-    else {
+    // Messages can't pass a creation, so going on for them would repeat the refused step without a pause.
+    const isBlocked = item?.type === "inbox_event" && isCreation(item.number);
+    if (mailbox.has("message") && !isBlocked || this.#isAbandoned) {
+      this.#continue();
+    } else {
       if (this.#refusals === 0) this.#host.storeFailed(this.id, cause);
       const pauseMs = backoffMs(++this.#refusals, RETRY_MS, RETRY_MS_MAX);
       this.#enter({ type: "backing_off", error, pauseMs });
