@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import type { WithLogs } from "../../src/api/durable_logs.ts";
 import { cpSync } from "node:fs";
 import { pathToFileURL } from "node:url";
 import { type AnyEventObject, assign, createMachine, sendTo } from "xstate";
@@ -75,7 +76,8 @@ Deno.test("a node runs machines that use another copy of Rookery", async () => {
   assert.deepEqual([runs, attempts, ids], [1, 2, [ids[0], ids[0]]]);
   const counter = await fleet.sim.settle(node.actor("counter", "1").snapshot());
   assert.equal(counter.context.n, 1);
-  assert.equal((await fleet.sim.settle(parent.log("log").read())).length, 1);
+  const logged = parent as unknown as WithLogs<{ log: unknown }>;
+  assert.equal((await fleet.sim.settle(logged.log("log").read())).length, 1);
 
   const error = await fleet.sim.settle(parent.ask({ type: "late" })).catch((
     error,

@@ -42,8 +42,9 @@ for (
         on: { read: { actions: read } },
       }),
     );
+    // After a minute, the actor has left the memory.
     for (const _ of [1, 2]) {
-      assert.deepEqual([(await site.after(10_000)).context, runs], [{
+      assert.deepEqual([(await site.after(60_000)).context, runs], [{
         paid: true,
       }, 1]);
       await assert.rejects(
@@ -129,23 +130,21 @@ Deno.test("each piece of work has its own attempts, which delay no timer and end
 Deno.test("a callback that fails is cleaned up before its next attempt", async () => {
   await using site = new Site();
   const seen: string[] = [];
-  const src = fromCallback(({ receive, sendBack }) => {
-    if (seen.push("open") === 1) sendBack({ type: "bad" });
+  const src = fromCallback(({ receive }) => {
+    seen.push("open");
     receive(fail);
     return () => void seen.push("close");
   });
   await site.begin(
     job({
       invoke: { id: "c", src },
-      on: {
-        bad: { actions: assign(fail) },
-        poke: { actions: sendTo("c", { type: "x" }) },
-      },
+      on: { poke: { actions: sendTo("c", { type: "x" }) } },
     }),
   );
-  await site.after(5_000);
-  await site.ask("poke");
-  await site.after(5_000);
+  for (const _ of [1, 2]) {
+    await site.ask("poke");
+    await site.after(5_000);
+  }
   assert.deepEqual(seen, ["open", "close", "open", "close", "open"]);
 });
 
