@@ -50,8 +50,8 @@ export const leaseMachine = setup({
   on: {
     "lease.renewed": [
       { guard: "isLate", target: ".doubted", actions: "remember" },
-      { guard: "isAlone", target: ".held.safe", actions: "remember" },
-      { target: ".held.renewed", actions: "remember" },
+      { guard: "isAlone", target: ".heldAlone", actions: "remember" },
+      { target: ".held", actions: "remember" },
     ],
     "lease.lost": ".lost",
     "lease.released": ".released",
@@ -62,19 +62,15 @@ export const leaseMachine = setup({
       tags: "waiting",
     },
     held: {
-      description: "Nobody can have revoked the lease. Work may start.",
+      description:
+        "The latest renewal began less than a lease ago, so nobody can have revoked it. Work may start.",
       tags: "healthy",
-      initial: "renewed",
-      states: {
-        renewed: {
-          description: "The latest renewal began less than a lease ago.",
-          after: { proof: "#lease.doubted" },
-        },
-        safe: {
-          description:
-            "No other node can revoke the lease without this one noticing in time.",
-        },
-      },
+      after: { proof: "doubted" },
+    },
+    heldAlone: {
+      description:
+        "No other node can revoke the lease without this one noticing in time. Work may start.",
+      tags: "healthy",
     },
     doubted: {
       description:

@@ -15,12 +15,12 @@ Deno.test("the tree shows a lease as held, doubted and lost, also after a restar
   const fleet = new Fleet();
   const a = await fleet.start();
   await fleet.pass(60_000);
-  assert.equal(shown(a), "held.safe");
+  assert.equal(shown(a), "heldAlone");
   await fleet.several(1);
-  assert.equal(shown(a), "held.renewed");
+  assert.equal(shown(a), "held");
   a.link.fails = () => true;
   await fleet.pass(4_400);
-  assert.equal(shown(a), "held.renewed");
+  assert.equal(shown(a), "held");
   await fleet.pass(700);
   assert.equal(shown(a), "doubted");
   await a.node.restart("durable/lease");
@@ -31,7 +31,7 @@ Deno.test("the tree shows a lease as held, doubted and lost, also after a restar
   assert.equal(shown(a), "lost");
   a.link.fails = () => false;
   await fleet.pass(1_000);
-  assert.equal(shown(a), "held.renewed");
+  assert.equal(shown(a), "held");
 });
 
 Deno.test("a node that had the store to itself doubts its lease if it can't renew after another one came", async () => {
@@ -41,7 +41,7 @@ Deno.test("a node that had the store to itself doubts its lease if it can't rene
   a.link.fails = () => true;
   await fleet.start();
   await fleet.pass(4_900);
-  assert.equal(shown(a), "held.renewed");
+  assert.equal(shown(a), "held");
   await fleet.pass(200);
   assert.equal(shown(a), "doubted");
 });

@@ -73,6 +73,7 @@ Deno.test("the real world implements all ports", () => {
     "dns",
     "http",
     "interfaceAddress",
+    "interfaceName",
     "random",
     "readFile",
     "storeAccess",
