@@ -28,6 +28,13 @@ Deno.test.beforeAll(async () => {
   await write("deno.json", JSON.stringify({ imports }));
   await write("deno.lock", await Deno.readTextFile(new URL("deno.lock", root)));
   writePrograms(cwd);
+  // Deno changes the lock file for a project that links to Rookery's folder, and needs the network for that.
+  await write("first.ts", 'import "rookery";');
+  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: ["run", "--quiet", "first.ts"],
+    cwd,
+  }).output();
+  assert(success, new TextDecoder().decode(stderr));
 });
 Deno.test.afterAll(() => Deno.remove(cwd, { recursive: true }));
 

@@ -49,6 +49,13 @@ Deno.test("an older XState is refused with advice", async () => {
   assert(output.includes(`Install xstate ${oldest} or later`), output);
 });
 
+Deno.test("logic of XState 6 is refused by name", async () => {
+  const { success, output } = await withXState(newest!, "test", [
+    "tests/npm/xstate_6_cases.ts",
+  ]);
+  assert(success && output.includes("4 passed"), output);
+});
+
 /** Runs Deno with another version of XState. */
 async function withXState(
   version: string,

@@ -14,9 +14,9 @@ const inGate = /^tests\/((node|ports|wire)\/|serve\/servers_)/;
 
 const runtimes = ["node22", "node26", "bun"];
 
-/** They need other programs, minutes or a second XState, or replace a function of XState, which would affect all tests. */
+/** They need other programs or minutes, or replace a function of XState, which would affect all tests. */
 const separate =
-  /^tests\/((browser|command|compat|hostile|interop|npm|runner|runtimes|sim\/large)\/|sim\/pure_transitions|durable\/(model_mutations|xstate_6))/;
+  /^tests\/((browser|command|compat|hostile|interop|npm|runner|runtimes|sim\/large)\/|sim\/pure_transitions|durable\/model_mutations)/;
 
 /** Ends a runtime that a failed test keeps running with an open socket, so that the failure is printed. */
 const patienceMs = 20 * 60_000;

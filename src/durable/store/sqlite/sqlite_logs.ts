@@ -27,7 +27,7 @@ export function logsOf(run: Run, id: string): LogTables {
   return {
     floor: () => Number(run(`SELECT ${floor} AS n`)[0]!.n),
     head: (name) =>
-      run(`SELECT * FROM durable_log WHERE ${log}`, id, name)[0] as
+      run(`SELECT * FROM durable_log WHERE ${log}`, id, name)[0] as unknown as
         | LogHead
         | undefined,
     stepLogs: () =>

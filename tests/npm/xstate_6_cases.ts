@@ -1,8 +1,15 @@
+/**
+ * Tests that `xstate_test.ts` runs without the project's lock file. If XState 6 were among the project's packages, Deno would
+ * give it to other packages as their peer.
+ *
+ * @module
+ */
 import assert from "node:assert/strict";
 import { createMachine, setup } from "xstate";
-import * as six from "xstate6";
-import { Fleet } from "./fleet.ts";
+import { Fleet } from "../durable/fleet.ts";
 
+const version = "6.0.0-alpha.52";
+const six = await import(`npm:xstate@${version}`);
 const work = six.createAsyncLogic({ run: () => Promise.resolve() }) as never;
 const inline = createMachine({ id: "inner", invoke: { src: work } });
 
