@@ -133,6 +133,8 @@ export interface Poll {
 
 /** What is new for a process. */
 export interface Polled {
+  /** Whether `changed` may be incomplete, because the store has crashed since the cursor. */
+  readonly isErased?: true | undefined;
   /** Its messages from other processes. The store has removed them. */
   readonly relayed: readonly string[];
   /** Actors without another holder whose inboxes have events that aren't postponed, ordered by id. */

@@ -23,10 +23,13 @@ const BUSY_MS = 15;
 const GAP_MS = 45_000;
 
 /**
- * Time between two checks of all watched actors, in ms. A crash of PostgreSQL erases its list of changes, and behind a pooler
- * no poll need fail then. Without these checks, a subscriber could wait for ever.
+ * Shortest time between two checks of all watched actors, in ms. Without them, a subscriber could wait for ever if the list of
+ * changes is erased in a way that the store doesn't notice.
  */
 const SWEEP_MS = 15_000;
+
+/** With many watched actors, the checks are rarer, so that they read at most 50 rows a second on average. */
+const SWEEP_MS_PER_ACTOR = 20;
 
 /** Time without traffic after which the node is idle, in ms. */
 const IDLE_AFTER_MS = 6_000;
@@ -97,14 +100,16 @@ export class Poller {
     });
     this.#last = { cursor: news.cursor, lease, wallMs };
 
-    const isComplete = cursor !== null &&
+    const isComplete = cursor !== null && !news.isErased &&
       clock.wallMs() - last!.wallMs < GAP_MS;
     const watched = news.changed.filter((id) => watchers.has(id));
     const sweeps = !isComplete || !isWatching || startMs >= this.#sweepAtMs;
-    if (sweeps) this.#sweepAtMs = startMs + SWEEP_MS;
-    for (const id of sweeps ? watchers.ids : watched) {
-      void watchers.check(id);
+    const checked = sweeps ? [...watchers.ids] : watched;
+    if (sweeps) {
+      this.#sweepAtMs = startMs +
+        Math.max(SWEEP_MS, checked.length * SWEEP_MS_PER_ACTOR);
     }
+    for (const id of checked) void watchers.check(id);
     for (const id of isComplete ? news.changed : host.loaded) host.check(id);
 
     const nowMs = clock.nowMs();
@@ -144,6 +149,7 @@ export class Poller {
     if (last !== undefined) this.#flooded.set(partsOf(last)[0], last);
     return {
       cursor,
+      isErased: all[0]!.isErased,
       relayed: all.flatMap(({ relayed }) => relayed),
       inboxes: all.flatMap(({ inboxes }) => inboxes),
       changed: all.flatMap(({ changed }) => changed),

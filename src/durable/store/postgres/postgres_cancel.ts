@@ -50,16 +50,22 @@ export async function queryWithin(
 ): Promise<readonly Row[]> {
   const timed = (query_timeout: number) => ({ ...given, query_timeout });
   if (!lendsClients(pool)) return (await pool.query(timed(limit.ms))).rows;
-  const client = await pool.connect();
+  // The query rejects with the same error. Without a listener, the process would end.
+  const ignore = (): void => {};
+  // The error may be in the packet that makes the client ready, so the listener can't wait for a promise.
+  const client = await new Promise<Client>((resolve, reject) =>
+    pool.connect((error, lent) => {
+      if (error) return reject(error);
+      lent.on("error", ignore);
+      resolve(lent);
+    })
+  );
   let isAsked = false, isBroken = true;
   const cancel = limit.cancel = (waitMs): Promise<void> => {
     isAsked = true;
     return requestCancel(client, waitMs);
   };
   const timer = setTimeout(cancel, limit.ms, CANCEL_MS);
-  // The query rejects with the same error. Without a listener, the process would end.
-  const ignore = (): void => {};
-  client.on("error", ignore);
   try {
     const { rows } = await client.query(timed(limit.ms + CANCEL_MS));
     // A request that comes too late would cancel the next statement on this connection.
@@ -86,7 +92,9 @@ export async function queryWithin(
 /** Whether it is a pool of `pg` whose `query` nobody has replaced, so that using its clients bypasses nothing. */
 function lendsClients(
   pool: Queryable,
-): pool is Queryable & { connect(): Promise<Client> } {
+): pool is Queryable & {
+  connect(done: (error: unknown, client: Client) => void): void;
+} {
   let owner: object = pool;
   while (owner && !Object.hasOwn(owner, "query")) {
     owner = Object.getPrototypeOf(owner);

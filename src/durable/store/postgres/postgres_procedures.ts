@@ -262,6 +262,7 @@ export const quietPoll: string = `
     waiting AS MATERIALIZED (
       SELECT recipient FROM durable_inbox WHERE NOT (SELECT is_quiet FROM inbox) AND type = ANY (types) AND due <= wall)
     SELECT json_build_object(${news},
+      'life', extract(epoch FROM pg_postmaster_start_time()) || ' ' || extract(epoch FROM pg_stat_get_bgwriter_stat_reset_time()),
       'quietUntilMs', CASE WHEN (SELECT is_quiet FROM inbox) THEN quiet_until WHEN EXISTS (SELECT FROM waiting) THEN 0
         ELSE least(wall + 60000, (SELECT min((SELECT min(due) FROM durable_inbox WHERE type = hosted AND due > wall))
           FROM unnest(types) AS hosted)) END) INTO result;

@@ -379,13 +379,18 @@ export class PostgresStore extends SqlStore implements DurableStore {
     return this.#call("durable_end_lease", [id, renewals ?? null]);
   }
 
-  /** The cursor is a snapshot, the time until which the inboxes are known to be empty, and the types for which that holds. */
+  /**
+   * The cursor is a snapshot, the time until which the inboxes are known to be empty, the types for which that holds, and the
+   * server's _life_: the times of its start and of its statistics, one of which changes with a crash or a promotion.
+   */
   async pollNews(query: Poll): Promise<Polled> {
     const { lease, types, wallMs, after, limit, cursor, isWatching } = query;
-    const [seen = null, untilMs, known]: unknown[] = JSON.parse(cursor ?? "[]");
+    const [seen = null, untilMs, known, knownLife]: unknown[] = JSON.parse(
+      cursor ?? "[]",
+    );
     const hosted = types.join("/");
-    const { quietUntilMs, ...news } = await this.#call<
-      Polled & { quietUntilMs: number }
+    const { quietUntilMs, life, ...news } = await this.#call<
+      Polled & { quietUntilMs: number; life: string }
     >("durable_poll_quiet", [
       lease,
       types,
@@ -398,7 +403,8 @@ export class PostgresStore extends SqlStore implements DurableStore {
     ]);
     return {
       ...news,
-      cursor: JSON.stringify([news.cursor, quietUntilMs, hosted]),
+      ...(cursor !== null && life !== knownLife && { isErased: true }),
+      cursor: JSON.stringify([news.cursor, quietUntilMs, hosted, life]),
     };
   }
 
