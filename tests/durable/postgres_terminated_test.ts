@@ -43,6 +43,7 @@ Deno.test(
     // A new store for each poll, since behind a pooler no poll need fail.
     const poll = async () => {
       await using store = new PostgresStore(url);
+      await store.open();
       const news = await store.pollNews({
         lease: "a",
         types: [],
