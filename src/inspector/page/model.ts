@@ -170,11 +170,14 @@ export function act(action: ActorAction): Promise<ActionOutcome> {
 }
 
 /** The chart with this key; undefined if it can't be loaded now. */
-export function chartOf(key: string): Promise<ChartNode | undefined> {
-  const place = chartPlace(key);
+export function chartOf(
+  key: string,
+  from: { readonly node: string | undefined } = { node: node.value },
+): Promise<ChartNode | undefined> {
+  const place = chartPlace(key, from.node);
   const known = charts.get(place);
   if (known) return known;
-  const asked = askForChart(node.value, key);
+  const asked = askForChart(from.node, key);
   charts.set(place, asked);
   asked.then((chart) => {
     if (!chart && charts.get(place) === asked) charts.delete(place);
@@ -184,7 +187,7 @@ export function chartOf(key: string): Promise<ChartNode | undefined> {
 
 /** Adds a chart from a recording. */
 export function learnChart(key: string, chart: ChartNode): void {
-  charts.set(chartPlace(key), Promise.resolve(chart));
+  charts.set(chartPlace(key, node.value), Promise.resolve(chart));
 }
 
 /** Remembers the names of actors for when they are gone. */
@@ -253,6 +256,6 @@ function light(transitions: readonly string[]): void {
   flash = setTimeout(() => liveFired.value = [], litMs);
 }
 
-function chartPlace(key: string): string {
-  return `${node.value ?? ""}\n${key}`;
+function chartPlace(key: string, of: string | undefined): string {
+  return `${of ?? ""}\n${key}`;
 }

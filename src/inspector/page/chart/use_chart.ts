@@ -17,15 +17,19 @@ export function useLoadedChart(
   key: string | undefined,
   attempt: number,
 ): { readonly chart?: ChartNode | undefined; readonly hasFailed: boolean } {
+  // The effect runs later, when the page may already show another node.
+  const from = { node: node.value };
   // Another node can have a different chart with the same key.
-  const place = `${node.value ?? ""} ${key} ${attempt}`;
+  const place = `${from.node ?? ""} ${key} ${attempt}`;
   const [loaded, setLoaded] = useState<
     { readonly place: string; readonly chart: ChartNode | undefined }
   >();
   useEffect(() => {
     let isCurrent = true;
     if (key === undefined) return;
-    chartOf(key).then((chart) => isCurrent && setLoaded({ place, chart }));
+    chartOf(key, from).then((chart) =>
+      isCurrent && setLoaded({ place, chart })
+    );
     return () => isCurrent = false;
   }, [place]);
   if (loaded?.place !== place) return { hasFailed: false };
