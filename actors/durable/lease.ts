@@ -11,7 +11,7 @@ import { dutyMachine } from "./duty.ts";
 
 interface Context {
   readonly id: string;
-  /** Time for which the latest renewal proves that nobody has revoked the lease, in ms. May be infinite. */
+  /** Time after the latest renewal in which no other replica can revoke the lease, in ms. May be infinite. */
   readonly sureMs: number;
 }
 

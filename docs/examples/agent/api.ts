@@ -36,7 +36,7 @@ export const api = serve(node, {
       z.object({ type: z.literal("say"), text: z.string().min(1).max(4_000) }),
       z.object({ type: z.enum(["stop", "approve", "reject"]) }),
     ]),
-    // Whoever knows the random key may do everything. A real shop has a login, and lets only its staff approve.
+    // The random key gives full access. A real shop has a login, and lets only its staff approve.
     authorize: ({ key }) => /^[\da-f-]{36}$/.test(key),
     view: {
       snapshot: ({ value, context }) => ({

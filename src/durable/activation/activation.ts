@@ -380,7 +380,7 @@ export class Activation {
       this.#answerReads();
       return this.#fail(new Elsewhere(holder, true));
     }
-    // Whoever wrote the row may have consumed the inbox events that wait here.
+    // The replica that wrote the row may have consumed the inbox events that wait here.
     if (this.#mailbox.remove("inbox_event").length > 0) this.#hasInbox = true;
     actor.restore();
     // The command-line tool has retried a parked actor. Polls still leave its inbox out, since that was postponed.

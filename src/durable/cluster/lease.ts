@@ -69,7 +69,7 @@ export interface LeaseParts {
   readonly clock: Clock;
   readonly access: StoreAccess;
   readonly links: Links;
-  /** Time for which a renewal proves that nobody has revoked the lease, in ms. May be infinite. */
+  /** Time after a renewal in which no other replica can revoke the lease, in ms. May be infinite. */
   readonly proofMs: number;
   /** Whether `noteWriter` is called as soon as another process takes a lease. */
   readonly isTold: boolean;
@@ -123,7 +123,7 @@ export class Lease {
     return this.#isHeld;
   }
 
-  /** Whether this process's own clock proves that nobody has revoked it. */
+  /** Whether, by this process's clock, it is too early for another replica to revoke the lease. */
   get isSure(): boolean {
     return this.#isHeld && this.#clock.nowMs() < this.#sureUntilMs;
   }

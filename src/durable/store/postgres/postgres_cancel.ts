@@ -89,7 +89,7 @@ export async function queryWithin(
   }
 }
 
-/** Whether it is a pool of `pg` whose `query` nobody has replaced, so that using its clients bypasses nothing. */
+/** Whether this is a pool of `pg` with its original `query`. Using its clients directly would bypass a wrapper. */
 function lendsClients(
   pool: Queryable,
 ): pool is Queryable & {

@@ -1,7 +1,7 @@
 /**
  * Logs in PostgreSQL, by the rules of `log_rules.ts`.
  *
- * Whoever writes to a log has locked the row of its actor, so appends, pipes, deletions and the end of a lease take turns.
+ * Every write to a log locks the row of its actor, so appends, pipes, deletions and the end of a lease take turns.
  * A token of a pipe then costs that lock, a new version of the small head, and its own row.
  *
  * @module
