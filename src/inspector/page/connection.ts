@@ -18,6 +18,7 @@ import {
   select,
   selected,
   selectedPath,
+  stored,
 } from "./model.ts";
 import { firstActor } from "./own_actors.ts";
 import { scheduleUpdate } from "./pacing.ts";
@@ -46,6 +47,8 @@ let stream: ServerStream | undefined;
 /** The node of the last frame, null for the server's own. */
 let seenNode: string | null | undefined;
 let selecting: Promise<unknown> = Promise.resolve();
+/** Aborts the selection that is on its way. */
+let sending: AbortController | undefined;
 let failures = 0;
 let retry: ReturnType<typeof setTimeout> | undefined;
 
@@ -57,6 +60,7 @@ export function stayConnected(): void {
   node.subscribe(() => {
     if (!about.peek() || link.peek() === "file") return;
     begin();
+    stored.value = undefined;
     recordAfresh();
     failures = 0;
     connect();
@@ -87,6 +91,8 @@ export async function connect(): Promise<void> {
 /** Disconnects until {@linkcode connect} is called. */
 export function hangUp(): void {
   clearTimeout(retry);
+  // The server forgets the viewer with its stream, and would refuse the selection.
+  sending?.abort();
   stream?.close();
   stream = undefined;
   viewer.value = undefined;
@@ -172,6 +178,8 @@ function sendSelection(): void {
   const to = viewer.value;
   // Requests at the same time could arrive in the wrong order.
   selecting = selecting.then(async () => {
-    if (viewer.peek() === to) await sendOptions(to, { selected: id ?? null });
+    if (viewer.peek() !== to) return;
+    sending = new AbortController();
+    await sendOptions(to, { selected: id ?? null }, sending.signal);
   });
 }

@@ -95,10 +95,12 @@ export async function askForDurable<Answer>(
 export async function sendOptions(
   viewer: string,
   chosen: ViewerOptions,
+  signal: AbortSignal | null = null,
 ): Promise<Response | Failure> {
   return await post(
     addressOf(`viewers/${encodeURIComponent(viewer)}`),
     chosen,
+    signal,
   );
 }
 
@@ -127,11 +129,16 @@ export async function sendReports(reports: readonly unknown[]): Promise<void> {
   await post(addressOf("reports"), reports);
 }
 
-function post(address: string, body: unknown): Promise<Response | Failure> {
+function post(
+  address: string,
+  body: unknown,
+  signal: AbortSignal | null = null,
+): Promise<Response | Failure> {
   return ask(address, {
     method: "POST",
     headers: { "content-type": "application/json" },
     body: JSON.stringify(body),
+    signal,
   });
 }
 

@@ -27,7 +27,8 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
   const actor = useSignal<DurableActor | undefined>(undefined);
   const problem = useSignal<string | undefined>(undefined);
   const update = useUpdates(async () => {
-    const found = await askForDurable<DurableDetail | null>(node.peek(), {
+    const from = { node: node.peek() };
+    const found = await askForDurable<DurableDetail | null>(from.node, {
       what: "actor",
       id,
     });
@@ -38,8 +39,8 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
     const detail = found.answer ?? undefined;
     const chart = detail?.chart === undefined
       ? undefined
-      : await chartOf(detail.chart);
-    if (durableId.peek() !== id) return;
+      : await chartOf(detail.chart, from);
+    if (durableId.peek() !== id || node.peek() !== from.node) return;
     problem.value = detail ? undefined : "This actor doesn't exist.";
     actor.value = detail;
     if (detail?.waiting?.for === "store") {
