@@ -66,6 +66,24 @@ Deno.test({
 });
 
 Deno.test({
+  name: "a confirmation has the focus before the next key can arrive",
+  ignore,
+  fn: async () => {
+    await using program = new Program({ allow: { restart: true } });
+    await using visit = await browser.visit(program.address);
+    const focused = await chartOf(visit.page)
+      .getByRole("button", { name: "Restart" })
+      .evaluate(async (button: FocusPlace & { click(): void }) => {
+        button.click();
+        // The page renders in a microtask.
+        await Promise.resolve();
+        return button.ownerDocument.activeElement.textContent;
+      });
+    assert.equal(focused, "Cancel");
+  },
+});
+
+Deno.test({
   name: "the palette finds actors, states and commands",
   ignore,
   fn: async () => {
@@ -151,7 +169,9 @@ Deno.test({
 /** The parts of DOM elements in use. Tests have no DOM types. */
 interface FocusPlace {
   contains(other: unknown): boolean;
-  readonly ownerDocument: { readonly activeElement: unknown };
+  readonly ownerDocument: {
+    readonly activeElement: { readonly textContent: string };
+  };
 }
 
 async function press(page: Page, ...keys: string[]): Promise<void> {
