@@ -136,6 +136,33 @@ Deno.test({
 });
 
 Deno.test({
+  name: "the numbers of durable actors stay up to date after one slow answer",
+  ignore,
+  fn: async () => {
+    await using shown = await startShop();
+    await using visit = await browser.visit(shown.loginAddress);
+    const { page } = visit;
+    await typeOf(page).getByText("300 actors").waitFor();
+    // For the page, a minute passes during its next request for them.
+    let isFirst = true;
+    await page.route("**/inspector/durable", async (route) => {
+      const isForTypes = route.request().postDataJSON().what === "types";
+      if (!isForTypes || !isFirst) return route.continue();
+      isFirst = false;
+      const response = await route.fetch();
+      await shown.node.actor("order", "new").create();
+      await page.evaluate(`{
+        const now = performance.now.bind(performance);
+        performance.now = () => now() + 60_000;
+      }`);
+      await route.fulfill({ response });
+    });
+    await typeOf(page).getByText("301 actors").waitFor();
+    await page.unrouteAll({ behavior: "wait" });
+  },
+});
+
+Deno.test({
   name: "durable actors work on a phone, and axe finds no violations",
   ignore,
   fn: async () => {

@@ -9,7 +9,10 @@ import { link, node } from "../model.ts";
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 4_000;
 
-/** A large store needs time to count its actors. Pauses are at least this many times as long. */
+/**
+ * A large store needs time to count its actors. Pauses are at least this many times as long as the quicker of the last
+ * two updates, because a single slow one may have met a stall of the page, the network or the server.
+ */
 const pauseFactor = 10;
 
 /**
@@ -27,7 +30,7 @@ export function useUpdates(
   useEffect(() => {
     if (!isLive) return;
     let timer: ReturnType<typeof setTimeout> | undefined;
-    let round = 0;
+    let round = 0, tookBeforeMs = 0;
     const run = async () => {
       clearTimeout(timer);
       const own = ++round;
@@ -35,7 +38,9 @@ export function useUpdates(
       if (!document.hidden) await latest.current();
       const tookMs = performance.now() - startMs;
       if (own !== round) return;
-      timer = setTimeout(run, Math.max(pauseMs, pauseFactor * tookMs));
+      const usualMs = Math.min(tookMs, tookBeforeMs);
+      tookBeforeMs = tookMs;
+      timer = setTimeout(run, Math.max(pauseMs, pauseFactor * usualMs));
     };
     again.current = run;
     run();
