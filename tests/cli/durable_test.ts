@@ -3,7 +3,7 @@ import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
 import { SqliteStore } from "rookery/durable";
 import type { Append } from "../../src/ports/store.ts";
-import { appendOf } from "../durable/store_conformance.ts";
+import { appendOf } from "../durable/append_of.ts";
 import { World } from "../durable/world.ts";
 import { ran } from "./client_world.ts";
 

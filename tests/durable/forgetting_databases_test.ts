@@ -10,7 +10,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { churnDatabase, churnMemory, rowCounts, startAt } from "./churn.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 /** More than a page of the cleaner, in each half. tests/bench/forgetting_bench.ts has 100,000. */
 const ACTORS = 1_100;

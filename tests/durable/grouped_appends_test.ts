@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { groupAppends } from "./grouped.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import type { Append } from "../../src/ports/store.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 /** A store that records its groups and refuses outdated appends. It fails for actors whose key is `bad`. */
 class Recorder {

@@ -12,7 +12,7 @@ import { SqlStore } from "../../src/durable/store/sql/sql_store.ts";
 import { dialect } from "../../src/durable/store/sqlite/sqlite_statements.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 /** `ROOKERY_ROWS=1000000` runs the long form. */
 const ROWS = Number(process.env.ROOKERY_ROWS ?? 40_000);

@@ -17,7 +17,7 @@ import { needs } from "../support/needs.ts";
 import { RunningProcess } from "../support/netns_process.ts";
 import { PostgresServer, sql, withPort } from "../support/postgres.ts";
 import { TcpLink } from "../support/tcp_link.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 const ignore = needs("postgres", "pgbouncer", "openssl");
 

@@ -5,7 +5,8 @@ import { PostgresStore } from "../../src/durable/store/postgres/postgres_store.t
 import { migrations } from "../../src/durable/store/postgres/postgres_schema.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { appendOf, testStore } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
+import { testStore } from "./store_conformance.ts";
 
 const ignore = needs("postgres");
 

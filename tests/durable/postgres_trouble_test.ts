@@ -14,7 +14,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer, sql, withPort } from "../support/postgres.ts";
 import { TcpLink } from "../support/tcp_link.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 const ignore = needs("postgres", "pgbouncer");
 

@@ -8,7 +8,8 @@ import {
   resetBugWarnings,
 } from "../../src/durable/store/sqlite/wal_reset.ts";
 import { needs } from "../support/needs.ts";
-import { appendOf, testStore } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
+import { testStore } from "./store_conformance.ts";
 
 testStore("SQLite", async (options) => {
   const folder = await temporaryFolder();

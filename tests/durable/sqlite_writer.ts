@@ -6,7 +6,7 @@
  */
 import { groupAppends } from "./grouped.ts";
 import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 const store = new SqliteStore(Deno.args[0]!);
 try {

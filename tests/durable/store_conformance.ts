@@ -13,6 +13,7 @@ import type {
 } from "../../src/ports/store.ts";
 import { coordinationTests } from "./coordination_conformance.ts";
 import { logTests } from "./log_conformance.ts";
+import { appendOf } from "./append_of.ts";
 import { timeTests } from "./time_conformance.ts";
 
 /** Two stores on one database, as two nodes have them; both are open. */
@@ -322,19 +323,4 @@ export function testStore(
     const [oldest] = await one.done("order", 9, 1);
     assert.deepEqual(oldest, { id: "order/1", ...await one.load("order/1") });
   });
-}
-
-/** An append with defaults. */
-export function appendOf(id: string, more: Partial<Append> = {}): Append {
-  return {
-    id,
-    seq: 0,
-    state: "{}",
-    status: "active",
-    value: "open",
-    dueAtMs: null,
-    writer: "a@host",
-    steps: [{ atMs: 1000, event: '{"type":"go"}', value: "open" }],
-    ...more,
-  };
 }

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { MemoryStore, type Poll } from "rookery/durable";
 import { storedTypes } from "../../src/durable/operate/stored_check.ts";
 import { Fleet } from "./fleet.ts";
-import { appendOf } from "./store_conformance.ts";
+import { appendOf } from "./append_of.ts";
 
 Deno.test("a subscriber catches up within 16 s if the store forgets a change, and no poll fails", async () => {
   class Forgetful extends MemoryStore {

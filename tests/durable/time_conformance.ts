@@ -8,26 +8,21 @@ import assert from "node:assert/strict";
 import type { Forgetting } from "../../src/durable/store/forgetting.ts";
 import type { Commit } from "../../src/ports/coordination.ts";
 import type { Append, DurableStore, ListQuery } from "../../src/ports/store.ts";
+import { appendOf } from "./append_of.ts";
 
 type Store = Required<DurableStore> & Forgetting;
 
-function appendOf(
+function commitOf(
   id: string,
   more: Partial<Append> = {},
   commit: Partial<Commit> = {},
 ): Append {
-  return {
-    id,
-    seq: 0,
-    state: "{}",
-    status: "active",
-    value: "open",
-    dueAtMs: null,
+  return appendOf(id, {
     writer: "",
     steps: [],
     ...more,
     commit: { lease: "a", stamp: "a 1", claims: false, ...commit },
-  };
+  });
 }
 
 const deleted = { status: "deleted", value: "" } as const;
@@ -54,13 +49,13 @@ export const timeTests: Record<
   ) {
     const times = { a: 5, b: 3, c: 3, d: 9, e: 1, f: 3 };
     const [first, ...rest] = Object.entries(times).map(([key, time], at) =>
-      appendOf(`t/${key}`, {
+      commitOf(`t/${key}`, {
         sinceUs: 1.8e15 + time,
         value: at % 2 ? "open.x" : "shut",
       }, at === 0 ? {} : { terms: { odd: `${at % 2}`, few: `${at > 2}` } })
     );
     await one.append([first!]);
-    await one.append([...rest, appendOf("u/z", { sinceUs: 4 })]);
+    await one.append([...rest, commitOf("u/z", { sinceUs: 4 })]);
     for (
       const [query, oldest] of [
         [{}, "ebcfad"],
@@ -95,17 +90,17 @@ export const timeTests: Record<
       await keysOf(one, { order: "oldest", terms }),
     ];
     await one.append([
-      appendOf("t/a", { sinceUs: 10 }, { terms }),
-      appendOf("t/b", { sinceUs: 20 }, { terms }),
+      commitOf("t/a", { sinceUs: 10 }, { terms }),
+      commitOf("t/b", { sinceUs: 20 }, { terms }),
     ]);
-    await one.append([appendOf("t/a", { seq: 1, value: "shut" }, { terms })]);
-    await one.append([appendOf("t/a", { seq: 2, value: "shut" })]);
+    await one.append([commitOf("t/a", { seq: 1, value: "shut" }, { terms })]);
+    await one.append([commitOf("t/a", { seq: 2, value: "shut" })]);
     assert.deepEqual(await both(), ["ab", "ab"]);
-    await one.append([appendOf("t/a", { seq: 3, ...deleted, sinceUs: 30 })]);
+    await one.append([commitOf("t/a", { seq: 3, ...deleted, sinceUs: 30 })]);
     assert.deepEqual(await both(), ["b", "b"]);
-    await one.append([appendOf("t/a", { seq: 4, sinceUs: 40 }, { terms })]);
+    await one.append([commitOf("t/a", { seq: 4, sinceUs: 40 }, { terms })]);
     assert.deepEqual(await both(), ["ba", "ba"]);
-    await one.append([appendOf("t/b", { seq: 1, sinceUs: 50 })]);
+    await one.append([commitOf("t/b", { seq: 1, sinceUs: 50 })]);
     assert.equal(await keysOf(one, { order: "oldest" }), "ab");
   },
 
@@ -113,12 +108,12 @@ export const timeTests: Record<
     one,
   ) {
     await one.append([
-      appendOf("t/a", { ...deleted, sinceUs: 2 }),
-      appendOf("t/b", { ...deleted, sinceUs: 1 }),
-      appendOf("t/young", { ...deleted, sinceUs: 5 }),
-      appendOf("t/due", { ...deleted, sinceUs: 1, dueAtMs: 0 }),
-      appendOf("t/alive", { sinceUs: 1, value: "" }),
-      appendOf("u/a", { ...deleted, sinceUs: 1 }),
+      commitOf("t/a", { ...deleted, sinceUs: 2 }),
+      commitOf("t/b", { ...deleted, sinceUs: 1 }),
+      commitOf("t/young", { ...deleted, sinceUs: 5 }),
+      commitOf("t/due", { ...deleted, sinceUs: 1, dueAtMs: 0 }),
+      commitOf("t/alive", { sinceUs: 1, value: "" }),
+      commitOf("u/a", { ...deleted, sinceUs: 1 }),
     ]);
     const page = { type: "t", beforeUs: 5, limit: 9 };
     const [b, a] = [{ id: "t/b", sinceUs: 1 }, { id: "t/a", sinceUs: 2 }];
@@ -139,16 +134,16 @@ export const timeTests: Record<
       expiresAtMs: Number.MAX_SAFE_INTEGER,
     });
     await one.append([
-      appendOf("t/a", {}, { receipts: [own] }),
-      appendOf("t/b", {}, { receipts: [own] }),
-      appendOf("u/1", {}, {
+      commitOf("t/a", {}, { receipts: [own] }),
+      commitOf("t/b", {}, { receipts: [own] }),
+      commitOf("u/1", {}, {
         receipts: [from("from a", 3), from("from b", 4), from("from c", 1)],
       }),
     ]);
     await one.append(
-      ["t/a", "t/b"].map((id) => appendOf(id, { seq: 1, ...deleted })),
+      ["t/a", "t/b"].map((id) => commitOf(id, { seq: 1, ...deleted })),
     );
-    await one.append([appendOf("t/b", { seq: 2 })]);
+    await one.append([commitOf("t/b", { seq: 2 })]);
     await other.forget([
       { id: "t/a", seq: 2, receipt: "from a", lastSent: 3 },
       { id: "t/b", seq: 2, receipt: "from b", lastSent: 3 },
@@ -166,7 +161,7 @@ export const timeTests: Record<
     ]);
     assert.deepEqual(left.map(Boolean), [false, true, false, true, true]);
     // A replica that was paused still has it in memory.
-    assert.deepEqual(await one.append([appendOf("t/a", { seq: 1 })]), [false]);
+    assert.deepEqual(await one.append([commitOf("t/a", { seq: 1 })]), [false]);
   },
 
   async "a new row counts from the floor, which never falls"(one, other) {
@@ -174,14 +169,14 @@ export const timeTests: Record<
     await other.forget([], 100);
     await other.forget([], 50);
     assert.equal(await one.readFloor(), 100);
-    const from = (id: string, floor: number) => appendOf(id, {}, { floor });
+    const from = (id: string, floor: number) => commitOf(id, {}, { floor });
     assert.deepEqual(await one.append([from("t/a", 99)]), [false]);
     assert.deepEqual(await one.append([from("t/a", 100)]), [true]);
     assert.deepEqual(
       await one.append([from("t/a", 100), from("t/b", 0), from("t/c", 100)]),
       [false, false, true],
     );
-    assert.deepEqual(await one.append([appendOf("t/c", { seq: 101 })]), [true]);
+    assert.deepEqual(await one.append([commitOf("t/c", { seq: 101 })]), [true]);
     assert.deepEqual(
       (await one.readHeads(["t/a", "t/b", "t/c"])).map((head) => head?.seq),
       [101, undefined, 102],
