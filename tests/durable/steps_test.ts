@@ -172,6 +172,49 @@ Deno.test("each step has the attempts and the timeout of the policy, and throws 
   assert.match(JSON.stringify(shop.events), /step \\"a\\" of ship.*flaky/);
 });
 
+for (const how of ["crashes", "hand-overs"]) {
+  Deno.test(`a step keeps its attempts and its pause through ${how}, and gets new ones after retry()`, async () => {
+    let runs = 0;
+    await using shop: Shop = new Shop(({ step }) => {
+      // The timers of a killed node still fire.
+      const run = ++runs;
+      return step("a", () => run === runs && shop.work("a")());
+    });
+    shop.failing.add("a");
+    const minutes = 60_000,
+      policy = { attempts: 3, retryAfter: () => 15 * minutes };
+    let node = await shop.open(policy);
+    await shop.create(node);
+    const attempts = [];
+    // Each replica runs so long that earlier crashes are forgotten.
+    for (let round = 0; round < 5; round++) {
+      await shop.sim.advanceAsync(7 * minutes);
+      attempts.push(shop.ran.length);
+      if (how === "crashes") shop.kill(node);
+      else await shop.sim.settle(node.stop());
+      node = await shop.open(policy);
+    }
+    assert.deepEqual(attempts, [1, 1, 2, 2, 3]);
+    const ship = node.actor("ship", "1");
+    assert.equal((await shop.sim.settle(ship.waiting())).for, "operator");
+    await shop.sim.settle(ship.retry());
+    await shop.sim.advanceAsync(31 * minutes);
+    assert.equal(shop.ran.length, 6);
+  });
+}
+
+Deno.test("retry() also gives new attempts to a step that paused while another one failed", async () => {
+  await using shop: Shop = new Shop(({ step }) =>
+    Promise.all([step("a", shop.work("a")), step("b", shop.work("b", 100))])
+  );
+  shop.failing.add("a").add("b");
+  const policy = { attempts: 2, retryAfter: () => 1_000 };
+  const ship = await shop.create(await shop.open(policy), "ship", 5_000);
+  await shop.sim.settle(ship.retry());
+  await shop.sim.advanceAsync(5_000);
+  assert.equal(shop.ran.join(""), "aba".repeat(2));
+});
+
 Deno.test("an error outside the steps counts as an attempt of the function", async () => {
   let runs = 0;
   await using shop: Shop = new Shop(async ({ step }) => {

@@ -19,6 +19,7 @@ export function governSteps(
   const policy = policyOf(host.typeOf(id).work, name) ?? {};
   stepPolicies.set(run, {
     timeoutMs: policy.timeoutMs,
+    wallMs: (): number => host.clock.wallMs(),
     retry(step, failures, cause): number | undefined {
       const retryInMs = pauseAfter(policy, failures, cause, host.random);
       if (retryInMs === undefined) return undefined;

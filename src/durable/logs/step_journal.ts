@@ -8,8 +8,15 @@ import type { ActorLogs } from "./actor_logs.ts";
 import type { Pipe } from "./pipe.ts";
 import type { Timers } from "./waits.ts";
 
-/** An entry. `forgotten` takes back an earlier `failed`, so that the step runs again. */
-type Entry = readonly [name: string, kind: Kind | "forgotten", value?: unknown];
+/** The latest entry of a step applies. After `forgotten`, the step runs again with all of its attempts. */
+type Entry = readonly [
+  name: string,
+  kind: Kind | "paused" | "forgotten",
+  value?: unknown,
+];
+
+/** How often a step has failed, and the time of its next attempt by the wall clock. */
+export type Pause = readonly [failures: number, untilMs: number];
 
 type Kind = "done" | "failed";
 
@@ -25,6 +32,8 @@ export class StepJournal {
   readonly #stored = new Map<string, StepOutcome>();
   /** Those of them that it has asked for. */
   readonly #asked = new Map<string, (outcome: StepOutcome) => void>();
+  /** Of the steps that have failed, and have no outcome yet. */
+  readonly #pauses = new Map<string, Pause>();
   #timer: unknown;
 
   private constructor(pipe: Pipe, clock: Timers, entries: readonly Entry[]) {
@@ -32,7 +41,9 @@ export class StepJournal {
     this.#clock = clock;
     for (const [name, kind, value] of entries) {
       this.#stored.delete(name);
-      if (kind !== "forgotten") this.#stored.set(name, { kind, value });
+      this.#pauses.delete(name);
+      if (kind === "paused") this.#pauses.set(name, value as Pause);
+      else if (kind !== "forgotten") this.#stored.set(name, { kind, value });
     }
   }
 
@@ -66,12 +77,23 @@ export class StepJournal {
 
   /** Resolves once the outcome is stored. `text` is its value, written by `encodeValue`. */
   store(name: string, kind: Kind, text: string): Promise<void> {
+    this.#pauses.delete(name);
     return this.#pipe.write(`[${JSON.stringify(name)},"${kind}",${text}]`);
   }
 
-  /** Resolves once these failed steps count as not run, and all outcomes so far are stored. */
+  pauseOf(name: string): Pause | undefined {
+    return this.#pauses.get(name);
+  }
+
+  /** Resolves once the pause is stored. */
+  pause(name: string, pause: Pause): Promise<void> {
+    this.#pauses.set(name, pause);
+    return this.#pipe.write(JSON.stringify([name, "paused", pause]));
+  }
+
+  /** Resolves once these failed steps and all that pause count as not run, and all outcomes so far are stored. */
   forget(names: readonly string[]): Promise<void> {
-    for (const name of names) {
+    for (const name of [...names, ...this.#pauses.keys()]) {
       void this.#pipe.write(JSON.stringify([name, "forgotten"]));
     }
     return this.#pipe.flush();

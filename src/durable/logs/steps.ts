@@ -26,6 +26,7 @@ import { sleep, untilAborted } from "./waits.ts";
 /** What the policy of the work means for each of its steps. */
 export interface StepPolicy {
   readonly timeoutMs: number | undefined;
+  wallMs(): number;
   /** Reports a failure, and returns the time until the next attempt, in ms; undefined if there is none. */
   retry(step: string, failures: number, error: unknown): number | undefined;
   /** Another run would fail with this error again. */
@@ -194,8 +195,14 @@ class StepsRun {
     work: Parameters<RunStep>[1],
   ): Promise<unknown> {
     const id = digest(`${effectId(this.#self)}/${name}`);
-    const { clock } = this.#services, timeoutMs = this.#policy?.timeoutMs;
-    for (let failures = 1;; failures++) {
+    const { clock } = this.#services, policy = this.#policy;
+    const timeoutMs = policy?.timeoutMs;
+    let [failures, untilMs] = this.#journal?.pauseOf(name) ?? [0, 0];
+    for (;;) {
+      if (policy && failures > 0) {
+        const leftMs = Math.max(0, untilMs - policy.wallMs());
+        await this.#stoppable(({ signal }) => sleep(clock, leftMs, signal));
+      }
       try {
         return await this.#stoppable((controller) => {
           const { signal } = controller;
@@ -220,9 +227,10 @@ class StepsRun {
         });
       } catch (error) {
         this.#throwIfOver();
-        const pauseMs = this.#policy?.retry(name, failures, error);
+        const pauseMs = policy?.retry(name, ++failures, error);
         if (pauseMs === undefined) throw error;
-        await this.#stoppable(({ signal }) => sleep(clock, pauseMs, signal));
+        untilMs = policy!.wallMs() + pauseMs;
+        await this.#journal?.pause(name, [failures, untilMs]);
       }
     }
   }
