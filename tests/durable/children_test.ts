@@ -245,6 +245,31 @@ Deno.test("an output outlasts an onDone that throws, and arrives once after a re
   assert.deepEqual(await logged(), ["note", 11]);
 });
 
+for (const isThere of [false, true]) {
+  Deno.test(`an output that is too large for the parent reaches onError${isThere ? ", also if onDone throws" : ""}`, async () => {
+    const fleet = new Fleet(), { node } = await fleet.start();
+    node.host(
+      "worker",
+      createMachine({ type: "final", output: () => "é".repeat(70_000) }),
+    );
+    node.host("boss", boss);
+    const parent = node.actor("boss", "1");
+    // There is room for the first output.
+    for (const throws of [false, isThere]) {
+      bug.isThere = throws;
+      await fleet.sim.settle(parent.ask({ type: "start" }));
+      await fleet.pass(3_000);
+    }
+    bug.isThere = false;
+    const { log } = (await fleet.sim.settle(parent.snapshot())).context;
+    assert.match(
+      String(log[1]),
+      /^The output of worker.* is too large for its parent/,
+    );
+    assert.deepEqual(await fleet.store.list({ type: "worker", limit: 1 }), []);
+  });
+}
+
 Deno.test("a deployment keeps the children", async () => {
   const { fleet, host, a, b, ask, workers } = await setUp();
   await ask("start");

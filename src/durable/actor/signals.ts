@@ -4,12 +4,14 @@
  *
  * @module
  */
+import { reasonOf } from "../../protocol/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
 import type { Outcome, SignalMessage } from "../format/message.ts";
 import { endChild } from "../format/relatives.ts";
 import type { ChildEnd } from "../xstate/durable_child.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
+import { isStorageError, textOf } from "./machine_text.ts";
 import { failure } from "./replies.ts";
 
 const done: Outcome = { type: "done" };
@@ -73,7 +75,8 @@ export function refuseSignal(
     const child = stored.children?.find(({ id }) => id === from);
     if (!child) return done;
     child.n = n;
-    actor.endChildLater(child.number, endOf(actor, from, message));
+    const end = endOf(actor, from, message);
+    actor.endChildLater(child.number, storable(actor, end, error));
   }
   actor.markChanged();
   return done;
@@ -88,6 +91,24 @@ function endOf(
   return signal === "done"
     ? { type: "rookery.child.done", child, output: value }
     : { type: "rookery.child.error", child, error: value };
+}
+
+/** Replaces an end that can't wait in the parent's state, with which the parent threw `cause`, by an error. */
+function storable(
+  { host, snapshot: { context } }: LoadedActor,
+  end: ChildEnd,
+  cause: unknown,
+): ChildEnd {
+  const text = textOf([context, end], host);
+  const fits = !(cause instanceof RangeError && isStorageError(cause)) &&
+    text !== undefined &&
+    new TextEncoder().encode(text).length <= host.stateBytesMax;
+  if (fits) return end;
+  const { child } = end, what = "output" in end ? "output" : "error";
+  const error = new RangeError(
+    `The ${what} of ${child} is too large for its parent: ${reasonOf(cause)}`,
+  );
+  return { type: "rookery.child.error", child, error };
 }
 
 function final(outcome: Outcome): Outcome {
