@@ -14,7 +14,7 @@ import { reasonOf } from "../protocol/reason.ts";
 import type { Result, Shown, ShownEntry, Wanted } from "../protocol/served.ts";
 import type { Feeds } from "./feeds.ts";
 import type { Caller, Spec } from "./options.ts";
-import { Refusal } from "./refusal.ts";
+import { Refusal, returned } from "./refusal.ts";
 import type { Report } from "./report.ts";
 import type { ServeLimits, Viewer } from "./types.ts";
 
@@ -49,15 +49,17 @@ export class Access {
   readonly spec: Spec;
   /** That of a spawned actor has no `create`. */
   readonly handle: DurableHandle;
+  readonly #service: Service;
   readonly #session: Session;
   readonly #key: string;
 
   /** @throws {Refusal} If the actor isn't exposed. */
   constructor(
-    { node, specs }: Service,
+    service: Service,
     session: Session,
     { type, key }: Wanted,
   ) {
+    const { node, specs } = this.#service = service;
     const spec = specs.get(type);
     if (!spec) {
       throw new Refusal("invalid", "This type of actor isn't served", 404);
@@ -91,14 +93,24 @@ export class Access {
     read: () => Observation | Promise<Observation>,
   ): Promise<boolean | object> {
     const { request, caller } = this.#session;
-    const snapshot = async (): Promise<unknown> => (await read()).snapshot;
-    const verdict = await this.spec.authorize({
+    let reading: ReturnType<typeof read> | undefined;
+    const snapshot = async (): Promise<unknown> =>
+      (await (reading = read())).snapshot;
+    const result = this.spec.authorize({
       request,
       caller,
       key: this.#key,
       snapshot,
       ...intent,
     });
+    let verdict: Awaited<typeof result>;
+    try {
+      verdict = await returned(this.#service, "authorize", result);
+    } catch (error) {
+      // If it is late because the actor can't be read, that read fails too, and with the real cause.
+      if (error instanceof Refusal) await reading;
+      throw error;
+    }
     if (!verdict || verdict === true) return verdict === true;
     if (isRecord(verdict.add)) return verdict.add;
     throw new TypeError(

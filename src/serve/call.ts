@@ -127,7 +127,7 @@ export class Call {
     }
     let input = create === true
       ? this.#body.input
-      : await parsedLater(this.#body.input, create);
+      : await parsedLater(this.#body.input, create, "create", this.#service);
     const added = await this.#authorize({ operation: "create", input });
     if (added) {
       if (input !== undefined && !isRecord(input)) {
@@ -180,7 +180,15 @@ export class Call {
       throw new Refusal("forbidden", "Clients can't send events of this type");
     }
     const event = accepts
-      ? { ...await parsedLater(given, accepts) as object, type }
+      ? {
+        ...await parsedLater(
+          given,
+          accepts,
+          "accepts",
+          this.#service,
+        ) as object,
+        type,
+      }
       : given;
     const added = await this.#authorize({ operation: "send", event });
     return { ...event, ...added, type };

@@ -9,7 +9,7 @@ import { type Arrival, bodyOf } from "./body.ts";
 import { Call } from "./call.ts";
 import { jsonText } from "./json.ts";
 import type { Caller } from "./options.ts";
-import { Refusal, refusalOf, within } from "./refusal.ts";
+import { Refusal, refusalOf, returned } from "./refusal.ts";
 import { actorIn } from "./report.ts";
 import type { Streams } from "./streams.ts";
 import type { Answer } from "./transports.ts";
@@ -107,17 +107,10 @@ export class Handler {
 
   async #identify(request: Request, context: unknown): Promise<Caller> {
     if (!this.#options.identify) return undefined;
-    const { clock, limits: { identifyMs } } = this.#service;
-    const caller = await within(
-      clock,
-      identifyMs,
-      Promise.resolve(this.#options.identify(request, context)),
-      () =>
-        new Refusal("unavailable").hiding(
-          new Error(
-            `identify didn't return within ${identifyMs} ms (limits.identifyMs)`,
-          ),
-        ),
+    const caller = await returned(
+      this.#service,
+      "identify",
+      this.#options.identify(request, context),
     );
     if (!caller) throw new Refusal("unauthenticated");
     if (["string", "number"].includes(typeof idOf(caller))) return caller;

@@ -12,7 +12,8 @@ import {
   checkedOf,
 } from "../processes/typed/validated.ts";
 import { MARK } from "../wire/values/encode.ts";
-import { Refusal } from "./refusal.ts";
+import type { Service } from "./access.ts";
+import { Refusal, returned } from "./refusal.ts";
 
 const DEPTH_MAX = 32;
 
@@ -62,8 +63,13 @@ export function parsed<Value>(
 export async function parsedLater(
   given: unknown,
   schema: StandardSchema,
+  option: "accepts" | "create",
+  service: Service,
 ): Promise<unknown> {
-  return accepted(checkedOf(await schema["~standard"].validate(given)));
+  const result = schema["~standard"].validate(given);
+  return accepted(
+    checkedOf(await returned(service, `The schema of ${option}`, result)),
+  );
 }
 
 function accepted({ value, problems }: Checked): unknown {

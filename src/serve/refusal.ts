@@ -77,3 +77,27 @@ export function within<Value>(
     work.finally(() => clock.clearTimeout(timer)).then(resolve, reject);
   });
 }
+
+/** Waits for the result of one of the program's functions, for `limits.identifyMs` at most. */
+export function returned<Value>(
+  { clock, limits: { identifyMs } }: {
+    readonly clock: Clock;
+    readonly limits: { readonly identifyMs: number };
+  },
+  name: string,
+  result: Value | PromiseLike<Value>,
+): Value | Promise<Value> {
+  // Most results are there at once, and need no timer.
+  if (typeof Object(result).then !== "function") return result as Value;
+  return within(
+    clock,
+    identifyMs,
+    Promise.resolve(result),
+    () =>
+      new Refusal("unavailable").hiding(
+        new Error(
+          `${name} didn't return within ${identifyMs} ms (limits.identifyMs)`,
+        ),
+      ),
+  );
+}

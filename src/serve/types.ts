@@ -128,7 +128,7 @@ export interface ServeLimits {
   readonly bodyBytes: number;
   /** Time in which a request's body must arrive; 30,000. */
   readonly bodyMs?: number;
-  /** Time in which `identify` must return; 10,000. */
+  /** Time in which `identify`, `authorize` and a schema must each return; 10,000. */
   readonly identifyMs?: number;
   /** Actors and logs in one stream; 256. */
   readonly subscriptions: number;

@@ -79,6 +79,59 @@ Deno.test("reading a body and identify have time limits", async () => {
   assert.match(String(world.errors), /identify didn't return within 10000 ms/);
 });
 
+Deno.test("authorize and asynchronous schemas have the time limit of identify", async () => {
+  const never = () => new Promise<never>(() => {});
+  const schema = {
+    "~standard": { version: 1, vendor: "", validate: never },
+  } as const;
+  await using world = await served({ limits: { identifyMs: 3_000 } }, {
+    authorize: never,
+    accepts: schema,
+    create: schema,
+  });
+  for (
+    const [operation, hook] of [["snapshot", "authorize"], [
+      "send",
+      "The schema of accepts",
+    ], ["create", "The schema of create"]]
+  ) {
+    const response = await world.post(operation!, { event: deposit });
+    assert.equal(response.status, 503);
+    assert.doesNotMatch(await response.text(), /identifyMs/);
+    assert.deepEqual(world.errors.splice(0).map(String), [
+      `Error: ${hook} didn't return within 3000 ms (limits.identifyMs)`,
+    ]);
+  }
+});
+
+Deno.test("authorize isn't blamed for a snapshot that is late", async () => {
+  await using world = await served({ limits: { identifyMs: 3_000 } });
+  world.all.kill(world.nodes[0]);
+  await world.post("snapshot", { key: "2" });
+  assert.match(String(world.errors), /^ActorError: .*account\/2/);
+});
+
+Deno.test("a client comes back if authorize hangs while it subscribes, or later", async () => {
+  let hangs = true;
+  await using world = await served({}, {
+    authorize: ({ snapshot }) =>
+      hangs ? new Promise(() => {}) : snapshot().then(() => true),
+  });
+  const seen = follow(world.client().actor("account", "1"));
+  for (const expected of [0, 5]) {
+    await world.pass(5_000);
+    hangs = false;
+    await world.pass(30_000);
+    assert.deepEqual(seen.splice(0), ["unavailable", expected]);
+    assert.match(
+      String(world.errors.splice(0)),
+      /^Error: authorize didn't[^,]*$/,
+    );
+    hangs = true;
+    world.own.send(deposit);
+  }
+});
+
 Deno.test("an unchanged view isn't sent again, except to earlier clients", async () => {
   await using world = await served();
   const actor = world.client().actor("account", "1");

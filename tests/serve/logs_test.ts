@@ -320,7 +320,7 @@ Deno.test("no entry leaves while authorize runs again", async () => {
   await world.pass();
   const { promise, resolve } = Promise.withResolvers<boolean>();
   verdict = promise;
-  await world.pass(70_000);
+  await world.pass(60_000);
   await world.say("a");
   assert.deepEqual(seen, [""]);
   resolve(true);
