@@ -35,6 +35,7 @@ export async function listen(
   const id = hexOf(world.random.bytes(PROBE_ID_BYTES));
   const packets = new Map<string, ReceivedPacket>();
   const sockets: OpenedSocket[] = [];
+  const failures: string[] = [];
   using _closing = {
     [Symbol.dispose]: () => sockets.forEach((it) => it[Symbol.dispose]()),
   };
@@ -52,6 +53,7 @@ export async function listen(
       },
     });
     if (opening.ok) sockets.push(opening.socket);
+    else failures.push(`listen to ${group}: ${opening.failure.message}`);
   }
   const opening = await openSocket(world, {
     ...optionsOf(options),
@@ -65,10 +67,19 @@ export async function listen(
       options,
       codec.seal({ type: "probe", id }),
     );
-  } else await pause(world, seconds * 1_000);
+  } else {
+    failures.push(`send probes: ${opening.failure.message}`);
+    await pause(world, seconds * 1_000);
+  }
   cipher?.release();
   const hasSecret = secret !== undefined;
-  return { seconds, groups, hasSecret, packets: [...packets.values()] };
+  return {
+    seconds,
+    groups,
+    hasSecret,
+    packets: [...packets.values()],
+    failures,
+  };
 }
 
 async function sendProbes(

@@ -49,6 +49,26 @@ Deno.test("a client on an overlay's own port doesn't look like a node with a wro
   assert.deepEqual(reported.map(({ code }) => code), ["no_members"]);
 });
 
+Deno.test("sockets that the doctor can't open for listening and probing are reported", async () => {
+  const sim = simulation({ seed: 1 });
+  const world = sim.host("10.0.0.1");
+  const open: World["udp"]["open"] = (options, handlers) => {
+    const fails = options.address === "233.252.1.32" ||
+      options.port === 0 && options.shared;
+    // The host doesn't have that address.
+    return world.udp.open(
+      fails ? { ...options, address: "10.9.9.9" } : options,
+      handlers,
+    );
+  };
+  const findings = await found(sim, { ...world, udp: { open } });
+  const messages = findings.filter(({ code }) => code === "check_incomplete")
+    .map(({ message }) => message);
+  assert.equal(messages.length, 2);
+  assert.match(messages[0]!, /cannot listen to 233\.252\.1\.32: .*10\.9\.9\.9/);
+  assert.match(messages[1]!, /cannot send probes: /);
+});
+
 Deno.test("an examination closes all its sockets", async () => {
   const sim = simulation({ seed: 1 });
   const world = sim.host("10.0.0.1");

@@ -29,11 +29,13 @@ export function findingsOf(examination: Examination): readonly Finding[] {
   const { multicast, traffic, overlays, epmds, connections } = examination;
   const local = multicast ? multicastFindings(multicast) : [];
   const received = traffic ? trafficFindings(traffic) : [];
-  // If multicast fails on this host, it is no surprise that no packets arrive.
+  // If multicast fails on this host, it is no surprise that sockets fail and no packets arrive.
   const isBroken = local.some(({ level }) => level === "error");
   const findings = [
     ...local,
-    ...received.filter(({ code }) => !isBroken || code !== "no_peers"),
+    ...received.filter(({ code }) =>
+      !isBroken || code !== "no_peers" && code !== "check_incomplete"
+    ),
     ...overlays.flatMap(overlayFindings),
     ...epmds.map(epmdFinding),
     ...connections.flatMap(connectionFindings),

@@ -13,6 +13,8 @@ export interface Traffic {
   readonly hasSecret: boolean;
   /** Packets from others, without duplicates. Some may be from groups that the node doesn't join. */
   readonly packets: readonly ReceivedPacket[];
+  /** What the doctor could not do for lack of a socket, each with its reason. */
+  readonly failures?: readonly string[];
 }
 
 export interface ReceivedPacket {
@@ -48,7 +50,20 @@ export function trafficFindings(traffic: Traffic): readonly Finding[] {
     ...others.filter((packet) => isFromNode(packet) && isNew(packet))
       .map(otherGroup),
   ];
-  return findings.length > 0 ? unique(findings) : [noPeers(traffic)];
+  return [
+    ...findings.length > 0 ? unique(findings) : [noPeers(traffic)],
+    ...traffic.failures?.map(incomplete) ?? [],
+  ];
+}
+
+function incomplete(failure: string): Finding {
+  return {
+    level: "hint",
+    code: "check_incomplete",
+    message: `The doctor cannot ${failure}`,
+    advice:
+      "Doctors may miss nodes and each other because of that. Start a node here to see whether it finds the others",
+  };
 }
 
 function isFromNode({ content: { type } }: ReceivedPacket): boolean {
