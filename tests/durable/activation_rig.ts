@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { reply } from "rookery";
-import { assign, createMachine, fromCallback } from "xstate";
+import { assign, createMachine, fromCallback, raise } from "xstate";
 import { Activation } from "../../src/durable/activation/activation.ts";
 import type { ActivationHost } from "../../src/durable/activation/activation_host.ts";
 import { Guesses } from "../../src/durable/activation/guesses.ts";
@@ -80,6 +80,7 @@ export class Rig {
           },
         },
         throw: { actions: assign(() => assert.fail("thrown")) },
+        remind: { actions: raise({ type: "add" }, { delay: 0 }) },
         idle: ".idle",
       },
       states: {

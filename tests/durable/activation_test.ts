@@ -350,6 +350,16 @@ Deno.test("a draining replica stops callbacks, and gives up the claim", () => {
   ]);
 });
 
+Deno.test("a draining replica hands over an actor whose timer the store refuses", () => {
+  const rig = Rig.after("work").ask("remind").give(accepted);
+  expect(rig.give(refused), "backing_off", "snapshot 1", "warning");
+  rig.host.phase = "draining";
+  rig.activation.drain(() => rig.log.push("drained"));
+  const { steps, commit } = rig.append;
+  assert.deepEqual([steps, commit.claims], [[], false]);
+  assert.equal(rig.give(accepted).log.at(-1), "drained");
+});
+
 Deno.test("a holder whose row can't be restored any more ends with that error", () => {
   const rig = Rig.after("work").ask("throw");
   rig.host.typeOf = () => assert.fail("broken");

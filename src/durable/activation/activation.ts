@@ -243,7 +243,8 @@ export class Activation {
   /** Calls `done` once it holds nothing any more. The host must be draining. */
   drain(done: () => void): void {
     this.#afterHandOver = done;
-    this.#stopResting();
+    if (this.#state.type === "backing_off") this.handle({ type: "time" });
+    else this.#stopResting();
   }
 
   /** Stops its work at once, and ends after the call of the store that is under way. */
@@ -456,7 +457,9 @@ export class Activation {
   /** Chooses between what is due and the waiting items. */
   #takeItems(): void {
     const actor = this.#actor, mailbox = this.#mailbox;
-    this.#wasDue = this.#isPast(actor.loaded.nextDueAtMs) &&
+    // The store would refuse the hand-over together with the step that it has refused, so that step is left to the next holder.
+    const isLeaving = actor.claim.isLeaving && this.#refusals > 0;
+    this.#wasDue = !isLeaving && this.#isPast(actor.loaded.nextDueAtMs) &&
       (!this.#wasDue || mailbox.isEmpty);
     if (this.#wasDue) return this.#step({ isDue: true });
     mailbox.take();

@@ -42,6 +42,10 @@ export class Claim {
     return this.lease !== undefined;
   }
 
+  get isLeaving(): boolean {
+    return this.#state.type === "leaving";
+  }
+
   get isWaiting(): boolean {
     return this.#state.type === "waiting" &&
       this.#state.untilMs > this.#host.clock.wallMs();
