@@ -102,6 +102,8 @@ export class ReportedMembers {
         ? { ...listed, ip: from.address }
         : listed;
       const refusal = this.#refusalOf(row, from);
+      // Every ack also lists its sender, which may run on this computer.
+      if (refusal === "local_row" && row.name === ack.name) continue;
       const outcome = refusal ?? this.#take(row, ack, isProven, nowMs);
       if (typeof outcome === "string") {
         refused.set(outcome, (refused.get(outcome) ?? 0) + 1);

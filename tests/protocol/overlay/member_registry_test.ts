@@ -166,6 +166,13 @@ Deno.test("rows about ourselves, this host and its clients are refused", () => {
   assert.deepEqual([...byClient.refused], [["local_row", 1]]);
 });
 
+Deno.test("a node on this computer that lists itself causes no refusal", () => {
+  const it = registry();
+  const rows = [{ name: "node", ip: "127.0.0.1" }];
+  const { refreshed, refused } = it.report(ack("node", 50, rows), local, t0);
+  assert.deepEqual([refreshed, [...refused]], [[], []]);
+});
+
 Deno.test("a sender's own row gets the sender's address", () => {
   const it = registry();
   it.report(ack("seed", 50, [{ name: "seed", ip: "0.0.0.0" }]), remote, t0);
