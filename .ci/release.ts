@@ -12,6 +12,10 @@ const root = new URL("../", import.meta.url);
 /** Replaces the installation from git, which people need until the package is on npm. */
 export function publishedReadme(readme: string): string {
   return readme
+    .replace(
+      /JSR has no release yet, so .*?\n\n/s,
+      "In a **Deno** project, run `deno add jsr:@rookery/rookery npm:xstate`, and import\n`@rookery/rookery` where the examples import `rookery`.\n\n",
+    )
     .replace(", with the address of this repository as `URL`", "")
     .replace("npm install git+URL", "npm install rookery");
 }
