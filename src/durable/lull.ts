@@ -6,8 +6,7 @@
  */
 import type { Clock } from "../ports/world.ts";
 import type { HostedType } from "./actor/hosted_type.ts";
-import { microseconds } from "./format/deletion.ts";
-import { canForget } from "./store/forgetting.ts";
+import { canForget, forgettable } from "./store/forgetting.ts";
 import type { StoreAccess } from "./store/store_access.ts";
 
 const LULL_MS_MAX = 24 * 3_600_000;
@@ -61,13 +60,13 @@ export class Lull {
   async #hasDue(untilMs: number): Promise<boolean> {
     const { access: { store, coordination }, types } = this.#parts;
     for (const [type, options] of types) {
-      const { deleteDoneAfterMs = Infinity, forgetDeletedAfterMs = Infinity } =
-        options;
-      const beforeUs = microseconds(untilMs - forgetDeletedAfterMs);
-      if (
-        beforeUs > 0 && canForget(store) &&
-        (await store.findDeleted({ type, beforeUs, limit: 1 })).length > 0
-      ) return true;
+      for (const rows of forgettable(type, options, untilMs)) {
+        if (
+          canForget(store) &&
+          (await store.findDeleted({ ...rows, limit: 1 })).length > 0
+        ) return true;
+      }
+      const { deleteDoneAfterMs = Infinity } = options;
       const beforeMs = untilMs - deleteDoneAfterMs;
       if (beforeMs > 0 && (await store.done(type, beforeMs, 1)).length > 0) {
         return true;

@@ -42,7 +42,8 @@ const reads: readonly ((store: SqlStore) => Promise<unknown>)[] = [
   ...[...lists, ...timed].map((query) => (store: SqlStore) =>
     store.list({ type: "job", limit: 50, ...query })
   ),
-  (store) => store.findDeleted({ type: "job", beforeUs: ROWS, limit: 50 }),
+  (store) =>
+    store.findDeleted({ type: "job", value: "", beforeUs: ROWS, limit: 50 }),
   (store) => store.findValues("job"),
   (store) => store.findUnindexed("job", ["boss"], { after: "", limit: 50 }),
   (store) => store.readQueue(queue.queue, 0),

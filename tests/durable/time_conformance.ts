@@ -115,11 +115,12 @@ export const timeTests: Record<
       commitOf("t/alive", { sinceUs: 1, value: "" }),
       commitOf("u/a", { ...deleted, sinceUs: 1 }),
     ]);
-    const page = { type: "t", beforeUs: 5, limit: 9 };
+    const page = { type: "t", value: "", beforeUs: 5, limit: 9 };
     const [b, a] = [{ id: "t/b", sinceUs: 1 }, { id: "t/a", sinceUs: 2 }];
     assert.deepEqual(await one.findDeleted(page), [b, a]);
     assert.deepEqual(await one.findDeleted({ ...page, limit: 1 }), [b]);
     assert.deepEqual(await one.findDeleted({ ...page, after: b }), [a]);
+    assert.deepEqual(await one.findDeleted({ ...page, value: "other" }), []);
   },
 
   async "forgets an actor with its receipts and those for its messages, unless it has changed"(

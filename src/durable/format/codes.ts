@@ -11,6 +11,9 @@ export const DUE_NOW = 0;
 /** The sender of what is never delivered twice, and so gets no receipt: inbox events, hints and reads. */
 export const NO_SENDER = "";
 
+/** The `value` of a row without an actor: one was deleted or has turned a message down, or only listeners have come. */
+export const DELETED = "", LISTENED = "listened";
+
 /** Whether an actor has failed too often, and waits for an operator. */
 export function isParked(failures: Failures | undefined): boolean {
   return failures?.retryAtMs === null;

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { DUE_NOW } from "./codes.ts";
+import { DELETED, DUE_NOW, LISTENED } from "./codes.ts";
 import { type Bookkeeping, encodeTombstone, parseRecord } from "./record.ts";
 import { withFarewells } from "./relatives.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
@@ -45,10 +45,18 @@ export function tombstoneOf(
     ...row,
     state: encodeTombstone(bookkeeping, lastNumber, row.sinceUs),
     status: "deleted",
-    value: "",
+    value: isOnlyListened(bookkeeping) ? LISTENED : DELETED,
     dueAtMs: bookkeeping.outbox.length > 0 ? DUE_NOW : null,
     steps: [],
   };
+}
+
+/** Whether nothing but listeners has left a trace, so that no repeated message depends on the row. */
+function isOnlyListened(bookkeeping: Bookkeeping): boolean {
+  const { emitted, deletions, parent, hasReceipts } = bookkeeping;
+  const { senders, answers, outbox } = bookkeeping;
+  return emitted !== undefined && !deletions && !parent && !hasReceipts &&
+    senders.length + answers.length + outbox.length === 0;
 }
 
 /** Keeps of each message only that it was processed, and passes the deletion on to relatives. */

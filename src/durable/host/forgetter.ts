@@ -7,7 +7,12 @@ import type { Append, DurableStore } from "../../ports/store.ts";
 import { microseconds, tombstoneOf } from "../format/deletion.ts";
 import { keyOf } from "../format/receipts.ts";
 import { parseRecord } from "../format/record.ts";
-import type { Deleted, Forgetting, Forgotten } from "../store/forgetting.ts";
+import type {
+  Deleted,
+  Forgettable,
+  Forgetting,
+  Forgotten,
+} from "../store/forgetting.ts";
 
 /** Actors that are forgotten at once. */
 const PAGE = 500;
@@ -15,22 +20,16 @@ const PAGE = 500;
 /** The floor rises in such steps, and so seldom: each rise makes every replica repeat the creations that are under way. */
 const FLOOR_STEP = 1_000;
 
-/** Forgets the actors of a type whose rows were last written `afterMs` ago, until `isStopped` returns true. */
+/** Forgets these rows, until `isStopped` returns true. */
 export async function forgetDeleted(
   store: DurableStore & Forgetting,
-  type: string,
-  { wallMs, afterMs }: { readonly wallMs: number; readonly afterMs: number },
+  wanted: Forgettable,
+  wallMs: number,
   isStopped: () => boolean,
 ): Promise<void> {
-  const beforeUs = microseconds(Math.max(0, wallMs - afterMs));
   let after: Deleted | undefined;
   do {
-    const page = await store.findDeleted({
-      type,
-      beforeUs,
-      limit: PAGE,
-      after,
-    });
+    const page = await store.findDeleted({ ...wanted, limit: PAGE, after });
     // Through `load`, which a subclass may have changed to decrypt the state.
     const rows = await Promise.all(page.map(({ id }) => store.load(id)));
     const old: Forgotten[] = [], undated: Append[] = [];
@@ -46,7 +45,7 @@ export async function forgetDeleted(
         // An earlier release has written it, perhaps a moment ago. Its time begins now.
         const dated = { id, seq, writer, sinceUs: microseconds(wallMs) };
         undated.push(tombstoneOf(dated, bookkeeping, lastNumber));
-      } else if (sinceUs < beforeUs) {
+      } else if (sinceUs < wanted.beforeUs) {
         const { lastSent, emitted } = bookkeeping;
         old.push({ id, seq, receipt: keyOf({ from: id }), lastSent });
         highest = Math.max(highest, seq, lastSent, emitted?.last ?? 0);

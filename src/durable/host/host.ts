@@ -35,7 +35,7 @@ import { NO_SENDER, stampOf } from "../format/codes.ts";
 import { hostError } from "../../processes/typed/request_errors.ts";
 import { checksUnseen } from "../store/append_rows.ts";
 import { answerLogRequest } from "./log_requests.ts";
-import { canForget } from "../store/forgetting.ts";
+import { canForget, forgettable } from "../store/forgetting.ts";
 import { forgetDeleted } from "./forgetter.ts";
 import { PAGE, Wakeups } from "./wakeups.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
@@ -386,17 +386,19 @@ export class DurableHost {
   /** Forgets actors that were deleted long ago, but not while a replica hosts their type that would use their numbers again. */
   async forgetDeleted(): Promise<void> {
     const { clock, access } = this.#services, { store } = access;
-    for (const [name, { forgetDeletedAfterMs: afterMs }] of this.#types) {
-      if (afterMs === undefined || !canForget(store)) continue;
+    if (!canForget(store)) return;
+    for (const [name, options] of this.#types) {
       const isStopped = (): boolean =>
         this.#phase !== "running" || !this.#isOwner(`${name}/`) ||
         this.#parts.lease.others.some(({ knowsFloor, types }) =>
           !knowsFloor && types.some(([type]) => type === name)
         );
-      const times = { wallMs: clock.wallMs(), afterMs };
-      if (!isStopped()) await forgetDeleted(store, name, times, isStopped);
-      await access.readFloor();
+      const wallMs = clock.wallMs();
+      for (const rows of forgettable(name, options, wallMs)) {
+        if (!isStopped()) await forgetDeleted(store, rows, wallMs, isStopped);
+      }
     }
+    await access.readFloor();
   }
 
   /** Stops all work, since its lease was revoked. */

@@ -6,7 +6,13 @@
  *
  * @module
  */
+import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
+import { DELETED, LISTENED } from "../format/codes.ts";
+import { microseconds } from "../format/deletion.ts";
+
+/** How long the row of an absent actor outlasts its last listener, in ms. Readers could otherwise fill the store with made-up keys. */
+const LISTENED_MS = 24 * 3_600_000;
 
 /** The row of a deleted actor. */
 export interface Deleted {
@@ -17,10 +23,30 @@ export interface Deleted {
 /** Which of them to find. */
 export interface DeletedPage {
   readonly type: string;
+  /** `DELETED` or `LISTENED`. */
+  readonly value: string;
   readonly beforeUs: number;
   readonly limit: number;
   /** The last one of the page before. */
   readonly after?: Deleted | undefined;
+}
+
+/** Which rows may be forgotten. */
+export type Forgettable = Omit<DeletedPage, "limit" | "after">;
+
+export function forgettable(
+  type: string,
+  { forgetDeletedAfterMs = Infinity }: HostOptions,
+  wallMs: number,
+): readonly Forgettable[] {
+  return [
+    {
+      type,
+      value: DELETED,
+      beforeUs: microseconds(wallMs - forgetDeletedAfterMs),
+    },
+    { type, value: LISTENED, beforeUs: microseconds(wallMs - LISTENED_MS) },
+  ].filter(({ beforeUs }) => beforeUs > 0);
 }
 
 /** A deleted actor as it was read. */

@@ -164,10 +164,11 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
 
   /** @internal */
   findDeleted(
-    { type, beforeUs, limit, after }: DeletedPage,
+    { type, value, beforeUs, limit, after }: DeletedPage,
   ): Promise<readonly Deleted[]> {
     const rows = [...this.#rows.values()].filter((row) =>
-      row.status === "deleted" && row.sinceUs < beforeUs &&
+      row.status === "deleted" && row.value === value &&
+      row.sinceUs < beforeUs &&
       row.dueAtMs === null && row.id.startsWith(`${type}/`) &&
       (!after || bySince(row, after) > 0)
     );

@@ -319,10 +319,11 @@ export class SqlStore {
 
   /** @internal */
   async findDeleted(
-    { type, beforeUs, limit, after = { id: "", sinceUs: -1 } }: DeletedPage,
+    { type, value, beforeUs, limit, after = { id: "", sinceUs: -1 } }:
+      DeletedPage,
   ): Promise<readonly Deleted[]> {
     const rows = await this.#run(sql`SELECT id, since FROM durable_actor
-      WHERE type = ${type} AND status = 'deleted' AND value = '' AND (since, id) > (${after.sinceUs}, ${after.id})
+      WHERE type = ${type} AND status = 'deleted' AND value = ${value} AND (since, id) > (${after.sinceUs}, ${after.id})
         AND since < ${beforeUs} AND due IS NULL ORDER BY since, id LIMIT ${limit}`);
     return rows.map(({ id, since }) => ({
       id: String(id),
