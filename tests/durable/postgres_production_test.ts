@@ -2,12 +2,19 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import pg from "pg";
 import {
+  type ByKey,
   type Node,
   type NodeEvent,
   type NodeSettings,
   startNode,
 } from "rookery";
-import { effectId, MemoryStore, PostgresStore } from "rookery/durable";
+import {
+  append,
+  effectId,
+  logOf,
+  MemoryStore,
+  PostgresStore,
+} from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
 import { openStore } from "../../src/durable/store/open_store.ts";
 import { certificates } from "../support/beam/tls.ts";
@@ -57,6 +64,67 @@ test("nodes start at once and share jobs behind PgBouncer, with a schema and ser
   assert.deepEqual(await sql(url, "SELECT count(*) FROM jobs.durable_actor"), [[
     "30",
   ]]);
+});
+
+test("logs are appended, piped and followed behind PgBouncer, with a schema and serializable transactions", async () => {
+  await using pooler = await server.pooler();
+  const url = await server.newDatabase(
+    "",
+    "default_transaction_isolation = serializable",
+  );
+  const followed = new Map(
+    keys(8).map((key) => [key, Promise.withResolvers<void>()]),
+  );
+  const chat = createMachine({
+    context: ({ input }) => ({ key: input as string }),
+    entry: append("messages", ({ context }) => context.key),
+    invoke: {
+      input: ({ context }) => context.key,
+      src: fromPromise<unknown, string>(({ self, input }) =>
+        logOf(self, "answer").pipe(async function* () {
+          yield "first";
+          // The follower gets that while the pipe is open.
+          await followed.get(input)!.promise;
+          yield* keys(1_500);
+        }())
+      ),
+    },
+  });
+  type Actors = {
+    chat: ByKey<typeof chat, unknown, Record<"messages" | "answer", string>>;
+  };
+  const durable = {
+    store: withPort(url, pooler.port),
+    schema: "chats",
+    lease_ms: 60_000,
+  };
+  const failures: NodeEvent[] = [], timeoutMs = 60_000;
+  const start = () =>
+    startNode<Actors>({ topologies: {}, durable }, undefined, (event) => {
+      if (/^(store_failed|store_warning|actor_suspended)$/.test(event.type)) {
+        failures.push(event);
+      }
+    });
+  await using writer = await start();
+  await using reader = await start();
+  writer.host("chat", chat);
+  await Promise.all([...followed].map(async ([key, { resolve }]) => {
+    const actor = reader.actor("chat", key), values: string[] = [];
+    await writer.actor("chat", key).create(key, { timeoutMs });
+    const signal = AbortSignal.timeout(timeoutMs);
+    for await (const { value } of actor.log("answer").follow({ signal })) {
+      resolve();
+      if (values.push(value) > 1_500) break;
+    }
+    assert.deepEqual(values, ["first", ...keys(1_500)]);
+    assert.deepEqual(await actor.log("messages").read({ timeoutMs }), [{
+      n: 1,
+      value: key,
+    }]);
+    await writer.actor("chat", key).delete({ timeoutMs });
+  }));
+  assert.deepEqual(await sql(url, "SELECT * FROM chats.durable_entry"), []);
+  assert.deepEqual(failures, []);
 });
 
 test("schemas keep actors apart, and without the option the existing tables are found", async () => {

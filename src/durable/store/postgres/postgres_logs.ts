@@ -28,8 +28,9 @@ const tables = `
     WHEN (NEW.status = 'deleted' AND OLD.status <> 'deleted') EXECUTE FUNCTION durable_end_logs();
   CREATE TRIGGER durable_forget_logs AFTER DELETE ON durable_actor FOR EACH ROW EXECUTE FUNCTION durable_end_logs();`;
 
+// No variable can have the type of a table, since types are looked up before the procedure sets its search path.
 const variables =
-  "w record; head durable_log; is_new boolean; oldest bigint; newest bigint;";
+  "w record; head record; is_new boolean; oldest bigint; newest bigint;";
 
 /** Reads the `head` of the log that the write `w` is for. */
 const readHead = `
@@ -37,7 +38,7 @@ const readHead = `
   is_new = NOT FOUND;
   IF is_new THEN
     newest = ${floor};
-    head = ROW(w.id, w.name, newest + 1, newest, 0, NULL, 0);
+    head.first = newest + 1; head.last = newest; head.start = 0; head.generation = 0;
   END IF;
   oldest = head.first;`;
 
@@ -52,7 +53,7 @@ const addEntries = `
   INSERT INTO durable_entry SELECT w.id, w.name, newest + nth, body FROM unnest(w.bodies) WITH ORDINALITY AS added (body, nth)
     WHERE newest + nth >= head.first;
   IF is_new THEN
-    INSERT INTO durable_log VALUES (head.*);
+    INSERT INTO durable_log VALUES (w.id, w.name, head.first, head.last, head.start, head.lease, head.generation);
   ELSE
     UPDATE durable_log SET first = head.first, last = head.last, start = head.start, lease = head.lease,
       generation = head.generation WHERE id = w.id AND name = w.name;
