@@ -91,6 +91,16 @@ class Notes extends Fleet {
   }
 }
 
+Deno.test("a simulated node that nobody calls doesn't skip the time to forget", async () => {
+  await using all = new Replicas();
+  const node = await all.start();
+  node.host("note", note, { forgetDeletedAfterMs: 1.5 * DAY_MS });
+  await all.sim.settle(node.actor("note", "a").create());
+  await all.sim.settle(node.actor("note", "a").delete());
+  await all.sim.advanceAsync(1.5 * DAY_MS + 2 * MINUTE_MS);
+  assert.equal(await all.store.load("note/a"), undefined);
+});
+
 Deno.test("a deleted actor is forgotten after its time, and a later repetition counts as new", async () => {
   await using all = new Replicas();
   const node = await all.start();

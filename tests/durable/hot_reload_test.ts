@@ -81,3 +81,57 @@ Deno.test("a replacement runs migrate, and aborts the work that it removes", asy
   await fleet.pass(10);
   assert.deepEqual(log, ["stop old", "start new", "abort old"]);
 });
+
+/** Replicas whose jobs never end. */
+async function limited(count: number) {
+  const fleet = new Fleet(), nodes = await fleet.several(count);
+  let started = 0, keys = 0;
+  const run = fromPromise(() => new Promise(() => void started++));
+  const machine = createMachine({ invoke: { src: "run" } }, {
+    actors: { run },
+  });
+  const replace = (at: number, concurrency: number | undefined): void => {
+    const work = concurrency ? { run: { concurrency } } : {};
+    nodes[at]!.node.host("slow", machine, { replace: true, work });
+  };
+  /** Creates jobs, and resolves to the number of all that have started. By default, those that wait leave the memory. */
+  const create = async (jobs: number, waitMs = 70_000): Promise<number> => {
+    for (let job = 0; job < jobs; job++) {
+      await fleet.sim.settle(nodes[0].node.actor("slow", `${keys++}`).create());
+    }
+    await fleet.pass(waitMs);
+    return started;
+  };
+  return { replace, create };
+}
+
+Deno.test("a replacement changes a limit, removes it, and adds it again", async () => {
+  const { replace, create } = await limited(1);
+  replace(0, 1);
+  replace(0, 2);
+  assert.equal(await create(6), 2);
+  replace(0, 4);
+  assert.equal(await create(0), 4);
+  replace(0, undefined);
+  assert.equal(await create(0), 6);
+  replace(0, 20);
+  assert.equal(await create(30), 20);
+});
+
+Deno.test("a lower limit applies at once, although places are reserved", async () => {
+  const { replace, create } = await limited(1);
+  replace(0, 100);
+  assert.equal(await create(1, 500), 1);
+  replace(0, 2);
+  assert.equal(await create(5), 2);
+});
+
+Deno.test("work waits for a limit until the last replica has removed it", async () => {
+  const { replace, create } = await limited(2);
+  for (const at of [0, 1]) replace(at, 2);
+  assert.equal(await create(6), 2);
+  replace(0, undefined);
+  assert.equal(await create(0), 2);
+  replace(1, undefined);
+  assert.equal(await create(0), 6);
+});
