@@ -6,6 +6,8 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import { pathToFileURL } from "node:url";
+import { type Node, startNode } from "rookery";
+import { createMachine, fromPromise } from "xstate";
 import {
   checkEvents,
   checkSubscribers,
@@ -14,7 +16,7 @@ import {
 import { checkRepeats, peaksOf, runsOf } from "../chaos/check_work.ts";
 import { limits } from "../chaos/bank.ts";
 import { Cluster, type History, slots, today } from "../chaos/cluster.ts";
-import { newDatabase } from "../chaos/database.ts";
+import { type Database, newDatabase } from "../chaos/database.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -57,6 +59,101 @@ if (!needsRelease()) {
       }
     },
   );
+
+  Deno.test(
+    `a concurrency is used fully and never exceeded while places are reserved beside a replica of ${released}`,
+    { ignore: needs("postgres") },
+    async (t) => {
+      await using stack = new AsyncDisposableStack();
+      const folder = temporaryFolder(stack);
+      checkOutRelease(folder);
+      // Both releases run in this process, so that one counter sees all work.
+      const old = await import(pathToFileURL(`${folder}/mod.ts`).href);
+      const postgres = stack.use(await PostgresServer.start());
+      for (const server of [postgres, undefined]) {
+        await t.step(
+          server ? "PostgreSQL" : "SQLite",
+          async () =>
+            await shareLimit(old.startNode, await newDatabase(folder, server)),
+        );
+      }
+    },
+  );
+}
+
+async function shareLimit(
+  startOld: typeof startNode,
+  { store, query }: Database,
+): Promise<void> {
+  const concurrency = 8, patient = { timeoutMs: leaseMs };
+  const settings = {
+    topologies: {},
+    warnings: false,
+    drain_ms: 100,
+    durable: { store, lease_ms: leaseMs },
+  };
+  await using older = await startOld(settings);
+  await using newer = await startNode(settings);
+  /** The replica of each job that has started, and waits for the gate. */
+  const held: Node[] = [];
+  let gate = Promise.withResolvers<void>(), running = 0, peak = 0, keys = 0;
+  for (const node of [older, newer]) {
+    const run = fromPromise<void, boolean>(async ({ input: isHeld }) => {
+      peak = Math.max(peak, ++running);
+      if (isHeld) held.push(node);
+      await (isHeld && gate.promise);
+      running--;
+    });
+    const job = createMachine({
+      context: ({ input }) => ({ isHeld: input }),
+      initial: "busy",
+      states: {
+        busy: {
+          invoke: {
+            src: "run",
+            input: ({ context }) => context.isHeld,
+            onDone: "done",
+          },
+        },
+        done: { type: "final" },
+      },
+    }, { actors: { run } });
+    node.host("job", job, { work: { run: { concurrency } } });
+  }
+  /** Resolves once the jobs are stored. */
+  const create = (node: Node, count: number, isHeld: boolean) =>
+    Promise.all(Array.from({ length: count }, async () => {
+      const job = node.actor("job", `${keys++}`);
+      await job.create(isHeld, patient);
+      return job;
+    }));
+
+  // Either replica may grant a ticket, so it can take some rounds until the older one has.
+  for (let round = 0; !held.includes(older); round++) {
+    assert(round < 20, "the older replica starts no work");
+    held.length = 0;
+    gate = Promise.withResolvers();
+    await eventually(async () => {
+      await (await create(newer, 1, false))[0]!.result(patient);
+      const ledgers = await query("SELECT body FROM durable_ledger");
+      assert.match(String(ledgers), /"id":""/, "no place is reserved");
+    });
+    // Some of the places are in use, and the others are free.
+    const jobs = await create(newer, 2, true);
+    jobs.push(...await create(older, concurrency - 2, true));
+    await eventually(() =>
+      Promise.resolve(
+        assert(held.length >= concurrency, `${held.length} jobs run`),
+      )
+    );
+    // No ticket waits, so only the ledger keeps these from the places.
+    jobs.push(...await create(newer, 2, true), ...await create(older, 2, true));
+    await sleep(300);
+    gate.resolve();
+    await Promise.all(jobs.map((job) => job.result(patient)));
+    assert.equal(peak, concurrency);
+    assert.equal(held.length, jobs.length);
+  }
 }
 
 async function upgradeAndRollBack(
