@@ -7,6 +7,7 @@ import {
 import { startInspectedDemo } from "../support/browser/nodes.ts";
 import {
   chartOf,
+  chartShown,
   menuOf,
   openPart,
   type PagePart,
@@ -65,6 +66,7 @@ Deno.test({
       const { page } = visit;
       const wrong: string[] = [];
       await selectActor(page, "actors/lights");
+      await chartShown(page);
       const menu = menuOf(page);
       await menu.click();
       wrong.push(...await violations(page, "node menu"));
@@ -81,6 +83,7 @@ Deno.test({
       wrong.push(...await violations(page, "menu"));
       await page.keyboard.press("Escape");
       await chartOf(page).getByRole("button", { name: "Restart" }).click();
+      await page.getByRole("dialog").waitFor();
       wrong.push(...await violations(page, "dialog"));
       await page.keyboard.press("Escape");
       await menu.click();

@@ -68,6 +68,8 @@ Deno.test({
 
     const next = panel.getByRole("region", { name: "Next" });
     await next.getByRole("button", { name: /^pay/ }).click();
+    // The list of events holds back new ones if it moves under the pointer.
+    await page.mouse.move(0, 0);
     const form = page.getByRole("form", { name: "Send pay" });
     await form.getByLabel("cents").fill("5000");
     const preview = form.getByRole("region", { name: "Preview" });
@@ -102,12 +104,15 @@ Deno.test({
     await eventOf(page, "no audit today").getByRole("button").first().click();
     const crash = panel.getByRole("region", { name: "Crash" });
     await crash.getByRole("heading", { name: "no audit today" }).waitFor();
-    const text = (await crash.textContent())!;
-    assert.match(text, /Crashed while handling audit/);
-    assert.match(text, /because the ledger is locked/);
-    assert.match(text, /Thrown in audit.*browser\/actor_panel_test\.ts:\d+/);
+    for (
+      const hasText of [
+        /Crashed while handling audit/,
+        /because the ledger is locked/,
+        /Thrown in audit.*browser\/actor_panel_test\.ts:\d+/,
+      ]
+    ) await crash.filter({ hasText }).waitFor();
     const context = panel.getByRole("region", { name: "Context" });
-    assert.match((await context.textContent())!, /paid\s*100/);
+    await context.filter({ hasText: /paid\s*100/ }).waitFor();
     await page.getByText("The moment before the crash").waitFor();
     await crash.getByRole("button", { name: "Copy as a test" }).waitFor();
     await visit.screenshot("crash-card");

@@ -13,9 +13,14 @@ import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { resize } from "../support/browser/page.ts";
 
 const main = fileURLToPath(
   new URL("../../docs/examples/agent/main.ts", import.meta.url),
+);
+
+const longLease = fileURLToPath(
+  new URL("../support/browser/long_lease.ts", import.meta.url),
 );
 
 Deno.test({
@@ -179,7 +184,8 @@ async function startReplica(
   // The example must not find a model or a database in the environment of the test.
   const { MODEL_URL: _, DATABASE_URL: __, ...inherited } = Deno.env.toObject();
   const child = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-A", main],
+    // The mock expects each request once, so a stall must not make a replica lose its work.
+    args: ["run", "-A", "--preload", longLease, main],
     cwd,
     clearEnv: true,
     env: { ...inherited, ...env, PORT: `${port}` },
@@ -218,7 +224,7 @@ async function look(page: Page, name: string): Promise<void> {
     const [colorScheme, width] of [["dark", 390], ["light", 1_100]] as const
   ) {
     await page.emulateMedia({ colorScheme });
-    await page.setViewportSize({ width, height: 780 });
+    await resize(page, width, 780);
     assert.deepEqual(await violations(page, name), []);
     assert.equal(await overflowPx(page), 0);
     if (folder) {

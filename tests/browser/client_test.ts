@@ -69,6 +69,9 @@ Deno.test({
     await shows("cents", /^0;$/);
     await own.ask(deposit);
     await shows("totals", /^5;$/);
+    await shows("cents", /^0;5;$/);
+    using undo = new DisposableStack();
+    undo.defer(() => isCut = false);
     isCut = true;
     server.closeAllConnections();
     await shows("status", /reconnecting;$/);

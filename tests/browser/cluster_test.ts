@@ -15,7 +15,7 @@ import {
   selectActor,
   showInfrastructure,
   waitForConnectionState,
-  waitForNotification,
+  waitUntilEqual,
 } from "../support/browser/page.ts";
 import { patienceMs } from "../support/browser/visit.ts";
 
@@ -51,7 +51,9 @@ Deno.test({
 
     west.kill("SIGKILL");
     await waitForConnectionState(page, "lost");
-    await waitForNotification(page, `Lost connection to ${name}.`);
+    await page.getByRole("status").filter({
+      hasText: `Lost connection to ${name}.`,
+    }).waitFor();
     await visit.screenshot("other-node-lost");
 
     await using _again = await startNodeProcess({ ...together, name });
@@ -81,7 +83,7 @@ Deno.test({
     west.kill("SIGKILL");
     await page.getByRole("row", { name }).filter({ hasText: "disconnected" })
       .waitFor();
-    assert.equal(await well.count(), 1);
+    await waitUntilEqual(page, () => well.count(), () => 1);
     await visit.screenshot("cluster-disconnected");
   },
 });

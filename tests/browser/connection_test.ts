@@ -8,6 +8,7 @@ import { logIn } from "../support/browser/login.ts";
 import { root, startInspectedNode } from "../support/browser/nodes.ts";
 import {
   chartOf,
+  chartShown,
   confirm,
   panelOf,
   rowOf,
@@ -16,23 +17,25 @@ import {
   waitForState,
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
+import { freePort } from "../support/free_port.ts";
 
 const browser = openBrowser();
 
-/** Errors that Chromium logs for failed and unauthorized requests. */
+/** Errors that Chromium logs for requests that are unauthorized, or that meet a server while or after it stops. */
 const expectedErrors =
-  /ERR_CONNECTION_REFUSED|ERR_INCOMPLETE_CHUNKED|status of 401/;
+  /ERR_CONNECTION_(?:REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE_CHUNKED|status of 401/;
 
 Deno.test({
   name:
     "the page reconnects to a restarted program, with the same actor selected",
   ignore,
   fn: async () => {
-    const first = new Program();
+    const first = new Program({ port: freePort() });
     const { port, address } = first;
     await using visit = await browser.visit(address, { expectedErrors });
     const { page } = visit;
     await selectActor(page, "rooms/cellar");
+    await chartShown(page);
     await panelOf(page).getByText("presses").waitFor();
     first.at("rooms/cellar").send({ type: "press" });
     await waitForState(page, "rooms/cellar", "on");
@@ -57,14 +60,12 @@ Deno.test({
     "after the restart of a node, the page asks for a login and then shows the same actor",
   ignore,
   fn: async () => {
-    const first = await startInspectedNode();
+    const first = await startInspectedNode({}, freePort());
     const { port, loginAddress } = first;
     await using visit = await browser.visit(loginAddress, { expectedErrors });
     const { page } = visit;
     await selectActor(page, "http/server");
-    // Otherwise, the selection could reach the restarted node.
-    await panelOf(page).locator(".context").filter({ hasNotText: "Loading…" })
-      .waitFor();
+    await chartShown(page);
     await first[Symbol.asyncDispose]();
 
     await using _second = await startInspectedNode({}, port);

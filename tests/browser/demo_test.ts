@@ -5,16 +5,18 @@ import {
 } from "../support/browser/browser.ts";
 import { startInspectedDemo } from "../support/browser/nodes.ts";
 import {
+  assertWithin,
   chartOf,
   confirm,
-  isWithin,
+  keepSize,
   openPart,
   panelOf,
+  resize,
   rowOf,
   search,
   selectActor,
+  waitForBoxes,
   waitForState,
-  waitUntilEqual,
 } from "../support/browser/page.ts";
 
 const browser = openBrowser();
@@ -31,14 +33,15 @@ Deno.test({
     await using visit = await browser.visit(demo.loginAddress);
     const { page } = visit;
     await page.locator(".chart-state").first().waitFor();
-    assert.match(page.url(), /path=actors\/\w+$/);
+    await page.waitForURL(/path=actors\/\w+$/);
     const text = await page.locator("body").innerText();
     assert.doesNotMatch(text, /socket|epmd|connection|listener/i);
     for (const [width, height] of [[1_440, 900], [1_280, 800]] as const) {
-      await page.setViewportSize({ width, height });
-      const box = (await chartOf(page).boundingBox())!;
-      const share = box.width * box.height / (width * height);
-      assert(share >= chartShare, `${share} at ${width} × ${height}`);
+      await resize(page, width, height);
+      await waitForBoxes([chartOf(page)], (box) => {
+        const share = box.width * box.height / (width * height);
+        assert(share >= chartShare, `${share} at ${width} × ${height}`);
+      });
     }
     await page.getByRole("button", { name: /^order.*1 stuck/ }).click();
     await page.getByRole("row", {
@@ -49,31 +52,31 @@ Deno.test({
     const socket = "topologies/gossip/socket";
     const row = rowOf(page, socket);
     await test.step("the selected actor stays visible in the tree", async () => {
+      await using _size = keepSize(page);
       await selectActor(page, socket);
       await page.locator(".chart-map").waitFor();
       const tree = page.getByRole("tree", { name: "Infrastructure" });
-      const isVisible = () =>
-        waitUntilEqual(page, () => isWithin(row, tree), () => true);
+      const isVisible = () => waitForBoxes([row, tree], assertWithin);
       await isVisible();
-      await page.setViewportSize({ width: 1_280, height: 600 });
+      await resize(page, 1_280, 600);
       await isVisible();
       const durable = page.getByRole("region", {
         name: "Durable",
         exact: true,
       });
-      assert(await isWithin(durable.getByRole("button"), durable));
-      await page.setViewportSize({ width: 390, height: 844 });
+      await waitForBoxes([durable.getByRole("button"), durable], assertWithin);
+      await resize(page, 390, 844);
       await openPart(page, "Actors", "phone");
       await isVisible();
       await page.goBack();
       await chartOf(page).waitFor();
-      await page.setViewportSize({ width: 1_280, height: 800 });
     });
 
     await test.step("the toolbar is below the chart", async () => {
-      const chart = (await page.locator(".chart-viewport").boundingBox())!;
-      const tools = (await page.locator(".chart-tools").boundingBox())!;
-      assert(tools.y >= chart.y + chart.height - 1);
+      await waitForBoxes(
+        [page.locator(".chart-viewport"), page.locator(".chart-tools")],
+        (chart, tools) => assert(tools.top >= chart.bottom - 1),
+      );
     });
 
     await test.step("a healthy socket shows no refusal and no functions", async () => {
@@ -104,17 +107,17 @@ Deno.test({
     );
     const { page } = visit;
     const mark = page.getByRole("button", { name: /^Crash at .*burnt out/ });
-    // The oven burns out every 20 s.
-    await mark.first().waitFor();
-    await panelOf(page).locator(".event").getByText("restarted").first()
-      .waitFor();
+    // The oven burns out every 20 s. Only a crash after the page has opened has events before it.
+    await panelOf(page).getByText("baking → burning").first().waitFor();
+    await panelOf(page).getByRole("region", { name: "Events" })
+      .filter({ hasText: /restarted.*baking → burning/ }).waitFor();
     // Marks move with the time.
-    await mark.first().dispatchEvent("click");
+    await mark.last().dispatchEvent("click");
     const crash = panelOf(page).getByRole("region", { name: "Crash" });
     await crash.filter({ hasText: "Crashed while handling after 1 s" })
       .waitFor();
+    await crash.filter({ hasText: /demo\/oven\.ts:\d+/ }).waitFor();
     const text = (await crash.textContent())!;
-    assert.match(text, /demo\/oven\.ts:\d+/);
     const [celsius] = /\d+(?= °C)/.exec(text)!;
     const context = panelOf(page).getByRole("region", { name: /^Context/ });
     await context.getByText(celsius, { exact: true }).waitFor();
@@ -168,12 +171,11 @@ Deno.test({
     const others = page.getByRole("region", { name: /on other nodes$/ });
     const shown = (name: string) =>
       chartOf(page).getByRole("heading", { level: 2, name }).waitFor();
-    // Events confirm that the server has received the selection.
-    await panelOf(page).locator(".event").first().waitFor();
+    await page.waitForURL(/path=/);
     const first = page.url();
     await others.getByRole("button", { name: /pong west/ }).click();
     await shown("pong");
-    assert.match(page.url(), /node=west/);
+    await page.waitForURL(/node=west/);
     await others.getByRole("button", { name: /oven north/ }).waitFor();
     assert.equal(await others.getByText("pong").count(), 0);
     await panelOf(page).locator(".event").first().waitFor();
@@ -200,7 +202,7 @@ Deno.test({
     await shown("pong");
     await page.goBack();
     await others.getByRole("button", { name: /pong west/ }).waitFor();
-    assert.equal(page.url(), first);
+    await page.waitForURL(first);
     assert.equal(await page.evaluate("history.length"), 6, "with about:blank");
     await page.goForward();
     await shown("pong");

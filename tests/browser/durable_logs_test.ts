@@ -7,8 +7,9 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { startInspectedNode } from "../support/browser/nodes.ts";
+import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { eventually } from "../support/eventually.ts";
+import { chartShown } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -38,7 +39,10 @@ Deno.test({
   });
   shown.node.host("chat", chat);
   for (let n = 1; n <= 45; n++) {
-    await shown.node.actor("chat", "7").ask({ type: "say", text: `No. ${n}` });
+    await shown.node.actor("chat", "7").ask(
+      { type: "say", text: `No. ${n}` },
+      patiently,
+    );
   }
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
@@ -64,6 +68,7 @@ Deno.test({
   await click("Later");
   await shows(26, 45);
   assert.equal(await logs.getByText("Later").count(), 0);
+  await chartShown(page);
   assert.deepEqual(await violations(page, "logs"), []);
   assert.equal(await overflowPx(page), 0);
 });

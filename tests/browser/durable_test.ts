@@ -5,7 +5,7 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { startInspectedNode } from "../support/browser/nodes.ts";
+import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import {
   chartOf,
   panelOf,
@@ -13,6 +13,7 @@ import {
   waitForNotification,
 } from "../support/browser/page.ts";
 import { bank, openShop, order } from "../support/orders.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -35,9 +36,6 @@ async function startShop() {
   shown.node.host("order", order);
   return shown;
 }
-
-/** Time limit for the first chart, whose layout loads an engine. */
-const drawingMs = 60_000;
 
 function activeState(page: Page, name: string) {
   const label = `[aria-label^="State ${name}, active"]`;
@@ -64,7 +62,7 @@ Deno.test({
     await page.getByRole("button", { name: "Retry now: order/1234" }).click();
     await waitForNotification(page, "order/1234 continues");
     await shown.node.actor("order", "1234")
-      .waitFor((state) => state.matches("paid"));
+      .waitFor((state) => state.matches("paid"), patiently);
     await page.getByText("no bank").waitFor({ state: "detached" });
   },
 });
@@ -81,11 +79,12 @@ Deno.test({
     const keys = table.locator(".durable-key");
     await keys.getByText("1000").waitFor();
     assert.ok(await keys.count() < 60, "only rows in view are in the page");
-    while (await keys.getByText("1299").count() === 0) {
+    await eventually(async () => {
       await table.locator(".long-list").evaluate((
         list: { scrollTop: number; scrollHeight: number },
       ) => list.scrollTop = list.scrollHeight);
-    }
+      assert.equal(await keys.getByText("1299").count(), 1);
+    });
     await page.getByRole("button", { name: "paying 1" }).click();
     await keys.getByText("1234").waitFor();
     assert.deepEqual(await keys.allTextContents(), ["1234"]);
@@ -110,11 +109,13 @@ Deno.test({
     const address = `${shown.loginAddress}#durable=order/1234`;
     await using visit = await browser.visit(address);
     const { page } = visit;
-    await panelOf(page).getByText("500").waitFor();
+    const cents = panelOf(page).getByRole("region", { name: "Context" })
+      .getByText("500");
+    await cents.waitFor();
     await page.reload();
     assert.match(page.url(), /#durable=order\/1234$/);
-    await panelOf(page).getByText("500").waitFor();
-    await activeState(page, "paying").waitFor({ timeout: drawingMs });
+    await cents.waitFor();
+    await activeState(page, "paying").waitFor();
     const events = panelOf(page).getByRole("region", { name: "Events" });
     await visit.screenshot("durable-actor");
     await events.getByRole("button", { name: /^start/ }).click();
@@ -123,7 +124,7 @@ Deno.test({
     const slider = page.getByRole("slider", { name: "Shown moment" });
     assert.match((await slider.getAttribute("aria-valuetext"))!, /, open$/);
     await page.getByRole("button", { name: "Go live" }).click();
-    await panelOf(page).getByText("500").waitFor();
+    await cents.waitFor();
 
     await page.getByRole("button", { name: "Delete order/1234" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Delete" })
@@ -175,6 +176,7 @@ Deno.test({
         await using visit = await browser.visit(address, { device, theme });
         const { page } = visit;
         await page.getByText("no bank").first().waitFor();
+        await page.locator(".chart-state").first().waitFor();
         const name = `durable-${device}-${id.replace("/", "-")}`;
         wrong.push(
           ...await violations(page, name),

@@ -109,6 +109,10 @@ Deno.test({
     await ann.getByLabel("Amount").fill(amount);
     await ann.getByRole("button", { name: "Submit" }).click();
     await bothShow(purpose, "waiting");
+    // The list can have the expense before the form is answered, which empties its fields.
+    await eventually(async () =>
+      assert.equal(await ann.getByLabel("Purpose").inputValue(), "")
+    );
   }
   assert.equal(await mia.locator("img, i").count(), 0);
   await row(mia, "Hotel").getByRole("button", { name: "Reject" }).click();

@@ -15,6 +15,7 @@ import {
   waitForState,
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -129,6 +130,7 @@ Deno.test({
     assert.equal(await field.inputValue(), "j");
     await press(page, "Escape", "?");
     const help = page.getByRole("dialog", { name: "Keyboard shortcuts" });
+    await help.waitFor();
     await visit.screenshot("shortcuts");
     await help.getByRole("checkbox").uncheck();
     await press(page, "Escape", "j", "?");
@@ -187,8 +189,10 @@ async function tabTo(page: Page, place: Locator): Promise<void> {
   assert.fail(`The tab key doesn't reach ${place}`);
 }
 
-async function isFocused(place: Locator): Promise<void> {
-  assert(await hasFocus(place), `${place} has no focus`);
+function isFocused(place: Locator): Promise<void> {
+  return eventually(async () =>
+    assert(await hasFocus(place), `${place} has no focus`)
+  );
 }
 
 function hasFocus(place: Locator): Promise<boolean> {

@@ -13,6 +13,7 @@ import {
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
 import { shop } from "../support/browser/shop.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -47,14 +48,16 @@ Deno.test({
     await visit.screenshot("large_chart");
 
     await page.keyboard.press("f");
-    assert.deepEqual(await hidden(page), []);
-    assert.equal(await page.locator(".chart-map").count(), 0);
+    await waitUntilEqual(page, () => hidden(page), () => []);
+    await page.locator(".chart-map").waitFor({ state: "detached" });
     await page.getByLabel(/^Statechart of shop/).press("+");
     await page.getByLabel(/^Statechart of shop/).press("ArrowRight");
-    const [frame, view] = await frameAndView(page);
-    frame.forEach((value, at) =>
-      assert(Math.abs(value - view[at]!) <= 2, `${frame} is not ${view}`)
-    );
+    await eventually(async () => {
+      const [frame, view] = await frameAndView(page);
+      frame.forEach((value, at) =>
+        assert(Math.abs(value - view[at]!) <= 2, `${frame} is not ${view}`)
+      );
+    });
   },
 });
 

@@ -7,7 +7,7 @@
  */
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
-import type { CDPSession } from "playwright-core";
+import type { CDPSession, Page } from "playwright-core";
 import {
   noBrowser as ignore,
   openBrowser,
@@ -18,6 +18,8 @@ import {
   startLamps,
   watchLamps,
 } from "../support/browser/lamps.ts";
+import { panelOf } from "../support/browser/page.ts";
+import type { Program } from "../support/browser/program.ts";
 
 const browser = openBrowser();
 
@@ -35,9 +37,11 @@ Deno.test({
     const { page } = visit;
     const lamps = await watchLamps(page, program);
     const cdp = await page.context().newCDPSession(page);
+    await catchUp(page, program, "filled");
     const before = await heapOf(cdp);
 
     await fillRecording(lamps);
+    await catchUp(page, program, "refilled");
     using _load = sendEvents(lamps);
     await pause(seconds * 1_000);
     const after = await heapOf(cdp);
@@ -45,6 +49,17 @@ Deno.test({
     assert(after < before * heapGrowthMax, "the heap grew");
   },
 });
+
+/** Waits until the page has recorded everything so far. */
+async function catchUp(
+  page: Page,
+  program: Program,
+  type: string,
+): Promise<void> {
+  program.at("street0/lamp7").send({ type });
+  await panelOf(page).locator(".event").getByText(type, { exact: true })
+    .waitFor();
+}
 
 /** The size of the heap in MB, without garbage. */
 async function heapOf(cdp: CDPSession): Promise<number> {

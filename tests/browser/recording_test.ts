@@ -74,8 +74,9 @@ Deno.test({
     await crashesOf(page).click();
     await panelOf(page).getByText("glass is brittle").waitFor();
     await chartShown(page);
-    const crashed = chartOf(page).locator(".chart-state.crashed");
-    assert.match((await crashed.getAttribute("aria-label"))!, /^State on, /);
+    await chartOf(page).locator(
+      '.chart-state.crashed[aria-label^="State on, "]',
+    ).waitFor();
     await visit.screenshot("recording");
     await page.keyboard.press(",");
     await chartOf(page).getByLabel(/^State on, active/).waitFor();

@@ -6,6 +6,7 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
+import { patienceMs } from "../support/browser/visit.ts";
 
 const browser = openBrowser();
 
@@ -46,6 +47,7 @@ Deno.test({
     await using visit = await browser.visit(inspector);
     // Another profile, because a visit allows no requests to other sites.
     const program = await visit.page.context().browser()!.newPage();
+    program.context().setDefaultTimeout(patienceMs);
     const fragment = encodeURIComponent(inspector);
     await program.goto(`http://127.0.0.1:${site.addr.port}/#${fragment}`);
     const opened = program.waitForEvent("popup");

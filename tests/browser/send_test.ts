@@ -9,7 +9,11 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { reader, startInspectedNode } from "../support/browser/nodes.ts";
+import {
+  patiently,
+  reader,
+  startInspectedNode,
+} from "../support/browser/nodes.ts";
 import {
   chartShown,
   panelOf,
@@ -96,7 +100,7 @@ for (const kind of ["spawned", "durable"]) {
       const [actor, place] = kind === "durable"
         ? [node.actor("order", "42"), "durable=order/42"]
         : [node.actor("order"), "path=actors/order"];
-      await actor.ask({ type: "price" });
+      await actor.ask({ type: "price" }, patiently);
       charges = 0;
       await using visit = await browser.visit(`${loginAddress}#${place}`, {
         expectedErrors: /status of 409/,
@@ -105,7 +109,7 @@ for (const kind of ["spawned", "durable"]) {
       const { form, preview, send } = await openForm(page, "pay");
       await preview.getByText(/cents: .*>=1/).waitFor();
       await send();
-      await page.getByText(/cents: .*>=1/).nth(1).waitFor();
+      await waitForNotification(page, /cents: .*>=1/);
 
       await form.getByLabel("cents").fill("499");
       await preview.getByText("Skips → paying if isEnough").waitFor();
@@ -119,7 +123,10 @@ for (const kind of ["spawned", "durable"]) {
       await visit.screenshot(`send-${kind}`);
       assert.deepEqual(await violations(page, "the form"), []);
       await send();
-      const { context } = await actor.waitFor((state) => state.matches("paid"));
+      const { context } = await actor.waitFor(
+        (state) => state.matches("paid"),
+        patiently,
+      );
       assert.deepEqual(context, { payment });
       assert.equal(charges, 1);
       await panelOf(page).getByText("open → paying").waitFor();
@@ -135,14 +142,20 @@ Deno.test({
     const actor = shown.node.spawn("order", order);
     await using visit = await browser.visit(shown.loginAddress);
     const panel = await selectActor(visit.page, "actors/order");
-    await actor.ask({ ...payment, cents: 1, address: { city: "Rome" } });
+    await actor.ask(
+      { ...payment, cents: 1, address: { city: "Rome" } },
+      patiently,
+    );
     await panel.locator(".event").getByText("pay").waitFor();
     const { form, send } = await openForm(visit.page, "pay");
     assert.equal(await form.getByLabel("address.city").inputValue(), "Rome");
     await form.getByLabel("address.city").fill("Oslo");
     await form.getByLabel("cents").fill("500");
     await send();
-    const { context } = await actor.waitFor((state) => state.matches("paid"));
+    const { context } = await actor.waitFor(
+      (state) => state.matches("paid"),
+      patiently,
+    );
     assert.deepEqual(context, { payment });
   },
 });
@@ -157,7 +170,7 @@ Deno.test({
     await using visit = await browser.visit(shown.loginAddress);
     const panel = await selectActor(visit.page, "actors/order");
     for (const type of ["price", "quote"] as const) {
-      await actor.ask({ type });
+      await actor.ask({ type }, patiently);
       answers = 0;
       await panel.locator(".event").getByText(type).waitFor();
       const { preview, send } = await openForm(visit.page, type);

@@ -15,6 +15,7 @@ import {
 } from "../../src/inspector/page/world.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
 import { Program } from "../support/browser/program.ts";
+import { patienceMs } from "../support/node_process.ts";
 
 /** Every frame contains all lamps, about 320 kB. */
 const poolSize = 2_000;
@@ -74,7 +75,10 @@ Deno.test("a viewer that stops reading uses no memory, and gets the current stat
   const isUpToDate = (viewer: Viewer) =>
     rowOf(viewer.moment, "lamp")?.value === "on";
   assert(isUpToDate(quick));
-  while (!isUpToDate(slow)) await advanceUntil(clock, slow.read());
+  for (let frames = 0; !isUpToDate(slow); frames++) {
+    assert(frames <= rounds, "the slow viewer doesn't catch up");
+    await advanceUntil(clock, slow.read());
+  }
   assert.deepEqual(rowsOf(slow.moment), rowsOf(quick.moment));
   assert.equal(rowOf(slow.moment, "lamp7")?.value, "off");
   assert(slow.bytes < quick.bytes / 2, `${slow.bytes} of ${quick.bytes} bytes`);
@@ -88,8 +92,11 @@ async function advanceUntil(
   done: Promise<unknown>,
 ): Promise<void> {
   let isDone = false;
-  done.finally(() => isDone = true);
+  const end = () => isDone = true;
+  done.then(end, end);
+  const giveUpAtMs = performance.now() + patienceMs;
   while (!isDone) {
+    assert(performance.now() < giveUpAtMs, "no frame has arrived");
     clock.advance(flushMs);
     await new Promise((resolve) => setImmediate(resolve));
   }

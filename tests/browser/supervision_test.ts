@@ -48,12 +48,9 @@ Deno.test({
     await waitForState(page, "actors/door", "open");
 
     actor.send({ type: "kick" });
-    const line = rowOf(page, "actors/door");
-    await waitForState(page, "actors/door", "closed");
-    assert.match(
-      (await line.textContent())!,
-      /^door, machine, closed, has crashed, restarted 1 time/,
-    );
+    await rowOf(page, "actors/door").filter({
+      hasText: /^door, machine, closed, has crashed, restarted 1 time/,
+    }).waitFor();
     const events = panelOf(page).getByRole("region", { name: "Events" });
     await events.getByText("the door fell off").first().waitFor();
     await visit.screenshot("crash");

@@ -52,12 +52,14 @@ Deno.test({
 
   // The machine sleeps for only 4 s.
   await run(`await press("1×");`);
-  await run(
-    `await press("Edit"); await press("Run it"); await press("Send yawn");`,
-  );
-  await run(`await until(() =>
-    document.querySelector(".tour-chart .leaf.active")?.textContent.includes("asleep")
-  );`);
+  await run(`await press("Edit"); await press("Run it");`);
+  await run(`
+    let hasSlept = false;
+    new MutationObserver(() => {
+      hasSlept ||= document.querySelector(".tour-chart .leaf.active")?.textContent.includes("asleep");
+    }).observe(document.body, { subtree: true, childList: true, attributes: true });
+    await press("Send yawn");
+    await until(() => hasSlept);`);
   assert.deepEqual(page.errors, []);
 
   await run(`await press("10×");`);

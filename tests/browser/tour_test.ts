@@ -11,12 +11,20 @@ import {
   type TourSite,
   tourSite,
 } from "../support/browser/tour_site.ts";
+import { forgetShown, waitUntilShown } from "../support/browser/brief.ts";
 
 const browser = openBrowser();
 let site: TourSite;
 
 /** Everything until the cluster runs, compressed. */
 const bytesMax = 270_000;
+
+/** What the page shows only for seconds, because the cluster moves on. */
+const good = ".tour-news .good",
+  bad = ".tour-news .bad",
+  dead = ".tour-map .dead",
+  active = ".tour-chart .leaf.active";
+const brief = { within: "body", selectors: [good, bad, dead, active] };
 
 Deno.test.beforeAll(async () => {
   if (!noBrowser) site = await tourSite();
@@ -26,34 +34,34 @@ Deno.test.afterAll(async () => await site?.[Symbol.asyncDispose]());
 Deno.test(
   { name: "the front page tells its story", ignore: noBrowser },
   async () => {
-    await using visit = await browser.visit(site.url, { policy });
+    await using visit = await browser.visit(site.url, { policy, brief });
     const { page } = visit;
     const press = (name: string | RegExp) =>
       page.getByRole("button", { name, exact: true }).click();
     const shows = (selector: string, text: string | RegExp) =>
-      page.locator(selector).filter({ hasText: text }).first().waitFor();
+      waitUntilShown(page, selector, text);
     await press("Take the tour");
 
     // What the chart and the map show after each button, besides the sentence with the result.
     const pictures: Readonly<Record<string, () => Promise<void>>> = {
-      "Grind beans": () =>
-        shows(".tour-news .good", /answered north .*: cup 1/),
-      "Throw in a stone": () =>
-        shows(".tour-news .bad", "grinder crashed: There is a stone"),
-      "Kill south": () => shows(".tour-map .dead", "south"),
-      "Place an order": () => shows(".tour-news .good", /continues order/),
-      "Cut west off": () => shows(".tour-map .node", /west.*cut off/),
+      "Grind beans": () => shows(good, /answered north .*: cup 1/),
+      "Throw in a stone": () => shows(bad, "grinder crashed: There is a stone"),
+      "Kill south": () => shows(dead, "south"),
+      "Place an order": () => shows(good, /continues order/),
+      "Cut west off": () =>
+        page.locator(".tour-map .node", { hasText: /west.*cut off/ }).waitFor(),
       "Heal the network": async () => {
         await page.locator(".tour-map .link.down").first()
           .waitFor({ state: "detached" });
       },
-      "Lose every third packet": () => shows(".tour-news .bad", "drops 33%"),
+      "Lose every third packet": () => shows(bad, "drops 33%"),
     };
     for (const [at, { title, acts }] of story.entries()) {
       await page.getByRole("heading", { name: title, exact: true }).waitFor();
       for (const { label } of acts) {
         // At a higher speed, some pictures last less than a second.
         await press("1×");
+        await forgetShown(page);
         await press(label);
         await pictures[label]!();
         await press("10×");
@@ -75,11 +83,10 @@ Deno.test({
   ignore: noBrowser,
 }, async () => {
   const link = `${site.url}#seed=11&speed=3&steps=9000.kill.north,9100.grind`;
-  await using visit = await browser.visit(link, { policy });
+  await using visit = await browser.visit(link, { policy, brief });
   await nextView(visit.page);
   assert.equal(visit.page.url(), link);
-  await visit.page.locator(".tour-map .dead").filter({ hasText: "north" })
-    .waitFor();
+  await waitUntilShown(visit.page, dead, "north");
   const moment = await nextView(visit.page);
   assert.equal(moment.seed, 11);
   assert.deepEqual(moment.steps, [
@@ -125,13 +132,14 @@ Deno.test({
   name: "the machine that a visitor writes runs at once",
   ignore: noBrowser,
 }, async () => {
-  await using visit = await browser.visit(`${site.url}#seed=11`, { policy });
+  await using visit = await browser.visit(`${site.url}#seed=11`, {
+    policy,
+    brief,
+  });
   const { page } = visit;
   const press = (name: string) =>
     page.getByRole("button", { name, exact: true }).click();
-  const shows = (state: string) =>
-    page.locator(".tour-chart .leaf.active").filter({ hasText: state })
-      .waitFor();
+  const shows = (state: string) => waitUntilShown(page, active, state);
   const editor = page.getByRole("textbox", { name: "Machine in TypeScript" });
   await press("Edit");
   await press("Run it");
@@ -208,6 +216,7 @@ Deno.test({
 }, async () => {
   await using visit = await browser.visit(site.url, {
     policy,
+    brief,
     device: "phone",
     theme: "dark",
   });
@@ -227,7 +236,7 @@ Deno.test({
   const node = page.locator(".tour-map .node").filter({ hasText: "north" });
   await node.focus();
   await page.keyboard.press("Enter");
-  await page.locator(".tour-map .dead").filter({ hasText: "north" }).waitFor();
+  await waitUntilShown(page, dead, "north");
 
   // The focus goes to each new text, and stays at the button within a step.
   const focused = (text: string) =>

@@ -5,20 +5,20 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { startInspectedNode } from "../support/browser/nodes.ts";
+import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import {
+  assertWithin,
   chartOf,
-  isWithin,
+  keepSize,
   panelOf,
+  resize,
   selectActor,
-  waitUntilEqual,
+  waitForBoxes,
 } from "../support/browser/page.ts";
 import { BreakableStore, hostOrders } from "../support/stuck_orders.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
-
-/** Time limit for the first chart, whose layout loads an engine. */
-const drawingMs = 60_000;
 
 Deno.test({
   name: "the page says why an order is stuck",
@@ -51,13 +51,15 @@ Deno.test({
         retry: "pay",
       })
     ) {
-      await node.actor("order", key).ask({ type });
+      await node.actor("order", key).ask({ type }, patiently);
     }
     const many = Array.from(
       { length: 60 },
       (_, n) => node.actor("order", `${100 + n}`),
     );
-    await Promise.all(many.map((order) => order.ask({ type: "pay" })));
+    await Promise.all(
+      many.map((order) => order.ask({ type: "pay" }, patiently)),
+    );
     await store.addMisfit("order/version", "order/event");
     await using visit = await browser.visit(
       `${shown.loginAddress}#durable=order`,
@@ -77,9 +79,7 @@ Deno.test({
       piles = page.locator(".durable-pile");
 
     await test.step("the chart shows where actors pile up, and a click lists them", async () => {
-      await piles.filter({ hasText: /^61oldest .*61 stuck$/ }).waitFor({
-        timeout: drawingMs,
-      });
+      await piles.filter({ hasText: /^61oldest .*61 stuck$/ }).waitFor();
       assert.deepEqual(await violations(page, "piles"), []);
       await screenshots("piles");
       await piles.filter({ hasText: /^2oldest/ }).click();
@@ -88,31 +88,51 @@ Deno.test({
     });
 
     await test.step("its numbers stay readable in a small window", async () => {
-      const size = page.viewportSize()!;
-      await page.setViewportSize({ width: 900, height: 720 });
+      await using _size = keepSize(page);
+      await resize(page, 900, 720);
       const badge = page.locator(".durable-count.stuck rect");
-      assert((await badge.boundingBox())!.height >= 12);
-      await page.setViewportSize(size);
+      await waitForBoxes([badge], ({ height }) => assert(height >= 12));
     });
 
     await test.step("it fills its box and has the numbers inside the states, also on a phone", async () => {
-      const size = page.viewportSize()!;
+      await using _size = keepSize(page);
       const box = page.locator(".durable-chart");
       const drawn = box.locator(".chart-state.root > .box");
-      for (const [width, height] of [[1_920, 1_080], [390, 844], [844, 390]]) {
-        await page.setViewportSize({ width: width!, height: height! });
-        await waitUntilEqual(page, async () => {
-          const [a, b] = [await drawn.boundingBox(), await box.boundingBox()];
-          return Math.max(a!.width / b!.width, a!.height / b!.height) > 0.88;
-        }, () => true);
-        for (const pile of await piles.all()) {
-          assert(await isWithin(pile, pile.locator(".durable-place")));
+      const counted = await piles.all();
+      assert.equal(counted.length, 4);
+      const shapeOf = (): Promise<string | null> =>
+        box.locator("svg").getAttribute("viewBox");
+      const wide = await shapeOf();
+      for (
+        const [width, height] of [[1_920, 1_080], [390, 844], [
+          844,
+          390,
+        ]] as const
+      ) {
+        await resize(page, width, height);
+        // On a narrow screen, a worker lays the chart out again.
+        await eventually(async () =>
+          assert.equal(await shapeOf() !== wide, width === 390)
+        );
+        await waitForBoxes([drawn, box], (a, b) => {
+          const share = Math.max(a.width / b.width, a.height / b.height);
+          assert(share > 0.88, `${share} at ${width} × ${height}`);
+        });
+        for (const pile of counted) {
+          await waitForBoxes(
+            [pile, pile.locator(".durable-place")],
+            assertWithin,
+          );
         }
       }
-      await page.setViewportSize(size);
     });
 
     await test.step("Back returns to the list with its search", async () => {
+      await using undo = new AsyncDisposableStack();
+      undo.defer(async () => {
+        await open("order");
+        await page.getByRole("searchbox").clear();
+      });
       await page.getByRole("searchbox").fill("w");
       await keys.getByText("limit").waitFor({ state: "detached" });
       await keys.getByText("work").click();
@@ -121,7 +141,6 @@ Deno.test({
       await keys.getByText("work").waitFor();
       assert.deepEqual(await keys.allTextContents(), ["work"]);
       assert.equal(await page.getByRole("searchbox").inputValue(), "w");
-      await page.getByRole("searchbox").clear();
     });
 
     const reasons = {
@@ -136,6 +155,8 @@ Deno.test({
     };
     for (const [reason, text] of Object.entries(reasons)) {
       await test.step(`it waits for: ${reason}`, async () => {
+        using undo = new DisposableStack();
+        undo.defer(() => store.isBroken = false);
         store.isBroken = reason === "store";
         await open(`order/${store.isBroken ? "event" : reason}`);
         await says(text);
@@ -147,6 +168,7 @@ Deno.test({
     }
 
     await test.step("Retry now works before it is parked", async () => {
+      await open("order/retry");
       await panelOf(page).getByRole("button", {
         name:
           /^attempt failed \d+ \w+.*, \d\d:\d\d:\d\d charge, attempt 1: no <b>bank<\/b>$/,
@@ -162,6 +184,11 @@ Deno.test({
       await piles.getByText("60 stuck").click();
       await page.getByRole("button", { name: "Retry 60 now" }).click();
       const seen = Promise.withResolvers<void>();
+      await using undo = new AsyncDisposableStack();
+      undo.defer(() => {
+        seen.resolve();
+        return page.unrouteAll({ behavior: "wait" });
+      });
       await page.route("**/inspector/durable*", async (route) => {
         if (route.request().postDataJSON().id === "order/120") {
           await seen.promise;
@@ -174,9 +201,8 @@ Deno.test({
       await screenshots("progress");
       seen.resolve();
       await page.getByText("Retried 60 of 60").waitFor();
-      await page.unrouteAll({ behavior: "wait" });
       await Promise.all(
-        many.map((order) => order.result({ timeoutMs: 30_000 })),
+        many.map((order) => order.result(patiently)),
       );
     });
 

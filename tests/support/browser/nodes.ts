@@ -28,6 +28,9 @@ export const reader = { username: "reader", password: "reader-password" };
 /** The token in the address that the command prints at the start, after `#token=`. */
 export const token = "inspector-token-of-at-least-32-characters";
 
+/** Options for requests to actors, whose default time limit a stall of the test can exceed. */
+export const patiently = { timeoutMs: patienceMs };
+
 interface InspectedNode extends AsyncDisposable {
   readonly node: Node;
   /** Address of its page, ending in `/`. */
@@ -48,8 +51,11 @@ export async function startInspectedNode(
   port = 0,
 ): Promise<InspectedNode> {
   const events: NodeEvent[] = [];
+  // With the default lease, a stall of the test would interrupt the work of durable actors.
+  const durable = settings.durable &&
+    { durable: { lease_ms: patienceMs, ...settings.durable } };
   const node = await startNode(
-    { name: "shown@127.0.0.1", topologies: {}, http, ...settings },
+    { name: "shown@127.0.0.1", topologies: {}, http, ...settings, ...durable },
     { ...realWorld(), http: onPort(port) },
     (event) => events.push(event),
   );

@@ -10,6 +10,8 @@ import {
   fragmentOf,
   placeIn,
 } from "../../../src/inspector/page/shell/fragment_text.ts";
+import { eventually } from "../eventually.ts";
+import { notification, waitUntilShown } from "./brief.ts";
 import { patienceMs } from "./visit.ts";
 
 /** The row of the actor at this path in the tree. A root has its name as the path. */
@@ -38,7 +40,13 @@ export async function selectActor(page: Page, path: string): Promise<Locator> {
   else {
     const { node } = placeIn(new URL(page.url()).hash);
     const fragment = JSON.stringify(fragmentOf({ node, path }));
-    await page.evaluate(`location.hash = ${fragment}`);
+    // Until the event, the heading can be that of another actor with the same name.
+    await page.evaluate(`new Promise((resolve) => {
+      const before = location.hash;
+      addEventListener("hashchange", () => resolve(), { once: true });
+      location.hash = ${fragment};
+      if (location.hash === before) resolve();
+    })`);
   }
   const name = path.split("/").at(-1)!.replaceAll(/[.\\]/g, "\\$&");
   await chartOf(page)
@@ -78,12 +86,12 @@ export async function confirm(
   await page.getByRole("dialog").getByRole("button", { name: action }).click();
 }
 
-/** Waits until the page shows this as a notification. */
-export async function waitForNotification(
+/** Waits until the page has shown this as a notification, later than the last one that was waited for. */
+export function waitForNotification(
   page: Page,
   text: string | RegExp,
 ): Promise<void> {
-  await page.getByRole("status").filter({ hasText: text }).waitFor();
+  return waitUntilShown(page, notification, text);
 }
 
 /** Waits until the page is in this connection state. */
@@ -109,14 +117,57 @@ export async function waitUntilEqual<Value>(
   }
 }
 
-/** Whether one element is completely within the box of another. */
-export async function isWithin(
-  inner: Locator,
-  outer: Locator,
-): Promise<boolean> {
-  const [a, b] = [await inner.boundingBox(), await outer.boundingBox()];
-  return a !== null && b !== null && a.x >= b.x - 1 && a.y >= b.y - 1 &&
-    a.x + a.width <= b.x + b.width + 1 && a.y + a.height <= b.y + b.height + 1;
+/** The edges of an element, in px. */
+export type Box = Readonly<
+  Record<"left" | "top" | "right" | "bottom" | "width" | "height", number>
+>;
+
+/** Waits until the boxes of the elements pass a check. Each place must be one visible element. All are measured at the same moment. */
+export function waitForBoxes<const Places extends readonly Locator[]>(
+  places: Places,
+  check: (...boxes: { [At in keyof Places]: Box }) => void,
+): Promise<void> {
+  return eventually(async () => {
+    const elements = await Promise.all(
+      places.map((one) => one.elementHandle()),
+    );
+    const boxes = await places[0]!.page().evaluate(
+      (all) =>
+        (all as unknown as { getBoundingClientRect(): { toJSON(): Box } }[])
+          .map((one) => one.getBoundingClientRect().toJSON()),
+      elements,
+    );
+    // An element that was replaced meanwhile has an empty box.
+    assert(boxes.every(({ width }) => width > 0), `not visible: ${places}`);
+    check(...boxes as { [At in keyof Places]: Box });
+  });
+}
+
+export function assertWithin(inner: Box, outer: Box): void {
+  assert(
+    inner.left >= outer.left - 1 && inner.top >= outer.top - 1 &&
+      inner.right <= outer.right + 1 && inner.bottom <= outer.bottom + 1,
+    `${JSON.stringify(inner)} is not within ${JSON.stringify(outer)}`,
+  );
+}
+
+/** Changes the size of the window, and waits until the page has been told. */
+export async function resize(
+  page: Page,
+  width: number,
+  height: number,
+): Promise<void> {
+  await page.setViewportSize({ width, height });
+  // Listeners of media queries run before the callbacks of a frame, and resize observers after them.
+  await page.evaluate(
+    "new Promise((end) => requestAnimationFrame(() => requestAnimationFrame(end)))",
+  );
+}
+
+/** Restores the present size of the window, also after a failure. */
+export function keepSize(page: Page): AsyncDisposable {
+  const { width, height } = page.viewportSize()!;
+  return { [Symbol.asyncDispose]: () => resize(page, width, height) };
 }
 
 /** The chart of the selected actor. */
@@ -133,7 +184,15 @@ export function chartShown(page: Page): Promise<string | null> {
 /** Parts of the page, with the labels of their buttons on a phone. */
 export type PagePart = "Actors" | "Chart" | "Events" | "Cluster";
 
-/** Opens a part of the page. On a desktop, all but the cluster are always open. */
+/** What a part has once it is loaded. */
+const contents: Readonly<Record<PagePart, string>> = {
+  Actors: ".side [role=treeitem]",
+  Chart: ".chart, .actor-card",
+  Events: ".context:not(:has-text('Loading…'))",
+  Cluster: ".cluster-content",
+};
+
+/** Opens a part of the page, and waits for its content. On a desktop, all but the cluster are always open. */
 export async function openPart(
   page: Page,
   part: PagePart,
@@ -146,6 +205,7 @@ export async function openPart(
     await page.getByRole("navigation", { name: "Actors" })
       .getByRole("button", { name: /^Cluster/ }).click();
   }
+  await page.locator(contents[part]).first().waitFor();
 }
 
 /** Presses a button and returns the file that the browser saves. */

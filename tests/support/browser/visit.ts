@@ -10,6 +10,7 @@ import type {
   ConsoleMessage,
   Page,
 } from "playwright-core";
+import { type BriefElements, notification, recorderOf } from "./brief.ts";
 
 export interface VisitOptions {
   /** Default: light. */
@@ -20,10 +21,14 @@ export interface VisitOptions {
   readonly expectedErrors?: RegExp;
   /** The content security policy of every document. Default: that of the inspector's page. */
   readonly policy?: string;
+  /** Elements to record for `waitUntilShown`. Default: the notifications of the inspector's page. */
+  readonly brief?: BriefElements;
 }
 
 /** Time limit for things that should appear at once. Two busy cores need some time. */
 export const patienceMs = 60_000;
+
+const notifications = { within: ".announcer", selectors: [notification] };
 
 const sizes = {
   desktop: { width: 1_280, height: 800 },
@@ -76,6 +81,7 @@ export class Visit implements AsyncDisposable {
       locale: "en-GB",
     });
     context.setDefaultTimeout(patienceMs);
+    await context.addInitScript(recorderOf(look.brief ?? notifications));
     const page = await context.newPage();
     const visit = new Visit(context, page, new URL(address).origin, look);
     await page.goto(address);
