@@ -105,8 +105,11 @@ async function limited(count: number) {
   return { replace, create };
 }
 
-Deno.test("a replacement changes a limit, removes it, and adds it again", async () => {
+Deno.test("a replacement adds a limit, changes it, and removes it", async () => {
   const { replace, create } = await limited(1);
+  replace(0, 1);
+  replace(0, undefined);
+  assert.equal(await create(0), 0);
   replace(0, 1);
   replace(0, 2);
   assert.equal(await create(6), 2);
@@ -114,8 +117,6 @@ Deno.test("a replacement changes a limit, removes it, and adds it again", async 
   assert.equal(await create(0), 4);
   replace(0, undefined);
   assert.equal(await create(0), 6);
-  replace(0, 20);
-  assert.equal(await create(30), 20);
 });
 
 Deno.test("a lower limit applies at once, although places are reserved", async () => {
