@@ -9,9 +9,16 @@ import { fileURLToPath, pathToFileURL } from "node:url";
 import { gzipSync } from "node:zlib";
 import config from "../../deno.json" with { type: "json" };
 import { documents, examplesOf } from "../architecture/documents.ts";
+import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { killShop } from "../examples/order.ts";
 import { loneHost } from "../support/netns.ts";
+import {
+  hotMachine,
+  hotProgram,
+  logsProgram,
+  viteProgram,
+} from "./programs.ts";
 import { toolFiles } from "./tools.ts";
 
 const root = new URL("../../", import.meta.url);
@@ -52,6 +59,17 @@ for (const runtime of ["node22", "node26", "bun"]) {
       assert.equal((await caller.status).code, 0);
       assert.deepEqual(caller.lines, [count]);
     }
+  });
+
+  Deno.test({
+    name: `${runtime}: a second replica follows a log`,
+    ignore: needs("ip", "git", "npm", runtime),
+  }, async () => {
+    const cwd = await Deno.makeTempDir({ dir: await installed() });
+    await Deno.writeTextFile(`${cwd}/logs.mjs`, logsProgram);
+    await using host = await loneHost();
+    const command = [whereIs(runtime)!, "logs.mjs", "logs.db"];
+    assert.equal(await host.run(command, { cwd }), "🐦ok 0\n");
   });
 
   Deno.test({
@@ -210,6 +228,36 @@ Deno.test({
     });
   }
 });
+
+const reloaders = {
+  "bun --hot": ["bun", "--hot", "main.js"],
+  Vite: ["node22", "vite.js"],
+} as const;
+
+for (const [name, [runtime, ...args]] of Object.entries(reloaders)) {
+  Deno.test({
+    name: `${name} replaces a machine, and its actor keeps its state`,
+    ignore: needs("ip", "git", "npm", runtime),
+  }, async () => {
+    const cwd = await Deno.makeTempDir({ dir: await installed() });
+    const write = (file: string, text: string): Promise<void> =>
+      Deno.writeTextFile(`${cwd}/${file}`, text);
+    await write("package.json", '{ "type": "module" }');
+    await write("main.js", hotProgram);
+    await write("vite.js", viteProgram);
+    await write("machine.js", hotMachine("a"));
+    await using host = await loneHost();
+    const program = host.spawn([whereIs(runtime)!, ...args], { cwd });
+    await program.waitFor(/^count 1 a$/);
+    // The watcher may not be ready for the first change.
+    await eventually(async () => {
+      await write("machine.js", hotMachine("b"));
+      await program.waitFor(/^start b$/, 3_000);
+    });
+    await program.waitFor(/^count ([2-9]|\d\d+) a(,a)*(,b)+$/);
+    assert(program.lines.includes("stop a"));
+  });
+}
 
 const testRunners = {
   vitest: ["../node_modules/.bin/vitest", "run", "--globals"],
@@ -425,7 +473,15 @@ async function install(): Promise<string> {
       "typescript",
       "@types/node",
     ],
-    ...["express", "@types/express", "esbuild", "vitest", "jest", "valibot"],
+    ...[
+      "express",
+      "@types/express",
+      "esbuild",
+      "vite",
+      "vitest",
+      "jest",
+      "valibot",
+    ],
   ], folder);
   await Deno.mkdir(`${folder}/tools`);
   for (const [name, text] of Object.entries(toolFiles)) {

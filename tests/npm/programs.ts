@@ -1,0 +1,85 @@
+/**
+ * Programs that use the installed package on Node and Bun.
+ *
+ * @module
+ */
+
+/** Prints what a second replica has followed, and then read. Takes the store as its argument. */
+export const logsProgram = `
+import { startNode } from "rookery";
+import { append, logOf } from "rookery/durable";
+import { createMachine, fromPromise } from "xstate";
+
+const followed = Promise.withResolvers();
+async function* tokens() {
+  yield "🐦";
+  // The follower gets an entry while the pipe is open.
+  await followed.promise;
+  yield* ["o", "k"];
+}
+const start = () => startNode({ topologies: {}, durable: { store: process.argv[2], lease_ms: 60_000 } });
+const node = await start(), other = await start();
+node.host("chat", createMachine({
+  entry: append("messages", () => new Map([["at", new Date(0)]])),
+  invoke: { src: fromPromise(({ self }) => logOf(self, "answer").pipe(tokens())) },
+}));
+const chat = other.actor("chat", "1"), options = { timeoutMs: 60_000 };
+await node.actor("chat", "1").create(undefined, options);
+let answer = "";
+for await (const { n, value } of chat.log("answer").follow({ signal: AbortSignal.timeout(60_000) })) {
+  followed.resolve();
+  answer += value;
+  if (n === 3) break;
+}
+const [{ value }] = await chat.log("messages").read(options);
+console.log(answer, value.get("at").getTime());
+await Promise.all([node.stop(), other.stop()]);`;
+
+/** A machine whose callback, reply, steps and log show its version. */
+export function hotMachine(version: string): string {
+  return `
+import { reply } from "rookery";
+import { append, fromSteps } from "rookery/durable";
+import { assign, fromCallback, setup } from "xstate";
+
+export const machine = setup({
+  actors: {
+    listen: fromCallback(() => {
+      console.log("start ${version}");
+      return () => console.log("stop ${version}");
+    }),
+    work: fromSteps(({ step }) => step("only", () => "${version}")),
+  },
+}).createMachine({
+  context: { n: 0 },
+  invoke: { src: "listen" },
+  initial: "idle",
+  states: {
+    idle: { on: { add: { target: "working", actions: [assign({ n: ({ context }) => context.n + 1 }), reply(({ context }) => context.n)] } } },
+    working: { invoke: { src: "work", onDone: { target: "idle", actions: append("versions", ({ event }) => event.output) } } },
+  },
+});`;
+}
+
+/** Hosts `./machine.js` in a store in memory, so that only a node that is kept can count on. */
+export const hotProgram = `
+import { startNode } from "rookery";
+import { MemoryStore } from "rookery/durable";
+import { machine } from "./machine.js";
+
+const node = await (globalThis.node ??= startNode({ topologies: {}, durable: { store: new MemoryStore(), lease_ms: 60_000 } }));
+node.host("hot", machine, { replace: true });
+import.meta.hot?.accept();
+
+const actor = node.actor("hot", "1"), options = { timeoutMs: 60_000 };
+const n = await actor.ask({ type: "add" }, options);
+await actor.waitFor(({ value }) => value === "idle", options);
+const entries = await actor.log("versions").read(options);
+console.log("count", n, entries.map(({ value }) => value).join());`;
+
+/** Runs `./main.js` on the server side of Vite, as frameworks do. */
+export const viteProgram = `
+import { createServer, createServerModuleRunner } from "vite";
+
+const server = await createServer({ server: { middlewareMode: true, ws: false } });
+await createServerModuleRunner(server.environments.ssr).import("/main.js");`;
