@@ -12,7 +12,6 @@ import {
   checkedOf,
 } from "../processes/typed/validated.ts";
 import { MARK } from "../wire/values/encode.ts";
-import type { Service } from "./access.ts";
 import { Refusal, returned } from "./refusal.ts";
 
 const DEPTH_MAX = 32;
@@ -64,7 +63,7 @@ export async function parsedLater(
   given: unknown,
   schema: StandardSchema,
   option: "accepts" | "create",
-  service: Service,
+  service: Parameters<typeof returned>[0],
 ): Promise<unknown> {
   const result = schema["~standard"].validate(given);
   return accepted(
