@@ -343,12 +343,21 @@ export class LoadedActor {
     if (this.#held.deliver({ to, event })) this.#record(event);
   }
 
-  /** The same as a timer, so that a transition that throws is tried again, and parks the actor in the end. */
-  endChildLater(to: number, event: ChildEnd): void {
-    const target = this.#held.members.get(to), dueAtMs = this.host.wallMs();
-    if (!target) return;
-    const id = event.type;
-    this.#held.timers.add({ id, source: target, target, event, dueAtMs });
+  /**
+   * The same as a timer, so that a transition that throws is tried again, and parks the actor in the end. The timer has the
+   * event `tooLarge` instead if the state has no room for this one.
+   */
+  endChildLater(to: number, event: ChildEnd, tooLarge: ChildEnd): void {
+    const held = this.#held, source = held.members.get(to), id = event.type;
+    if (!source) return;
+    const timer = { id, source, target: source, dueAtMs: this.host.wallMs() };
+    held.timers.add({ ...timer, event });
+    try {
+      machineText(held, undefined, this.host);
+    } catch {
+      held.timers.cancel(source, id);
+      held.timers.add({ ...timer, event: tooLarge });
+    }
   }
 
   /** Adds the signals for its parent and its children that the steps so far call for. */

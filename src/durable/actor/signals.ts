@@ -11,7 +11,7 @@ import type { Outcome, SignalMessage } from "../format/message.ts";
 import { endChild } from "../format/relatives.ts";
 import type { ChildEnd } from "../xstate/durable_child.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
-import { isStorageError, textOf } from "./machine_text.ts";
+import { isStorageError } from "./machine_text.ts";
 import { failure } from "./replies.ts";
 
 const done: Outcome = { type: "done" };
@@ -76,7 +76,9 @@ export function refuseSignal(
     if (!child) return done;
     child.n = n;
     const end = endOf(actor, from, message);
-    actor.endChildLater(child.number, storable(actor, end, error));
+    const instead = tooLarge(end, error);
+    const isFull = error instanceof RangeError && isStorageError(error);
+    actor.endChildLater(child.number, isFull ? instead : end, instead);
   }
   actor.markChanged();
   return done;
@@ -93,17 +95,8 @@ function endOf(
     : { type: "rookery.child.error", child, error: value };
 }
 
-/** Replaces an end that can't wait in the parent's state, with which the parent threw `cause`, by an error. */
-function storable(
-  { host, snapshot: { context } }: LoadedActor,
-  end: ChildEnd,
-  cause: unknown,
-): ChildEnd {
-  const text = textOf([context, end], host);
-  const fits = !(cause instanceof RangeError && isStorageError(cause)) &&
-    text !== undefined &&
-    new TextEncoder().encode(text).length <= host.stateBytesMax;
-  if (fits) return end;
+/** What the parent gets in place of an end for which its state has no room. */
+function tooLarge(end: ChildEnd, cause: unknown): ChildEnd {
   const { child } = end, what = "output" in end ? "output" : "error";
   const error = new RangeError(
     `The ${what} of ${child} is too large for its parent: ${reasonOf(cause)}`,
