@@ -26,7 +26,7 @@ import { reportDrop } from "./caller/call_errors.ts";
 import { checkKey } from "./caller/ref_to.ts";
 import { createWithin, enqueue } from "./caller/enqueue.ts";
 import { RemoteLogs } from "./caller/remote_logs.ts";
-import { Mailer } from "./caller/sender.ts";
+import { Sender } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
 import { ErlangCalls } from "./erlang_calls.ts";
@@ -99,7 +99,7 @@ export class NodeDurable {
     let last = 0;
     this.#handles = {
       router,
-      mailer: new Mailer(clock, router),
+      sender: new Sender(clock, router),
       counters: parts.counters,
       enqueue: (...given) => this.#enqueue(...given),
       createWithin: (id, ...given) =>
@@ -117,7 +117,7 @@ export class NodeDurable {
       },
       nowMs: () => clock.nowMs(),
       // A restarted node numbers its messages from the start.
-      sender: process,
+      from: process,
       next: () => ++last,
       dropped,
       listenerFailed: handles.listenerFailed,
@@ -279,8 +279,8 @@ export class NodeDurable {
   close(limitMs: number, others?: Promise<unknown>): Promise<void> | undefined {
     if (this.#closed) return this.#closed.done;
     this.#stopping.resolve();
-    const { mailer } = this.#handles;
-    const isIdle = !this.#replica && !others && mailer.isIdle;
+    const { sender } = this.#handles;
+    const isIdle = !this.#replica && !others && sender.isIdle;
     if (isIdle) this.#closeCallers();
     this.#closed = {
       done: isIdle ? undefined : this.#handOver(limitMs, others),
@@ -294,9 +294,9 @@ export class NodeDurable {
     others: Promise<unknown> | undefined,
   ): Promise<void> {
     const { world: { clock }, publish } = this.#parts;
-    const { mailer } = this.#handles;
+    const { sender } = this.#handles;
     const drained = Promise.all([this.#replica?.drain(), others]).then(() =>
-      mailer.flush()
+      sender.flush()
     );
     if (limitMs > 0) await waitUpTo(drained, limitMs, clock);
     this.#closeCallers();
@@ -314,7 +314,7 @@ export class NodeDurable {
   }
 
   #closeCallers(): void {
-    this.#handles.mailer.close();
+    this.#handles.sender.close();
     this.#handles.logs.readers.close();
   }
 
@@ -323,7 +323,7 @@ export class NodeDurable {
     settings: NonNullable<ResolvedSettings["durable"]>,
   ): Replica {
     const { world: { clock, random }, publish, counters } = this.#parts;
-    const { router, mailer, references } = this.#handles;
+    const { router, sender, references } = this.#handles;
     return new Replica({
       process: this.#process,
       store: measuredStore(store.store, counters),
@@ -331,7 +331,7 @@ export class NodeDurable {
       leaseMs: settings.lease_ms,
       links: this.#links,
       router,
-      mailer,
+      sender,
       publish,
       services: {
         node: this.#links.node,

@@ -8,7 +8,7 @@ import type { WorkQueues } from "../ports/queues.ts";
 import type { DurableStore, Searches } from "../ports/store.ts";
 import { Lease, RENEW_MS } from "./cluster/lease.ts";
 import type { Links } from "./cluster/links.ts";
-import type { Mailer } from "./caller/sender.ts";
+import type { Sender } from "./caller/sender.ts";
 import { Relay } from "./cluster/relay.ts";
 import type { Local, Router } from "./caller/router.ts";
 import { Watchers } from "./activation/watchers.ts";
@@ -46,8 +46,8 @@ export interface ReplicaParts {
   readonly leaseMs: number;
   readonly links: Links;
   readonly router: Router;
-  readonly mailer: Mailer;
-  readonly services: Omit<NodeServices, "access" | "watchers" | "mailer">;
+  readonly sender: Sender;
+  readonly services: Omit<NodeServices, "access" | "watchers" | "sender">;
   /** Opens the store, unless it is open. */
   open(): Promise<void>;
   publish(notification: StoreNotification): void;
@@ -83,7 +83,7 @@ export class Replica implements Local {
       leaseMs,
       links,
       router,
-      mailer,
+      sender,
       services,
       publish,
     } = parts;
@@ -139,7 +139,7 @@ export class Replica implements Local {
         ...services,
         access,
         watchers,
-        mailer,
+        sender,
         report: (id, problem) =>
           problem.error instanceof MissedEvents
             ? this.#warnOnce(id, problem.error)
@@ -186,7 +186,7 @@ export class Replica implements Local {
       types: host.types,
       lease,
       indexer,
-      mailer,
+      sender,
     });
     this.#lull = this.#newLull();
     const pollMs = access.isCoordinated ? POLL_MS : RELOAD_MS;
@@ -406,7 +406,7 @@ export class Replica implements Local {
     this.#lull?.end();
     this.host.review();
     this.relay.review();
-    this.#parts.mailer.retryNow();
+    this.#parts.sender.retryNow();
     this.duties.scanner.wake();
     this.duties.poller.wake();
     this.duties.dispatcher.wake();

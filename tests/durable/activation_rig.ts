@@ -114,7 +114,7 @@ export class Rig {
       phase: "running" as ActivationHost["phase"],
       trials: { places: 0 },
       guesses: new Guesses(),
-      mailer: { send: () => () => {} },
+      sender: { send: () => () => {} },
       watchers: { stored: () => {}, check: () => Promise.resolve() },
       typeOf: () => type,
       sharesStore: () => true,

@@ -154,8 +154,8 @@ export class ModelCluster {
       await this.clock.advanceAsync(2_000);
       const isIdle = (await this.store.findQueues()).length === 0 &&
         (await this.store.due(Infinity, 1)).length === 0 &&
-        this.nodes.every(({ host, mailer }) =>
-          host.loaded.length === 0 && mailer.isIdle
+        this.nodes.every(({ host, sender }) =>
+          host.loaded.length === 0 && sender.isIdle
         );
       idle = isIdle ? idle + 1 : 0;
       if (idle === 2) return true;
@@ -191,7 +191,7 @@ export class ModelCluster {
   }
 
   async #replace(name: string, process: Process): Promise<void> {
-    const { replica, mailer } = process.node;
+    const { replica, sender } = process.node;
     this.#processes.delete(name);
     // The successor has the same name, and may start while this one drains.
     void this.wait(this.below(3_000)).then(() => this.#start(name));
@@ -200,7 +200,7 @@ export class ModelCluster {
         replica.drain().then(() => true),
         this.wait(5_000).then(() => false),
       ]);
-      mailer.close();
+      sender.close();
       await Promise.race([replica.close(), this.wait(1_000)]);
     }
     process.isUp = false;

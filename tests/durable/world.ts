@@ -14,7 +14,7 @@ import { startTree } from "../../src/otp/mod.ts";
 import type { DurableHost } from "../../src/durable/host/host.ts";
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import { versionOf } from "../../src/durable/xstate/machine_version.ts";
-import { Mailer } from "../../src/durable/caller/sender.ts";
+import { Sender } from "../../src/durable/caller/sender.ts";
 import {
   type Batch,
   type Message,
@@ -91,7 +91,7 @@ export interface NodeOptions {
 /** A node that hosts machines under their ids. */
 export class TestNode {
   readonly host: DurableHost;
-  readonly mailer: Mailer;
+  readonly sender: Sender;
   readonly replica: Replica;
   readonly name: string;
   readonly process: string;
@@ -123,14 +123,14 @@ export class TestNode {
         deliver(all().find(({ name }) => name === to)!, batch),
     };
     const router = new Router(links, () => this.replica);
-    this.mailer = new Mailer(clock, router);
+    this.sender = new Sender(clock, router);
     this.replica = new Replica({
       process,
       store,
       leaseMs: 5_000,
       links,
       router,
-      mailer: this.mailer,
+      sender: this.sender,
       open: () => Promise.resolve(),
       publish: () => {},
       services: {
@@ -197,7 +197,7 @@ export class TestNode {
         reject(code === "error" ? error : new Error(`${code}: ${error}`));
       };
       const from = this.process;
-      this.mailer.send({ from, to, message, timeoutMs: 15_000, done });
+      this.sender.send({ from, to, message, timeoutMs: 15_000, done });
     });
   }
 }

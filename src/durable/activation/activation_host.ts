@@ -5,7 +5,7 @@
  */
 import type { Commit, Letter } from "../../ports/coordination.ts";
 import type { ActorHost } from "../actor/actor_host.ts";
-import type { Mailer, MailFailure } from "../caller/sender.ts";
+import type { NoOutcome, Sender } from "../caller/sender.ts";
 import type { Outcome } from "../format/message.ts";
 import type { StoreAccess } from "../store/store_access.ts";
 import type { Guesses } from "./guesses.ts";
@@ -26,10 +26,10 @@ export interface NodeServices extends
     | "report"
   > {
   readonly access: StoreAccess;
-  readonly mailer: Mailer;
+  readonly sender: Sender;
   readonly watchers: Watchers;
   /** The recipient has refused an event from another actor, given as its text. */
-  refused(to: string, event: string, outcome: Outcome | MailFailure): void;
+  refused(to: string, event: string, outcome: Outcome | NoOutcome): void;
   /** Lets tests check each transition of an activation against its chart. */
   transitioned?(from: State["type"], to: State["type"]): void;
 }
@@ -38,7 +38,7 @@ export interface NodeServices extends
 export interface ActivationHost
   extends ActorHost, Pick<NodeServices, "refused" | "transitioned"> {
   readonly phase: "running" | "draining" | "closed";
-  readonly mailer: Pick<Mailer, "send">;
+  readonly sender: Pick<Sender, "send">;
   readonly watchers: Pick<Watchers, "stored" | "check">;
   readonly guesses: Guesses;
   /** Whether the store rejects an append if one of the receipts in its `unseen` exists. */

@@ -30,7 +30,7 @@ export class Outbox {
 
   /** Sends those of the stored events that it hasn't sent yet. */
   post(outbox: readonly Outgoing[]): void {
-    const { mailer, refused } = this.#host;
+    const { sender, refused } = this.#host;
     for (const outgoing of outbox) {
       const { n, to, event, trace, signal } = outgoing;
       if (n <= this.#posted) continue;
@@ -39,7 +39,7 @@ export class Outbox {
       const content = signal
         ? { n, control: "signal", signal, text: event } as const
         : { n, event, isRequest: false };
-      const cancel = mailer.send({
+      const cancel = sender.send({
         from: this.#from,
         to,
         message: trace ? { ...content, trace } : content,

@@ -14,7 +14,7 @@ import type { DropCode } from "../../protocol/messaging/outcome.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { type Outcome, partsOf } from "../format/message.ts";
 import { storeReason } from "../store/health.ts";
-import type { MailFailure } from "./sender.ts";
+import type { NoOutcome } from "./sender.ts";
 
 export type Dropped = (
   to: string,
@@ -25,7 +25,7 @@ export type Dropped = (
 
 /** The error for a call of `name` that has failed. `cause` is why the store fails, if it does. */
 export function callError(
-  outcome: MailFailure | Outcome & { readonly type: "failure" },
+  outcome: NoOutcome | Outcome & { readonly type: "failure" },
   { name, subject, timeoutMs, cause }: {
     readonly name: string;
     readonly subject: string;
@@ -85,7 +85,7 @@ export function callError(
 
 /** The code for metrics and spans; undefined for a success. */
 export function failureOf(
-  outcome: Outcome | MailFailure | undefined,
+  outcome: Outcome | NoOutcome | undefined,
 ): string | undefined {
   if (typeof outcome !== "object") return outcome ?? "aborted";
   if (outcome.type !== "failure") return undefined;
@@ -97,7 +97,7 @@ export function failureOf(
 export function reportDrop(
   to: string,
   event: string,
-  outcome: MailFailure | Outcome,
+  outcome: NoOutcome | Outcome,
   { dropped, references }: Pick<Handles, "references"> & {
     readonly dropped: Dropped;
   },

@@ -35,7 +35,7 @@ import {
   encodeValue,
   type References,
 } from "../../wire/values/encode.ts";
-import type { Mail, Mailer } from "./sender.ts";
+import type { Delivery, Sender } from "./sender.ts";
 import type { Router } from "./router.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import { REPEAT_MS_MAX } from "../format/receipts.ts";
@@ -75,7 +75,7 @@ const BUSY_MS = 1_000;
 
 /** Shared by all durable handles of a node. */
 export interface DurableHandles {
-  readonly mailer: Mailer;
+  readonly sender: Sender;
   readonly router: Router;
   readonly counters?: DurableCounters;
   readonly enqueue: (
@@ -94,7 +94,7 @@ export interface DurableHandles {
   readonly logs: ReaderParts;
   readonly nowMs: () => number;
   /** Unique to this run of the node. */
-  readonly sender: string;
+  readonly from: string;
   /** The number of the next message. */
   readonly next: () => number;
   readonly dropped: Dropped;
@@ -106,7 +106,7 @@ export interface DurableHandles {
 export class DurableHandle extends ObservableHandle<DurableTarget>
   implements DurableActor<any, any> {
   readonly #handles: DurableHandles;
-  readonly #timed: Mail["timed"] = (tookMs, outcome) =>
+  readonly #timed: Delivery["timed"] = (tookMs, outcome) =>
     this.#handles.counters?.asked(this.target.type, tookMs, failureOf(outcome));
 
   constructor(type: string, key: string, handles: DurableHandles) {
@@ -116,11 +116,11 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
 
   send(event: EventObject, options?: unknown): boolean {
     refuseTransaction(options);
-    const { mailer, references, sender, next } = this.#handles;
+    const { sender, references, from, next } = this.#handles;
     let isFree = true;
     const trace = tracing.tracer?.current();
-    mailer.send({
-      from: sender,
+    sender.send({
+      from,
       to: this.name,
       message: {
         n: next(),
@@ -306,7 +306,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
     endMs: number,
     signal?: AbortSignal,
   ): AsyncGenerator<Observation, void, void> {
-    const { router, mailer, nowMs } = this.#handles;
+    const { router, sender, nowMs } = this.#handles;
     // Until `watchesUntilMs`, it waits for the next snapshot. Then it reads: only that finds out where the actor runs now.
     let known = -1, watchesUntilMs = 0, remoteMs = WATCH_MS;
     for (let atMs = nowMs(); atMs < endMs; atMs = nowMs()) {
@@ -331,8 +331,8 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
         watchesUntilMs = 0;
         signal?.throwIfAborted();
         const code = error instanceof ActorError && error.code;
-        if (isWatch) await mailer.pause(Math.min(REWATCH_MS, endMs - nowMs()));
-        else if (code === "busy") await mailer.pause(BUSY_MS);
+        if (isWatch) await sender.pause(Math.min(REWATCH_MS, endMs - nowMs()));
+        else if (code === "busy") await sender.pause(BUSY_MS);
         else if (code !== "timeout") throw error;
         continue;
       }
@@ -402,7 +402,7 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       throw new RangeError(`Cannot wait ${timeoutMs} ms`);
     }
     signal?.throwIfAborted();
-    const { mailer, sender } = this.#handles;
+    const { sender, from } = this.#handles;
     const { type, key } = this.target;
     const isAsk = (message.control ?? "create") === "create";
     const tracer = isAsk ? tracing.tracer : undefined;
@@ -418,9 +418,9 @@ export class DurableHandle extends ObservableHandle<DurableTarget>
       reject(signal!.reason);
     };
     signal?.addEventListener("abort", abort, { once: true });
-    cancel = mailer.send({
+    cancel = sender.send({
       // The question why an actor is stuck must not wait behind the messages that are.
-      from: message.control === "waiting" ? NO_SENDER : sender,
+      from: message.control === "waiting" ? NO_SENDER : from,
       to: this.name,
       message: span?.trace ? { ...message, trace: span.trace } : message,
       timeoutMs: Math.min(timeoutMs, REPEAT_MS_MAX),

@@ -43,9 +43,9 @@ const WAIT_SHARE = 0.5;
 const LANES_MAX = 100_000;
 
 /** Why a message has no outcome. */
-export type MailFailure = "timeout" | "busy" | "noproc" | "closed";
+export type NoOutcome = "timeout" | "busy" | "noproc" | "closed";
 
-export interface Mail {
+export interface Delivery {
   readonly from: string;
   readonly to: string;
   readonly message: Message;
@@ -56,15 +56,15 @@ export interface Mail {
   /** Whether it ends such a pause of the messages before it. */
   readonly isUrgent?: boolean;
   /** Receives the outcome, once. `cause` is why the store failed in an earlier attempt. */
-  readonly done: (outcome: Outcome | MailFailure, cause?: unknown) => void;
+  readonly done: (outcome: Outcome | NoOutcome, cause?: unknown) => void;
   /** Receives how long it took, before `done`. The outcome is undefined if the sender stopped waiting. */
   readonly timed?:
-    | ((tookMs: number, outcome: Outcome | MailFailure | undefined) => void)
+    | ((tookMs: number, outcome: Outcome | NoOutcome | undefined) => void)
     | undefined;
 }
 
 interface Waiting {
-  readonly mail: Mail;
+  readonly delivery: Delivery;
   /** Set when its lane is next looked at, because reading the clock for each message takes time. */
   untilMs: number | undefined;
   /** When it was sent. Messages that begin a lane together share one reading of the clock. */
@@ -108,11 +108,11 @@ interface Attempt {
 const gathering: LaneState = { type: "gathering" };
 const resolved = Promise.resolve();
 
-function isAwaited({ message }: Mail): boolean {
+function isAwaited({ message }: Delivery): boolean {
   return message.control !== undefined || message.isRequest;
 }
 
-export class Mailer {
+export class Sender {
   readonly #clock: Clock;
   readonly #router: Router;
   /** By sender and recipient. */
@@ -143,9 +143,9 @@ export class Mailer {
   /** Resolves once the messages that callers have sent so far are answered, as far as something hosts their actors. */
   async flush(): Promise<void> {
     const open = [...this.#lanes.values()].flatMap(({ waiting }) => waiting)
-      .filter(({ isSettled, mail }) =>
-        !isSettled && mail.timeoutMs < Infinity &&
-        this.#router.entryOf(mail.to) !== undefined
+      .filter(({ isSettled, delivery }) =>
+        !isSettled && delivery.timeoutMs < Infinity &&
+        this.#router.entryOf(delivery.to) !== undefined
       );
     await Promise.all(
       open.map((waiting) =>
@@ -155,33 +155,33 @@ export class Mailer {
   }
 
   /** Sends a message. Returns a function that stops waiting for its outcome. */
-  send(mail: Mail): () => void {
+  send(delivery: Delivery): () => void {
     const waiting: Waiting = {
-      mail,
+      delivery,
       untilMs: undefined,
       sinceMs: undefined,
       isSettled: false,
       wasSent: false,
     };
     const cancel = () => this.#settle(waiting);
-    const key = `${mail.from} ${mail.to}`;
+    const key = `${delivery.from} ${delivery.to}`;
     const lane = this.#lanes.get(key);
     // Actors limit their outboxes themselves.
-    const isFull = mail.timeoutMs < Infinity &&
+    const isFull = delivery.timeoutMs < Infinity &&
       (lane
         ? lane.waiting.length >= WAITING_MAX
-        : this.#slots.waitMs > mail.timeoutMs * WAIT_SHARE &&
-          (isAwaited(mail) || this.#lanes.size >= LANES_MAX));
+        : this.#slots.waitMs > delivery.timeoutMs * WAIT_SHARE &&
+          (isAwaited(delivery) || this.#lanes.size >= LANES_MAX));
     if (this.#isClosed || isFull) {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
       return cancel;
     }
     if (lane) {
-      if (lane.state !== gathering && mail.timed) {
+      if (lane.state !== gathering && delivery.timed) {
         waiting.sinceMs = this.#clock.nowMs();
       }
       lane.waiting.push(waiting);
-      if (mail.isUrgent && lane.state.type === "pausing") this.retryNow();
+      if (delivery.isUrgent && lane.state.type === "pausing") this.retryNow();
     } else {
       const lane: Lane = {
         key,
@@ -214,17 +214,17 @@ export class Mailer {
 
   #settle(
     waiting: Waiting,
-    outcome?: Outcome | MailFailure,
+    outcome?: Outcome | NoOutcome,
     atMs?: number,
   ): void {
     if (waiting.isSettled) return;
     waiting.isSettled = true;
-    const { mail: { timed }, sinceMs } = waiting;
+    const { delivery: { timed }, sinceMs } = waiting;
     timed?.(
       sinceMs === undefined ? 0 : (atMs ?? this.#clock.nowMs()) - sinceMs,
       outcome,
     );
-    if (outcome !== undefined) waiting.mail.done(outcome, waiting.cause);
+    if (outcome !== undefined) waiting.delivery.done(outcome, waiting.cause);
     waiting.onSettled?.();
   }
 
@@ -250,7 +250,7 @@ export class Mailer {
         else if (state.sinceMs <= stuckMs) this.#freeSlot(state);
       }
       isNeeded ||= state.type === "sending" ||
-        lane.waiting.some(({ mail }) => mail.timeoutMs < Infinity);
+        lane.waiting.some(({ delivery }) => delivery.timeoutMs < Infinity);
     }
     if (isNeeded) this.#sweepLater();
   };
@@ -258,12 +258,12 @@ export class Mailer {
   /** Ends the messages of a lane that have waited too long, and removes those that have ended. */
   #expire(lane: Lane, nowMs: number): void {
     for (const waiting of lane.waiting) {
-      const { timeoutMs, to } = waiting.mail;
+      const { timeoutMs, to } = waiting.delivery;
       waiting.sinceMs ??= nowMs;
       waiting.untilMs ??= nowMs + timeoutMs;
       if (waiting.untilMs > nowMs) continue;
       if (
-        lane.state.type === "queued" && this.#mayQueue(waiting.mail, nowMs)
+        lane.state.type === "queued" && this.#mayQueue(waiting.delivery, nowMs)
       ) continue;
       const isHosted = waiting.wasSent ||
         this.#router.entryOf(to) !== undefined;
@@ -275,8 +275,9 @@ export class Mailer {
   }
 
   /** Whether the wait for a slot costs a message none of its time: nobody waits for it, and other messages get through. */
-  #mayQueue(mail: Mail, nowMs: number): boolean {
-    return !isAwaited(mail) && this.#answeredSinceMs + mail.timeoutMs > nowMs;
+  #mayQueue(delivery: Delivery, nowMs: number): boolean {
+    return !isAwaited(delivery) &&
+      this.#answeredSinceMs + delivery.timeoutMs > nowMs;
   }
 
   /** Sends the next batch of a lane after a wait. */
@@ -293,9 +294,10 @@ export class Mailer {
     void slot.then(() => {
       const nowMs = this.#clock.nowMs();
       for (const waiting of lane.waiting) {
-        const { untilMs, mail } = waiting;
-        if (untilMs === undefined || !this.#mayQueue(mail, nowMs)) continue;
-        waiting.untilMs = nowMs + Math.min(untilMs - sinceMs, mail.timeoutMs);
+        const { untilMs, delivery } = waiting;
+        if (untilMs === undefined || !this.#mayQueue(delivery, nowMs)) continue;
+        waiting.untilMs = nowMs +
+          Math.min(untilMs - sinceMs, delivery.timeoutMs);
       }
       lane.state = gathering;
       this.#attempt(lane);
@@ -318,9 +320,9 @@ export class Mailer {
     const type = "sending", hasSlot = true;
     const attempt: Attempt = { type, batch, sinceMs, untilMs, hasSlot };
     lane.state = attempt;
-    const { to, from } = first.mail, address = this.#router.entryOf(to);
+    const { to, from } = first.delivery, address = this.#router.entryOf(to);
     if (address === undefined) return this.#failed(lane, attempt);
-    const messages = batch.map(({ mail }) => mail.message);
+    const messages = batch.map(({ delivery }) => delivery.message);
     const sent = first.wasSent
       ? { to, from, messages, isRepeated: true }
       : { to, from, messages };
@@ -347,12 +349,12 @@ export class Mailer {
     let isKept = false;
     attempt.batch.forEach((waiting, at) => {
       const outcome = outcomes[at]!;
-      if (waiting.mail.keeps?.(outcome)) isKept = true;
+      if (waiting.delivery.keeps?.(outcome)) isKept = true;
       else this.#settle(waiting, outcome, nowMs);
     });
     // An urgent message that has arrived meanwhile gets its attempt at once.
     const hurries = isKept &&
-      lane.waiting.some((each) => each.mail.isUrgent && !each.wasSent);
+      lane.waiting.some((each) => each.delivery.isUrgent && !each.wasSent);
     this.#next(lane, isKept && !hurries ? KEPT_MS : 0);
   }
 
@@ -361,7 +363,7 @@ export class Mailer {
     if (isTooLarge(error)) {
       lane.batchMax = Math.ceil(batch.length / 2);
       // A message from an outbox waits for a higher limit.
-      if (batch.length === 1 && batch[0]!.mail.timeoutMs < Infinity) {
+      if (batch.length === 1 && batch[0]!.delivery.timeoutMs < Infinity) {
         return this.#answered(lane, attempt, [{
           type: "failure",
           code: "error",
@@ -379,7 +381,7 @@ export class Mailer {
   #failed(lane: Lane, attempt: Attempt): void {
     this.#freeSlot(attempt);
     if (this.#clock.nowMs() >= attempt.untilMs) lane.timeouts++;
-    const isOutbox = attempt.batch[0]!.mail.timeoutMs === Infinity;
+    const isOutbox = attempt.batch[0]!.delivery.timeoutMs === Infinity;
     const msMax = isOutbox ? OUTBOX_MS_MAX : RETRY_MS_MAX;
     this.#next(lane, backoffMs(++lane.failures, RETRY_MS, msMax));
   }

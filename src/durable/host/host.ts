@@ -181,8 +181,8 @@ export class DurableHost {
         return isOwn || this.#isOwner(id);
       },
       isWorking: (id) => this.#driver.find(id)?.isHeld ?? false,
-      wake: (id, hasMail) =>
-        access.health.isFailing ? undefined : this.#wake(id, hasMail),
+      wake: (id, hasInbox) =>
+        access.health.isFailing ? undefined : this.#wake(id, hasInbox),
     });
   }
 
@@ -314,7 +314,7 @@ export class DurableHost {
   }
 
   /** The inbox of an actor has events. Returns whether this process takes care of them. */
-  hasMail(id: string): boolean {
+  wakeForInbox(id: string): boolean {
     const activation = this.#driver.find(id);
     if (activation && (this.isTaking || activation.hasPromise)) {
       activation.wake("inbox");
@@ -520,7 +520,7 @@ export class DurableHost {
   #sent(letters: readonly Letter[]): void {
     const { router } = this.#parts;
     for (const { to } of letters) {
-      const owner = this.hasMail(to) ? undefined : this.#ownerOf(to);
+      const owner = this.wakeForInbox(to) ? undefined : this.#ownerOf(to);
       const node = owner && router.connected(owner);
       if (!node || this.#hinted.has(node)) continue;
       this.#hinted.add(node);

@@ -18,7 +18,7 @@ import type {
   ListQuery,
 } from "../../ports/store.ts";
 import type { Lease } from "../cluster/lease.ts";
-import type { Mailer } from "../caller/sender.ts";
+import type { Sender } from "../caller/sender.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
 import { nodesOf } from "../xstate/machine_nodes.ts";
 import { NO_SENDER } from "../format/codes.ts";
@@ -103,7 +103,7 @@ interface ListsParts {
   readonly types: ReadonlyMap<string, HostedType>;
   readonly lease: Pick<Lease, "others">;
   readonly indexer: Indexer;
-  readonly mailer: Pick<Mailer, "pause" | "send">;
+  readonly sender: Pick<Sender, "pause" | "send">;
 }
 
 export class Lists {
@@ -196,7 +196,7 @@ export class Lists {
   /** The host reports actors that can't be restored or written. They are listed without the fields. */
   #index(to: string): Promise<unknown> {
     return new Promise((done) =>
-      this.#parts.mailer.send({
+      this.#parts.sender.send({
         from: NO_SENDER,
         to,
         message: { n: 0, control: "index" },
@@ -254,7 +254,7 @@ export class Lists {
   }
 
   async #requireFilled(type: string, field: string): Promise<void> {
-    const { store, types, indexer, lease, mailer } = this.#parts;
+    const { store, types, indexer, lease, sender } = this.#parts;
     const name = `${type}/${field}`;
     const isDeclared = indexer.declared.includes(name) ||
       lease.others.some(({ indexed }) => indexed?.includes(name));
@@ -272,7 +272,7 @@ export class Lists {
     }
     for (let waits = 0; waits < WAITS_MAX; waits++) {
       if (await indexer.isFilled(type, field)) return;
-      await mailer.pause(WAIT_MS);
+      await sender.pause(WAIT_MS);
     }
     throw new ActorError(
       `The field ${

@@ -133,7 +133,7 @@ export class Poller {
     const ask = async (part: Partial<Poll>): Promise<Polled> => {
       const news = await access.coordination.pollNews({ ...query, ...part });
       for (const text of news.relayed) relay.handle(text).catch(failed);
-      for (const to of news.inboxes) host.hasMail(actorOfRecipient(to));
+      for (const to of news.inboxes) host.wakeForInbox(actorOfRecipient(to));
       return news;
     };
     const all = [await ask({})];

@@ -26,25 +26,25 @@ export class WakeQueue {
   }
 
   /** An actor that waits already keeps its place. */
-  add(id: string, hasMail: boolean): void {
+  add(id: string, hasInbox: boolean): void {
     const [type] = partsOf(id), actors = this.#types.get(type) ?? new Map();
     const known = actors.get(id);
     if (known === undefined) this.#size++;
-    if (known === undefined && !hasMail) this.#dueCount++;
-    if (known === false && hasMail) this.#dueCount--;
-    this.#types.set(type, actors.set(id, known || hasMail));
+    if (known === undefined && !hasInbox) this.#dueCount++;
+    if (known === false && hasInbox) this.#dueCount--;
+    this.#types.set(type, actors.set(id, known || hasInbox));
   }
 
   /** Removes the next actor. There must be one. */
-  take(): readonly [id: string, hasMail: boolean] {
+  take(): readonly [id: string, hasInbox: boolean] {
     const [type, actors] = this.#types.entries().next().value!;
-    const [id, hasMail] = actors.entries().next().value!;
+    const [id, hasInbox] = actors.entries().next().value!;
     actors.delete(id);
     this.#size--;
-    if (!hasMail) this.#dueCount--;
+    if (!hasInbox) this.#dueCount--;
     this.#types.delete(type);
     if (actors.size > 0) this.#types.set(type, actors);
-    return [id, hasMail];
+    return [id, hasInbox];
   }
 
   clear(): void {

@@ -41,7 +41,7 @@ export interface WakeupsParts {
   /** Whether this process should wake an actor that was found. */
   isWanted(found: Found): boolean;
   /** Resolves once the actor has done its first step, or has failed to. */
-  wake(id: string, hasMail: boolean): Promise<void> | undefined;
+  wake(id: string, hasInbox: boolean): Promise<void> | undefined;
   isWorking(id: string): boolean;
   /** Asks for the next search at once. */
   hurry(): void;
@@ -120,13 +120,13 @@ export class Wakeups {
   }
 
   /** Returns false if too many actors of its type wait. Their events stay in the store, where a poll finds them. */
-  now(id: string, hasMail: boolean): boolean {
+  now(id: string, hasInbox: boolean): boolean {
     if (
-      this.#isClosed || hasMail && this.#queue.sizeFor(id) >= WAITING_MAX / 4
+      this.#isClosed || hasInbox && this.#queue.sizeFor(id) >= WAITING_MAX / 4
     ) {
       return false;
     }
-    this.#queue.add(id, hasMail);
+    this.#queue.add(id, hasInbox);
     this.#continue();
     return true;
   }
@@ -145,9 +145,9 @@ export class Wakeups {
     while (this.#queue.size > 0) {
       if (this.#waking >= WAKING_MAX || this.#pause !== undefined) return;
       if (this.#hasStartedEnough()) return this.#continueIn(RECOUNT_MS);
-      const [id, hasMail] = this.#queue.take();
+      const [id, hasInbox] = this.#queue.take();
       this.#waking++;
-      void Promise.resolve(wake(id, hasMail)).then(() => {
+      void Promise.resolve(wake(id, hasInbox)).then(() => {
         this.#waking--;
         if (isWorking(id)) this.#started.set(id, clock.nowMs());
         this.#continue();
