@@ -20,7 +20,6 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   without("durable/actor/taken_places", "TakenPlaces"),
   without("durable/actor/signals", "receiveSignal", "refuseSignal"),
   without("durable/caller/remote_logs", "RemoteLogs"),
-  without("durable/host/forgetter", "forgetDeleted"),
   without("durable/host/log_requests", "answerLogRequest"),
   without("durable/logs/pipe", "Pipe"),
   [/\/durable\/host\/lists\.ts$/, `export class Lists {}`],
