@@ -191,3 +191,13 @@ Deno.test("SQLite: a version with the WAL-reset bug warns only while the file is
   }
   assert.equal(warnings("3.50.4"), "");
 });
+
+Deno.test("a store that is opened twice has one database", async () => {
+  await using store = new SqliteStore(":memory:");
+  await store.open();
+  await store.writeLedger("a", 0, "kept");
+  await store.open();
+  for (let reads = 0; reads < 20; reads++) {
+    assert.equal((await store.readLedger("a")).text, "kept");
+  }
+});

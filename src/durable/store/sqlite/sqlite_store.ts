@@ -32,6 +32,8 @@ import {
 import { withoutPassword } from "../../../protocol/password.ts";
 import { WorkerInbox } from "./worker_inbox.ts";
 
+type Opened = ReturnType<SqliteCalls["open"]>;
+
 interface Call extends PromiseWithResolvers<unknown> {
   readonly request: SqliteRequest;
 }
@@ -63,6 +65,7 @@ export class SqliteStore extends SqlStore implements DurableStore {
   /** Calls that it gets once it has answered those. */
   #waiting: Call[] = [];
   #worker: Worker | undefined;
+  #opened: Promise<Opened> | undefined;
   #closing: Promise<void> | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
   #earlier: number | undefined;
@@ -94,7 +97,13 @@ export class SqliteStore extends SqlStore implements DurableStore {
     return version > 0;
   }
 
-  async #open(migrates: boolean): Promise<ReturnType<SqliteCalls["open"]>> {
+  /** A program may open the store before its node does. A second worker would take calls that are meant for the first. */
+  #open(migrates: boolean): Promise<Opened> {
+    if (!this.#worker) this.#opened = this.#start(migrates);
+    return this.#opened!;
+  }
+
+  async #start(migrates: boolean): Promise<Opened> {
     const { history = historyDefault, lockTimeoutMs = 5000 } = this.#options;
     try {
       const worker = this.#worker = startWorker(this.#inbox.memory);
