@@ -83,6 +83,8 @@ export function fieldsOf(
   );
   for (const [name, term] of Object.entries(terms)) {
     if (term !== FAILED && !isDigest(term)) values[name] = JSON.parse(term);
+    // The state may be newer than the terms.
+    else if (termOf(values[name]) !== term) delete values[name];
   }
   const wanted = names.filter((name) =>
     terms[name] !== FAILED && !Object.hasOwn(failingTerms, name)

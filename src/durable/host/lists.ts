@@ -11,12 +11,7 @@ import type {
   ListedActor,
   ListOptions,
 } from "../../api/durable_lists.ts";
-import type {
-  DurableStore,
-  Filter,
-  Listed,
-  ListQuery,
-} from "../../ports/store.ts";
+import type { DurableStore, Listed, ListQuery } from "../../ports/store.ts";
 import type { Lease } from "../cluster/lease.ts";
 import type { Sender } from "../caller/sender.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
@@ -24,6 +19,7 @@ import { nodesOf } from "../xstate/machine_nodes.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import { partsOf } from "../format/message.ts";
 import { shown } from "../format/term.ts";
+import type { StateFilter } from "../store/state_filter.ts";
 import type { Indexer } from "./indexer.ts";
 import { hasState, isStateOf } from "./state_paths.ts";
 import { fieldsOf, fieldTerm, isDigest } from "../actor/terms.ts";
@@ -35,6 +31,9 @@ const WAITS_MAX = 200, WAIT_MS = 50;
 
 /** How long a list waits for an actor whose fields are missing, in ms. */
 const INDEX_MS = 2_000;
+
+/** How often a row is read whose long values change all the time. After that, it is listed without them. */
+const READS_MAX = 10;
 
 /** The message for a value that breaks a rule. */
 const must = (rule: string) => ({ input }: v.BaseIssue<unknown>): string =>
@@ -136,26 +135,25 @@ export class Lists {
   async #page(
     query: ListQuery & { readonly type: string },
   ): Promise<{ page: ActorPage; incomplete: readonly string[] }> {
-    const { store, types } = this.#parts, { type, order, limit } = query;
+    const { types } = this.#parts, { type, order, limit } = query;
     const hosted = types.get(type);
     const names = hosted && Object.keys(hosted.index ?? {});
-    const found = await this.#find({
-      ...query,
-      ...(names?.length !== 0 && { withTerms: true }),
-    });
+    if (names?.length !== 0) query = { ...query, withTerms: true };
+    const found = await this.#find(query);
     if (order && found.some(({ sinceUs }) => sinceUs === undefined)) {
       throw new TypeError(
         "This store doesn't support lists by time. Use SQLite, PostgreSQL or MemoryStore",
       );
     }
     const incomplete: string[] = [];
-    const actors = await Promise.all(
-      found.slice(0, limit).map(async (listed): Promise<ListedActor> => {
-        const { id, status, value, changedAtMs, terms = {} } = listed;
-        const stored = Object.values(terms).some(isDigest)
-          ? await store.load(id)
-          : undefined;
-        const { fields, isComplete } = fieldsOf(terms, names, stored?.state);
+    const rows = await Promise.all(
+      found.slice(0, limit).map((listed) =>
+        this.#withFields(listed, query, names)
+      ),
+    );
+    const actors = rows.filter((row) => row !== undefined).map(
+      ({ listed, fields, isComplete }): ListedActor => {
+        const { id, status, value, changedAtMs } = listed;
         if (!isComplete && listed.terms) incomplete.push(id);
         const actor = {
           key: id.slice(type.length + 1),
@@ -170,21 +168,50 @@ export class Lists {
           value: fields,
           enumerable,
         });
-      }),
+      },
     );
-    const next = found.length > limit
-      ? (order ? `${found[limit - 1]!.sinceUs}/` : "") + actors.at(-1)!.key
-      : undefined;
+    const last = found.length > limit ? found[limit - 1] : undefined;
+    const next = last &&
+      (order ? `${last.sinceUs}/` : "") + partsOf(last.id)[1];
     return { page: { actors, next }, incomplete };
   }
 
+  /**
+   * Long values are only in the state, which may be newer than the listed row. That row is then read again, and left out if
+   * it no longer matches.
+   */
+  async #withFields(
+    first: Listed,
+    query: ListQuery,
+    names: readonly string[] | undefined,
+  ): Promise<{ listed: Listed } & ReturnType<typeof fieldsOf> | undefined> {
+    const { id } = first, { order: _, after: _after, ...filter } = query;
+    let listed: Listed | undefined = first;
+    for (let reads = 1; listed?.id === id; reads++) {
+      const { terms = {}, seq } = listed;
+      if (!Object.values(terms).some(isDigest)) {
+        return { listed, ...fieldsOf(terms, names) };
+      }
+      const stored = await this.#parts.store.load(id);
+      const found = fieldsOf(terms, names, stored?.state);
+      if (found.isComplete || stored?.seq === seq || reads === READS_MAX) {
+        return { listed, ...found };
+      }
+      [listed] = await this.#find({
+        ...filter,
+        keyPrefix: partsOf(id)[1],
+        limit: 1,
+      });
+    }
+  }
+
   /** Returns more than `limit` actors if there is a next page. A store without `Searches` ignores `values`. */
-  async #find(query: ListQuery): Promise<readonly Listed[]> {
-    const { values, limit } = query, found: Listed[] = [];
+  async #find(query: ListQuery & StateFilter): Promise<readonly Listed[]> {
+    const { matches, limit } = query, found: Listed[] = [];
     for (let next = query; found.length <= limit;) {
       const page = await this.#parts.store.list({ ...next, limit: limit + 1 });
       found.push(
-        ...page.filter(({ value }) => values?.includes(value) ?? true),
+        ...page.filter(({ value }) => matches?.(value) ?? true),
       );
       const last = page[limit];
       if (!last) break;
@@ -213,7 +240,7 @@ export class Lists {
     return (await store.counts(type))
       .filter(({ status, value }) =>
         status === (filter.status ?? status) &&
-        (filter.values?.includes(value) ?? true)
+        (filter.matches?.(value) ?? true)
       )
       .reduce((sum, { count }) => sum + count, 0);
   }
@@ -221,7 +248,7 @@ export class Lists {
   async #filterOf(
     type: string,
     given: ActorFilter,
-  ): Promise<Filter & Pick<ListQuery, "status">> {
+  ): Promise<StateFilter & Pick<ListQuery, "status">> {
     parse(typeSchema, type);
     const { state, status, where } = parse(filterSchema, given);
     const terms = Object.entries(where).map(([field, value]) =>
@@ -231,12 +258,11 @@ export class Lists {
     return {
       ...(status && { status }),
       ...(terms.length > 0 && { terms: Object.fromEntries(terms) }),
-      ...(state !== undefined &&
-        { values: await this.#valuesWith(type, state) }),
+      ...(state !== undefined && await this.#byState(type, state)),
     };
   }
 
-  async #valuesWith(type: string, state: string): Promise<readonly string[]> {
+  async #byState(type: string, state: string): Promise<StateFilter> {
     const { store, types } = this.#parts;
     const machine = types.get(type)?.machine;
     const root = machine && nodesOf(machine)[0];
@@ -244,7 +270,12 @@ export class Lists {
       (await store.counts(type)).map(({ value }) => value);
     const values = all.filter((value) => hasState(value, state, root));
     if (values.length > 0 || !root || isStateOf(root, state)) {
-      return values;
+      const known = new Set(values);
+      return {
+        values,
+        except: all.filter((value) => !known.has(value)),
+        matches: (value) => known.has(value) || hasState(value, state, root),
+      };
     }
     throw new TypeError(
       `${type} has no state ${

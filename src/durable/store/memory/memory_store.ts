@@ -19,6 +19,7 @@ import type { DuePage, FreeActor, Terms } from "../../../ports/coordination.ts";
 import { CHECKS_UNSEEN, dueOf } from "../append_rows.ts";
 import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
 import { commitOf } from "../legacy/copied_appends.ts";
+import type { StateFilter } from "../state_filter.ts";
 import { MemoryQueues } from "./memory_queues.ts";
 
 interface Row extends Omit<Listed, "terms"> {
@@ -293,7 +294,10 @@ function byCodePoints(a: string, b: string): number {
   return (a.codePointAt(at) ?? -1) - (b.codePointAt(at) ?? -1);
 }
 
-function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
+function matches(
+  row: Row,
+  query: Omit<ListQuery, "limit"> & StateFilter,
+): boolean {
   const slash = row.id.indexOf("/");
   const { type, keyPrefix = "", status, value, values, terms = {}, after } =
     query;
@@ -302,7 +306,7 @@ function matches(row: Row, query: Omit<ListQuery, "limit">): boolean {
     row.id.startsWith(keyPrefix, slash + 1) &&
     (status === undefined || row.status === status) &&
     (value === undefined || `${row.value}.`.startsWith(`${value}.`)) &&
-    (values === undefined || values.includes(row.value)) &&
+    (query.matches?.(row.value) ?? values?.includes(row.value) ?? true) &&
     Object.entries(terms).every(([field, term]) =>
       row.terms?.[field] === term
     ) &&

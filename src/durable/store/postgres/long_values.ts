@@ -5,7 +5,7 @@
  * @module
  */
 import { digest } from "../../format/receipts.ts";
-import type { Filter } from "../../../ports/store.ts";
+import type { StateFilter } from "../state_filter.ts";
 import type { AppendRow } from "../append_rows.ts";
 import { type Run, sql } from "../sql/sql.ts";
 
@@ -28,11 +28,10 @@ export function shortened(value: string): string {
 }
 
 /** Finds values in both forms, since the form depends on the length of the id. */
-export function withShortened<Query extends Filter>(query: Query): Query {
-  const { values = [] } = query;
-  const long = values.filter(({ length }) => length > KEPT);
-  if (long.length === 0) return query;
-  return { ...query, values: [...values, ...long.map(shortened)] };
+export function withShortened<Query extends StateFilter>(query: Query): Query {
+  const both = (values?: readonly string[]): readonly string[] | undefined =>
+    values?.concat(values.filter(({ length }) => length > KEPT).map(shortened));
+  return { ...query, values: both(query.values), except: both(query.except) };
 }
 
 /** Returns a function that gives the whole text for each of these stored values of a type. */

@@ -15,6 +15,7 @@ import type {
   Searches,
   StoredStatus,
 } from "../../../ports/store.ts";
+import type { StateFilter } from "../state_filter.ts";
 import {
   type Dialect,
   type Query,
@@ -142,7 +143,7 @@ export class SqlLists {
   /** Selects the pairs of `status` and `value` that exist and match. */
   #groups(
     { table, where }: Scope,
-    { status, value, values }: Partial<ListQuery>,
+    { status, value, values, except }: Partial<ListQuery> & StateFilter,
   ): Query {
     const next = (condition: string): Query =>
       sql`(SELECT value FROM ${raw(table)} WHERE ${where} AND ${
@@ -154,8 +155,9 @@ export class SqlLists {
     const within = value === undefined
       ? nothing
       : sql`AND (value = ${value} OR value > ${`${value}.`} AND value < ${`${value}/`})`;
-    const among = values
-      ? raw(`AND value ${this.#dialect.among}`, JSON.stringify(values))
+    const listed = except ?? values, not = except ? "NOT" : "";
+    const among = listed
+      ? raw(`AND ${not} (value ${this.#dialect.among})`, JSON.stringify(listed))
       : nothing;
     return sql`WITH RECURSIVE seen (status, value) AS (
         SELECT column1, ${

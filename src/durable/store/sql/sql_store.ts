@@ -41,6 +41,7 @@ import {
   type SqlValue,
   timeOf,
 } from "./sql.ts";
+import type { StateFilter } from "../state_filter.ts";
 import { SqlLists } from "./sql_lists.ts";
 import { listLogs } from "./sql_logs.ts";
 import { NEVER } from "./times.ts";
@@ -165,8 +166,12 @@ export class SqlStore {
     type: string,
     filter: Filter & Pick<ListQuery, "status">,
   ): Promise<number> {
-    const counts = await this.#lists.counts(type, filter);
-    return counts.reduce((sum, { count }) => sum + count, 0);
+    const { values, matches }: StateFilter = filter;
+    return (await this.#lists.counts(type, filter))
+      .filter(({ value }) =>
+        !matches || values!.includes(value) || matches(value)
+      )
+      .reduce((sum, { count }) => sum + count, 0);
   }
 
   findUnindexed(
