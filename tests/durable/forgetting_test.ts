@@ -9,6 +9,7 @@ import {
   emit,
   sendTo,
 } from "xstate";
+import { keyOf } from "../../src/durable/format/receipts.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -358,4 +359,24 @@ Deno.test("whatever is forgotten, no event is lost or counted twice, and the ver
     const heads = await store.readHeads([...versions.keys()]);
     assert.ok(!heads.some(Boolean), `seed ${seed}`);
   }
+});
+
+Deno.test("a recipient keeps nothing of a forgotten actor whose event came through its outbox", async () => {
+  const fleet = new Notes();
+  const { node } = await fleet.host();
+  const to = node.actor("tally", "1").ref;
+  await fleet.sim.settle(node.actor("note", "a").ask({ type: "tell", to }));
+  node.host("tally", counter);
+  await fleet.pass(5_000);
+  await fleet.delete(node);
+  await fleet.later();
+  const { state } = (await fleet.store.load("tally/1"))!;
+  assert.deepEqual([await fleet.has(), state.includes("note/a")], [
+    false,
+    false,
+  ]);
+  const key = keyOf({ from: "note/a" });
+  assert.deepEqual(await fleet.store.readReceipts!([["tally/1", key]]), [
+    undefined,
+  ]);
 });

@@ -30,6 +30,7 @@ export const node = await startNode<Actors>({
 });
 node.host("expense", expense, {
   requireCreate: true,
+  deleteDoneAfterMs: 365 * 24 * 3_600_000,
   forgetDeletedAfterMs: 7 * 24 * 3_600_000,
   index: {
     manager: ({ context }) => context.manager,

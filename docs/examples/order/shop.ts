@@ -46,6 +46,7 @@ const node = await startNode<Actors>({
 });
 node.host("order", order, {
   input: (id) => ({ id }),
+  deleteDoneAfterMs: 30 * 24 * 3_600_000,
   forgetDeletedAfterMs: 7 * 24 * 3_600_000,
 });
 console.log("Ready for orders");

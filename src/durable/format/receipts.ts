@@ -1,8 +1,8 @@
 /**
  * Moves the records of processed messages between an actor's state and rows of their own.
  *
- * The few latest senders of a small actor stay in its state, where they cost no query. Everything else is in rows, so that
- * there can be any number, and so that an event doesn't write them all again.
+ * The few latest processes that sent to a small actor stay in its state, where they cost no query. Everything else is in rows,
+ * so that there can be any number, an event doesn't write them all again, and those of a forgotten actor can be removed.
  *
  * @module
  */
@@ -68,7 +68,7 @@ export function moveOut(
 ): Pick<Commit, "receipts" | "receiptsKept"> | undefined {
   let left = machineLength < LARGE ? INLINE_MAX : 0;
   const last = books.senders.findLastIndex((sender) =>
-    (left -= lengthOf(sender)) < 0
+    (left -= lengthOf(sender)) < 0 || isActor(sender.from)
   );
   if (last < 0 && books.answers.length === 0) return undefined;
   books.hasReceipts = true;
