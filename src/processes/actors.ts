@@ -342,7 +342,8 @@ export class RunningActors implements Actors {
       ? !entry.actor.isOver
       : this.#supervisors.has(name) || this.access.registry.find(name);
     if (!isTaken && !systemNames.has(name)) return;
-    const message = `The name ${name} is already in use`;
+    const by = isTaken ? "" : " by Erlang's own processes. Choose another";
+    const message = `The name ${name} is already in use${by}`;
     throw new ActorError(message, "taken");
   }
 }
