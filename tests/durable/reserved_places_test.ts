@@ -237,3 +237,37 @@ Deno.test("a priority that is no whole number within the range refuses the event
   assert.deepEqual(all.started, []);
   await assert.rejects(all.host({ priority }), /no effect without concurrency/);
 });
+
+Deno.test("work that waits moves up when its actor's context makes it urgent", async () => {
+  await using all = new Jobs();
+  const run = fromPromise<void, string>(({ input }) => {
+    all.started.push(input);
+    return all.wait(500);
+  });
+  const mail = createMachine({
+    context: ({ input }) => ({ key: input, isUrgent: false }),
+    invoke: { src: "run", input: ({ context }) => context.key },
+    on: { hurry: { actions: assign({ isUrgent: true }) } },
+  }, { actors: { run } });
+  const node = await all.start();
+  node.host("mail", mail, {
+    work: {
+      run: { concurrency: 1, priority: ({ context }) => +context.isUrgent },
+    },
+  });
+  for (const key of "0123") {
+    await all.sim.settle(node.actor("mail", key).create(key));
+  }
+  await all.sim.settle(node.actor("mail", "3").ask({ type: "hurry" }));
+  await all.sim.advanceAsync(4_000);
+  assert.equal(all.started.join(""), "0312");
+});
+
+Deno.test("an asynchronous priority or key is refused, and its rejection doesn't end the process", async () => {
+  const late = (() => Promise.reject(new Error("late"))) as never;
+  for (const policy of [{ priority: late }, { perKey: { key: late } }]) {
+    await using all = new Jobs();
+    const go = await all.host({ concurrency: 1, ...policy });
+    await assert.rejects(all.sim.settle(go("a")), /, not a promise$/);
+  }
+});

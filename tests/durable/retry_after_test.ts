@@ -3,7 +3,15 @@ import { fromPromise, setup } from "xstate";
 import { Replicas } from "./replicas.ts";
 
 /** Returns the pauses after errors that ask for these. */
-async function pausesAfter(all: Replicas, asked: readonly unknown[]) {
+async function pausesAfter(
+  all: Replicas,
+  asked: readonly unknown[],
+  policy: object = {
+    attempts: asked.length + 1,
+    pauseMs: 100,
+    pauseMsMax: 100,
+  },
+) {
   const times: number[] = [];
   const send = fromPromise(() => {
     const waitMs = asked[times.push(all.sim.clock.wallMs()) - 1];
@@ -15,12 +23,7 @@ async function pausesAfter(all: Replicas, asked: readonly unknown[]) {
   const node = await all.start();
   node.host("mail", mail, {
     work: {
-      send: {
-        attempts: asked.length + 1,
-        pauseMs: 100,
-        pauseMsMax: 100,
-        retryAfter: (error) => error.waitMs,
-      },
+      send: { ...policy, retryAfter: (error) => error.waitMs },
     },
   });
   await all.sim.settle(node.actor("mail", "1").create(undefined));
@@ -45,4 +48,16 @@ Deno.test("retryAfter that returns no number parks the actor, and says so", asyn
   assert.deepEqual(await pausesAfter(all, ["120"]), []);
   assert.equal((await all.store.list({ limit: 1 }))[0]!.status, "parked");
   assert.match(JSON.stringify(all.events), /retryAfter must return millisec/);
+});
+
+Deno.test("without attempts, only errors that ask for a pause are retried, and work runs at most 10 times", async () => {
+  for (
+    const [asked, pauses] of [
+      [[5, 7, undefined, 9], [5, 7]],
+      [Array(20).fill(3), Array(9).fill(3)],
+    ]
+  ) {
+    await using all = new Replicas();
+    assert.deepEqual(await pausesAfter(all, asked!, {}), pauses);
+  }
 });

@@ -16,7 +16,7 @@ import {
 import { isParked } from "../format/codes.ts";
 import type { Random } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/reason.ts";
-import { pauseAfter, type Policies, policyOf } from "./policy.ts";
+import { attemptsOf, pauseAfter, type Policies, policyOf } from "./policy.ts";
 import { numberOf, placeOf } from "../xstate/family.ts";
 import type { HeldActor, Work } from "../xstate/held_actor.ts";
 import { isStorageError, type Limits, textOf } from "./machine_text.ts";
@@ -221,8 +221,8 @@ export class Agenda {
     const { running, policies, random } = this.#host;
     const key = run.effectId, work = this.#held.work.get(key);
     const policy = work && policyOf(policies, work.name);
-    if (!policy?.attempts || running.get(key) !== run) return undefined;
-    const { error } = change, { attempts } = policy;
+    const { error } = change, attempts = attemptsOf(policy);
+    if (!policy || !attempts || running.get(key) !== run) return undefined;
     // The failure is stored already if the answer to that append got lost.
     const count = (this.#failures.get(key)?.count ?? 0) +
       Number(this.#isTried(key));

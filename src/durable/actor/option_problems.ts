@@ -134,7 +134,6 @@ export function optionProblems(
     for (
       const option of [
         "retryIf",
-        "retryAfter",
         "pauseMs",
         "pauseMsMax",
       ] as const

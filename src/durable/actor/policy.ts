@@ -14,6 +14,9 @@ const PAUSE_MS = 1_000, PAUSE_MS_MAX = 300_000;
 /** The longest pause that an error can ask for, in ms. */
 const ASKED_MS_MAX = 366 * 24 * 3_600_000;
 
+/** Attempts of work whose errors ask for a pause, if its policy has no `attempts`. */
+const ASKED_ATTEMPTS = 10;
+
 /** By the name of the work. */
 export type Policies = Readonly<Record<string, WorkPolicy | undefined>>;
 
@@ -33,6 +36,11 @@ export function isPlain(policy: WorkPolicy | undefined): boolean {
   return policy?.concurrency !== undefined && !policy.rate && !policy.perKey;
 }
 
+/** Undefined if the policy retries nothing. */
+export function attemptsOf(policy: WorkPolicy | undefined): number | undefined {
+  return policy?.attempts ?? (policy?.retryAfter && ASKED_ATTEMPTS);
+}
+
 /**
  * Returns the time until the next attempt after so many `failures`, in ms; undefined if there is none.
  *
@@ -45,22 +53,18 @@ export function pauseAfter(
   random: Random,
 ): number | undefined {
   const {
-    attempts = 1,
     pauseMs = PAUSE_MS,
     pauseMsMax = Math.max(pauseMs, PAUSE_MS_MAX),
   } = policy;
-  if (failures >= attempts) return undefined;
+  if (failures >= (attemptsOf(policy) ?? 1)) return undefined;
   const isWanted: unknown = policy.retryIf ? policy.retryIf(error) : true;
   if (isWanted instanceof Promise) {
-    // The error below is reported instead.
-    isWanted.catch(() => {});
-    throw new TypeError("retryIf must return a boolean, not a promise", {
-      cause: error,
-    });
+    const message = `retryIf must return a boolean, not ${shown(isWanted)}`;
+    throw new TypeError(message, { cause: error });
   }
   if (!isWanted) return undefined;
   const askedMs = askedPause(policy, error);
-  if (askedMs !== undefined) return askedMs;
+  if (askedMs !== undefined || policy.attempts === undefined) return askedMs;
   const fullMs = backoffMs(failures, pauseMs, pauseMsMax);
   return Math.ceil(fullMs * (1 - random.next() / 2));
 }
@@ -68,8 +72,6 @@ export function pauseAfter(
 function askedPause(policy: WorkPolicy, error: unknown): number | undefined {
   const ms: unknown = policy.retryAfter?.(error) ?? NaN;
   if (typeof ms !== "number") {
-    // The error below is reported instead.
-    if (ms instanceof Promise) ms.catch(() => {});
     throw new TypeError(
       `retryAfter must return milliseconds or undefined, not ${shown(ms)}`,
       { cause: error },

@@ -149,7 +149,7 @@ export class Tickets {
    * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `books` were
    * stored.
    *
-   * @throws If the key or the priority of new work can't be determined. Stored work gets the key `null` or the priority 0
+   * @throws If the key or the priority of new work can't be determined. Stored work gets the key `null` or keeps its priority
    * then, and is added to `setbacks`.
    */
   write(
@@ -163,14 +163,20 @@ export class Tickets {
     const placed: string[] = [], queues = new Set<string>();
     for (const [work, about] of ready) {
       if (!isLimited(policyOf(this.#policies, about.name))) continue;
-      const ticket = after[work] = this.#tickets.get(work) ??
-        {
-          name: about.name,
-          key: this.#keyOf(about, context, setbacks),
-          order: before[work]?.order ?? this.#host.ticketOrder?.() ?? 0,
-          ...this.#priorityOf(about, context, setbacks),
-          ...(this.#placed.has(work) && { lease: this.#placed.get(work)! }),
-        };
+      const known = this.#tickets.get(work);
+      let ticket = known ?? {
+        name: about.name,
+        key: this.#keyOf(about, context, setbacks),
+        order: before[work]?.order ?? this.#host.ticketOrder?.() ?? 0,
+        ...(this.#placed.has(work) && { lease: this.#placed.get(work)! }),
+      };
+      if (known?.lease === undefined) {
+        const priority = this.#priorityOf(about, context, setbacks);
+        if (priority !== undefined && priority !== ticket.priority) {
+          ticket = { ...ticket, priority };
+        }
+      }
+      after[work] = ticket;
       if (ticket === before[work]) continue;
       this.#stored.add(about);
       this.#tickets.set(work, ticket);
@@ -230,14 +236,14 @@ export class Tickets {
     work: Work,
     context: unknown,
     setbacks: Setback[],
-  ): Pick<StoredTicket, "priority"> | undefined {
+  ): number | undefined {
     const policy = policyOf(this.#policies, work.name);
     if (!policy?.priority) return undefined;
     return this.#compute(work, "priority", setbacks, (place) => {
       const { input } = work.ref._snapshot;
       const priority = policy.priority!({ input, context });
       if (Number.isInteger(priority) && Math.abs(priority) <= PRIORITY_MAX) {
-        return { priority };
+        return priority;
       }
       throw new TypeError(
         `${place} must return a whole number from -${PRIORITY_MAX} to ${PRIORITY_MAX}, not ${

@@ -14,8 +14,12 @@ export function termOf(value: unknown): string | undefined {
   return /^[ -~]{1,80}$/.test(text) ? text : `#${digest(text)}`;
 }
 
-/** Names a value that was refused. */
+/** Names a value that was refused. If it is a promise, the refusal is reported in place of its rejection. */
 export function shown(value: unknown): string {
+  if (value instanceof Promise) {
+    value.catch(() => {});
+    return "a promise";
+  }
   if (typeof value === "string") return JSON.stringify(value.slice(0, 80));
   if (typeof value === "function" || typeof value === "bigint") {
     return `a ${typeof value}`;
