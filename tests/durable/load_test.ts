@@ -32,8 +32,10 @@ for (const isConnected of [true, false]) {
     fleet.calls = {};
     await fleet.pass(60_000);
     assert.deepEqual(Object.keys(fleet.calls).sort(), [
+      "findDeleted",
       "findFree",
       "pollNews",
+      "readFloor",
       "readHeads",
       "removeExpired",
       "renewLease",
