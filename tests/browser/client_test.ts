@@ -19,7 +19,9 @@ const html =
   const actor = client.actor("account", "1");
   client.connection.subscribe(({ status }) => show("status", status));
   actor.subscribe(({ context }) => show("cents", context.cents));
-  actor.on("deposited", ({ total }) => show("totals", total), { onMissed: () => show("totals", "gap") });
+  // A gap before the first snapshot only says that the stream took more than 5 s to open.
+  const onMissed = () => actor.getSnapshot() && show("totals", "gap");
+  actor.on("deposited", ({ total }) => show("totals", total), { onMissed });
   Object.assign(window, { connect, actor });
 </script>`;
 
