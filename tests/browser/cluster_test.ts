@@ -89,6 +89,27 @@ Deno.test({
 });
 
 Deno.test({
+  name:
+    "a node that misses one visit of the map is visited again without a pause",
+  ignore,
+  fn: async () => {
+    const together = clusterSettings();
+    await using shown = await startInspectedNode(together);
+    await using _west = await startInspectedNode({ ...together, name });
+    await shown.node.connect(name);
+    await using visit = await browser.visit(shown.loginAddress, {
+      expectedErrors,
+    });
+    const { page } = visit;
+    // A pause never ends while the date stands still.
+    await page.evaluate(`Date.now = () => ${Date.now()}`);
+    await page.route(/stream\?node=west/, () => {}, { times: 1 });
+    await openPart(page, "Cluster", "desktop");
+    await page.getByRole("cell", { name: "healthy" }).nth(1).waitFor();
+  },
+});
+
+Deno.test({
   name: "the map of the cluster lists all nodes, and each links to its actors",
   ignore,
   fn: async () => {

@@ -67,20 +67,26 @@ Deno.test({
 });
 
 Deno.test({
-  name: "a confirmation has the focus before the next key can arrive",
+  name:
+    "a confirmation has the focus before the next key can arrive, and returns it",
   ignore,
   fn: async () => {
     await using program = new Program({ allow: { restart: true } });
     await using visit = await browser.visit(program.address);
-    const focused = await chartOf(visit.page)
-      .getByRole("button", { name: "Restart" })
-      .evaluate(async (button: FocusPlace & { click(): void }) => {
-        button.click();
-        // The page renders in a microtask.
-        await Promise.resolve();
-        return button.ownerDocument.activeElement.textContent;
-      });
+    const restart = chartOf(visit.page).getByRole("button", {
+      name: "Restart",
+    });
+    await restart.focus();
+    const focused = await restart.evaluate(async (button: FocusPlace) => {
+      button.click();
+      // The page renders in a microtask.
+      await Promise.resolve();
+      const { activeElement } = button.ownerDocument;
+      activeElement.click();
+      return activeElement.textContent;
+    });
     assert.equal(focused, "Cancel");
+    await isFocused(restart);
   },
 });
 
@@ -170,10 +176,10 @@ Deno.test({
 
 /** The parts of DOM elements in use. Tests have no DOM types. */
 interface FocusPlace {
+  click(): void;
   contains(other: unknown): boolean;
-  readonly ownerDocument: {
-    readonly activeElement: { readonly textContent: string };
-  };
+  readonly textContent: string;
+  readonly ownerDocument: { readonly activeElement: FocusPlace };
 }
 
 async function press(page: Page, ...keys: string[]): Promise<void> {

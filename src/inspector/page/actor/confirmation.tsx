@@ -4,7 +4,7 @@
  * @module
  */
 import type { JSX } from "preact";
-import { useEffect, useLayoutEffect, useMemo, useRef } from "preact/hooks";
+import { useLayoutEffect, useRef } from "preact/hooks";
 
 interface ConfirmationProps {
   readonly title: string;
@@ -20,12 +20,15 @@ interface ConfirmationProps {
 export function Confirmation(props: ConfirmationProps): JSX.Element {
   const { title, about, warning, verb, confirm, cancel } = props;
   const dialog = useRef<HTMLDialogElement>(null);
-  const before = useMemo(() => document.activeElement, []);
   // At once, because the next key can come before the next frame.
-  useLayoutEffect(() => dialog.current!.showModal(), []);
-  // Nothing else can get the focus until the dialog is removed.
-  useEffect(() => () => {
-    if (before instanceof HTMLElement) before.focus();
+  useLayoutEffect(() => {
+    const before = document.activeElement;
+    dialog.current!.showModal();
+    // Nothing else can get the focus until the dialog is removed.
+    return () =>
+      queueMicrotask(() => {
+        if (before instanceof HTMLElement) before.focus();
+      });
   }, []);
   return (
     <dialog

@@ -30,6 +30,8 @@ const glanceMsMax = 4_000;
 /** Pause after a refused visit, in ms. */
 const refusedMs = 30_000;
 
+const silence = "It does not respond.";
+
 /** Limits for remembering disconnected nodes: time in ms, and number. */
 const metMsMax = 5 * 60_000, metMax = 64;
 
@@ -121,7 +123,12 @@ export function lookAround(): () => void {
 
 function note(name: string, seen: Glance): void {
   if (seen.facts) talk.note(name, seen.atMs, seen.facts.connections);
-  if (seen.refusal) refused.set(name, Date.now() + refusedMs);
+  // One visit without an answer may have met a stall of the page, the network or the node.
+  const isFirstSilence = seen.refusal === silence &&
+    !others.peek().get(name)?.refusal;
+  if (seen.refusal && !isFirstSilence) {
+    refused.set(name, Date.now() + refusedMs);
+  }
   const there = new Set(about.peek()?.nodes.map(({ name }) => name));
   const kept = [...others.peek()].filter(([name]) => there.has(name));
   others.value = new Map(kept).set(name, seen);
@@ -146,7 +153,7 @@ function glance(
     tell(refusal === undefined ? seen : { ...seen, refusal }, bytes);
   };
   const timer = setTimeout(
-    () => end(atMs > 0 ? undefined : "It does not respond."),
+    () => end(atMs > 0 ? undefined : silence),
     glanceMsMax,
   );
   stream.addEventListener("frame", ({ data }) => {
