@@ -6,7 +6,7 @@
 import type { References } from "../../wire/values/encode.ts";
 import { ENDLESS } from "../format/logs.ts";
 import { LogAccess } from "../store/log_access.ts";
-import { applyChanges, readPage, writeBatch } from "../store/log_rules.ts";
+import { applyChanges, readPages, writeBatch } from "../store/log_rules.ts";
 import { MemoryLogs } from "../store/memory/memory_logs.ts";
 import { rootOf } from "../xstate/family.ts";
 import type { Ref } from "../xstate/xstate_internals.ts";
@@ -20,7 +20,7 @@ export class PlainLogs extends ActorLogs {
     const { system } = self, { id } = rootOf(self), logs = new MemoryLogs();
     const access = new LogAccess({
       readLogs: (queries) =>
-        Promise.resolve(queries.map((each) => readPage(logs.of(id), each))),
+        Promise.resolve(readPages(() => logs.of(id), queries)),
       writeLogs: (batches) =>
         Promise.resolve(batches.map((each) => writeBatch(logs.of(id), each))),
       listLogs: () => Promise.resolve(logs.list(id)),

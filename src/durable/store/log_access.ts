@@ -5,6 +5,7 @@
  */
 import type { DurableStore } from "../../ports/store.ts";
 import {
+  charsOf,
   ENDLESS,
   type ListedLog,
   type LogPage,
@@ -15,7 +16,7 @@ import {
 } from "../format/logs.ts";
 import { TryAgain } from "../format/message.ts";
 import { DataRefused } from "./append_rows.ts";
-import { groupReads } from "./grouped_reads.ts";
+import { groupReads, LEFT_OUT } from "./grouped_reads.ts";
 import type { LogStore } from "./log_store.ts";
 
 /** Knows whether a log may have changed since its reader last looked. */
@@ -42,7 +43,11 @@ export class LogAccess {
     this.#store = store;
     const overlaps = store.appendsOverlap === true;
     this.#read = groupReads((queries) => this.#readAll(queries), overlaps);
-    this.#write = groupReads((batches) => store.writeLogs(batches), overlaps);
+    this.#write = groupReads(
+      (batches) => store.writeLogs(batches),
+      overlaps,
+      ({ bodies }) => charsOf(bodies),
+    );
   }
 
   /** The actors whose logs have followers. */
@@ -140,12 +145,14 @@ export class LogAccess {
   }
 
   /** The followers of one log ask the same at the same time. */
-  async #readAll(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
+  async #readAll(
+    queries: readonly LogQuery[],
+  ): Promise<readonly (LogPage | typeof LEFT_OUT)[]> {
     const keys = queries.map((query) => JSON.stringify(query));
     const distinct = new Map(keys.map((key, at) => [key, queries[at]!]));
     const pages = await this.#store.readLogs([...distinct.values()]);
-    const byKey = new Map(distinct.keys().map((key, at) => [key, pages[at]!]));
-    return keys.map((key) => byKey.get(key)!);
+    const byKey = new Map(distinct.keys().map((key, at) => [key, pages[at]]));
+    return keys.map((key) => byKey.get(key) ?? LEFT_OUT);
   }
 }
 

@@ -5,6 +5,7 @@
  * @module
  */
 import {
+  charsOf,
   type LogBounds,
   type LogChanges,
   type LogPage,
@@ -17,6 +18,7 @@ import {
   STEPS_PREFIX,
 } from "../format/logs.ts";
 import { DataRefused } from "./append_rows.ts";
+import { GROUP_CHARS } from "./grouped_reads.ts";
 
 /** The row of a log. It outlasts the entries and the actor, so that no number is used again. */
 export interface LogHead extends LogBounds {
@@ -43,7 +45,20 @@ export function emptyHead(last: number): LogHead {
   return { first: last + 1, last, start: 0, lease: null, generation: 0 };
 }
 
-export function readPage(tables: LogTables, query: LogQuery): LogPage {
+export function readPages(
+  tablesOf: (id: string) => LogTables,
+  queries: readonly LogQuery[],
+): readonly LogPage[] {
+  const pages: LogPage[] = [];
+  let chars = 0;
+  for (const query of queries) {
+    pages.push(readPage(tablesOf(query.id), query));
+    if ((chars += charsOf(pages.at(-1)!.bodies)) >= GROUP_CHARS) break;
+  }
+  return pages;
+}
+
+function readPage(tables: LogTables, query: LogQuery): LogPage {
   const { name, after, before, tail, limit } = query;
   const { first, last, start } = tables.head(name) ?? emptyHead(0);
   const end = Math.min(last, before - 1);

@@ -15,7 +15,7 @@ import type {
 } from "../format/logs.ts";
 
 export interface LogStore {
-  /** Each page shows one moment. */
+  /** Each page shows one moment. Once the pages have `GROUP_CHARS`, the remaining queries get none. */
   readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]>;
   /** Leaves the `seq` of the actors alone, but lists them as changed in the polls of other processes. */
   writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]>;

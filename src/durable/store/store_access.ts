@@ -81,6 +81,7 @@ export class StoreAccess {
     this.#relay = groupReads(
       (letters) => shared.relayLetters(letters),
       overlaps,
+      ({ body }) => body.length,
     );
   }
 

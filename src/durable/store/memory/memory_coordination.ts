@@ -27,7 +27,7 @@ import type { Forgotten } from "../forgetting.ts";
 import {
   applyChanges,
   checkChanges,
-  readPage,
+  readPages,
   writeBatch,
 } from "../log_rules.ts";
 import { MemoryLogs } from "./memory_logs.ts";
@@ -175,7 +175,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
 
   readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
     return Promise.resolve(
-      queries.map((query) => readPage(this.logs.of(query.id), query)),
+      readPages((id) => this.logs.of(id), queries),
     );
   }
 

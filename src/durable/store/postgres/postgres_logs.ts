@@ -7,6 +7,7 @@
  * @module
  */
 import { mixedLogMessage, PAGE_CHARS } from "../../format/logs.ts";
+import { GROUP_CHARS } from "../grouped_reads.ts";
 import { emptyLogs, floor, forgetLogs, isStepLog } from "../sql/sql_logs.ts";
 import { prelude } from "./postgres_procedures.ts";
 
@@ -126,18 +127,24 @@ const pipe = `
 const read = `
   CREATE PROCEDURE durable_read_logs(place text, queries json, INOUT result text)
   LANGUAGE plpgsql AS $body$
+  DECLARE q record; page text; pages text[] = '{}'; bytes bigint = 0;
   BEGIN ${prelude}
-    SELECT json_agg(json_build_object('first', first, 'last', last, 'start', start, 'from', low, 'bodies', ARRAY(
-        SELECT body FROM (
-          SELECT n, body, sum(octet_length(body)) OVER (ORDER BY n) - octet_length(body) AS earlier FROM durable_entry
-            WHERE id = q.id AND name = q.name AND n BETWEEN low AND least(high, low + most - 1)
-        ) AS page WHERE earlier < ${PAGE_CHARS} ORDER BY n)) ORDER BY nth) INTO result
-      FROM ROWS FROM (
-          json_to_recordset(queries) AS (id text, name text, after bigint, before bigint, tail bigint, "limit" bigint)
-        ) WITH ORDINALITY AS q (id, name, after, before, tail, most, nth),
-        LATERAL (SELECT coalesce(max(first), 1) AS first, coalesce(max(last), 0) AS last, coalesce(max(start), 0) AS start
-          FROM durable_log WHERE id = q.id AND name = q.name) AS head,
-        least(last, before - 1) AS high, greatest(first, after + 1, high - tail + 1) AS low;
+    FOR q IN SELECT * FROM json_to_recordset(queries) AS given (id text, name text, after bigint, before bigint, tail bigint,
+      "limit" bigint)
+    LOOP
+      SELECT json_build_object('first', first, 'last', last, 'start', start, 'from', low, 'bodies', ARRAY(
+          SELECT body FROM (
+            SELECT n, body, sum(octet_length(body)) OVER (ORDER BY n) - octet_length(body) AS earlier FROM durable_entry
+              WHERE id = q.id AND name = q.name AND n BETWEEN low AND least(high, low + q."limit" - 1)
+          ) AS entries WHERE earlier < ${PAGE_CHARS} ORDER BY n)) INTO page
+        FROM (SELECT coalesce(max(first), 1) AS first, coalesce(max(last), 0) AS last,
+            coalesce(max(start), 0) AS start FROM durable_log WHERE id = q.id AND name = q.name) AS head,
+          least(last, q.before - 1) AS high, greatest(first, q.after + 1, high - q.tail + 1) AS low;
+      pages = array_append(pages, page);
+      bytes = bytes + octet_length(page);
+      EXIT WHEN bytes >= ${GROUP_CHARS};
+    END LOOP;
+    result = '[' || array_to_string(pages, ',') || ']';
   END $body$;`;
 
 export const postgresLogs: string = tables + append + pipe + read;

@@ -13,7 +13,7 @@ import type {
   PipeResult,
 } from "../../format/logs.ts";
 import { type AppendRow, DataRefused } from "../append_rows.ts";
-import { readPage } from "../log_rules.ts";
+import { readPages } from "../log_rules.ts";
 import type { Query, Row, SqlValue } from "../sql/sql.ts";
 import { logsOf, writeBatches } from "./sqlite_logs.ts";
 import { hasAdditions, migrate, versionOf } from "./sqlite_schema.ts";
@@ -60,8 +60,8 @@ const BUSY_MS = 3;
 /** Longest wait for a request, in ms. */
 const IDLE_MS = 1_000;
 
-/** SQLite's result code for data that breaks a rule. */
-const CONSTRAINT = 19;
+/** SQLite's result codes for a value that is too big, and for data that breaks a rule. */
+const TOO_BIG = 18, CONSTRAINT = 19;
 
 class SqliteDatabase {
   lockTimeoutMs = 0;
@@ -116,7 +116,7 @@ class SqliteDatabase {
 
   readLogs(queries: readonly LogQuery[]): readonly LogPage[] {
     return this.#transaction(
-      () => queries.map((each) => readPage(logsOf(this.#run, each.id), each)),
+      () => readPages((id) => logsOf(this.#run, id), queries),
       "DEFERRED",
     );
   }
@@ -164,13 +164,22 @@ if (parentPort) serve(new WorkerInbox(workerData));
 function serve(inbox: WorkerInbox<readonly SqliteRequest[]>): void {
   for (let all = inbox.take(IDLE_MS); all; all = inbox.take(IDLE_MS)) {
     for (const request of all) {
-      // Deno passes text much faster than objects.
-      parentPort!.postMessage(JSON.stringify(call(request)));
+      parentPort!.postMessage(textOf(call(request)));
       if (request.method === "close") return;
     }
   }
   // Deno can end a worker only in its event loop, for example when `--watch` restarts the program.
   setImmediate(serve, inbox);
+}
+
+/** Deno passes text much faster than objects. An answer that is too long for a string is refused, which splits a group. */
+function textOf(response: SqliteResponse): string {
+  try {
+    return JSON.stringify(response);
+  } catch (error) {
+    const { name, message } = error as Error;
+    return JSON.stringify({ error: { name, message, errcode: TOO_BIG } });
+  }
 }
 
 function call({ method, args }: SqliteRequest): SqliteResponse {
