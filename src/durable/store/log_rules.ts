@@ -60,7 +60,8 @@ export function readPages(
 
 function readPage(tables: LogTables, query: LogQuery): LogPage {
   const { name, after, before, tail, limit } = query;
-  const { first, last, start } = tables.head(name) ?? emptyHead(0);
+  // Without a head, the actor may have been forgotten, and with it all entries that the reader has.
+  const { first, last, start } = tables.head(name) ?? emptyHead(after);
   const end = Math.min(last, before - 1);
   const from = Math.max(first, after + 1, end - tail + 1);
   const to = Math.min(end, from + limit - 1), bodies: string[] = [];

@@ -137,7 +137,7 @@ const read = `
             SELECT n, body, sum(octet_length(body)) OVER (ORDER BY n) - octet_length(body) AS earlier FROM durable_entry
               WHERE id = q.id AND name = q.name AND n BETWEEN low AND least(high, low + q."limit" - 1)
           ) AS entries WHERE earlier < ${PAGE_CHARS} ORDER BY n)) INTO page
-        FROM (SELECT coalesce(max(first), 1) AS first, coalesce(max(last), 0) AS last,
+        FROM (SELECT coalesce(max(first), q.after + 1) AS first, coalesce(max(last), q.after) AS last,
             coalesce(max(start), 0) AS start FROM durable_log WHERE id = q.id AND name = q.name) AS head,
           least(last, q.before - 1) AS high, greatest(first, q.after + 1, high - q.tail + 1) AS low;
       pages = array_append(pages, page);
