@@ -144,6 +144,10 @@ export class NodeDurable {
     if (this.#closed) return;
     const replica = this.#replica = this.#newReplica(store, durable);
     const { host, access } = replica, { health } = access;
+    if (access.logs) {
+      access.logs.onUnreadable = (id, error) =>
+        this.#parts.publish(eventOf(id, { type: "store", error }));
+    }
     this.#parts.counters.source = {
       hosts: (type) => host.types.has(type),
       isStoreUp: () => health.isKnown && !health.isFailing,

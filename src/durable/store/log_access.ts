@@ -19,6 +19,9 @@ import { DataRefused } from "./append_rows.ts";
 import { groupReads, LEFT_OUT } from "./grouped_reads.ts";
 import type { LogStore } from "./log_store.ts";
 
+/** Logs that are remembered as unreadable. Beyond them, each is reported again. */
+const UNREADABLE_MAX = 10_000;
+
 /** Knows whether a log may have changed since its reader last looked. */
 interface Follower {
   readonly name: string;
@@ -37,7 +40,11 @@ export class LogAccess {
   readonly #write: (batch: PipeBatch) => Promise<PipeResult>;
   /** By the id of the actor. */
   readonly #followers = new Map<string, Set<Follower>>();
+  /** The logs whose latest page couldn't be unsealed, by the id of the actor and their name. */
+  readonly #unreadable = new Set<string>();
   #generation = 0;
+  /** Called when `unsealText` starts to fail for a log. The store's health doesn't show that. */
+  onUnreadable: ((id: string, error: unknown) => void) | undefined;
 
   constructor(store: Store) {
     this.#store = store;
@@ -63,9 +70,20 @@ export class LogAccess {
   async read(query: LogQuery): Promise<LogPage> {
     const page = await this.#read(query).catch(storeFailed),
       store = this.#store;
-    if (!store.unsealText) return page;
-    const bodies = page.bodies.map((body) => store.unsealText!(body));
-    return { ...page, bodies: await Promise.all(bodies) };
+    if (!store.unsealText || page.bodies.length === 0) return page;
+    const log = `${query.id}\0${query.name}`, unreadable = this.#unreadable;
+    try {
+      const bodies = await Promise.all(
+        page.bodies.map((body) => store.unsealText!(body)),
+      );
+      unreadable.delete(log);
+      return { ...page, bodies };
+    } catch (error) {
+      if (!unreadable.has(log)) this.onUnreadable?.(query.id, error);
+      if (unreadable.size >= UNREADABLE_MAX) unreadable.clear();
+      unreadable.add(log);
+      storeFailed(error);
+    }
   }
 
   list(id: string): Promise<readonly ListedLog[]> {
