@@ -25,7 +25,7 @@ import { DurableHandle, type DurableHandles } from "./caller/handle.ts";
 import { reportDrop } from "./caller/call_errors.ts";
 import { checkKey } from "./caller/ref_to.ts";
 import { createWithin, enqueue } from "./caller/enqueue.ts";
-import { RemoteLogs } from "./caller/remote_logs.ts";
+import { RemoteLogs, untilHosted } from "./caller/remote_logs.ts";
 import { Sender } from "./caller/sender.ts";
 import { Router } from "./caller/router.ts";
 import { DirectoryLinks } from "./directory_links.ts";
@@ -77,6 +77,8 @@ export class NodeDurable {
   readonly #process: string;
   readonly #links: DirectoryLinks;
   readonly #handles: DurableHandles;
+  /** The types whose logs were read through another node. */
+  readonly #remoteTypes = new Set<string>();
   #store: NodeStore | undefined;
   #replica: Replica | undefined;
   readonly #stopping = Promise.withResolvers<void>();
@@ -258,10 +260,14 @@ export class NodeDurable {
   #logSource(id: string): ReturnType<ReaderParts["source"]> {
     const replica = this.#replica, { router, references } = this.#handles;
     const [type] = partsOf(id);
-    const isHere = replica && (replica.host.types.has(type) ||
-      replica.lease.isShared(type) || router.entryOf(id) === undefined);
-    if (!isHere) return new RemoteLogs(router, references);
-    if (replica.access.logs) return replica.access.logs;
+    const isHere = replica?.host.types.has(type) ||
+      replica?.lease.isShared(type);
+    if (!isHere && router.entryOf(id)) this.#remoteTypes.add(type);
+    if (!replica || !isHere && this.#remoteTypes.has(type)) {
+      return new RemoteLogs(router, references);
+    }
+    const { logs } = replica.access, { clock } = this.#parts.world;
+    if (logs) return isHere ? logs : untilHosted(logs, clock);
     throw new TypeError(`Cannot use the logs of ${id}: ${LACKS_LOGS}`);
   }
 

@@ -8,11 +8,31 @@ import { decodeValue } from "../../wire/values/decode.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import type { LogPage, LogQuery } from "../format/logs.ts";
 import { type LogMessage, TryAgain } from "../format/message.ts";
-import { queryAfter } from "../store/log_access.ts";
+import type { ReaderParts } from "../logs/reader.ts";
+import { sleep, type Timers } from "../logs/waits.ts";
+import { type LogAccess, queryAfter } from "../store/log_access.ts";
 import { ATTEMPT_MS, type Router } from "./router.ts";
 
 /** How long the other node waits for news, in ms. The request must be answered before its own time is up. */
 const WAIT_MS = ATTEMPT_MS - 1_000;
+
+/** How often a follower looks for the first host of its type, in ms. */
+const UNHOSTED_MS = 1_000;
+
+/** For a type without a known host, whose actors may turn out to be in another store. A follower has to ask anew after each page. */
+export function untilHosted(
+  own: LogAccess,
+  clock: Timers,
+): ReturnType<ReaderParts["source"]> {
+  return {
+    read: (query) => own.read(query),
+    async *pages(query, signal): AsyncGenerator<LogPage, void, void> {
+      const page = await own.read(query);
+      yield page;
+      if (page.bodies.length === 0) await sleep(clock, UNHOSTED_MS, signal);
+    },
+  };
+}
 
 export class RemoteLogs {
   readonly #router: Router;
