@@ -10,13 +10,19 @@ import type {
   MachineContext,
   ParameterizedObject,
 } from "xstate";
+import { SimulatedClock } from "xstate";
 import type { OwnLog } from "../../api/durable_logs.ts";
 import { checkLogName, encodeEntry } from "../format/logs.ts";
 import { endOf } from "../xstate/run.ts";
 import { isWork, type Ref, type Scope } from "../xstate/xstate_internals.ts";
-import { untilAborted } from "./waits.ts";
+import { sleep, untilAborted } from "./waits.ts";
 import { type ActorLogs, actorLogs } from "./actor_logs.ts";
+import type { Pipe } from "./pipe.ts";
 import { PlainLogs } from "./plain_logs.ts";
+import { openSource } from "./source.ts";
+
+/** Entries after which a pipe lets the event loop run. Each 1,024 characters count as another entry. */
+const STRETCH_ENTRIES = 256;
 
 /**
  * Returns an action that adds an entry to a log of the actor. The entry is stored with the step: once, and not at all if
@@ -108,25 +114,42 @@ async function pipe(
   if (!isWork(self.logic)) {
     throw new TypeError(`${place}: only work can. In a machine, use append`);
   }
-  const given = Object(source);
-  if (!given[Symbol.asyncIterator] && !given[Symbol.iterator]) {
+  const values = openSource(source);
+  if (!values) {
     throw new TypeError(`${place}: pass an async iterable, such as a stream`);
   }
-  const pipe = await logs.openPipe(name, endOf(self));
-  const copy = async (): Promise<void> => {
+  const copy = async (pipe: Pipe): Promise<void> => {
+    const { clock } = logs.services;
     try {
-      for await (const value of source) {
-        const stored = pipe.write(encoded(logs, name, value));
+      for (let stretch = 0;;) {
+        pipe.refused.throwIfAborted();
+        const { done, value } = await values.next();
+        if (done) return;
+        const body = encoded(logs, name, await value);
+        const stored = pipe.write(body);
         if (pipe.isBehind) await stored;
+        // A store in memory answers without the event loop. A timer of XState's clock would wait for its test.
+        stretch += 1 + body.length / 1_024;
+        if (stretch >= STRETCH_ENTRIES && !(clock instanceof SimulatedClock)) {
+          stretch = 0;
+          await sleep(clock, 0, pipe.refused);
+        }
       }
     } finally {
       await pipe.flush();
     }
   };
+  let pipe: Pipe | undefined;
   try {
-    await untilAborted(copy(), pipe.refused);
+    pipe = await logs.openPipe(name, endOf(self));
+    await untilAborted(copy(pipe), pipe.refused);
+  } catch (error) {
+    // The source may never answer. As with `for await`, the first error wins over one from ending the source.
+    values.cancel(error).catch(() => {});
+    throw error;
   } finally {
-    pipe.close(closed);
+    values.release?.();
+    pipe?.close(closed);
   }
 }
 
