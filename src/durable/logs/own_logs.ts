@@ -51,7 +51,9 @@ export function append<
       params: Params,
     ) => unknown)
     | { readonly [key: string]: unknown }
-    | readonly unknown[]
+    // Any object but a function.
+    | object & { readonly [Symbol.hasInstance]?: never }
+    | bigint
     | string
     | number
     | boolean
@@ -73,14 +75,20 @@ export function append<
       else logs.append(name, body);
     },
   };
-  const action = { append: () => {} }.append;
+  const action = {
+    append(): never {
+      throw new TypeError(
+        `Cannot append to the log "${name}" in a custom action. List append(…) among the actions, or use enqueueActions`,
+      );
+    },
+  }.append;
   return Object.assign(action, builtIn);
 }
 
 /**
  * Returns a log of the actor to which `self` belongs. Work can read it and pipe to it.
  *
- * Under `createActor` and `spawn`, logs are in memory. A test reads them with `logOf(actor, name)`.
+ * Under `createActor` and `spawn`, logs are in memory. A test can pass the actor from `createActor`, but no handle.
  */
 export function logOf<Value = unknown>(
   self: { readonly system: object },
@@ -97,7 +105,9 @@ export function logOf<Value = unknown>(
 
 export function logsOf(self: { readonly system: object }): ActorLogs {
   if (!self?.system) {
-    throw new TypeError("Cannot find a log: pass the self of an actor");
+    throw new TypeError(
+      "Cannot find a log: pass the self of an actor, or an actor from createActor. The handle of a spawned actor has no logs",
+    );
   }
   const logs = actorLogs.get(self.system) ?? new PlainLogs(self as Ref);
   actorLogs.set(self.system, logs);
