@@ -46,11 +46,26 @@ export class LogSubscription {
         const seen = this.#allowed && await this.#read();
         if (seen?.isAfter(this.#allowed)) await this.#reauthorize(seen);
         if (signal.aborted) return;
-        const head = { at: this.#at, first, upTo: entries.at(-1)?.n };
-        await new Promise<void>((sent) => {
-          this.#unsent = { updates: updatesOf(head, view(entries)), sent };
-          this.flush();
-        });
+        const shown: ShownEntry[] = [], texts: string[] = [];
+        let upTo: number | undefined;
+        try {
+          for (const entry of entries) {
+            const viewed = view([entry]);
+            texts.push(...viewed.map(jsonText));
+            shown.push(...viewed);
+            upTo = entry.n;
+          }
+        } finally {
+          // If the view throws, the entries before still leave, and the client continues after them.
+          if (upTo !== undefined || entries.length === 0) {
+            const head = { at: this.#at, first, upTo };
+            const updates = updatesOf(head, shown, `[${texts.join()}]`);
+            await new Promise<void>((sent) => {
+              this.#unsent = { updates, sent };
+              this.flush();
+            });
+          }
+        }
       }
     } catch (error) {
       this.#fail(error);
@@ -117,8 +132,11 @@ export class LogSubscription {
   }
 }
 
-function updatesOf(head: Update, entries: readonly ShownEntry[]): Update[] {
-  const text = jsonText(entries);
+function updatesOf(
+  head: Update,
+  entries: readonly ShownEntry[],
+  text: string,
+): Update[] {
   if (text.length <= PART_CHARS) return [{ ...head, entries }];
   const parts = Array.from(
     { length: Math.ceil(text.length / PART_CHARS) },
