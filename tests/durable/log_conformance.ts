@@ -106,6 +106,23 @@ export const logTests: Record<
     assert.deepEqual(page!.bodies, ["e", large, large]);
   },
 
+  async "one call reads only as many pages as its characters allow"(one) {
+    const large = "x".repeat(3 * 2 ** 20);
+    await step(one, adding([large]));
+    const pages = await one.readLogs(Array(5).fill(queryOf()));
+    assert.deepEqual(pages.map(({ bodies }) => bodies[0] === large), [
+      true,
+      true,
+      true,
+    ]);
+  },
+
+  async "a log without a head has lost all that its reader has"(one) {
+    assert.deepEqual(await one.readLogs([queryOf({ after: 7 })]), [
+      { first: 8, last: 7, start: 0, from: 8, bodies: [] },
+    ]);
+  },
+
   async "a log keeps its newest entries"(one) {
     await step(one, adding([..."abc"], "log", 2));
     assert.equal(await read(one), "2=b 3=c");

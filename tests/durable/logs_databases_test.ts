@@ -1,9 +1,12 @@
 import assert from "node:assert/strict";
+import { once } from "node:events";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath, pathToFileURL } from "node:url";
+import { Worker } from "node:worker_threads";
 import { type ByKey, startNode } from "rookery";
 import { append, logOf } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
+import { WorkerInbox } from "../../src/durable/store/sqlite/worker_inbox.ts";
 import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
@@ -125,6 +128,41 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     },
   );
 }
+
+Deno.test("SQLite: an answer that is too long for a string is refused, and the worker goes on", async () => {
+  const inbox = new WorkerInbox();
+  const select = (text: string) => (
+    { method: "query", args: [{ text: "SELECT ? AS text", values: [text] }] }
+  );
+  inbox.put([
+    { method: "open", args: [":memory:", 0, 0, false] },
+    select("x".repeat(1_000)),
+    select("short"),
+    { method: "close", args: [] },
+  ]);
+  // The real limit is 512 MB.
+  const program = `
+    const { stringify } = JSON;
+    JSON.stringify = (value) => {
+      if (stringify(value).length > 1000) throw new RangeError("Invalid string length");
+      return stringify(value);
+    };
+    await import("${
+    import.meta.resolve("../../src/durable/store/sqlite/sqlite_worker.ts")
+  }");`;
+  const worker = new Worker(
+    new URL(`data:text/javascript,${encodeURIComponent(program)}`),
+    { workerData: inbox.memory },
+  );
+  const answers: unknown[] = [];
+  worker.on("message", (json) => answers.push(JSON.parse(json)));
+  await once(worker, "exit");
+  const message = "Invalid string length";
+  assert.deepEqual(answers.slice(1, 3), [
+    { error: { name: "RangeError", message, errcode: 18 } },
+    { result: [{ text: "short" }] },
+  ]);
+});
 
 Deno.test(
   "PostgreSQL: after kill -9 at each point of a function, only the interrupted step runs again",

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { Readable } from "node:stream";
 import { type ByKey, type Node, startNode } from "rookery";
 import {
   append,
@@ -18,9 +19,11 @@ import {
   enqueueActions,
   fromPromise,
   setup,
+  SimulatedClock,
   waitFor,
 } from "xstate";
 import type { LogReader } from "../../src/durable/logs/reader.ts";
+import { StoreAccess } from "../../src/durable/store/store_access.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -154,6 +157,19 @@ Deno.test("an entry is stored with its step, before the work of that step starts
   assert.deepEqual(await chats.sim.settle(chat.log("messages").read()), stored);
 });
 
+Deno.test("append is reported if a custom action calls it", async () => {
+  await using replicas = new Replicas();
+  const node = await replicas.start();
+  node.host(
+    "chat",
+    createMachine({
+      on: { call: { actions: (args) => append("a", 1)(args, undefined) } },
+    }),
+  );
+  await replicas.sim.settle(node.actor("chat", "1").ask({ type: "call" }));
+  assert.match(JSON.stringify(replicas.events), /append.*in a custom action/);
+});
+
 Deno.test("messages of one turn append once, although one of them fails and an answer gets lost", async () => {
   await using chats = new Chats();
   let losses = 0;
@@ -185,6 +201,47 @@ Deno.test("entries don't count as state, and one that can't be stored fails its 
   );
   assert.deepEqual(await values("messages"), [large, large]);
   assert.ok((await chats.store.load("chat/1"))!.state.length < 1_000);
+});
+
+Deno.test("large entries of many actors are piped and read in several calls of the store", async () => {
+  await using chats = new Chats();
+  const large = "x".repeat(3 * 2 ** 20), most = new Map<string, number>();
+  const { node } = await chats.open(
+    {},
+    intercepted(chats.store, async (call, method, given) => {
+      const result = await call(), name = String(method);
+      if (name.endsWith("Logs")) {
+        const carried = name === "readLogs" ? result : given[0];
+        const { length } = (carried as { bodies: string[] }[])
+          .flatMap(({ bodies }) => bodies);
+        most.set(name, Math.max(most.get(name) ?? 0, length));
+      }
+      return result;
+    }),
+  );
+  const go = Promise.withResolvers<string>();
+  chats.work = ({ self }) => logOf(self, "answer").pipe([go.promise]);
+  const all = [..."1234567"].map((key) => node.actor("chat", key));
+  for (const chat of all) await chats.sim.settle(chat.ask({ type: "think" }));
+  await chats.sim.advanceAsync(10);
+  go.resolve(large);
+  await chats.sim.advanceAsync(10);
+  const read = await chats.sim.settle(
+    Promise.all([...all, ...all].map((chat) => chat.log("answer").read())),
+  );
+  assert.ok(read.every(([entry]) => entry!.value === large));
+  assert.deepEqual(Object.fromEntries(most), { writeLogs: 3, readLogs: 3 });
+});
+
+Deno.test("large messages are relayed in several calls of the store", async () => {
+  const sizes: number[] = [], body = "x".repeat(3 * 2 ** 20);
+  const store = intercepted(new MemoryStore(), (call, method, given) => {
+    if (method === "relayLetters") sizes.push((given[0] as unknown[]).length);
+    return call();
+  });
+  const access = new StoreAccess(store, undefined as never, () => 0);
+  await Promise.all([..."1234567"].map((to) => access.relay({ to, body })));
+  assert.deepEqual(sizes, [3, 3, 1]);
 });
 
 Deno.test("a log is read in both directions, across pages", async () => {
@@ -301,6 +358,58 @@ Deno.test("a pipe is refused as soon as its run is stopped, even if its source h
   assert.deepEqual(ends, ["AbortError", "AbortError"]);
   await chats.sim.advanceAsync(5_000);
   assert.deepEqual(await values("answer"), ["a"]);
+});
+
+Deno.test("a pipe that is stopped cancels a silent source, and leaves no stream locked", async () => {
+  await using chats = new Chats();
+  const { ask, think } = await chats.open();
+  const ended: string[] = [];
+  const web = new ReadableStream({ cancel: () => void ended.push("web") });
+  const node = new Readable({ read() {} });
+  const iterator: AsyncIterableIterator<never> = {
+    [Symbol.asyncIterator]: () => iterator,
+    next: () => new Promise(() => {}),
+    return() {
+      ended.push("iterator");
+      return Promise.reject(new Error("must not end the process"));
+    },
+  };
+  for (const source of [web, node, iterator]) {
+    chats.work = ({ self }) => logOf(self, "answer").pipe(source);
+    for (const type of ["think", "stop"]) {
+      await ask(type);
+      await chats.sim.advanceAsync(10);
+    }
+  }
+  assert.deepEqual(ended, ["web", "iterator"]);
+  assert.deepEqual([web.locked, node.destroyed], [false, true]);
+
+  const whole = new ReadableStream({ start: (out) => out.close() });
+  chats.work = ({ self }) => logOf(self, "answer").pipe(whole);
+  assert.deepEqual([await think(), whole.locked], [undefined, false]);
+});
+
+Deno.test("timers fire while a pipe copies a source that never waits", async () => {
+  await using chats = new Chats();
+  const { think, values } = await chats.open();
+  chats.work = ({ self }) =>
+    logOf(self, "answer").pipe(function* () {
+      let hasFired = false;
+      chats.sim.clock.setTimeout(() => hasFired = true, 0);
+      for (let n = 0; n < 2_000 && !hasFired; n++) yield n;
+    }());
+  await think();
+  assert.ok((await values("answer")).length < 1_000);
+});
+
+Deno.test("a long pipe doesn't wait for a clock that a test moves by hand", async () => {
+  const machine = chatOf(({ self }) =>
+    logOf(self, "answer").pipe("x".repeat(1_000))
+  );
+  const actor = createActor(machine, { clock: new SimulatedClock() }).start();
+  actor.send({ type: "think" });
+  await waitFor(actor, ({ value }) => value === "idle");
+  assert.equal((await logOf(actor, "answer").read()).length, 1_000);
 });
 
 Deno.test("an attempt that has timed out adds nothing to the answer of the next one", async () => {
@@ -484,6 +593,31 @@ Deno.test("sealText covers appended and piped entries", async () => {
   }
 });
 
+Deno.test("readers wait while unsealText fails, and the node warns once", async () => {
+  await using chats = new Chats();
+  let isDown = true;
+  const store = Object.assign(new MemoryStore(), {
+    sealText: (text: string) => Promise.resolve(text),
+    unsealText: (text: string) =>
+      isDown ? Promise.reject(new Error("no key")) : Promise.resolve(text),
+  });
+  const { chat, ask } = await chats.open({}, store);
+  const { text } = followed(chat.log("messages"));
+  await ask("say", "a");
+  await assert.rejects(chats.sim.settle(chat.log("messages").read()), {
+    code: "timeout",
+    message: /no key/,
+  });
+  const warnings = chats.reported("store_warning");
+  assert.equal(
+    warnings.filter((each) => /chat.1.*no key/.test(each)).length,
+    1,
+  );
+  isDown = false;
+  await chats.sim.advanceAsync(2_000);
+  assert.equal(text(), "a");
+});
+
 Deno.test("another store refuses logs", async () => {
   await using chats = new Chats();
   const store = withoutCoordination(chats.store),
@@ -520,6 +654,31 @@ Deno.test("a node without a store reads and follows through a connected one", as
   await sim.settle(Promise.all([web.stop(), host.stop()]));
 });
 
+Deno.test("a node with another store follows a log from before its host starts, and through a restart", async () => {
+  const sim = simulation({ seed: 1 }), shared = new MemoryStore();
+  const start = (at: number, store: MemoryStore) =>
+    sim.settle(startNode<Actors>(
+      { ...connecting(), name: `n@10.0.0.${at}`, durable: { store } },
+      sim.host(`10.0.0.${at}`),
+    ));
+  const web = await start(1, new MemoryStore()), chat = web.actor("chat", "1");
+  const { text } = followed(chat.log("messages"));
+  for (const [at, expected] of [[2, "2"], [3, "23"]] as const) {
+    const host = await start(at, shared);
+    host.host("chat", chatOf());
+    await sim.advanceAsync(20_000);
+    await sim.settle(chat.ask({ type: "say", text: at }));
+    await sim.advanceAsync(100);
+    assert.equal(text(), expected);
+    await sim.settle(host.stop());
+    await sim.advanceAsync(3_000);
+    await assert.rejects(sim.settle(chat.log("messages").read()), {
+      code: "timeout",
+    });
+  }
+  await sim.settle(web.stop());
+});
+
 Deno.test("under createActor, each actor has its logs in memory", async () => {
   const machine = chatOf(async ({ self }) => {
     const said = await logOf<string>(self, "messages").read();
@@ -552,6 +711,7 @@ Deno.test("under spawn too, and leaving the state refuses the pipe", async () =>
   };
   for (const text of ["a", "b"]) {
     const chat = node.spawn(text, chats.machine);
+    assert.throws(() => logOf(chat as never, "a"), /handle of a spawned actor/);
     for (const event of [{ type: "think", text }, { type: "stop" }] as const) {
       await chats.sim.settle(chat.ask(event));
       await chats.sim.advanceAsync(10);
@@ -629,6 +789,12 @@ export async function types(node: Node<Actors & { plain: ByKey<never> }>) {
     // @ts-expect-error the event has no such field
     on: { say: { actions: append("a", ({ event }) => event.x) } },
   });
+  createMachine({
+    entry: [append("a", entry!), append("a", new Date(0)), append("a", 1n)],
+    exit: append("a", { call: 1 }),
+  });
+  // @ts-expect-error a function gets the arguments of an action
+  append("a", (text: string) => text);
   // @ts-expect-error no such log
   node.actor("chat", "1").log("other");
   // @ts-expect-error it declares no logs

@@ -77,6 +77,7 @@ async function chats(changes: object = {}) {
   const world = {
     nodes,
     own,
+    store: all.store,
     errors,
     user: "ann",
     received: "",
@@ -387,6 +388,41 @@ Deno.test("a view that throws skips no entry, and the server's log has its error
   await world.pass(10_000);
   assert.deepEqual(seen, ["internal", "a"]);
   assert.match(String(world.errors[0]), /broken/);
+});
+
+Deno.test("the entries before one that can't be shown arrive", async () => {
+  for (const broken of [() => assert.fail("broken"), () => Promise.resolve()]) {
+    let isBroken = true;
+    const messages = (text: string) =>
+      isBroken && text === "c" ? broken() : text;
+    await using world = await chats({
+      view: { snapshot: () => ({}), logs: { messages } },
+    });
+    await world.say("a", "b", "c", "d");
+    const seen = follow(world.tab().log("messages"));
+    await world.pass();
+    isBroken = false;
+    await world.pass(10_000);
+    assert.deepEqual(seen, ["ab", "internal", "abcd"]);
+  }
+});
+
+Deno.test("a page that was away drops the entries of an actor that has been forgotten", async () => {
+  await using world = await chats();
+  const log = world.tab().log("messages");
+  const { unsubscribe } = log.subscribe(() => {});
+  await world.say("a");
+  unsubscribe();
+  await world.settle(world.own.delete());
+  const { seq } = (await world.store.load("chat/7"))!;
+  await world.store.forget(
+    [{ id: "chat/7", seq, receipt: "", lastSent: 0 }],
+    100,
+  );
+  const seen = follow(log);
+  await world.pass();
+  await world.say("b");
+  assert.deepEqual(seen, ["", "b"]);
 });
 
 Deno.test("a client waits for a server with logs if it reaches one from before", async () => {
