@@ -25,11 +25,11 @@ export type RunStep = <Result>(
 ) => Promise<Awaited<Result>>;
 
 /** What the function of `fromSteps` gets. */
-export interface StepsArguments<Input, Output = unknown> {
+export interface StepsArguments<Input> {
   readonly input: Input;
   readonly step: RunStep;
   /** For `logOf`, `effectId` and `now`. */
-  readonly self: PromiseActorRef<Output>;
+  readonly self: PromiseActorRef<unknown>;
   /** Aborts when the function is stopped. */
   readonly signal: AbortSignal;
 }

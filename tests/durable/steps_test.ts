@@ -7,7 +7,7 @@ import {
   type StepsArguments,
   type WorkPolicy,
 } from "rookery/durable";
-import { assign, createActor, setup, toPromise } from "xstate";
+import { assign, createActor, type OutputFrom, setup, toPromise } from "xstate";
 import { STEPS_PREFIX } from "../../src/durable/format/logs.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -301,6 +301,68 @@ Deno.test("a step that was compensated never runs again, but one whose error was
   assert.equal(await wrapped.retried("pay"), "pay");
 });
 
+Deno.test("an error is replayed if its fallback has begun, although another branch fails meanwhile", async () => {
+  await using shop: Shop = new Shop(({ step }) =>
+    Promise.all([
+      step("card", shop.work("card")).catch(() =>
+        step("invoice", shop.work("invoice", 400))
+      ),
+      step("stock", shop.work("stock", 100)),
+    ])
+  );
+  assert.equal(await shop.retried("card", "stock"), "stock,invoice");
+});
+
+Deno.test("one retry runs all steps that failed beside the one whose error escaped, unless they were undone", async () => {
+  await using shop: Shop = new Shop(async ({ step }) => {
+    const results = await Promise.allSettled([..."abcd"].map(async (name) => {
+      await step(name, shop.work(name)).catch(async (error) => {
+        if (name === "c") await step("undo", shop.work("undo"));
+        throw error;
+      });
+      await step(`save ${name}`, () => {});
+    }));
+    throw (results[0] as PromiseRejectedResult).reason;
+  });
+  assert.equal(await shop.retried("a", "b", "c"), "a,b");
+});
+
+Deno.test("without a policy, each step has ten attempts of its own", async () => {
+  await using shop: Shop = new Shop(async ({ step }) => {
+    for (const name of "abcdefghijklz") {
+      await step(name, () => {
+        const isFirst = !shop.ran.includes(name);
+        shop.ran.push(name);
+        if (isFirst || name === "z") throw new Error("busy");
+      });
+    }
+  });
+  await shop.create(await shop.open(), "ship", 3_600_000);
+  assert.equal(shop.ran.join(""), "aabbccddeeffgghhiijjkkll" + "z".repeat(10));
+});
+
+Deno.test("a thrown value that can't be stored is replaced in the first run too", async () => {
+  const caught: string[] = [];
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("a", () => Promise.reject(new Response("")))
+      .catch(({ message }) => caught.push(message));
+    await step("b", shop.work("b"));
+  });
+  assert.equal(await shop.retried("b"), "b");
+  assert.match(caught[0]!, /step "a" .* has failed: .* instance of Response/);
+  assert.deepEqual(caught, [caught[0], caught[0]]);
+});
+
+Deno.test("a replica that stops doesn't wait for a step's pause", async () => {
+  await using shop: Shop = new Shop(({ step }) => step("a", shop.work("a")));
+  shop.failing.add("a");
+  const node = await shop.open({ attempts: 2, pauseMs: 60_000 });
+  await shop.create(node, "ship", 1_000);
+  const startMs = shop.sim.clock.nowMs();
+  await shop.sim.settle(node.stop());
+  assert.ok(shop.sim.clock.nowMs() - startMs < 100);
+});
+
 Deno.test("a race between steps has the same winner in each run, and a step that was removed holds nothing up", async () => {
   const winners: unknown[] = [];
   await using shop: Shop = new Shop(async ({ step }) => {
@@ -448,6 +510,10 @@ Deno.test("steps run under createActor and spawn, with the same refusals", async
 const typed = fromSteps(({ input, step }: StepsArguments<{ to: string }>) =>
   step("label", () => Promise.resolve(input.to.length))
 );
+
+const inferred = fromSteps(async ({ step }) => await step("a", () => "text"));
+export const output: OutputFrom<typeof inferred> extends string ? true : false =
+  true;
 
 /** Only compiled. */
 export async function types(node: Node<{ ship: ByKey<typeof typed> }>) {

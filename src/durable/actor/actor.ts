@@ -90,7 +90,9 @@ export class Actor {
 
   /** Whether a promise runs, or its result is not stored yet. */
   get hasPromise(): boolean {
-    return this.#running.values().some(({ isPromise }) => isPromise);
+    return this.#running.values().some((run) =>
+      run.isPromise && !run.isPausing?.()
+    );
   }
 
   /** When it needs a turn even without items, by the wall clock; `Infinity` for never. */

@@ -308,6 +308,7 @@ export class Agenda {
     }
     const subject = { key: run.effectId, name: work.name };
     this.#held.stopRun(run.effectId);
+    if (run.hasProgressed) this.#failures.delete(run.effectId);
     if (change.status !== "done") {
       const attempts = policyOf(this.#host.policies, work.name)?.attempts;
       return this.#count(

@@ -34,6 +34,8 @@ export class StepJournal {
   readonly #asked = new Map<string, (outcome: StepOutcome) => void>();
   /** Of the steps that have failed, and have no outcome yet. */
   readonly #pauses = new Map<string, Pause>();
+  /** The steps that have failed in an earlier run, and count as not run. */
+  readonly #escaped = new Set<string>();
   #timer: unknown;
 
   private constructor(pipe: Pipe, clock: Timers, entries: readonly Entry[]) {
@@ -43,7 +45,8 @@ export class StepJournal {
       this.#stored.delete(name);
       this.#pauses.delete(name);
       if (kind === "paused") this.#pauses.set(name, value as Pause);
-      else if (kind !== "forgotten") this.#stored.set(name, { kind, value });
+      else if (kind === "forgotten") this.#escaped.add(name);
+      else this.#stored.set(name, { kind, value });
     }
   }
 
@@ -79,6 +82,10 @@ export class StepJournal {
   store(name: string, kind: Kind, text: string): Promise<void> {
     this.#pauses.delete(name);
     return this.#pipe.write(`[${JSON.stringify(name)},"${kind}",${text}]`);
+  }
+
+  hasEscaped(name: string): boolean {
+    return this.#escaped.has(name);
   }
 
   pauseOf(name: string): Pause | undefined {

@@ -9,6 +9,8 @@ import type {
   StepsArguments,
   StepsLogic,
 } from "../../api/durable_steps.ts";
+import { afterMicrotasks } from "../../ports/async_context.ts";
+import { reasonOf } from "../../protocol/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import { encodeEntry } from "../format/logs.ts";
 import { digest } from "../format/receipts.ts";
@@ -59,14 +61,14 @@ export const stepPolicies: WeakMap<Run, StepPolicy> = perProcess(
  * ```
  */
 export function fromSteps<Output, Input = unknown>(
-  steps: (given: StepsArguments<Input, Output>) => PromiseLike<Output>,
+  steps: (given: StepsArguments<Input>) => PromiseLike<Output>,
 ): StepsLogic<Output, Input> {
   if (typeof steps !== "function") {
     throw new TypeError("fromSteps needs an async function");
   }
   const logic = fromPromise<Output, Input>(({ input, self, signal }) =>
     new StepsRun(self as unknown as Ref).run((step) =>
-      steps({ input, step, self, signal })
+      steps({ input, step, self: self as never, signal })
     )
   );
   return Object.assign(logic, { hasSteps: true } as const);
@@ -80,6 +82,8 @@ interface Failure {
   readonly begun: number;
   /** Whether no other step was running. */
   readonly wasAlone: boolean;
+  /** Whether a step began in direct answer to it. */
+  hasAnswer: boolean;
 }
 
 class StepsRun {
@@ -94,6 +98,12 @@ class StepsRun {
   /** What ends the attempts and pauses that are under way. */
   readonly #controllers = new Set<AbortController>();
   #running = 0;
+  /** Those of them that wait for their next attempt. */
+  #pausing = 0;
+  /** Resolves once the function has done what follows directly from the latest outcome. */
+  #answered: Promise<void> = Promise.resolve();
+  /** Set until then, if that outcome is a failure. */
+  #unanswered: Failure | undefined;
   /** Of the steps that have ended, the one that began last, counted from 1. */
   #latestEnded = 0;
   #over: { readonly reason: unknown } | undefined;
@@ -103,6 +113,10 @@ class StepsRun {
     this.#run = runs.get(self);
     this.#policy = this.#run && stepPolicies.get(this.#run);
     this.#services = logsOf(self).services;
+    if (this.#run) {
+      this.#run.isPausing = () =>
+        this.#pausing > 0 && this.#pausing === this.#running;
+    }
     const ended = this.#ended = endOf(self);
     ended.addEventListener("abort", () => this.#stop(ended.reason));
   }
@@ -135,11 +149,19 @@ class StepsRun {
   }
 
   /**
-   * Whether the function has gone on after a failure, so that the next run must take the same way. If it throws that very
-   * error in the end, later steps show this only if they can't belong to a parallel branch: then they have undone something.
+   * Whether the function has gone on after a failure, so that the next run must take the same way. Later steps may also belong
+   * to a parallel branch. So for the error that it throws in the end, and for those that occurred beside that one, they count
+   * only if they must have undone something.
    */
-  #isCaught({ error, begun, wasAlone }: Failure, thrown: unknown): boolean {
-    return this.#latestEnded > begun && (error !== thrown || wasAlone);
+  #isCaught(failure: Failure, thrown: unknown): boolean {
+    const { error, begun, wasAlone, hasAnswer } = failure;
+    const wentOn = this.#latestEnded > begun;
+    if (error === thrown) return wentOn && wasAlone;
+    if (error === (thrown as Error | undefined)?.cause) return wentOn;
+    const isBeside = this.#failures.some((other) =>
+      other.error === thrown && !other.wasAlone && other.begun === begun
+    );
+    return hasAnswer || wentOn && !isBeside;
   }
 
   async #step(name: string, work: Parameters<RunStep>[1]): Promise<unknown> {
@@ -149,19 +171,43 @@ class StepsRun {
       this.#refuse(new TypeError(`${place} needs a name and a function`));
     }
     if (this.#names.has(name)) {
-      const advice = "Give each step its own name, in a loop with an index";
+      const advice =
+        "Give each step its own name, in a loop with an index, and don't call step inside a step";
       this.#refuse(new TypeError(`${place} is used twice. ${advice}`));
     }
     const number = this.#names.add(name).size;
+    if (this.#unanswered) this.#unanswered.hasAnswer = true;
     this.#running++;
-    const { kind, value } = await (this.#journal?.replay(name) ??
-      this.#perform(name, place, work)).finally(() => this.#running--);
+    let outcome: StepOutcome;
+    try {
+      outcome =
+        await (this.#journal?.replay(name) ?? this.#perform(name, place, work));
+      await this.#takeTurn();
+    } finally {
+      this.#running--;
+    }
     this.#throwIfOver();
     this.#latestEnded = Math.max(this.#latestEnded, number);
-    if (kind === "done") return value;
+    if (outcome.kind === "done") return outcome.value;
+    const error = outcome.value;
     const begun = this.#names.size, wasAlone = this.#running === 0;
-    this.#failures.push({ name, error: value, begun, wasAlone });
-    throw value;
+    this.#unanswered = { name, error, begun, wasAlone, hasAnswer: false };
+    this.#failures.push(this.#unanswered);
+    throw error;
+  }
+
+  /** Outcomes reach the function one at a time. Otherwise nobody could tell which of them a new step answers. */
+  #takeTurn(): Promise<void> {
+    const turn = this.#answered;
+    this.#answered = turn.then(() =>
+      new Promise((resolve) =>
+        afterMicrotasks(() => {
+          this.#unanswered = undefined;
+          resolve();
+        })
+      )
+    );
+    return turn;
   }
 
   /** A failure is stored at once too, since the function may go on after it. `run` takes it back if it escapes. */
@@ -181,11 +227,14 @@ class StepsRun {
       }
       outcome = { kind: "done", value: decodeValue(text, references) };
     } catch (error) {
-      outcome = { kind: "failed", value: error };
-      text = this.#textOfError(error, place);
+      outcome = { kind: "failed", value: this.#storable(error, place) };
+      text = encodeEntry(outcome.value, place, references);
     }
     this.#throwIfOver();
     await this.#journal?.store(name, outcome.kind, text);
+    if (outcome.kind === "done" && this.#journal?.hasEscaped(name)) {
+      this.#run!.hasProgressed = true;
+    }
     return outcome;
   }
 
@@ -201,7 +250,9 @@ class StepsRun {
     for (;;) {
       if (policy && failures > 0) {
         const leftMs = Math.max(0, untilMs - policy.wallMs());
-        await this.#stoppable(({ signal }) => sleep(clock, leftMs, signal));
+        this.#pausing++;
+        await this.#stoppable(({ signal }) => sleep(clock, leftMs, signal))
+          .finally(() => this.#pausing--);
       }
       try {
         return await this.#stoppable((controller) => {
@@ -248,16 +299,16 @@ class StepsRun {
     }
   }
 
-  /** The step has failed in any case, so an error that can't be stored is replayed as the reason for that. */
-  #textOfError(error: unknown, place: string): string {
-    const { references } = this.#services;
+  /** Replaces an error that can't be stored by the reason for that, so that the first run takes the way of the later ones. */
+  #storable(error: unknown, place: string): unknown {
     try {
-      return encodeEntry(error, `${place} has failed`, references);
+      encodeEntry(error, `${place} has failed`, this.#services.references);
+      return error;
     } catch (problem) {
-      return encodeEntry(
-        new Error((problem as Error).message),
-        place,
-        references,
+      return new Error(
+        `${(problem as Error).message}. It threw: ${
+          reasonOf(error).slice(0, 1_000)
+        }`,
       );
     }
   }

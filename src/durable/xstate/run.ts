@@ -71,6 +71,10 @@ export class Run {
   observer: RunObserver | undefined;
   /** Set by work that has used up the attempts of its policy itself, and is about to fail. */
   isFinal = false;
+  /** Set by work that has got past the step at which an earlier run failed. Its failures are counted anew. */
+  hasProgressed = false;
+  /** Set by work that can tell when it only waits for its next attempt, so that stopping it loses nothing. */
+  isPausing: (() => boolean) | undefined;
   #isStopped = false;
   #end: AbortController | undefined;
   #clearLimit: (() => void) | undefined;
