@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
-import { SqliteStore } from "rookery/durable";
+import { fromDurable, SqliteStore } from "rookery/durable";
 import type { Append } from "../../src/ports/store.ts";
 import { appendOf } from "../durable/append_of.ts";
 import { World } from "../durable/world.ts";
@@ -34,7 +34,10 @@ async function storeFile() {
   await ask("order/13", "CANCEL");
   await ask("cart/1", "ADD");
   await world.pass(600_000);
+  return await fileOf(world);
+}
 
+async function fileOf(world: World) {
   const folder = await Deno.makeTempDir();
   const file = `${folder}/a.db`;
   const store = new SqliteStore(file);
@@ -139,6 +142,29 @@ Deno.test("durable retry lets parked actors continue, and delete deletes", async
     "error: order/11 doesn't exist",
   ]);
   assert.equal((await store.run("retry")).code, 2);
+});
+
+Deno.test("durable delete also deletes the descendants, which needs no node", async () => {
+  const below = (type: string) => ({ actors: { below: fromDurable(type) } });
+  const world = new World(), invoke = { src: "below" };
+  const node = world.start("a", [
+    createMachine(
+      { id: "top", invoke, on: { any: { actions: () => {} } } },
+      below("middle"),
+    ),
+    createMachine({ id: "middle", invoke }, below("cart")),
+    cart,
+  ]);
+  await world.settle(node.ask("top/1", { type: "any" }));
+  await world.pass(5_000);
+  await using store = await fileOf(world);
+  const counts = async () =>
+    (await store.run("list", "cart", "--json")).out.join().match(
+      /rookery\.child/g,
+    )?.length ?? 0;
+  assert.equal(await counts(), 1);
+  assert.deepEqual((await store.run("delete", "top/1")).out, ["1 of 1 actors"]);
+  assert.equal(await counts(), 0);
 });
 
 Deno.test("durable check finds the actors that a new version can't continue", async () => {

@@ -396,3 +396,36 @@ Deno.test("refTo reaches a durable actor from hosted and spawned machines, also 
   );
   assert.throws(() => refTo("counter", 7 as never), /must be a string/);
 });
+
+Deno.test("a child that no longer fits its machine is deleted with its parent, and so are its children", async () => {
+  const { fleet, a, b, parent, ask, workers } = await setUp();
+  await ask("start", { input: { below: 1 } });
+  assert.equal((await workers()).length, 2);
+  const other = createMachine({ initial: "other", states: { other: {} } });
+  for (const { node } of [a, b]) node.host("worker", other, { replace: true });
+  await fleet.sim.settle(parent.delete());
+  await fleet.pass(5_000);
+  assert.deepEqual(await workers(), []);
+});
+
+Deno.test("a child gets its events although the same turn starts and stops it", async () => {
+  const fleet = new Fleet(),
+    { node } = await fleet.start(),
+    seen: number[] = [];
+  const add = { actions: ({ event }: AnyEventObject) => seen.push(event.n) };
+  node.host("worker", createMachine({ on: { add } } as never));
+  node.host("boss", boss);
+  for (const type of ["start", "cancel"]) {
+    node.actor("boss", "1").send({ type });
+  }
+  await fleet.pass(5_000);
+  assert.deepEqual(seen, [1]);
+  assert.deepEqual(await fleet.store.list({ type: "worker", limit: 1 }), []);
+});
+
+Deno.test("create refuses a function in place of its options", async () => {
+  const fleet = new Fleet(), { node } = await fleet.start();
+  node.host("boss", boss);
+  const created = node.actor("boss", "1").create({}, (() => {}) as never);
+  await assert.rejects(fleet.sim.settle(created), /given as { transaction }/);
+});

@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { deletionOf, isDeleted } from "../../durable/format/deletion.ts";
+import {
+  deleteChild,
+  deletionOf,
+  isDeleted,
+} from "../../durable/format/deletion.ts";
+import { parseRecord } from "../../durable/format/record.ts";
 import { retryOf } from "../../durable/operate/retry.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { RetryOptions, StoreOptions } from "../options/durable.ts";
@@ -103,7 +108,15 @@ async function changeOne(
     const next = stored && change(id, stored);
     if (!next) return "unchanged";
     const [isAccepted] = await store.append([next]);
-    if (isAccepted) return "changed";
+    if (!isAccepted) continue;
+    if (next.status === "deleted") {
+      // Only a node that hosts the parent's type would pass the deletion on, and there may be none any more.
+      const { children = [] } = parseRecord(stored.state).bookkeeping;
+      for (const child of children) {
+        await deleteChild(store, child.id, Date.now());
+      }
+    }
+    return "changed";
   }
   return "busy";
 }

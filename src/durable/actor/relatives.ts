@@ -43,7 +43,7 @@ export function signalRelatives(
     const text = encodeValue(given?.value, { references });
     addOutgoing(bookkeeping, to.id, text, signal, given?.trace);
   };
-  const unwanted = bookkeeping.children &&
+  let unwanted = bookkeeping.children &&
     new Map(bookkeeping.children.map((child) => [child.number, child]));
   const children: (Relative & { readonly number: number })[] = [];
   for (const [number, ref] of held.members) {
@@ -51,8 +51,10 @@ export function signalRelatives(
     if (type === undefined) continue;
     const { input, events = [] } = takeUnsent(ref) ?? {};
     let child = unwanted?.get(number);
-    if (!child && isRunning(ref)) {
+    // One turn may start a child, send it events and stop it.
+    if (!child && (isRunning(ref) || input && events.length > 0)) {
       child = { id: childId(type, uuidOf(random.bytes(16))), n: 0, number };
+      (unwanted ??= new Map()).set(number, child);
       send(child, "start", input);
     }
     if (!child) continue;

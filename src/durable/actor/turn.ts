@@ -9,7 +9,7 @@ import { NO_SENDER } from "../format/codes.ts";
 import { isCreation } from "../format/creations.ts";
 import { decodeInboxEvent } from "../format/inbox_event.ts";
 import type { LoggedCommit } from "../format/logs.ts";
-import type { Message } from "../format/message.ts";
+import { isStop, type Message } from "../format/message.ts";
 import type { Input } from "../xstate/run.ts";
 import type { OpenBatch } from "./open_batch.ts";
 import type { Slot } from "./replies.ts";
@@ -110,8 +110,7 @@ export function inboxItem(number: number, body: string): InboxItem {
 export function isDeletion(item: Item): boolean {
   if (item.type !== "message") return false;
   const { message } = item;
-  return message.control === "delete" ||
-    message.control === "signal" && message.signal === "stop";
+  return message.control === "delete" || isStop(message);
 }
 
 /** Whether an inbox event with this answer stays in the inbox, because its actor is parked. */

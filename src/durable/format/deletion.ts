@@ -27,6 +27,28 @@ export function deletionOf(
   return tombstoneOf(row, afterDeletion(id, bookkeeping), machine!.lastNumber);
 }
 
+/**
+ * Deletes a child and its descendants as its parent's signal would, but needs neither their machines nor a node. If a busy
+ * child wins the race to its row, that signal deletes it later.
+ */
+export async function deleteChild(
+  store: Pick<DurableStore, "load" | "append">,
+  id: string,
+  wallMs: number,
+): Promise<void> {
+  const stored = await store.load(id);
+  const { bookkeeping, machine } = stored ? parseRecord(stored.state) : {};
+  if (!stored || !machine || !bookkeeping?.parent) return;
+  const { seq, writer } = stored;
+  const parent = { ...bookkeeping.parent, hasEnded: true } as const;
+  const row = { id, seq, writer, sinceUs: microseconds(wallMs) };
+  const left = afterDeletion(id, { ...bookkeeping, parent });
+  await store.append([tombstoneOf(row, left, machine.lastNumber)]);
+  for (const child of bookkeeping.children ?? []) {
+    await deleteChild(store, child.id, wallMs);
+  }
+}
+
 /** Whether only the row of a deleted actor is left. */
 export function isDeleted({ state }: Pick<StoredActor, "state">): boolean {
   return !parseRecord(state).machine;

@@ -119,6 +119,11 @@ export function creates(message: Message): boolean {
     message.control === "signal" && message.signal === "start";
 }
 
+/** Whether a parent deletes its child with this message. */
+export function isStop(message: Message): boolean {
+  return message.control === "signal" && message.signal === "stop";
+}
+
 /** Whether a message only asks for the snapshot. */
 export function isRead(message: Message): boolean {
   return message.control === "snapshot";

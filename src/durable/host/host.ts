@@ -12,10 +12,11 @@ import type { HostedType } from "../actor/hosted_type.ts";
 import { Readers } from "../logs/reader.ts";
 import { withinLimits } from "../../protocol/messaging/emitted.ts";
 import { Misfit } from "../actor/stored_fit.ts";
-import { deleteDone } from "../format/deletion.ts";
+import { deleteChild, deleteDone } from "../format/deletion.ts";
 import {
   type Batch,
   isRead,
+  isStop,
   type Observed,
   type Outcome,
   partsOf,
@@ -466,7 +467,16 @@ export class DurableHost {
     if (other !== undefined) {
       return forward(router.deliver(other, { ...batch, isFinal: true }), reply);
     }
-    const { references } = this.#services;
+    const { references, access, clock } = this.#services;
+    if (messages.some(isStop)) {
+      // The child can't be restored, which its deletion doesn't need. The repeated signal finds it deleted.
+      const again = (cause?: unknown): void =>
+        reply.reject(new TryAgain("The child is being deleted", { cause }));
+      return void deleteChild(access.store, to, clock.wallMs()).then(
+        () => again(),
+        again,
+      );
+    }
     const outcome = failure("error", references, hostError(error));
     reply.resolve(messages.map(() => outcome));
   }
