@@ -159,9 +159,9 @@ Deno.test("durable delete also deletes the descendants, which needs no node", as
   await world.pass(5_000);
   await using store = await fileOf(world);
   const counts = async () =>
-    (await store.run("list", "cart", "--json")).out.join().match(
-      /rookery\.child/g,
-    )?.length ?? 0;
+    (await store.run("list", "cart")).out.filter((line) =>
+      line.startsWith("cart/")
+    ).length;
   assert.equal(await counts(), 1);
   assert.deepEqual((await store.run("delete", "top/1")).out, ["1 of 1 actors"]);
   assert.equal(await counts(), 0);

@@ -233,7 +233,12 @@ class Run {
         if (!runs(lives.get(child))) wrong.push(`${child} is awaited for ever`);
       }
       if (!isChildId(life.id)) continue;
-      const parent = lives.get(name.slice(0, name.lastIndexOf(".")))!;
+      // A child that was started without its input has no name.
+      const parent = lives.get(name?.slice(0, name.lastIndexOf(".")));
+      if (!parent) {
+        wrong.push(`${life.id} is an orphan`);
+        continue;
+      }
       const isWanted = runs(parent) && parent.context.open.includes(name);
       if (!life.isDeleted && !isWanted) wrong.push(`${name} is an orphan`);
       const all = heard(parent, name);
