@@ -497,6 +497,35 @@ Deno.test("two pipes at once, and piping and appending, are refused", async () =
   assert.deepEqual(await values("answer"), ["x"]);
 });
 
+Deno.test("a timer or a result that appends to a log that only the store knows as piped parks its actor", async () => {
+  await using replicas = new Replicas();
+  const mixes = { target: "idle", actions: append("answer", "late") };
+  const pipes = fromPromise(({ self }) => logOf(self, "answer").pipe("a"));
+  const machine = createMachine({
+    initial: "piping",
+    states: {
+      piping: { invoke: { src: pipes, onDone: "idle" } },
+      idle: { on: { timer: "timer", result: "result" } },
+      timer: { after: { 10: mixes } },
+      result: { invoke: { src: fromPromise(async () => {}), onDone: mixes } },
+    },
+  });
+  const node = await replicas.start(), { sim } = replicas;
+  node.host("chat", machine);
+  for (const type of ["timer", "result"]) {
+    const chat = node.actor("chat", type);
+    await sim.settle(chat.create(undefined));
+    await sim.advanceAsync(120_000); // it leaves the memory
+    await sim.settle(chat.ask({ type }));
+    await sim.advanceAsync(3_600_000);
+    await assert.rejects(sim.settle(chat.ask({ type: "any" })), {
+      code: "parked",
+      message: /both pipe and append/,
+    });
+  }
+  assert.deepEqual(replicas.reported("store_warning"), []);
+});
+
 Deno.test("keep bounds a log, and a follower that has lost the start of a pipe still learns of it", async () => {
   await using chats = new Chats();
   const logs = { answer: { keep: 2 }, messages: { keep: 1 } };

@@ -37,6 +37,7 @@ import type { DataRefused } from "../store/append_rows.ts";
 import { INBOX_PAGE } from "../store/store_access.ts";
 import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { isDeleted } from "../format/deletion.ts";
+import { MIXED_LOG } from "../format/logs.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
 import { Mailbox } from "./mailbox.ts";
@@ -711,9 +712,14 @@ export class Activation {
     this.#actor.restore();
     const [item, other] = turn.items;
     if (other) this.#mailbox.separate();
-    else if (item?.type !== "message") return this.#setAside(item, error);
-    // A deletion that arrives again would take the receipt of its refusal for a success.
-    else if (basis !== "refusal" && !isDeletion(item)) {
+    else if (item?.type !== "message") {
+      // No repair of the store helps a machine that appends to a piped log.
+      const failed = error.message.includes(MIXED_LOG) &&
+        this.#actor.failure(turn.items, error);
+      if (failed && failed.append) return this.#write(failed, "refusal");
+      return this.#setAside(item, error);
+    } else if (basis !== "refusal" && !isDeletion(item)) {
+      // Not for a deletion: if it arrived again, it would take the receipt of its refusal for a success.
       const refusal = this.#actor.refusal(item, error);
       if (refusal.append) return this.#write(refusal, "refusal");
       this.#failMessage(item, error);

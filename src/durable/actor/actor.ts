@@ -182,6 +182,12 @@ export class Actor {
     return this.#turnOf(intake, [answer]);
   }
 
+  /** Returns a turn that only records that a step without a caller has failed, as if the machine had thrown. */
+  failure(items: readonly Item[], error: unknown): Turn {
+    const intake = { items, isDue: false, unseen: undefined };
+    return this.#turnOf(intake, [this.#recordFailure(items[0], error)]);
+  }
+
   /** The store has accepted the append of the latest turn, and names this holder now. */
   accepted(append: Committed, holder: string | undefined): void {
     const { state, dueAtMs, writer, commit: { stamp, receipts } } = append;

@@ -115,8 +115,11 @@ export function checkLogName(name: unknown): void {
   if (problem) throw new TypeError(problem);
 }
 
+/** Starts `mixedLogMessage`. A database passes on only the text of its refusal. */
+export const MIXED_LOG = "Cannot both pipe and append to the log";
+
 export function mixedLogMessage(name: string): string {
-  return `Cannot both pipe and append to the log "${name}", since a pipe empties it. Use two logs`;
+  return `${MIXED_LOG} "${name}", since a pipe empties it. Use two logs`;
 }
 
 /** @throws {TypeError | RangeError} If the value can't be stored. The message starts with `place`. */

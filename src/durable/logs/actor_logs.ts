@@ -89,7 +89,7 @@ export class ActorLogs {
     if (!appended.get(name)?.push(body)) appended.set(name, [body]);
   }
 
-  /** The store knows of earlier pipes, but its refusal would hold up a timer or a result without parking the actor. */
+  /** Only the store knows of the pipes before this actor was loaded. */
   checkAppend(name: string): void {
     if (pipes.get(this.#running)?.has(name)) {
       throw new TypeError(mixedLogMessage(name));
