@@ -163,11 +163,24 @@ Deno.test("append is reported if a custom action calls it", async () => {
   node.host(
     "chat",
     createMachine({
-      on: { call: { actions: (args) => append("a", 1)(args, undefined) } },
+      on: {
+        call: {
+          actions: [
+            (args) => append("called", 1)(args, undefined),
+            () => append("returned", 1),
+            () => void append("dropped", 1),
+          ],
+        },
+      },
     }),
   );
   await replicas.sim.settle(node.actor("chat", "1").ask({ type: "call" }));
-  assert.match(JSON.stringify(replicas.events), /append.*in a custom action/);
+  for (const name of ["called", "returned", "dropped"]) {
+    assert.match(
+      JSON.stringify(replicas.events),
+      RegExp(`${name}.. in a custom action`),
+    );
+  }
 });
 
 Deno.test("messages of one turn append once, although one of them fails and an answer gets lost", async () => {

@@ -13,6 +13,7 @@ import type {
 import { SimulatedClock } from "xstate";
 import type { OwnLog } from "../../api/durable_logs.ts";
 import { checkLogName, encodeEntry } from "../format/logs.ts";
+import { customAction } from "../xstate/held_actor.ts";
 import { endOf } from "../xstate/run.ts";
 import { isWork, type Ref, type Scope } from "../xstate/xstate_internals.ts";
 import { sleep, untilAborted } from "./waits.ts";
@@ -60,6 +61,7 @@ export function append<
     | null,
 ): (args: ActionArgs<Context, Expression, Event>, params: Params) => void {
   checkLogName(name);
+  customAction.report?.(misplaced(name));
   type Args = ActionArgs<Context, Expression, Event>;
   // The members through which XState runs its own actions; see `reply`.
   const builtIn = {
@@ -77,9 +79,7 @@ export function append<
   };
   const action = {
     append(): never {
-      throw new TypeError(
-        `Cannot append to the log "${name}" in a custom action. List append(…) among the actions, or use enqueueActions`,
-      );
+      throw misplaced(name);
     },
   }.append;
   return Object.assign(action, builtIn);
@@ -161,6 +161,12 @@ async function pipe(
     values.release?.();
     pipe?.close(closed);
   }
+}
+
+function misplaced(name: string): TypeError {
+  return new TypeError(
+    `Cannot append to the log "${name}" in a custom action. List append(…) among the actions, or use enqueueActions`,
+  );
 }
 
 const closed = new Error("The pipe is closed");

@@ -13,6 +13,7 @@ import {
   toObserver,
 } from "xstate";
 import { Attached } from "../../otp/attached.ts";
+import { perProcess } from "../../otp/copies.ts";
 import { refuseStop } from "../../otp/own_system.ts";
 import type { AbortCause } from "./abortable.ts";
 import { Audience } from "./audience.ts";
@@ -42,6 +43,10 @@ import {
 import { inCurrentTrace } from "../../protocol/tracing.ts";
 
 export type { Input };
+
+/** Has `report` while a custom action runs. */
+export const customAction: { report?: ((error: unknown) => void) | undefined } =
+  perProcess("customAction", {});
 
 export interface HeldActorHost {
   wallMs(): number;
@@ -498,11 +503,15 @@ export class HeldActor {
         change: { status: "error", error },
       });
     };
+    const outer = customAction.report;
+    customAction.report = this.#host.report;
     try {
       const result = exec?.(info, params);
       if (result instanceof Promise) result.catch(fail);
     } catch (error) {
       fail(error);
+    } finally {
+      customAction.report = outer;
     }
   }
 
