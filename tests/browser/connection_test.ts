@@ -99,6 +99,28 @@ Deno.test({
 });
 
 Deno.test({
+  name: "a chart is shown although its node was too slow once",
+  ignore,
+  fn: async () => {
+    await using program = new Program();
+    await using visit = await browser.visit(program.address, {
+      expectedErrors: /status of 503/,
+    });
+    const { page } = visit;
+    await chartShown(page);
+    await page.route(
+      "**/charts/radio",
+      (route) => route.fulfill({ status: 503 }),
+      { times: 1 },
+    );
+    const panel = await selectActor(page, "radio");
+    await panel.getByRole("region", { name: "Next" }).getByText("power")
+      .waitFor();
+    await chartShown(page);
+  },
+});
+
+Deno.test({
   name: "a pasted link wins over a selection made before the page notices it",
   ignore,
   fn: async () => {

@@ -46,12 +46,14 @@ export async function askForOverviews(): Promise<readonly NodeOverview[]> {
   return answer instanceof Response ? await answer.json() : [];
 }
 
+/** Asks a second time if another node didn't respond in time, which one stall can cause. */
 export async function askForChart(
   node: string | undefined,
   key: string,
 ): Promise<ChartNode | undefined> {
   const path = `charts/${encodeURIComponent(key)}`;
-  const answer = await ask(addressOf(path, node));
+  let answer = await ask(addressOf(path, node));
+  if (answer.status === 503) answer = await ask(addressOf(path, node));
   if (!(answer instanceof Response)) return undefined;
   return await answer.json() as ChartNode;
 }
