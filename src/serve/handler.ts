@@ -10,7 +10,7 @@ import { Call } from "./call.ts";
 import { jsonText } from "./json.ts";
 import type { Caller } from "./options.ts";
 import { Refusal, refusalOf, returned } from "./refusal.ts";
-import { actorIn } from "./report.ts";
+import { actorIn, RefusedOrigin } from "./report.ts";
 import type { Streams } from "./streams.ts";
 import type { Answer } from "./transports.ts";
 import type { ServeOptions } from "./types.ts";
@@ -151,7 +151,7 @@ function otherOrigin({ headers, url }: Request): Refusal {
     "forbidden",
     "Pages of other origins can't call this server. To allow one, add it to the option origins",
   ).hiding(
-    new Error(
+    new RefusedOrigin(
       `Refused a page of the origin ${origin}, which called ${
         new URL(url).host
       }. ` +

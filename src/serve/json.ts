@@ -9,7 +9,7 @@ import { jsonOfValue } from "../http/bodies/value_json.ts";
 import {
   check,
   type Checked,
-  checkedOf,
+  checkLater,
 } from "../processes/typed/validated.ts";
 import { MARK } from "../wire/values/encode.ts";
 import { Refusal, returned } from "./refusal.ts";
@@ -65,10 +65,8 @@ export async function parsedLater(
   option: "accepts" | "create",
   service: Parameters<typeof returned>[0],
 ): Promise<unknown> {
-  const result = schema["~standard"].validate(given);
-  return accepted(
-    checkedOf(await returned(service, `The schema of ${option}`, result)),
-  );
+  const result = checkLater(given, schema);
+  return accepted(await returned(service, `The schema of ${option}`, result));
 }
 
 function accepted({ value, problems }: Checked): unknown {

@@ -63,7 +63,7 @@ export function serve<
     node: node as unknown as Node,
     feeds: new Feeds(),
     clock,
-    report: reporter(events, clock, options.onError),
+    report: reporter(events, node.closed, clock, options.onError),
   };
   const streams = new Streams(service);
   const handler = new Handler(service, streams, options);

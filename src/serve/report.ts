@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { ActorError } from "../api/actor_error.ts";
 import type { EventStream } from "../api/event_stream.ts";
 import type { NodeEvent } from "../api/events.ts";
 import { listenerErrors } from "../api/listener_failed.ts";
@@ -17,24 +18,51 @@ export type During = NonNullable<Parameters<OnError>[1]>;
 /** Never throws. */
 export type Report = (error: unknown, during: During) => void;
 
+/** Any page can cause these errors, so they get a small share of the log, apart from the others. */
+export class RefusedOrigin extends Error {}
+
+const originLimits = {
+  pauseMs: 60_000,
+  reasonsMax: 4,
+  name: "refused origins",
+};
+
 /** Passes errors to `onError`, or else to the node's events. */
 export function reporter(
   events: EventStream<NodeEvent>,
+  closed: Promise<unknown>,
   clock: Clock,
   onError: OnError | undefined,
 ): Report {
-  const limited = listenerErrors(
-    () => clock.nowMs(),
-    (failed, error) =>
-      events.publish({
-        atMs: clock.wallMs(),
-        ...failed,
-        source: "serve",
-        stack: framesOf((error as Error).cause),
-      }),
-  );
+  const limited = (limits?: typeof originLimits): (error: Error) => void => {
+    let timer: unknown, isClosed = false;
+    const close = (): void => {
+      isClosed = true;
+      clock.clearTimeout(timer);
+    };
+    closed.then(close, close);
+    return listenerErrors(
+      () => clock.nowMs(),
+      (failed, error) =>
+        events.publish({
+          atMs: clock.wallMs(),
+          ...failed,
+          source: "serve",
+          stack: framesOf(thrownIn((error as Error | undefined)?.cause)),
+        }),
+      {
+        ...limits,
+        later(report, ms): void {
+          if (!isClosed) timer = clock.setTimeout(report, ms);
+        },
+      },
+    );
+  };
+  const origins = limited(originLimits), others = limited();
   const publish: Report = (cause, { operation = "request", actor }) =>
-    limited(new Error(actor ? `${operation} ${actor}` : operation, { cause }));
+    (cause instanceof RefusedOrigin ? origins : others)(
+      new Error(actor ? `${operation} ${actor}` : operation, { cause }),
+    );
   if (!onError) return publish;
   return (error, during) => {
     // `onError` may throw or reject too.
@@ -43,6 +71,13 @@ export function reporter(
       publish(own, { operation: "onError" });
     });
   };
+}
+
+/** The stack of an `ActorError` has only Rookery's frames. That of its cause says where the actor has crashed. */
+function thrownIn(error: unknown): unknown {
+  return error instanceof ActorError && error.cause instanceof Error
+    ? error.cause
+    : error;
 }
 
 /** The name of the actor in a request's body, which may have any form. */

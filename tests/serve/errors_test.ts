@@ -9,6 +9,7 @@ import {
   fromPromise,
 } from "xstate";
 import * as yup from "yup";
+import { z } from "zod";
 import { warnings } from "../../src/api/warnings.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { account, secret } from "../support/account.ts";
@@ -190,4 +191,123 @@ Deno.test("a state that the host can't store or open doesn't reach view.error", 
   });
   await assert.rejects(go(), refused);
   assert.equal(world.errors.length, 1);
+});
+
+/** A Zod schema whose refinement rejects. A rejection that nobody handles fails this file. */
+function rejecting() {
+  const counted = {
+    runs: 0,
+    schema: z.object({
+      type: z.string().refine(() => {
+        counted.runs++;
+        return Promise.reject(new Error("no database"));
+      }),
+    }) as never,
+  };
+  return counted;
+}
+
+Deno.test("an asynchronous Zod refinement that rejects fails only its call", async () => {
+  const zod = rejecting();
+  await using world = await served({}, { accepts: zod.schema });
+  const { status } = await world.post("ask", { event: deposit });
+  assert.deepEqual([status, zod.runs], [500, 1]);
+  assert.deepEqual(world.errors.map(String), ["Error: no database"]);
+});
+
+Deno.test("host and spawn refuse such a Zod schema, and leave none of its promises unhandled", async () => {
+  await using world = await served();
+  const zod = rejecting(), [node] = world.nodes;
+  const message = /must be synchronous, but this one, of zod,/;
+  const go = servedAs(world, createMachine({}), { accepts: zod.schema });
+  await assert.rejects(go(), refused);
+  assert.match(String(world.errors), message);
+  node.spawn("till", account, { accepts: zod.schema });
+  await assert.rejects(world.settle(node.actor("till").ask(deposit)), {
+    message,
+  });
+  assert.equal(zod.runs, 2);
+});
+
+Deno.test("Zod's transforms and messages apply in serve and in spawn", async () => {
+  const accepts = z.object({
+    type: z.string(),
+    cents: z.number().positive("too little").transform((n) => 2 * n),
+  }) as never;
+  await using world = await served({}, { accepts });
+  world.nodes[0].spawn("till", account, { accepts });
+  for (
+    const actor of [
+      world.client().actor("account", "1"),
+      world.nodes[0].actor("till"),
+    ] as { ask(event: object): Promise<{ context: { cents: number } }> }[]
+  ) {
+    assert.equal((await world.settle(actor.ask(deposit))).context.cents, 10);
+    await assert.rejects(
+      world.settle(actor.ask({ ...deposit, cents: 0 })),
+      /cents: too little/,
+    );
+  }
+});
+
+Deno.test("the error of a spawned machine goes to view.error, or else to the log with its own stack", async () => {
+  await using world = await served();
+  const node = world.nodes[0] as unknown as Node;
+  const { clock } = world.all.sim.host("10.0.0.8");
+  function checkBalance(): never {
+    throw new Error("no money");
+  }
+  const till = createMachine({ on: { pay: { actions: checkBalance } } });
+  const entry = { spawned: true, events: ["pay"], authorize: () => true };
+  const api = serve(node, {
+    open: { ...entry, view },
+    closed: { ...entry, view: view.snapshot },
+  } as never, { clock });
+  const client = connect("http://localhost", {
+    clock,
+    fetch: (url, init) => api(new Request(url, init)),
+  });
+  for (const name of ["open", "closed"]) {
+    node.spawn(name, till);
+    await assert.rejects(
+      world.settle(client.actor(name).ask({ type: "pay" })),
+      name === "open" ? { ...refused, message: "no money" } : refused,
+    );
+  }
+  const [report, ...more] = reportsOf(world);
+  assert.deepEqual(more, []);
+  assert.match(report!.reason, /^ask closed: .*no money/);
+  assert.match(report!.stack![0]!, /checkBalance/);
+});
+
+function reportsOf({ all }: Awaited<ReturnType<typeof served>>) {
+  return all.events.filter((event) => event.type === "listener_failed");
+}
+
+Deno.test("the node's log says how many different errors it has left out", async () => {
+  await using world = await served({ onError: undefined }, { authorize: fail });
+  for (let key = 0; key < 20; key++) {
+    await world.post("snapshot", { key: `${key}` });
+  }
+  await world.pass();
+  const reports = reportsOf(world);
+  assert.deepEqual([reports.length, reports[16]?.count], [17, 4]);
+  assert.match(reports[16]!.reason, /left out: 4$/);
+});
+
+Deno.test("refused origins don't crowd other errors out of the log", async () => {
+  await using world = await served({ onError: undefined }, { authorize: fail });
+  for (let page = 0; page < 200; page++) {
+    await world.post("ask", {}, { origin: `http://page${page}.example` });
+    if (page < 150) await world.pass(200);
+  }
+  await world.post("snapshot");
+  const lines: string[] = [];
+  world.all.events.forEach(warnings({ warn: (line) => lines.push(line) }));
+  assert.ok(lines.join().includes(secret));
+  await world.pass(60_000);
+  assert.equal(
+    reportsOf(world).reduce((sum, { count }) => sum + count, 0),
+    201,
+  );
 });

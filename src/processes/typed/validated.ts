@@ -39,11 +39,9 @@ export function validated<Event extends { readonly type: string }>(
  * @throws {TypeError} If the schema is asynchronous.
  */
 export function check(value: unknown, schema: StandardSchema): Checked {
-  const standard = schema["~standard"], result = standard.validate(value);
-  // Not `instanceof`: under Jest, a promise may come from another realm.
-  if (typeof (result as Promise<unknown>).then !== "function") {
-    return checkedOf(result);
-  }
+  const standard = schema["~standard"];
+  const result = zodResult(value, schema) ?? standard.validate(value);
+  if (!isPromise(result)) return checkedOf(result);
   // Zod returns a rejected promise if a transform throws, which would end the process.
   Promise.resolve(result).catch(() => {});
   throw hostError(
@@ -54,8 +52,63 @@ export function check(value: unknown, schema: StandardSchema): Checked {
   );
 }
 
+/** Checks a value with a schema that may be asynchronous. Returns a promise only if the schema does. */
+export function checkLater(
+  value: unknown,
+  schema: StandardSchema,
+): Checked | Promise<Checked> {
+  const zod = zodOf(schema);
+  if (zod.safeParseAsync) {
+    return zod.safeParseAsync(value).then(({ data, error }) =>
+      checkedOf({ value: data, issues: error?.issues })
+    );
+  }
+  const result = schema["~standard"].validate(value);
+  return isPromise(result)
+    ? Promise.resolve(result).then(checkedOf)
+    : checkedOf(result);
+}
+
+/**
+ * Zod's `validate` begins with a synchronous run, and abandons the promise of a refinement in it. If that promise
+ * rejects, the process ends. These members don't abandon it.
+ */
+interface Zod {
+  safeParseAsync?(
+    value: unknown,
+  ): Promise<{ data?: unknown; error?: { issues: unknown } }>;
+  readonly _zod?: {
+    run?(
+      payload: object,
+      context: object,
+    ): { value?: unknown; issues?: readonly unknown[] };
+  };
+}
+
+function zodOf(schema: StandardSchema): Zod {
+  return schema["~standard"].vendor === "zod" ? schema as Zod : {};
+}
+
+/** A valid value or a promise, from Zod 4. Otherwise undefined, and `validate` has to word the problems. */
+function zodResult(value: unknown, schema: StandardSchema): unknown {
+  try {
+    // Without `async` in the context, the result is a promise only if a function of the schema returns one.
+    const result = zodOf(schema)._zod?.run?.({ value, issues: [] }, {});
+    if (isPromise(result)) return result;
+    if (result?.issues?.length === 0) return { value: result.value };
+  } catch (error) {
+    // As `validate` does.
+    return Promise.reject(error);
+  }
+}
+
+/** Not `instanceof`: under Jest, a promise may come from another realm. */
+function isPromise(value: unknown): value is Promise<unknown> {
+  return typeof (value as Promise<unknown> | undefined)?.then === "function";
+}
+
 /** Takes what the `validate` of a schema has returned or resolved to. */
-export function checkedOf(result: unknown): Checked {
+function checkedOf(result: unknown): Checked {
   const { value, issues } = result as {
     readonly value?: unknown;
     readonly issues?: readonly Issue[];
