@@ -37,14 +37,39 @@ async function unread({ request, context, taken }: Arrival): Promise<Request> {
   if (!taken && !request.bodyUsed && !request.body?.locked) return request;
   const kept = taken ? taken.body : await keptByHono(context);
   if (kept === undefined) throw consumed();
-  const isRaw = typeof kept === "string" || kept instanceof Uint8Array;
+  const sent = sentBytes(request);
+  // A parser returns a string for JSON that was encoded twice. Only such a string fits into the body with its quotes.
+  const isRaw = kept instanceof Uint8Array ||
+    (typeof kept === "string" && !(bytesIn(JSON.stringify(kept)) <= sent));
   // `JSON.stringify` would turn 1e999 into null, and overflow the stack on a deep value.
   if (!isRaw) checkPlain(kept);
+  const body = isRaw ? kept as BodyInit : JSON.stringify(kept);
+  if (typeof body === "string" && wasReplaced(body, sent)) {
+    throw new Refusal("invalid", "The body is not UTF-8");
+  }
   return new Request(request.url, {
     method: "POST",
     headers: request.headers,
-    body: isRaw ? kept as BodyInit : JSON.stringify(kept),
+    body,
   });
+}
+
+/** The size of the text that the client has sent. NaN if it came in chunks or compressed. */
+function sentBytes({ headers }: Request): number {
+  return headers.has("content-encoding")
+    ? NaN
+    : Number(headers.get("content-length") ?? NaN);
+}
+
+function bytesIn(text: string): number {
+  return new TextEncoder().encode(text).length;
+}
+
+/** A decoder puts U+FFFD in place of an invalid byte, which makes the text up to two bytes longer than what was sent. */
+function wasReplaced(text: string, sent: number): boolean {
+  if (!text.includes("\uFFFD")) return false;
+  return bytesIn(text) > sent &&
+    bytesIn(text.replaceAll("\uFFFD", "?")) <= sent;
 }
 
 /** Hono keeps what `c.req` has read, but not what was read from `c.req.raw`. */

@@ -31,6 +31,7 @@ export const layers: Readonly<Record<string, Layer>> = {
     ours: ["wire", "otp"],
     packages: [
       "node:async_hooks",
+      "node:buffer",
       "node:crypto",
       "node:dgram",
       "node:dns",

@@ -67,6 +67,15 @@ const servers: Record<string, Mount> = {
       next();
     },
   ),
+  "Express with a logger that listens to the body as text": inExpress(
+    (request: net.Socket, _: unknown, next: () => void) => {
+      request.setEncoding("utf8").on("data", () => {});
+      next();
+    },
+  ),
+  "Express with bodies as text": inExpress(
+    express.text({ type: "*/*", limit: "1mb" }),
+  ),
   "Fastify with cookies and CORS": inFastify((app, api) =>
     app.all("/api/*", api.listener)
   ),
@@ -76,7 +85,11 @@ const servers: Record<string, Mount> = {
   ),
 };
 
-async function started(mount: Mount, options: ServeOptions<string> = {}) {
+async function started(
+  mount: Mount,
+  options: ServeOptions<string> = {},
+  changes: object = {},
+) {
   const node = await startNode<Actors>({
     topologies: {},
     durable: { store: new MemoryStore() },
@@ -84,7 +97,11 @@ async function started(mount: Mount, options: ServeOptions<string> = {}) {
   node.host("account", account);
   const errors: unknown[] = [];
   const server = await mount(
-    accounts(node, { onError: (error) => errors.push(error), ...options }),
+    accounts(
+      node,
+      { onError: (error) => errors.push(error), ...options },
+      changes,
+    ),
   );
   const sockets: net.Socket[] = [];
   server.on("connection", (socket) => sockets.push(socket));
@@ -153,6 +170,45 @@ for (const [name, mount] of Object.entries(servers)) {
     assert.deepEqual([context.cents, site.errors], [1, []]);
   });
 }
+
+Deno.test("behind a parser, a body that is encoded twice or isn't UTF-8 is refused", async () => {
+  const call = (text: string): string =>
+    JSON.stringify({
+      type: "account",
+      key: "1",
+      event: { type: "note", text },
+    });
+  for (
+    const name of [
+      "node:http",
+      "Express with JSON, cookies and compression",
+      "Express with bodies as text",
+      "Fastify with cookies and CORS",
+      "Hono with a logger that reads the body",
+    ]
+  ) {
+    await using site = await started(servers[name]!, {}, {
+      authorize: () => true,
+    });
+    const statuses: number[] = [];
+    for (
+      const body of [
+        call("Gr\uFFFDße"),
+        JSON.stringify(call("a")),
+        Uint8Array.from(call("Grüße"), (char) => char.charCodeAt(0)),
+      ]
+    ) {
+      const response = await fetch(`${site.url}/send`, {
+        method: "POST",
+        headers: { user: "ann", "content-type": "application/json" },
+        body,
+      });
+      await response.arrayBuffer();
+      statuses.push(response.status);
+    }
+    assert.deepEqual(statuses, [200, 400, 400], name);
+  }
+});
 
 const consumers: Record<string, Mount> = {
   Express: inExpress(
@@ -253,4 +309,40 @@ Deno.test("the listener takes calls, streams and separate cookies over HTTP/2", 
     if ((received += chunk).includes('"cents":5')) break;
   }
   assert.match(received, /"cents":5/);
+});
+
+Deno.test("an HTTP/2 stream that was cancelled during middleware doesn't count for its user", async () => {
+  const arrived = Promise.withResolvers<void>();
+  const identified = Promise.withResolvers<void>();
+  let isFirst = true;
+  await using site = await started(
+    (api) =>
+      http2.createServer(async (request, response) => {
+        if (isFirst) {
+          isFirst = false;
+          Object.assign(request, { body: await json(request) });
+          arrived.resolve();
+          await once(response, "close");
+        }
+        api.listener(request, response);
+      }) as never,
+    {
+      limits: { streamsPerCaller: 1 },
+      identify: () => (identified.resolve(), "ann"),
+    },
+  );
+  const session = http2.connect(new URL(site.url).origin);
+  using _ = { [Symbol.dispose]: () => session.destroy() };
+  const open = (): http2.ClientHttp2Stream =>
+    session.request({
+      ":method": "POST",
+      ":path": "/api/stream",
+      "content-type": "application/json",
+    }).end('{"subscriptions": [{"type": "account", "key": "1"}]}');
+  const left = open();
+  await arrived.promise;
+  left.close(http2.constants.NGHTTP2_CANCEL);
+  await identified.promise;
+  const [headers] = await once(open(), "response");
+  assert.equal(headers[":status"], 200);
 });

@@ -53,6 +53,9 @@ export function exchangeOf(
   const socket = incoming.socket as { readonly encrypted?: boolean };
   const left = new AbortController();
   outgoing.once("close", () => left.abort());
+  // The client may have left during middleware. Over HTTP/2, only the response's stream says so.
+  const { stream } = outgoing as { stream?: { readonly destroyed: boolean } };
+  if (outgoing.destroyed || stream?.destroyed) left.abort();
   const isTaken = incoming.readableEnded || incoming.readableDidRead;
   // A logger's listener for `data` lets the body flow past, unless there is one for `readable` all the time.
   if (incoming.readableFlowing) incoming.on("readable", () => {});

@@ -4,6 +4,7 @@
  * @module
  */
 
+import { Buffer } from "node:buffer";
 import type { IncomingMessage } from "node:http";
 
 /**
@@ -83,7 +84,11 @@ async function nextBytes(
   incoming: IncomingMessage,
 ): Promise<Uint8Array | undefined> {
   while (true) {
-    const bytes: Uint8Array | null = incoming.read();
+    const bytes: Uint8Array | string | null = incoming.read();
+    // Middleware has called `setEncoding`.
+    if (typeof bytes === "string") {
+      return Buffer.from(bytes, incoming.readableEncoding ?? "utf8");
+    }
     if (bytes) return bytes;
     if (incoming.readableEnded) return undefined;
     if (incoming.destroyed) {
