@@ -5,6 +5,7 @@
  * @module
  */
 import {
+  BODY_BYTES,
   type Failure,
   KEEP_ALIVE_MS,
   REVISION,
@@ -12,8 +13,8 @@ import {
   type Wanted,
 } from "../protocol/served.ts";
 import { eventsOf } from "../wire/event_stream.ts";
-import { ClientError, clientErrorOf, mayPass } from "./error.ts";
-import { ATTEMPT_MS, pauseMs, type Transport } from "./transport.ts";
+import { ClientError, clientErrorOf, mayPass, TooLarge } from "./error.ts";
+import { ATTEMPT_MS, bytesIn, pauseMs, type Transport } from "./transport.ts";
 import type { ClientObserver, ConnectionState, Observable } from "./types.ts";
 
 /** Silence after which a stream counts as lost, in ms. */
@@ -35,6 +36,8 @@ export interface Topic {
   update(update: Update): void;
   fail(error: ClientError): void;
 }
+
+type Subscriptions = ReadonlyMap<Topic, Wanted>;
 
 export class Connection implements Observable<ConnectionState> {
   readonly topics: Set<Topic> = new Set();
@@ -78,17 +81,12 @@ export class Connection implements Observable<ConnectionState> {
     this.#drop();
     this.#next = undefined;
     const { signal } = this.#stream = new AbortController();
-    const topics = [...this.topics];
     // An answer may have brought a topic another snapshot since, so `isSame` refers to these.
     const snapshots: Update["snapshot"][] = [];
     try {
       this.#expect(ATTEMPT_MS);
-      const wanted = topics.map((topic) => topic.wanted());
-      const body = JSON.stringify({
-        revision: REVISION,
-        subscriptions: wanted,
-      });
-      const response = await this.#transport.post("stream", body, signal);
+      const [response, sent] = await this.#request(signal);
+      const topics = [...sent.keys()], wanted = [...sent.values()];
       for await (const { data } of eventsOf(this.#chunks(response, signal))) {
         if (signal.aborted) return;
         const update: Update = JSON.parse(data);
@@ -110,6 +108,34 @@ export class Connection implements Observable<ConnectionState> {
     } catch (error) {
       if (!signal.aborted) this.#lost(clientErrorOf(error));
     }
+  }
+
+  /** Asks for as many topics as the server's limit for a body allows, oldest first. The others fail. */
+  async #request(signal: AbortSignal): Promise<[Response, Subscriptions]> {
+    const transport = this.#transport;
+    const all: Subscriptions = new Map(
+      [...this.topics].map((topic) => [topic, topic.wanted()]),
+    );
+    let sent = bytesIn(bodyOf(all)) > BODY_BYTES
+      ? fitting(all, await transport.bodyBytes(signal))
+      : all;
+    // Each round has fewer topics.
+    while (sent.size > 0) {
+      const body = bodyOf(sent);
+      try {
+        const response = await transport.post("stream", body, signal);
+        for (const topic of all.keys()) {
+          if (!sent.has(topic) && !signal.aborted) topic.fail(tooLarge());
+        }
+        return [response, sent];
+      } catch (error) {
+        if (!(error instanceof TooLarge)) throw error;
+        const bytes = bytesIn(body), limit = await transport.bodyBytes(signal);
+        // The limits of proxies, middleware and earlier servers are unknown.
+        sent = fitting(sent, limit < bytes ? limit : bytes * 3 / 4);
+      }
+    }
+    throw tooLarge();
   }
 
   /** Not all browsers can iterate over a body. */
@@ -175,6 +201,31 @@ export class Connection implements Observable<ConnectionState> {
       this.#transport.notify(() => next?.(this.#state));
     }
   }
+}
+
+function bodyOf(sent: Subscriptions): string {
+  return JSON.stringify({
+    revision: REVISION,
+    subscriptions: [...sent.values()],
+  });
+}
+
+/** Leaves out each subscription that would make the body larger than `bytesMax`. */
+function fitting(all: Subscriptions, bytesMax: number): Subscriptions {
+  // Each but the first needs a comma.
+  let room = bytesMax - bytesIn(bodyOf(new Map())) + 1;
+  return new Map([...all].filter(([, wanted]) => {
+    const bytes = bytesIn(JSON.stringify(wanted)) + 1, fits = bytes <= room;
+    if (fits) room -= bytes;
+    return fits;
+  }));
+}
+
+function tooLarge(): ClientError {
+  return new ClientError(
+    "invalid",
+    "This subscription would make the client's request larger than the server allows",
+  );
 }
 
 /** Returns a new object, so that the same observer can subscribe twice. */

@@ -23,6 +23,9 @@ export class ClientError extends Error {
   }
 }
 
+/** The server, its middleware or a proxy has answered with status 413. */
+export class TooLarge extends ClientError {}
+
 const served: Readonly<Record<ServedErrorCode, true>> = {
   invalid: true,
   unauthenticated: true,

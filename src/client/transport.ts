@@ -12,6 +12,7 @@ import {
   isServed,
   isTransient,
   mayPass,
+  TooLarge,
 } from "./error.ts";
 import type { ConnectOptions, WaitOptions } from "./types.ts";
 
@@ -95,7 +96,7 @@ export class Transport {
     const { code, detail } = type.includes("problem+json") && JSON.parse(text);
     // A proxy or other middleware may have answered, such as with 404 while it has no replica.
     const isOutage = operation === "stream" && this.#wasReached;
-    throw new ClientError(
+    throw new (status === 413 ? TooLarge : ClientError)(
       isServed(code) ? code : codeOf(status, isOutage),
       detail ?? `Unexpected response from ${url}: ${status} ${type}`,
     );
@@ -116,7 +117,7 @@ export class Transport {
     const login = operation === "snapshot" || operation === "log"
       ? undefined
       : this.login;
-    const bytes = new TextEncoder().encode(text).length;
+    const bytes = bytesIn(text);
     let failures = 0, unanswered = 0, last: ClientError | undefined;
     const attempt = async (signal: AbortSignal): Promise<Result> => {
       if (bytes > BODY_BYTES) await this.#checkSize(bytes, signal);
@@ -203,8 +204,11 @@ export class Transport {
     for (const wait of this.#waits) wait.abort(closed());
   }
 
-  /** A server that refuses a body may close the connection during the upload, which would look like a failure of the network. */
-  async #checkSize(bytes: number, signal: AbortSignal): Promise<void> {
+  /**
+   * The server's limit for a body; Infinity if it doesn't say. A server that refuses a body may close the connection
+   * during the upload, which would look like a failure of the network.
+   */
+  async bodyBytes(signal: AbortSignal): Promise<number> {
     let bodyBytes = Infinity;
     try {
       ({ bodyBytes } = await (await this.post("limits", "{}", signal)).json());
@@ -212,6 +216,11 @@ export class Transport {
       // Earlier releases answer 404, and other refusals recur with the request itself.
       if (isTransient(clientErrorOf(error))) throw error;
     }
+    return bodyBytes;
+  }
+
+  async #checkSize(bytes: number, signal: AbortSignal): Promise<void> {
+    const bodyBytes = await this.bodyBytes(signal);
     if (bytes > bodyBytes) {
       throw new ClientError(
         "invalid",
@@ -252,6 +261,10 @@ function headersOf(
       error,
     );
   }
+}
+
+export function bytesIn(text: string): number {
+  return new TextEncoder().encode(text).length;
 }
 
 function isUrl(url: string): boolean {

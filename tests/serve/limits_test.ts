@@ -190,3 +190,51 @@ Deno.test("a view that returns to what the stream has sent replaces what an answ
   assert.deepEqual(seen, [0, 5, 0]);
   assert.equal(world.received.match(/"cents":0/g)!.length, 1);
 });
+
+Deno.test("subscriptions that don't fit into the request fail alone", async () => {
+  const trials = {
+    "the default limit": {},
+    "a lower limit": { bodyBytes: 20_000 },
+    "a server from before `limits`": { isEarlier: true },
+    "a parser's limit": { parserBytes: 100_000 },
+  };
+  for (const [name, trial] of Object.entries(trials)) {
+    const { bodyBytes = 131_072, parserBytes = Infinity, isEarlier }: {
+      bodyBytes?: number;
+      parserBytes?: number;
+      isEarlier?: boolean;
+    } = trial;
+    await using world = await served({
+      limits: { subscriptions: 1, bodyBytes },
+    });
+    world.network = async (request, pass) =>
+      isEarlier && request.url.endsWith("limits")
+        ? new Response("", { status: 404 })
+        : (await request.clone().text()).length > parserBytes
+        ? new Response("", { status: 413 })
+        : await pass();
+    const client = world.client();
+    const first = follow(client.actor("account", "1"));
+    await world.pass();
+    const excess = Array.from(
+      { length: bodyBytes / 200 },
+      (_, at) => follow(client.actor("account", `${at}`.padEnd(200, "x"))),
+    );
+    await world.pass();
+    world.own.send(deposit);
+    await world.pass();
+    assert.deepEqual(first, [0, 5], name);
+    assert.deepEqual(excess, excess.map(() => ["invalid"]), name);
+    assert.ok(world.requests.length <= 6, name);
+  }
+});
+
+Deno.test("a subscription that is too large by itself doesn't end later ones", async () => {
+  await using world = await served();
+  const client = world.client();
+  const large = follow(client.actor("account", "x".repeat(140_000)));
+  await world.pass();
+  const small = follow(client.actor("account", "1"));
+  await world.pass();
+  assert.deepEqual([large, small], [["invalid"], [0]]);
+});
