@@ -58,6 +58,13 @@ export async function jsonArgument(
     : path === undefined
     ? argument
     : decoded(readFileBytes(path, what), source);
+  // The runtime has decoded the argument, and has put U+FFFD in place of invalid bytes.
+  const misread = text === argument ? text.indexOf("\uFFFD") : -1;
+  if (misread >= 0) {
+    const message =
+      "this was probably not UTF-8, so it is misread. Pass it as UTF-8, or write \\uFFFD if you mean that character";
+    warn(source, { ...placesIn(text)(misread), message });
+  }
   const refuse = (why: string): UsageError =>
     new UsageError(printable(`Cannot parse ${what}: ${why}`));
   if (text.trim() === "") throw refuse(`${path ?? `the ${source}`} is empty`);

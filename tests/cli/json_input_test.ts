@@ -96,6 +96,33 @@ Deno.test("what is read differently than it was meant is sent, with a warning ab
   }
 });
 
+Deno.test("an argument in which the runtime has replaced bytes gets a warning", async () => {
+  const { code, body, err } = await run(["send", "desk", '{"a": "\uFFFD"}']);
+  assert.deepEqual([code, body], [0, { a: "\uFFFD" }]);
+  assert.match(err, /^warning: argument:1:8 .*not UTF-8/);
+  assert.equal((await run(["send", "desk", '{"a": "\\uFFFD"}'])).err, "");
+  assert.match((await run(["send", "desk", "\uFFFDffnen"])).err, /not UTF-8/);
+});
+
+Deno.test("any type alone is an event", async () => {
+  for (
+    const type of [
+      "cart/add",
+      "user:login",
+      "öffnen",
+      "Submit order",
+      "[Cart] Add",
+      "export.json",
+    ]
+  ) {
+    const result = await run(["send", "desk", type]);
+    assert.deepEqual(result, { code: 0, body: { type }, err: "" });
+  }
+  for (const text of ["events/add.json", '"type": "add"', "{type: add}"]) {
+    assert.equal((await run(["send", "desk", text])).code, 2, text);
+  }
+});
+
 Deno.test("exact numbers in any spelling, and deep values, get no warning", async () => {
   const numbers = "[0, -0.0, 0.10, 1E3, 1.5e+21, 12e-8, -9007199254740991]";
   const deep = (levels: number) => "[".repeat(levels) + "]".repeat(levels);

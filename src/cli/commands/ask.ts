@@ -121,9 +121,13 @@ async function post(
   );
 }
 
+/** Standard input, a file, a path that lacks its @, no text, a misread text, or an attempt at JSON. */
+const notAType =
+  /^-$|^@|[/\\].*\.jsonc?$|^\s*$|[\p{Cc}\uFFFD]|[{}"]|^\s*\[.*\]\s*$/iu;
+
 async function eventOf(argument: Argument): Promise<unknown> {
   const text = String(argument);
-  return /^\w[\w.-]*$/.test(text)
-    ? { type: text }
-    : await jsonArgument(text, "the event");
+  return notAType.test(text)
+    ? await jsonArgument(text, "the event")
+    : { type: text };
 }
