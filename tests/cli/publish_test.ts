@@ -23,9 +23,38 @@ Deno.test("subscribers in the overlay receive the published event", async () => 
   assert.equal(bare.code, 0, bare.err);
 });
 
+Deno.test("the keys of a field can have either order", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const subscription = world.node.overlays.subscribe("office", ["chat"]);
+  const fields = JSON.stringify([
+    { string: 1, text: "hello" },
+    { bool: 2, string: true },
+    { i32: 7, i16: 3 },
+  ]);
+  const { err } = await asked(
+    world,
+    "publish",
+    "office",
+    "chat",
+    fields,
+    ...root,
+  );
+  assert.equal(err, "");
+  for await (const event of subscription) {
+    assert.deepEqual(event.fields, [
+      { id: 1, type: "string", value: "hello" },
+      { id: 2, type: "bool", value: true },
+      { id: 3, type: "i16", value: 7 },
+    ]);
+    break;
+  }
+});
+
 const mistakes: [string, string, number, RegExp][] = [
   ["invalid JSON", "[{", 2, /^error: Cannot parse the fields: /],
   ["a number instead of a list", "1", 1, /^error: allowed: a list of at most/],
+  ["a wrong value after its type", '[{"i32": 1, "n": "a"}]', 1, /i32 must be/],
   ["an unknown type", '[{"a": 1, "real": 1}]', 1, /^error: field 0: /],
 ];
 

@@ -2,7 +2,7 @@
  * Parses the body of `POST /digest/:overlay`, which has gossiperl's format:
  * `{"<type>": [{"<field>": value, "<thrift type>": field id}, …], "recipient_ip": "…", "recipient_port": …}`.
  *
- * Each field has two keys: its name, which is not sent, and its Thrift type. gossiperl evaluates the body as code; we parse
+ * Each field has two keys: its name, which is not sent, and its Thrift type, in either order. gossiperl evaluates the body as code; we parse
  * it as data.
  *
  * @module
@@ -12,7 +12,11 @@ import type { Endpoint } from "../../ports/world.ts";
 import { notAList, whole } from "../../protocol/settings/checks.ts";
 import { isMemberAddress } from "../../protocol/overlay/addresses.ts";
 import { bytesOfBase64 } from "../../wire/built_ins.ts";
-import { fieldProblem, type ThriftField } from "../../wire/thrift/fields.ts";
+import {
+  fieldProblem,
+  isFieldType,
+  type ThriftField,
+} from "../../wire/thrift/fields.ts";
 import { Problem } from "./problem.ts";
 import type { Call } from "../route.ts";
 
@@ -72,18 +76,25 @@ function fieldOf(given: unknown, index: number): ThriftField {
   const entries = typeof given === "object" && given !== null
     ? Object.entries(given)
     : [];
-  const [value, type, ...more] = entries;
-  if (!value || !type || more.length > 0) {
+  const [first, second, ...more] = entries;
+  if (!first || !second || more.length > 0) {
     throw wrong(`field ${index}: allowed: {"<name>": value, "<type>": id}`);
   }
-  const field = {
-    id: type[1],
-    type: type[0],
-    value: valueOf(value[1], type[0]),
-  } as ThriftField;
+  // Many programs sort keys. If both readings are valid, the name comes first, as in gossiperl.
+  const usual = readingOf(first, second), swapped = readingOf(second, first);
+  const isSwapped = isFieldType(swapped.type) && (!isFieldType(usual.type) ||
+    fieldProblem(usual) !== undefined && fieldProblem(swapped) === undefined);
+  const field = isSwapped ? swapped : usual;
   const problem = fieldProblem(field);
   if (problem !== undefined) throw wrong(`field ${index}: ${problem}`);
   return field;
+}
+
+function readingOf(
+  [, value]: [string, unknown],
+  [type, id]: [string, unknown],
+): ThriftField {
+  return { id, type, value: valueOf(value, type) } as ThriftField;
 }
 
 /** JSON has neither bytes nor 64-bit integers, so both may be strings. */

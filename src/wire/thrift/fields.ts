@@ -153,7 +153,7 @@ function elementType(type: string): ScalarName | undefined {
   return LIST.exec(type)?.[1] as ScalarName | undefined;
 }
 
-function isFieldType(type: string): type is ThriftField["type"] {
+export function isFieldType(type: string): type is ThriftField["type"] {
   return Object.hasOwn(scalars, elementType(type) ?? type);
 }
 
