@@ -14,6 +14,7 @@ import {
 } from "../protocol/advice.ts";
 import type { SocketRefusal } from "../protocol/socket_changes.ts";
 import { OverlayError } from "../api/overlays.ts";
+import { addressDoubts } from "../protocol/overlay/interface.ts";
 import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";
 import type { UdpNetwork } from "../ports/world.ts";
 
@@ -105,14 +106,22 @@ function addressOf(settings: ResolvedOverlay, socket: string): NamedSetting {
   return { name: "multicast.local_iface_address", value };
 }
 
-/** Warnings about settings that have another effect on this runtime. */
+/** Warnings about settings that may not work, or have another effect on this runtime. */
 export function warningsOf(
-  { name: overlay, family, multicast }: ResolvedOverlay,
+  settings: ResolvedOverlay,
   { ipv6MulticastTtl: hops }: Pick<UdpNetwork, "ipv6MulticastTtl">,
 ): readonly Extract<OverlayNotification, { type: "overlay_warning" }>[] {
-  if (family !== "ipv6" || !multicast || hops === undefined) return [];
-  if (multicast.ttl === hops) return [];
+  const { name: overlay, family, multicast } = settings;
   const type = "overlay_warning";
+  if (!multicast) {
+    return addressDoubts(settings).map((doubt) => ({
+      type,
+      overlay,
+      ...doubt,
+    }));
+  }
+  if (family !== "ipv6" || hops === undefined) return [];
+  if (multicast.ttl === hops) return [];
   const setting = "multicast.ttl";
   const message =
     `This runtime sends IPv6 multicast with ${hops} instead of ${multicast.ttl}, so packets don't cross routers. ` +

@@ -5,7 +5,7 @@
  */
 import { SettingsError } from "../settings/node.ts";
 import type { World } from "../../ports/world.ts";
-import { interfaceOf, isUnspecified } from "./addresses.ts";
+import { familyOf, interfaceOf, isUnspecified } from "./addresses.ts";
 import type { ResolvedMulticast, ResolvedOverlay } from "./settings.ts";
 
 type Interfaces = Pick<World, "interfaceAddress" | "interfaceName">;
@@ -32,6 +32,32 @@ export function withInterface(
     ? "allowed: an interface of this host that has an address"
     : "reading its address needs a permission: set ip instead, or run with --allow-sys=networkInterfaces";
   throw new SettingsError([`iface: given ${JSON.stringify(iface)}; ${why}`]);
+}
+
+/** Addresses of a unicast overlay that its socket probably can't use, each with its setting and the remedy. */
+export function addressDoubts(
+  settings: ResolvedOverlay,
+): readonly { readonly setting: string; readonly message: string }[] {
+  if (settings.multicast) return [];
+  const { ip = "", family, racks, rack_name } = settings;
+  const doubts: { setting: string; message: string }[] = [];
+  if (/^fe[89ab][\da-f]:[^%]*$/i.test(ip)) {
+    doubts.push({
+      setting: "ip",
+      message:
+        `Linux binds a link-local address only with its interface. Add the name of that, as in ${ip}%eth0`,
+    });
+  }
+  const seed = racks[rack_name]?.find((seed) => familyOf(seed) !== family);
+  if (seed) {
+    const version = family === "ipv6" ? "IPv6" : "IPv4";
+    doubts.push({
+      setting: `racks.${rack_name}`,
+      message:
+        `The seed ${seed} can't be reached from ${ip}. Give the seed's ${version} address, or set ip to an address of the seed's family`,
+    });
+  }
+  return doubts;
 }
 
 /** Adds the zone to the IPv6 address that names the interface, since sockets join IPv6 groups by its name. */

@@ -8,6 +8,7 @@ import { isKeyId } from "../../wire/gossiperl/authenticated_frame.ts";
 import { hiddenText, notAList, text, whole } from "../settings/checks.ts";
 import {
   familyOf,
+  interfaceOf,
   isGroup,
   isMemberAddress,
   isUnspecified,
@@ -103,6 +104,11 @@ const group = v.pipe(
     // 0 is gossiperl's default and means the port after the overlay's.
     local_port: v.optional(whole(0, 65_535)),
   }),
+  v.transform((given) => ({
+    ...given,
+    local_iface_address: given.local_iface_address &&
+      plainAddress(given.local_iface_address),
+  })),
   v.forward(
     v.check(
       ({ ip, local_iface_address: given }) =>
@@ -117,6 +123,15 @@ const group = v.pipe(
         !needsInterface(ip) ||
         given !== undefined && !isUnspecified(given),
       "allowed: the interface's name or IPv6 address, which a group of this scope requires",
+    ),
+    ["local_iface_address"],
+  ),
+  v.forward(
+    v.check(
+      ({ ip, local_iface_address: given = "::" }) =>
+        !ip.includes(":") ||
+        !/^\d+$/.test(interfaceOf(given) ?? interfaceOf(ip) ?? ""),
+      "allowed: the interface's name, as in eth0 or fe80::1%eth0, not its number. `ip link` lists both",
     ),
     ["local_iface_address"],
   ),
@@ -221,6 +236,12 @@ function addressThat(isRight: (given: string) => boolean, allowed: string) {
       allowed,
     ),
   );
+}
+
+/** An IPv6 address without the brackets of a URL and the prefix length that `ip address` shows. Other texts stay. */
+function plainAddress(given: string): string {
+  const plain = given.replace(/[[\]]|\/\d+/g, "");
+  return familyOf(plain) === "ipv6" ? plain : given;
 }
 
 /** An IPv6 group needs an interface's name or address, or `::` for any interface. */
