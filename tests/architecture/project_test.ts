@@ -33,6 +33,15 @@ Deno.test("the README explains how to start and test", () => {
   }
 });
 
+Deno.test("the demo's hints name the README's version of Deno", async () => {
+  const readme = all.find(({ path }) => path === "README.md")!.text;
+  const demo = await Deno.readTextFile(
+    new URL("../../src/cli/commands/demo.ts", import.meta.url),
+  );
+  const command = /npx -y deno[@\d.]*/;
+  assert.equal(command.exec(demo)![0], command.exec(readme)![0]);
+});
+
 for (
   const [name, { imports }, lockFile] of [
     ["the project", config, "deno.lock"],

@@ -49,8 +49,9 @@ Deno.test("the demo's hints need no credentials if it can store a token", async 
     const hints: string[] = [];
     for (let count = 0; count < 50; count++) {
       const { value = "Press" } = await lines.next();
-      const [, hint] = /^ {2}npx -y deno run -A main\.ts (.*)$/.exec(value) ??
-        [];
+      const [, hint] =
+        /^ {2}npx -y deno@[\d.]+ run -A main\.ts (.*)$/.exec(value) ??
+          [];
       if (hint) hints.push(hint);
       if (value.startsWith("Press")) break;
     }

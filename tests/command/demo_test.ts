@@ -177,7 +177,7 @@ interface Started {
 /** The commands in the hints, split into words. */
 function hintsOf({ text }: Started): (readonly string[])[] {
   const lines = text.matchAll(
-    /^ {2}npx -y deno run --allow-net main\.ts (.*)$/gm,
+    /^ {2}npx -y deno@[\d.]+ run --allow-net main\.ts (.*)$/gm,
   );
   return [...lines].map(([, words]) => wordsOf(words!));
 }

@@ -126,7 +126,7 @@ function* commands(
   const reader = isStored ? url : ` --token ${settings!.read_token}${url}`;
   const root = isStored ? url : ` --user ${username}:${password}${url}`;
   const permissions = isStored ? "-A" : "--allow-net";
-  const program = `  ${invocation(permissions, "npx -y deno")}`;
+  const program = `  ${invocation(permissions, "npx -y deno@2.9.6")}`;
   yield `${program} actors --watch${reader}`;
   yield `${program} chart actors/lights${reader}`;
   yield `${program} members ${overlayName}${reader}`;
