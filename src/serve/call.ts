@@ -244,21 +244,17 @@ export class Call {
 
   #refusalOf(error: unknown): unknown {
     if (error instanceof NotCreated) return new Refusal("noproc");
-    let thrown = isMachineError(error) ? error : undefined;
     if (error instanceof ActorError) {
-      const { code, cause } = error, { spawned } = this.#access.spec;
+      const { code } = error;
       if (code === "parked") return new Refusal(code).hiding(error);
-      if (code === "unhandled" || (code === "exit" && !spawned)) {
-        return new Refusal(code);
-      }
-      // A spawned machine that throws crashes. If another actor's failure was the cause, it is still an outage.
-      if (code !== "exit" || !cause || cause instanceof ActorError) {
-        return error;
-      }
-      thrown = cause instanceof Error ? cause : new Error(String(cause));
+      const isFinal = code === "unhandled" ||
+        (code === "exit" && !this.#access.spec.spawned);
+      return isFinal ? new Refusal(code) : error;
     }
     try {
-      const message = thrown ? this.#access.explained(thrown) : undefined;
+      const message = isMachineError(error)
+        ? this.#access.explained(error)
+        : undefined;
       const refusal = new Refusal("refused", message);
       return message === undefined ? refusal.hiding(error) : refusal;
     } catch (ofView) {

@@ -250,7 +250,7 @@ Deno.test("Zod's transforms and messages apply in serve and in spawn", async () 
   }
 });
 
-Deno.test("the error of a spawned machine goes to view.error, or else to the log with its own stack", async () => {
+Deno.test("the error of a spawned machine goes only to the log, with its own stack", async () => {
   await using world = await served();
   const node = world.nodes[0] as unknown as Node;
   const { clock } = world.all.sim.host("10.0.0.8");
@@ -259,24 +259,19 @@ Deno.test("the error of a spawned machine goes to view.error, or else to the log
   }
   const till = createMachine({ on: { pay: { actions: checkBalance } } });
   const entry = { spawned: true, events: ["pay"], authorize: () => true };
-  const api = serve(node, {
-    open: { ...entry, view },
-    closed: { ...entry, view: view.snapshot },
-  } as never, { clock });
+  const api = serve(node, { till: { ...entry, view } } as never, { clock });
   const client = connect("http://localhost", {
     clock,
     fetch: (url, init) => api(new Request(url, init)),
   });
-  for (const name of ["open", "closed"]) {
-    node.spawn(name, till);
-    await assert.rejects(
-      world.settle(client.actor(name).ask({ type: "pay" })),
-      name === "open" ? { ...refused, message: "no money" } : refused,
-    );
-  }
+  node.spawn("till", till);
+  await assert.rejects(
+    world.settle(client.actor("till").ask({ type: "pay" })),
+    { code: "unavailable", message: /^(?!.*no money)/ },
+  );
   const [report, ...more] = reportsOf(world);
   assert.deepEqual(more, []);
-  assert.match(report!.reason, /^ask closed: .*no money/);
+  assert.match(report!.reason, /^ask till: .*no money/);
   assert.match(report!.stack![0]!, /checkBalance/);
 });
 

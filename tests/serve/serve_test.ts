@@ -90,7 +90,8 @@ Deno.test("the same holds for a spawned actor, whose requests aren't repeated", 
   assert.deepEqual(seen.splice(0), [0, 5, "hello"]);
   assert.equal(await world.settle(till.ask({ type: "silent" })), undefined);
   await assert.rejects(world.settle(till.ask({ type: "fail" })), {
-    code: "refused",
+    code: "unavailable",
+    isUncertain: true,
   });
   assert.equal(world.errors.length, 1);
   await world.pass();
