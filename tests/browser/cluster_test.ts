@@ -18,6 +18,7 @@ import {
   waitUntilEqual,
 } from "../support/browser/page.ts";
 import { patienceMs } from "../support/browser/visit.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -102,9 +103,15 @@ Deno.test({
     });
     const { page } = visit;
     // A pause never ends while the date stands still.
-    await page.evaluate(`Date.now = () => ${Date.now()}`);
+    await page.evaluate(
+      `globalThis.now = Date.now; Date.now = () => ${Date.now()}`,
+    );
     await page.route(/stream\?node=west/, () => {}, { times: 1 });
     await openPart(page, "Cluster", "desktop");
+    const visits = () =>
+      visit.requests.filter((url) => url.includes("stream?node=west"));
+    await eventually(() => Promise.resolve(assert(visits().length > 1)));
+    await page.evaluate("Date.now = now");
     await page.getByRole("cell", { name: "healthy" }).nth(1).waitFor();
   },
 });
