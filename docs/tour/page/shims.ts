@@ -19,7 +19,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   without("durable/actor/tickets", "Tickets"),
   without("durable/actor/taken_places", "TakenPlaces"),
   without("durable/actor/signals", "receiveSignal", "refuseSignal"),
-  without("durable/caller/remote_logs", "RemoteLogs"),
+  without("durable/caller/remote_logs", "RemoteLogs", "untilHosted"),
   without("durable/host/log_requests", "answerLogRequest"),
   without("durable/logs/pipe", "Pipe"),
   [/\/durable\/host\/lists\.ts$/, `export class Lists {}`],
