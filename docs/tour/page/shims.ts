@@ -32,7 +32,7 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
   without("processes/erlang/offered_functions", "offerFunctions"),
   without("processes/erlang/pubsub", "PubSubAdapter", "pubsubOf"),
   without("protocol/erlang/event_terms", "EventTerms"),
-  without("protocol/overlay/interface", "withInterface"),
+  without("protocol/overlay/interface", "withInterface", "addressDoubts"),
   without(
     "protocol/overlay/settings",
     "resolveOverlaySettings",
