@@ -7,7 +7,8 @@
  * - `SCALE=1` runs the scenarios at ten times the usual size instead.
  * - `ONLY` selects systems or scenarios, such as `plain,rookery:postgres` or `timers`, and `WORKS` some of `workflow`,
  *   `limited`, `steps` and `counter`.
- * - `ROUNDS` (3), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), and `PAUSE_MS` (10000).
+ * - `ROUNDS` (3), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), `PAUSE_MS` (10000), and
+ *   `LEAD_MS` of load before each steady measurement (3000).
  * - `NODE` (`node26`), and `PARTITIONS` of Restate (1).
  *
  * @module
