@@ -54,7 +54,7 @@ export class Actor {
   readonly #host: ActorHost;
   readonly #post: (event: Input) => boolean;
   #row: Row | undefined;
-  /** The append that led to the row, if this object made it. */
+  /** The append that led to the row, if this object made it and claimed the actor with it. */
   #written: Committed | undefined;
   #receipts = new KnownReceipts();
   #loaded: LoadedActor | undefined;
@@ -194,7 +194,7 @@ export class Actor {
     const seq = (append.commit.floor ?? append.seq) + 1;
     const head = { seq, stamp, holder: holder ?? null, isLost: false };
     this.#row = { seq, state, dueAtMs, writer, head };
-    this.#written = append;
+    this.#written = append.commit.claims ? append : undefined;
     this.#receipts = new KnownReceipts(receipts);
     this.claim.set(holder);
     this.places?.stored();
@@ -203,7 +203,7 @@ export class Actor {
 
   /** Returns an append that gives up the claim and changes nothing else; undefined if this object made no claim. */
   handOver(): Committed | undefined {
-    if (!this.claim.isHeld || !this.#written?.commit.claims) return undefined;
+    if (!this.claim.isHeld || !this.#written) return undefined;
     const { lease } = this.#host;
     const commit = { lease, stamp: this.#host.stamp(), claims: false };
     return { ...this.#written, seq: this.seq, steps: [], commit };

@@ -390,6 +390,8 @@ export class Sender {
     lane.state = pauseMs > 0 ? { type: "pausing" } : gathering;
     if (lane.waiting.every(({ isSettled }) => isSettled)) {
       this.#lanes.delete(lane.key);
+      // A removed entry of a map may stay reachable for a while, and its messages would keep their callers in memory.
+      lane.waiting = [];
     } else this.#continue(lane, pauseMs > 0 ? this.pause(pauseMs) : resolved);
   }
 
