@@ -2,13 +2,13 @@
  * Durable actors on PostgreSQL: at ten times the usual size, and beside plain SQL, DBOS and Restate. The programs in `peers/`
  * use the npm package, and print their own tables.
  *
- * Needs root, PostgreSQL, and a temporary folder on a disk. The comparison takes about six minutes. Variables:
+ * Needs root, PostgreSQL, and a temporary folder on a disk. The comparison takes about 15 minutes. Variables:
  *
  * - `SCALE=1` runs the scenarios at ten times the usual size instead.
  * - `ONLY` selects systems or scenarios, such as `plain,rookery:postgres` or `timers`, and `WORKS` some of `workflow`,
  *   `limited`, `steps` and `counter`.
- * - `ROUNDS` (3), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), `PAUSE_MS` (10000), and
- *   `LEAD_MS` of load before each steady measurement (3000).
+ * - `ROUNDS` (5), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), `PAUSE_MS` (10000), and
+ *   `LEAD_MS` of load before each steady measurement (2500).
  * - `NODE` (`node26`), and `PARTITIONS` of Restate (1).
  *
  * @module
