@@ -113,18 +113,13 @@ export function warningsOf(
 ): readonly Extract<OverlayNotification, { type: "overlay_warning" }>[] {
   const { name: overlay, family, multicast } = settings;
   const type = "overlay_warning";
-  if (!multicast) {
-    return addressDoubts(settings).map((doubt) => ({
-      type,
-      overlay,
-      ...doubt,
-    }));
-  }
-  if (family !== "ipv6" || hops === undefined) return [];
-  if (multicast.ttl === hops) return [];
+  const doubts = addressDoubts(settings)
+    .map((doubt) => ({ type, overlay, ...doubt } as const));
+  if (family !== "ipv6" || !multicast || hops === undefined) return doubts;
+  if (multicast.ttl === hops) return doubts;
   const setting = "multicast.ttl";
   const message =
     `This runtime sends IPv6 multicast with ${hops} instead of ${multicast.ttl}, so packets don't cross routers. ` +
     `Set it to ${hops}, or use IPv4 or a unicast overlay to cross routers`;
-  return [{ type, overlay, setting, message }];
+  return [...doubts, { type, overlay, setting, message }];
 }

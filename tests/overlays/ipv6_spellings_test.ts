@@ -25,12 +25,15 @@ Deno.test("the IPv6 address of an interface may have brackets or a prefix length
   assert.throws(() => interfaceFor("[::]"), /a group of this scope requires/);
 });
 
-Deno.test("an interface's number is refused with the remedy", () => {
-  const advice = /multicast\.local_iface_address: .*name.*not its number/;
+Deno.test("an interface's number gets a warning, since only Windows takes it", () => {
+  const advice = /^multicast\.local_iface_address: Only Windows .* its name/;
+  const warningFor = (local_iface_address: string, ip = "ff02::fb") =>
+    warned({ multicast: { ip, local_iface_address } }).join();
   for (const given of ["fe80::1%7", "[fe80::1%7]", "7"]) {
-    assert.throws(() => interfaceFor(given), advice);
+    assert.match(warningFor(given), advice);
   }
-  assert.throws(() => interfaceFor("::", "ff0e::1%7"), advice);
+  assert.match(warningFor("::", "ff0e::1%7"), advice);
+  assert.equal(warningFor("fe80::1%e0"), "");
 });
 
 Deno.test("a link-local ip without its interface gets a warning", () => {

@@ -34,11 +34,19 @@ export function withInterface(
   throw new SettingsError([`iface: given ${JSON.stringify(iface)}; ${why}`]);
 }
 
-/** Addresses of a unicast overlay that its socket probably can't use, each with its setting and the remedy. */
+/** Addresses of an overlay that its socket probably can't use, each with its setting and the remedy. */
 export function addressDoubts(
   settings: ResolvedOverlay,
 ): readonly { readonly setting: string; readonly message: string }[] {
-  if (settings.multicast) return [];
+  if (settings.multicast) {
+    const { ip, local_iface_address: given } = settings.multicast;
+    const zone = ip.includes(":") && (interfaceOf(given) ?? interfaceOf(ip));
+    const message =
+      "Only Windows takes the number of an interface. Elsewhere give its name, as in eth0 or fe80::1%eth0; `ip link` lists both";
+    return zone && /^\d+$/.test(zone)
+      ? [{ setting: "multicast.local_iface_address", message }]
+      : [];
+  }
   const { ip = "", family, racks, rack_name } = settings;
   const doubts: { setting: string; message: string }[] = [];
   if (/^fe[89ab][\da-f]:[^%]*$/i.test(ip)) {

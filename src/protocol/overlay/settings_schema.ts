@@ -8,7 +8,6 @@ import { isKeyId } from "../../wire/gossiperl/authenticated_frame.ts";
 import { hiddenText, notAList, text, whole } from "../settings/checks.ts";
 import {
   familyOf,
-  interfaceOf,
   isGroup,
   isMemberAddress,
   isUnspecified,
@@ -123,15 +122,6 @@ const group = v.pipe(
         !needsInterface(ip) ||
         given !== undefined && !isUnspecified(given),
       "allowed: the interface's name or IPv6 address, which a group of this scope requires",
-    ),
-    ["local_iface_address"],
-  ),
-  v.forward(
-    v.check(
-      ({ ip, local_iface_address: given = "::" }) =>
-        !ip.includes(":") ||
-        !/^\d+$/.test(interfaceOf(given) ?? interfaceOf(ip) ?? ""),
-      "allowed: the interface's name, as in eth0 or fe80::1%eth0, not its number. `ip link` lists both",
     ),
     ["local_iface_address"],
   ),
