@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { Input } from "../../src/durable/activation/states.ts";
 import { keyQueue } from "../../src/durable/actor/tickets.ts";
 import type { Row } from "../../src/durable/actor/turn.ts";
+import { newBookkeeping, remember } from "../../src/durable/format/record.ts";
 import { retryOf } from "../../src/durable/operate/retry.ts";
 import {
   accepted,
@@ -199,6 +200,30 @@ Deno.test("a message that the database refuses fails once its refusal is stored"
   const rig = Rig.after("add").ask("add").give(refused);
   assert.equal(rig.n, 1);
   expect(rig.give(accepted), "resting", "error");
+});
+
+Deno.test("a message that arrives again isn't blamed for the refusal of its append, and stays processed", () => {
+  const stored = rowOf(
+    new Rig({}, "b.1").store("add", "add").ask("work").append,
+    { holder: null },
+  );
+  const add = { event: { type: "add" }, isRequest: true };
+  // The append only claims the actor.
+  const rig = new Rig().send([{ ...add, n: 1 }]).give(row(stored), refused);
+  assert.deepEqual(rig.log, ["again: The store failed"]);
+  rig.give(accepted).send([{ ...add, n: 2 }]);
+  assert.equal(rig.state, "verifying");
+});
+
+Deno.test("the record of a sender never goes back", () => {
+  const bookkeeping = newBookkeeping("1"), sent = { from: "a", first: 1 };
+  remember(bookkeeping, sent, { n: 5 }, { type: "done" });
+  remember(bookkeeping, sent, { n: 1 }, {
+    type: "failure",
+    code: "error",
+    error: "1",
+  });
+  assert.deepEqual(bookkeeping.senders, [{ ...sent, n: 5 }]);
 });
 
 Deno.test("a refused work event waits, and a message passes it", () => {

@@ -277,7 +277,8 @@ class Run {
         },
         BAD: {
           actions: assign(() => {
-            throw new Error("bad");
+            // A stack would make the length of a state, and so the run of a seed, depend on the project's folder.
+            throw Object.assign(new Error("bad"), { stack: "bad".repeat(300) });
           }),
         },
         FORWARD: {

@@ -14,7 +14,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "3c4743bca9ce6754";
+const CHECKED = "cb65c6f7fdbff70b";
 
 const digest = [
   "model.ts",

@@ -718,6 +718,9 @@ export class Activation {
         this.#actor.failure(turn.items, error);
       if (failed && failed.append) return this.#write(failed, "refusal");
       return this.#setAside(item, error);
+    } else if (this.#actor.hasProcessed(item)) {
+      // The store has refused something else in its turn, and its caller must not take it for failed.
+      this.#failMessage(item, error, true);
     } else if (basis !== "refusal" && !isDeletion(item)) {
       // Not for a deletion: if it arrived again, it would take the receipt of its refusal for a success.
       const refusal = this.#actor.refusal(item, error);
@@ -728,13 +731,17 @@ export class Activation {
   }
 
   /** Fails a message without a stored refusal. That is safe only if no later message and no other delivery can follow. */
-  #failMessage({ batch, at }: MessageItem, error: DataRefused): void {
+  #failMessage(
+    { batch, at }: MessageItem,
+    error: DataRefused,
+    mustRepeat: boolean = batch.isRepeated,
+  ): void {
     this.#mailbox.finish();
     const later = this.#mailbox.remove(
       "message",
       (item) => item.batch === batch,
     );
-    if (later.length > 0 || batch.isRepeated) batch.fail(storeFailure(error));
+    if (later.length > 0 || mustRepeat) batch.fail(storeFailure(error));
     else batch.settle(at, failure("error", this.#host.references, error));
   }
 

@@ -11,6 +11,7 @@ import { hostError } from "../../processes/typed/request_errors.ts";
 import { tracing } from "../../protocol/tracing.ts";
 import { DUE_NOW } from "../format/codes.ts";
 import { partsOf } from "../format/message.ts";
+import { repeated } from "../format/record.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { Input, Run } from "../xstate/run.ts";
 import type { ActorHost } from "./actor_host.ts";
@@ -166,6 +167,13 @@ export class Actor {
       const cause = answers ? hostError(error) : error;
       return this.#turnOf(intake, [this.#recordFailure(items[0], cause)]);
     }
+  }
+
+  /** Whether the stored state has the effect of this message already. */
+  hasProcessed({ batch, message }: MessageItem): boolean {
+    const id = message.control === undefined ? message.id : undefined;
+    return repeated(this.loaded.bookkeeping, batch.from, message.n, id) !==
+      undefined;
   }
 
   /** Returns a turn that only records that the store has refused the effect of a message. */

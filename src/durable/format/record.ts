@@ -339,7 +339,8 @@ export function remember(
   const answer = outcome.type === "reply" || outcome.type === "failure"
     ? outcome
     : undefined;
-  if (from === NO_SENDER) return;
+  // A repetition may fail for another reason. Its lower number would make the messages after it pass for new.
+  if (from === NO_SENDER || repeated(bookkeeping, from, n, undefined)) return;
   const sender = senderOf(bookkeeping, from, first);
   sender.n = n;
   if (answer) (sender.answers ??= []).push([n, answer]);
