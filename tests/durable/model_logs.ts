@@ -177,8 +177,9 @@ class Run {
   }
 
   #newMachine(process: Process): AnyStateMachine {
-    const cluster = this.#cluster;
     const think = fromPromise<string>(async ({ self }) => {
+      // The first nodes get their machines before the cluster's constructor has returned.
+      const cluster = this.#cluster;
       const run = `run${++this.#runs}`;
       await logOf(self, "answer").pipe(async function* () {
         for (let at = 0; at < TOKENS; at++) {
@@ -190,6 +191,7 @@ class Run {
     });
     const ship = fromSteps<string[], string>(
       async ({ input, step, signal }) => {
+        const cluster = this.#cluster;
         const perform = async (name: string): Promise<string> => {
           const key = `${input} ${name}`;
           const outcome = await step(name, async () => {
