@@ -215,6 +215,35 @@ Deno.test("a message that arrives again isn't blamed for the refusal of its appe
   assert.equal(rig.state, "verifying");
 });
 
+/** A child that its parent has started, and whose work has lost its holder. */
+function orphanedWork(): Row {
+  const rig = new Rig({}, "b.1");
+  rig.send([{ control: "signal", signal: "start", text: "1" }], {
+    from: "p/1",
+  });
+  rig.give(row(undefined), accepted).ask("work");
+  return rowOf(rig.append, { holder: null });
+}
+
+Deno.test("a start that arrives again doesn't fail its child if the database refuses the append", () => {
+  const start = { control: "signal", signal: "start", text: "1" };
+  const rig = new Rig().send([start], { from: "p/1" });
+  rig.give(row(orphanedWork()), refused);
+  assert.deepEqual(JSON.parse(rig.append.state).bookkeeping.outbox, []);
+});
+
+Deno.test("an event from a parent is sent again if the database refuses it", () => {
+  const event = {
+    n: 2,
+    control: "signal",
+    signal: "event",
+    text: '{"type":"add"}',
+  };
+  const rig = new Rig().send([event], { from: "p/1" });
+  rig.give(row(orphanedWork()), refused);
+  assert.deepEqual(rig.log, ["again: The store failed"]);
+});
+
 Deno.test("the record of a sender never goes back", () => {
   const bookkeeping = newBookkeeping("1"), sent = { from: "a", first: 1 };
   remember(bookkeeping, sent, { n: 5 }, { type: "done" });

@@ -15,6 +15,7 @@ import {
   type GrantItem,
   inboxItem,
   isDeletion,
+  isRelativeEvent,
   type Item,
   type MessageItem,
   type Row,
@@ -718,8 +719,8 @@ export class Activation {
         this.#actor.failure(turn.items, error);
       if (failed && failed.append) return this.#write(failed, "refusal");
       return this.#setAside(item, error);
-    } else if (this.#actor.hasProcessed(item)) {
-      // The store has refused something else in its turn, and its caller must not take it for failed.
+    } else if (this.#actor.hasProcessed(item) || isRelativeEvent(item)) {
+      // The caller of a processed message must not take it for failed. Parents and children lose no events to the store.
       this.#failMessage(item, error, true);
     } else if (basis !== "refusal" && !isDeletion(item)) {
       // Not for a deletion: if it arrived again, it would take the receipt of its refusal for a success.

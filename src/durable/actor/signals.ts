@@ -64,6 +64,8 @@ export function refuseSignal(
   error: unknown,
 ): Outcome {
   const { n, signal } = message, { stored, host: { references } } = actor;
+  // Something else in its turn has failed.
+  if (signal === "start" && stored.parent) return done;
   const refusal = failure("error", references, error);
   if (signal === "stop") return refusal;
   if (signal === "event") return final(refusal);
@@ -73,7 +75,7 @@ export function refuseSignal(
     endChild(stored, "error", () => text);
   } else {
     const child = stored.children?.find(({ id }) => id === from);
-    if (!child) return done;
+    if (!child || n <= child.n) return done;
     child.n = n;
     const end = endOf(actor, from, message);
     const instead = tooLarge(end, error);

@@ -113,6 +113,11 @@ export function isDeletion(item: Item): boolean {
   return message.control === "delete" || isStop(message);
 }
 
+/** Whether it is an event between a durable parent and its child. */
+export function isRelativeEvent({ message }: MessageItem): boolean {
+  return message.control === "signal" && message.signal === "event";
+}
+
 /** Whether an inbox event with this answer stays in the inbox, because its actor is parked. */
 export function staysInInbox({ outcome }: Slot): boolean {
   return outcome.type === "failure" && outcome.code === "parked";
