@@ -1,7 +1,12 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
-import { type AddressInfo, connect, createServer as listen } from "node:net";
+import {
+  type AddressInfo,
+  connect,
+  createServer as listen,
+  type Socket,
+} from "node:net";
 import { json } from "node:stream/consumers";
 import { fileURLToPath } from "node:url";
 import type { Page } from "playwright-core";
@@ -238,9 +243,11 @@ async function balancer(
   made: AsyncDisposableStack,
   ports: () => readonly number[],
 ): Promise<number> {
+  // A page connects again while `made` is being disposed of, when that takes no further entries.
+  const fronts: Socket[] = [];
   const server = listen(async (front) => {
     front.on("error", () => front.destroy());
-    made.defer(() => void front.destroy());
+    fronts.push(front);
     for (const port of ports()) {
       const back = connect(port, "127.0.0.1");
       if (!await once(back, "connect").catch(() => false)) continue;
@@ -250,7 +257,10 @@ async function balancer(
     }
     front.destroy();
   });
-  made.defer(() => void server.close());
+  made.defer(() => {
+    server.close();
+    for (const front of fronts) front.destroy();
+  });
   await once(server.listen(0, "127.0.0.1"), "listening");
   return (server.address() as AddressInfo).port;
 }
