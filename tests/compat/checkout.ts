@@ -8,27 +8,33 @@ import { execFileSync, spawnSync } from "node:child_process";
 const cwd = new URL("../../", import.meta.url);
 
 /** The latest release. */
-export const released = "1d90da6a";
+export const released = "7b9f72ef";
 
-/** Whether the release is missing, as in a shallow clone. Prints what to do then. */
-export function needsRelease(): boolean {
-  const args = ["cat-file", "-e", `${released}^{commit}`];
+/** The last release without logs, steps, durable children and forgetting. */
+export const thirdRelease = "1d90da6a";
+
+/** Whether a release is missing, as in a shallow clone. Prints what to do then. */
+export function needsRelease(commit: string = released): boolean {
+  const args = ["cat-file", "-e", `${commit}^{commit}`];
   if (spawnSync("git", args, { cwd }).status === 0) return false;
   const message =
-    `Cannot compare with release ${released}: git doesn't find that commit here. ` +
+    `Cannot compare with release ${commit}: git doesn't find that commit here. ` +
     "Use a clone with its whole history: `git fetch --unshallow`, or `fetch-depth: 0` on GitHub Actions";
   console.warn(message);
   return true;
 }
 
-/** Unpacks the code of the release into a folder. */
-export function checkOutRelease(folder: string): void {
+/** Unpacks the code of a release into a folder. */
+export function checkOutRelease(
+  folder: string,
+  commit: string = released,
+): void {
   const paths = ["deno.json", "deno.lock", "mod.ts", "actors", "src"];
   Deno.mkdirSync(folder, { recursive: true });
   execFileSync("git", [
     "archive",
     `--output=${folder}/code.tar`,
-    released,
+    commit,
     ...paths,
   ], { cwd });
   execFileSync("tar", ["-xf", "code.tar"], { cwd: folder });

@@ -1,5 +1,5 @@
 /**
- * Durable children and creations from a transaction, beside a replica of the latest release.
+ * Durable children and creations from a transaction, beside a replica of a release that lacks them.
  *
  * @module
  */
@@ -13,22 +13,22 @@ import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs, RunningProcess } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
-import { checkOutRelease, needsRelease, released } from "./checkout.ts";
+import { checkOutRelease, needsRelease, thirdRelease } from "./checkout.ts";
 import { boss, worker } from "./children_replica.ts";
 
 const program = fileURLToPath(new URL("children_replica.ts", import.meta.url));
 const patient = { timeoutMs: patienceMs };
 
-if (!needsRelease()) {
+if (!needsRelease(thirdRelease)) {
   Deno.test({
     name:
-      `a replica of ${released} leaves parents, children, their signals and creations to a new one`,
+      `a replica of ${thirdRelease} leaves parents, children, their signals and creations to a new one`,
     ignore: needs("postgres"),
   }, async () => {
     await using stack = new AsyncDisposableStack();
     const folder = Deno.realPathSync(Deno.makeTempDirSync());
     stack.defer(() => Deno.remove(folder, { recursive: true }));
-    checkOutRelease(folder);
+    checkOutRelease(folder, thirdRelease);
     const store = await stack.use(await PostgresServer.start()).newDatabase();
     const epmd_port = freePort();
     const settingsOf = (name: string): NodeSettings => ({

@@ -6,13 +6,21 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import config from "../../deno.json" with { type: "json" };
+import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import { firstRelease, programs, releases, writePrograms } from "./releases.ts";
+import {
+  firstRelease,
+  programAt,
+  programs,
+  releases,
+  writePrograms,
+} from "./releases.ts";
 // Fetches their packages: where the programs run, there is no network.
 import "../../src/cli/program.ts";
 import "rookery/compat";
 import "pg";
+import "../../docs/examples/agent/model.ts";
 
 const root = new URL("../../", import.meta.url);
 const ignore = needs("ip");
@@ -75,6 +83,9 @@ Deno.test(
     await write("all.ts", `${lines.join("\n")}\nconsole.log("All ended");`);
     await using host = await loneHost();
     await run(host, "all.ts").waitFor(/^All ended$/, 180_000);
+    // Its class has the name of one in an earlier example.
+    const money = run(host, "7b9f72ef/docs/reference/actors_199.ts");
+    assert((await money.status).success);
   },
 );
 
@@ -193,21 +204,20 @@ for (const release of releases.filter((one) => one !== firstRelease)) {
     { ignore },
     async () => {
       await using host = await loneHost();
-      // The counter has not changed since.
-      const counter = "64a7c458/examples/counter", at = `${release}/examples`;
+      const at = (path: string) => programAt(release, `examples/${path}`);
       const servers = await runTogether(
         host,
-        `${counter}/host.ts`,
-        `${at}/jobs/worker.ts`,
+        at("counter/host.ts"),
+        at("jobs/worker.ts"),
       );
       await servers.waitFor(/The counter runs/);
-      await run(host, `${counter}/caller.ts`).waitFor(/^5$/);
-      await run(host, `${at}/jobs/giver.ts`).waitFor(/^2 × 2 = 4$/);
-      const chat = run(host, `${at}/chat/chat.ts`, "ada");
+      await run(host, at("counter/caller.ts")).waitFor(/^5$/);
+      await run(host, at("jobs/giver.ts")).waitFor(/^2 × 2 = 4$/);
+      const chat = run(host, at("chat/chat.ts"), "ada");
       await chat.waitFor(/^Online: ada@/);
       await chat.writeLine("hi");
       await chat.waitFor(/^ada: hi$/);
-      await run(host, `${at}/order/shop.ts`, release).waitFor(
+      await run(host, at("order/shop.ts"), release).waitFor(
         /^Order \w+ is paid/,
       );
     },
@@ -215,17 +225,52 @@ for (const release of releases.filter((one) => one !== firstRelease)) {
 }
 
 /** Calls the server of the expenses example, as its guide does. */
-const clerk = `
-  import "./1d90da6a/examples/expenses/server.ts";
+const clerk = (release: string) => `
+  import "./${release}/examples/expenses/server.ts";
   const url = "http://127.0.0.1:3000/expenses";
   const body = JSON.stringify({ employee: "tom", manager: "mia", purpose: "train", cents: 4900 });
-  await fetch(url + "/17", { method: "PUT", body });
+  await fetch(url + "/${release}", { method: "PUT", body });
   const { actors } = await (await fetch(url + "?manager=mia")).json();
   await fetch(url + "/" + actors[0].key + "/approve", { method: "POST" });
-  console.log(await (await fetch(url + "/17/result")).text());`;
+  console.log(await (await fetch(url + "/${release}/result")).text());`;
 
-Deno.test("the expenses server of 1d90da6a pays", { ignore }, async () => {
-  await using host = await loneHost();
-  await write("clerk.ts", clerk);
-  await run(host, "clerk.ts").waitFor(/^\{"isPaid":true\}$/);
-});
+for (const release of ["1d90da6a", "7b9f72ef"]) {
+  Deno.test(`the expenses server of ${release} pays`, { ignore }, async () => {
+    await using host = await loneHost();
+    await write("clerk.ts", clerk(release));
+    await run(host, "clerk.ts").waitFor(/^\{"isPaid":true\}$/);
+  });
+}
+
+/** Has the agent ask its child about an order, and prints the conversation. */
+const customer = `
+  import { node } from "./7b9f72ef/examples/agent/api.ts";
+  const chat = node.actor("chat", "1");
+  await chat.ask({ type: "say", text: "Where is my order?" });
+  for await (const { value } of chat.log("messages").follow()) console.log(JSON.stringify(value));`;
+
+Deno.test(
+  "the first programs and the agent of 7b9f72ef work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    const at = "7b9f72ef/examples";
+    await write("customer.ts", customer);
+    const programs = await runTogether(
+      host,
+      `${at}/discovery/node.ts`,
+      `${at}/first/typed.ts`,
+      "customer.ts",
+    );
+    await programs.waitFor(/ runs\. /);
+    await programs.waitFor(/"assistant".*teapot/);
+    await eventually(() =>
+      Promise.resolve(assert.match(programs.lines.join("\n"), /^paid$/m))
+    );
+    for (const state of [/^open$/, /^paid$/]) {
+      const program = run(host, `${at}/first/durable.ts`);
+      await program.waitFor(state);
+      await program.status;
+    }
+  },
+);

@@ -7,10 +7,13 @@ import { dirname } from "node:path";
 
 const folder = new URL("releases/", import.meta.url);
 
-/** Their commits. */
-export const releases: readonly string[] = [...Deno.readDirSync(folder)].map((
-  { name },
-) => name).sort();
+/** Their commits, the oldest first. */
+export const releases: readonly string[] = [
+  "3f5eb5b1",
+  "64a7c458",
+  "1d90da6a",
+  "7b9f72ef",
+];
 
 /** The one whose programs may need `rookery/compat`. */
 export const firstRelease = "3f5eb5b1";
@@ -63,6 +66,13 @@ export const programs: readonly Example[] = [
       code: one.code.replace('"@rookery/rookery"', '"rookery"'),
     })),
 ].filter(({ language }) => language !== "jsonc");
+
+/** The path of a program of a release. One that had not changed is kept only for an earlier release. */
+export function programAt(release: string, path: string): string {
+  return releases.slice(0, releases.indexOf(release) + 1)
+    .map((one) => `${one}/${path}`)
+    .findLast((place) => programs.some((one) => one.path === place))!;
+}
 
 /** Writes the programs below a folder, with today's name for the first release's package. Returns their paths. */
 export function writePrograms(parent: string): string[] {

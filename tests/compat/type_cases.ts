@@ -69,12 +69,14 @@ function shareTypes(root: string): void {
 /** The arguments of generic types. */
 const argumentsOf = new Map(
   Object.entries({
-    "<Press>":
+    "<Press>": "ClientLog StepsArguments StepsLogic " +
       "Reply StandardSchema TermReader TermWriter TermType ErlangShapes Schedule Creation Field ErlangProcess PubSub " +
       "Events Json ClientObserver Observable Accepted Result Viewer ServeOptions PortState WorkPolicy",
     "<Press, { on: boolean }>":
       "Actor ActorHandle SpawnedActor SpawnedHandle Member MemberHandle Group GroupHandle DurableActor DurableHandle " +
       "ClassCodec PortScope EffectArgs PoolSpec PoolEvent",
+    "<{ notes: string }>": "WithLogs",
+    "<'greet', Press>": "StepsHostOptions",
     "<Lamp>": "ByKey EventOf StateOf HostOptions WorkPolicies WorkOf",
     "<Room>": "ActorFilter ListOptions FieldsOf Attempt Exposed",
     "<Room, string>": "SnapshotView Views",

@@ -1,11 +1,15 @@
-/** Forgetting and lists by time on SQLite and PostgreSQL, in real time, also beside the latest release. */
+/** Forgetting and lists by time on SQLite and PostgreSQL, in real time, also beside a release that lacks them. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import pg from "pg";
 import { PostgresStore } from "rookery/durable";
 import { ran } from "../cli/client_world.ts";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import {
+  checkOutRelease,
+  needsRelease,
+  thirdRelease,
+} from "../compat/checkout.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -15,7 +19,7 @@ import { appendOf } from "./append_of.ts";
 /** More than a page of the cleaner, in each half. tests/bench/forgetting_bench.ts has 100,000. */
 const ACTORS = 1_100;
 
-/** Runs calls such as `create:a` on a node of the latest release. */
+/** Runs calls such as `create:a` on a node of the third release. */
 const released = `
   import { startNode } from "./mod.ts";
   import { createMachine } from "xstate";
@@ -98,10 +102,10 @@ for (const name of ["SQLite", "PostgreSQL"]) {
       async () => churnDatabase(await newStore(), ACTORS),
     );
     await t.step({
-      name: "lists and forgetting cope with what the latest release writes",
-      ignore: needsRelease(),
+      name: "lists and forgetting cope with what the third release writes",
+      ignore: needsRelease(thirdRelease),
       async fn() {
-        checkOutRelease(folder);
+        checkOutRelease(folder, thirdRelease);
         await Deno.writeTextFile(`${folder}/calls.ts`, released);
         await besideRelease(await newStore(), folder);
       },
