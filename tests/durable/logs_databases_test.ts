@@ -7,20 +7,25 @@ import { type ByKey, startNode } from "rookery";
 import { append, logOf } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { WorkerInbox } from "../../src/durable/store/sqlite/worker_inbox.ts";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import {
+  checkOutRelease,
+  needsRelease,
+  thirdRelease,
+} from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { hostShip, names, points } from "./steps_process.ts";
 
-const lacksPostgres = needs("postgres"), lacksRelease = needsRelease();
+const lacksPostgres = needs("postgres"),
+  lacksRelease = needsRelease(thirdRelease);
 const timeoutMs = 120_000;
 
 let server: PostgresServer, folder: string;
 Deno.test.beforeAll(async () => {
   folder = await Deno.makeTempDir();
   if (!lacksPostgres) server = await PostgresServer.start();
-  if (!lacksRelease) checkOutRelease(`${folder}/released`);
+  if (!lacksRelease) checkOutRelease(`${folder}/released`, thirdRelease);
 });
 Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
@@ -70,7 +75,7 @@ async function count(source: string, rows: string) {
 for (const kind of ["SQLite", "PostgreSQL"]) {
   const ignore = kind === "PostgreSQL" && lacksPostgres || lacksRelease;
   Deno.test(
-    `${kind}: logs reach other replicas and end with their actor, also if the last release deletes it`,
+    `${kind}: logs reach other replicas and end with their actor, also if a release without logs deletes it`,
     { ignore },
     async () => {
       const store = kind === "SQLite"
