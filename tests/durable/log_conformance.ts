@@ -178,6 +178,25 @@ export const logTests: Record<
     assert.equal((await other.load(id))!.seq, 1);
   },
 
+  async "a batch beyond the end of its log is a gap, and no repetition"(one) {
+    await step(one, { writes: [], steps: [`${STEPS_PREFIX}1`] });
+    assert.equal(await pipe(one, ["x"], { offset: 1, after: 1 }), "gap");
+    await pipe(one, ["a"]);
+    assert.equal(await pipe(one, ["x"], { offset: 2, after: 2 }), "gap");
+    // All batches of a later pipe are lost.
+    const later = { generation: 2, offset: 1, after: 2 };
+    assert.equal(await pipe(one, ["x"], later), "gap");
+    const results = { name: `${STEPS_PREFIX}1`, continues: true, offset: 1 };
+    assert.equal(await pipe(one, ["x"], { ...results, after: 1 }), "gap");
+    assert.equal(await read(one), "1=a");
+
+    // Nothing is lost if the log has a later pipe, or the steps have ended.
+    await pipe(one, [], { generation: 2 });
+    assert.equal(await pipe(one, ["x"], { offset: 1, after: 1 }), "outdated");
+    await step(one, { writes: [], steps: [] });
+    assert.equal(await pipe(one, ["x"], { ...results, after: 1 }), "outdated");
+  },
+
   async "only the holder of an actor can pipe"(one, other) {
     assert.equal(await pipe(one, ["no actor"]), "outdated");
     await step(one);

@@ -71,12 +71,18 @@ export interface PipeBatch extends LogWrite {
   readonly generation: number;
   /** Entries of this pipe before the batch. The store recognises a repeated batch by it. */
   readonly offset: number;
+  /** The number of the last entry of the log, as the store gave it for the batch before. */
+  readonly after?: number | undefined;
   /** For the results of steps: the log must exist, and isn't emptied. */
   readonly continues: boolean;
 }
 
-/** `outdated`: the actor has another holder, or the log a later pipe. `appended`: the log has entries from `append`. */
-export type PipeResult = LogBounds | "outdated" | "appended";
+/**
+ * - `outdated`: the actor has another holder, or the log a later pipe.
+ * - `appended`: the log has entries from `append`.
+ * - `gap`: the store has lost earlier batches of this pipe, so it has gone back in time.
+ */
+export type PipeResult = LogBounds | "outdated" | "appended" | "gap";
 
 /** What an append changes in the logs of its actor. */
 export interface LogChanges {

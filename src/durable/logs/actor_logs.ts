@@ -33,6 +33,8 @@ export interface LogServices {
   /** The store doesn't name this replica as the holder of an actor whose work runs here. */
   doubt(id: string): void;
   storeFailed(id: string, error: unknown): void;
+  /** The store has lost entries that it had confirmed. Without it, that counts as a failure of the store. */
+  wentBack?(id: string, error: Error): void;
 }
 
 /** By the XState system of the actor. */
@@ -146,7 +148,8 @@ export class ActorLogs {
 
   #newPipe(name: string, continues: boolean, ended: AbortSignal): Pipe {
     const id = this.#id;
-    const { access, clock, lease, doubt, storeFailed } = this.services;
+    const { access, clock, lease, doubt, storeFailed, wentBack = storeFailed } =
+      this.services;
     return new Pipe(
       { id, name, continues, lease: lease(), keep: this.#keepOf(name) },
       {
@@ -155,6 +158,7 @@ export class ActorLogs {
         ended,
         doubt: () => doubt(id),
         storeFailed: (error) => storeFailed(id, error),
+        wentBack: (error) => wentBack(id, error),
       },
     );
   }

@@ -22,6 +22,8 @@ export interface PipeParts {
   /** The store doesn't name this replica as the holder. */
   doubt(): void;
   storeFailed(error: unknown): void;
+  /** The store has lost entries that it had confirmed. Unless this ends the run, the pipe fails with `error`. */
+  wentBack(error: Error): void;
 }
 
 type Target = Omit<PipeBatch, "bodies" | "offset" | "generation">;
@@ -38,6 +40,8 @@ export class Pipe {
   /** The first one is being written. */
   readonly #batches: Batch[] = [];
   #offset = 0;
+  /** The number of the last entry that the store has confirmed. */
+  #after = 0;
 
   constructor(target: Target, parts: PipeParts) {
     const { access, ended } = this.#parts = parts;
@@ -100,8 +104,9 @@ export class Pipe {
     const { access, clock, doubt, storeFailed } = this.#parts;
     for (let failures = 0; this.#batches.length > 0;) {
       const { bodies, resolve } = this.#batches[0]!;
+      const offset = this.#offset, after = this.#after;
       const result = await access
-        .write({ ...this.#target, offset: this.#offset, bodies })
+        .write({ ...this.#target, offset, after, bodies })
         .catch((error) => {
           if (!(error instanceof TryAgain)) throw error;
           // One lost connection is not worth a warning.
@@ -111,9 +116,18 @@ export class Pipe {
       if (result === "appended") {
         throw new TypeError(mixedLogMessage(this.#target.name));
       }
+      if (result === "gap") {
+        const { id, name } = this.#target;
+        const error = new Error(
+          `Cannot write to the log "${name}" of ${id}: the database has gone back in time, and has lost entry ${after}`,
+        );
+        this.#parts.wentBack(error);
+        throw error;
+      }
       if (typeof result === "object") {
         failures = 0;
         this.#offset += bodies.length;
+        this.#after = result.last;
         this.#batches.shift();
         resolve();
       } else {

@@ -75,17 +75,21 @@ function readPage(tables: LogTables, query: LogQuery): LogPage {
 
 /** The caller has checked the holder. */
 export function writeBatch(tables: LogTables, batch: PipeBatch): PipeResult {
-  const { name, lease, generation, offset, continues } = batch;
+  const { name, lease, generation, offset, after = 0, continues } = batch;
   const known = tables.head(name);
   let head = known ?? emptyHead(tables.floor());
   if (head.lease !== lease || head.generation !== generation) {
+    // Numbers only grow, and while its actor exists, only a log of steps loses its head.
+    if (offset > 0 && (known ? known.last < after : !continues)) return "gap";
     const isLate = head.lease === lease && head.generation > generation;
     if (isLate || offset > 0 || continues && !known) return "outdated";
     if (head.lease === null && head.first <= head.last) return "appended";
     const start = head.last + 1, first = continues ? head.first : start;
     head = { ...head, first, start, lease, generation };
   }
-  const isRepeated = head.last - head.start + 1 !== offset;
+  const count = head.last - head.start + 1;
+  if (count < offset) return "gap";
+  const isRepeated = count > offset;
   const { first, last, start } = isRepeated ? head : add(tables, head, batch);
   return { first, last, start };
 }

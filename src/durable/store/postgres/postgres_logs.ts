@@ -147,4 +147,44 @@ const read = `
     result = '[' || array_to_string(pages, ',') || ']';
   END $body$;`;
 
+/** As released. Replicas of 0.2.0 call these procedures. */
 export const postgresLogs: string = tables + append + pipe + read;
+
+/** Replaces `durable_pipe`, which takes a batch beyond the end of its log for a repeated one. */
+export const postgresLogGaps: string = `
+  CREATE PROCEDURE durable_pipe_checked(place text, ids text[], author text, batches json, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE actor text; holders text[] = '{}'; results json[] = '{}'; refusal text; ${variables}
+  BEGIN ${prelude}
+    FOREACH actor IN ARRAY ids LOOP
+      holders = array_append(holders, (SELECT holder FROM durable_actor WHERE id = actor FOR NO KEY UPDATE));
+    END LOOP;
+    FOR w IN SELECT * FROM json_to_recordset(batches) AS given (id text, name text, bodies text[], keep bigint, lease text,
+      generation bigint, "offset" bigint, after bigint, continues boolean)
+    LOOP
+      ${readHead}
+      refusal = NULL;
+      IF holders[array_position(ids, w.id)] IS DISTINCT FROM w.lease THEN
+        refusal = 'outdated';
+      ELSIF head.lease IS DISTINCT FROM w.lease OR head.generation <> w.generation THEN
+        IF w."offset" > 0 AND (is_new AND NOT w.continues OR NOT is_new AND head.last < w.after) THEN
+          refusal = 'gap';
+        ELSIF head.lease = w.lease AND head.generation > w.generation OR w."offset" > 0 OR w.continues AND is_new THEN
+          refusal = 'outdated';
+        ELSIF head.lease IS NULL AND head.first <= head.last THEN
+          refusal = 'appended';
+        END IF;
+        head.start = head.last + 1;
+        IF NOT w.continues THEN head.first = head.start; END IF;
+        head.lease = w.lease;
+        head.generation = w.generation;
+      ELSIF head.last - head.start + 1 < w."offset" THEN
+        refusal = 'gap';
+      END IF;
+      IF refusal IS NULL AND head.last - head.start + 1 = w."offset" THEN ${addEntries} END IF;
+      results = array_append(results,
+        coalesce(to_json(refusal), json_build_object('first', head.first, 'last', head.last, 'start', head.start)));
+    END LOOP;
+    INSERT INTO durable_change (lease, ids) VALUES (author, ids);
+    result = to_json(results);
+  END $body$;`;
