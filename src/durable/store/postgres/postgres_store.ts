@@ -309,7 +309,7 @@ export class PostgresStore extends SqlStore implements DurableStore {
 
   /** @internal */
   writeLogs(batches: readonly PipeBatch[]): Promise<readonly PipeResult[]> {
-    return this.#call("durable_pipe", [
+    return this.#call("durable_pipe_checked", [
       [...new Set(batches.map(({ id }) => id))].sort(),
       batches[0]!.lease,
       JSON.stringify(batches),

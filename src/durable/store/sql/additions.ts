@@ -13,7 +13,7 @@
  *
  * @module
  */
-import { postgresLogs } from "../postgres/postgres_logs.ts";
+import { postgresLogGaps, postgresLogs } from "../postgres/postgres_logs.ts";
 import * as procedures from "../postgres/postgres_procedures.ts";
 import { sqliteLogs } from "../sqlite/sqlite_logs.ts";
 import { floor, times } from "./times.ts";
@@ -59,4 +59,5 @@ export const additions: readonly Addition[] = [
   { name: "logs", postgres: postgresLogs, sqlite: sqliteLogs },
   times,
   floor,
+  { name: "log_gaps", postgres: postgresLogGaps },
 ];
