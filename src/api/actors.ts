@@ -68,6 +68,8 @@ export interface ListenOptions {
   readonly onMissed?: () => void;
   /** No events arrive because of this error. */
   readonly onError?: (error: unknown) => void;
+  /** The actor has finished, and the listener has had its last event. */
+  readonly onComplete?: () => void;
 }
 
 /** An actor, wherever it runs. */
@@ -100,7 +102,10 @@ export interface Actor<
   ): Promise<Answer<Event, Type, State>>;
   /** Resolves to the actor's snapshot. */
   snapshot(options?: AskOptions): Promise<State>;
-  /** Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. */
+  /**
+   * Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. Without
+   * `error`, `listener_failed` reports the error that ends the subscription.
+   */
   subscribe(
     observer:
       | ((snapshot: State & Possibilities<Event["type"]>) => void)
@@ -126,7 +131,7 @@ export interface Actor<
   readonly ref: ActorRef<Snapshot<unknown>, Event>;
 }
 
-/** An actor that this node started. */
+/** An actor that this node started. The handle follows its restarts, but never reaches a later actor with its name. */
 export interface SpawnedActor<
   Event extends EventObject,
   State = unknown,
@@ -151,8 +156,9 @@ export interface Group<Event extends EventObject, State = unknown> {
     event: Written<Event, Type>,
   ): boolean;
   /**
-   * Asks the member that has the fewest unanswered requests from this node. If the member no longer exists, another one takes
-   * the request. If it ends during the request, it may have done the work: the request is repeated only with `retries`.
+   * Asks the member that has the fewest unanswered requests from this node; one that fails gets no more than its share. If
+   * the member no longer exists, another one takes the request. If it ends during the request, it may have done the work: the
+   * request is repeated only with `retries`.
    */
   ask<Type extends Event["type"]>(
     event: Written<Event, Type>,
@@ -166,6 +172,24 @@ export interface Group<Event extends EventObject, State = unknown> {
   readonly members: readonly Member<Event, State>[];
   /** Yields the members now and after each change, until the node stops. */
   changes(): AsyncIterableIterator<readonly Member<Event, State>[]>;
+}
+
+/** A group as a node returns it. */
+export interface ClusterGroup<Event extends EventObject, State = unknown>
+  extends Group<Event, State> {
+  /** Like `broadcast`, but returns the number of members to which the event is on its way: 0 if it reaches nobody. */
+  publish<Type extends StatementType<Event>>(
+    event: Written<Event, Type>,
+  ): number;
+  /**
+   * Resolves to the members once there are at least `count`; 1 by default. Without `timeoutMs`, it has no time limit.
+   *
+   * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
+   */
+  waitForMembers(
+    count?: number,
+    options?: AskOptions,
+  ): Promise<readonly Member<Event, State>[]>;
 }
 
 /** How the actors of a supervisor restart. */

@@ -10,10 +10,19 @@ import {
   perform,
   type ProcessesWork,
 } from "../../actors/distribution/processes.ts";
-import { Directory, DIRECTORY_SCOPE } from "../protocol/messaging/directory.ts";
+import {
+  Directory,
+  DIRECTORY_SCOPE,
+  directoryTerm,
+} from "../protocol/messaging/directory.ts";
 import { Messaging } from "../protocol/messaging/messaging.ts";
 import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import type { RecipientEnd } from "../protocol/messaging/recipient.ts";
+import {
+  type NamedActor,
+  wireNameOf,
+  withoutSpawn,
+} from "../protocol/messaging/spawn_name.ts";
 import type { LocalProcess } from "../protocol/distribution/process_table.ts";
 import type { EventReader } from "../protocol/erlang/event_terms.ts";
 import {
@@ -36,11 +45,20 @@ interface ProcessAccessParts {
   readonly registry: ProcessRegistry;
   /** The `processes` actor, while it runs. */
   readonly processes: () => AnyRef | undefined;
+  /** For the actor with that name that runs or will restart, its name of `spawn_name.ts`. */
+  readonly spawned?: (name: string) => string | undefined;
   readonly nowMs: () => number;
   /** Receives errors thrown by functions that watch groups. */
   readonly listenerFailed: (error: unknown) => void;
   readonly dropped: MessagingHost["dropped"];
   readonly unreachable: Handles["unreachable"];
+}
+
+/** An actor that starts or restarts. */
+interface Incarnation {
+  readonly target: NamedActor;
+  readonly accepts?: StandardSchema | undefined;
+  readonly isPermanent?: boolean;
 }
 
 /** How many completed actors keep their last snapshot. */
@@ -66,6 +84,9 @@ export class ProcessAccess {
   readonly #recipients = new Map<LocalProcess, ActorRecipient>();
   /** Completed actors by name, oldest first. They still answer with their last snapshot. */
   readonly #completed = new Map<string, ActorRecipient>();
+  /** The same by the names of `spawn_name.ts`. Once a later actor has its name, only its handle keeps one. */
+  readonly #finished = new Map<string, WeakRef<ActorRecipient>>();
+  readonly #spawned: ProcessAccessParts["spawned"];
   readonly #processes: () => AnyRef | undefined;
   readonly #dropped: MessagingHost["dropped"];
   #hasEnded = false;
@@ -83,6 +104,7 @@ export class ProcessAccess {
     this.nowMs = nowMs;
     this.listenerFailed = listenerFailed;
     this.#processes = processes;
+    this.#spawned = parts.spawned;
     this.#dropped = dropped;
     const references = new ActorReferences(() => this.handles);
     this.messaging = new Messaging({
@@ -94,9 +116,18 @@ export class ProcessAccess {
         const own = registry.find(target);
         if (own) return this.#recipients.get(own);
         return typeof target === "string"
-          ? this.#completed.get(target)
+          ? this.#completed.get(target) ?? this.#findSpawn(target)
           : undefined;
       },
+      isOver: (wireName) => {
+        const name = withoutSpawn(wireName);
+        return name !== wireName && this.#spawned?.(name) !== wireName;
+      },
+      ownMembers: (group) =>
+        (["group", "stopping_group"] as const).flatMap((kind) =>
+          registry.groups(DIRECTORY_SCOPE)
+            .localMembers(directoryTerm(kind, group))
+        ),
       isFree: (node, urgency) =>
         backlog.steps === 0 &&
         (urgency === "answer" || !registry.connections.isBusy(node)),
@@ -128,12 +159,17 @@ export class ProcessAccess {
   }
 
   /** Makes a started actor available for events and requests. */
-  started(process: LocalProcess, ref: AnyRef, accepts?: StandardSchema): void {
-    const { name = "" } = process;
-    const target = { name, node: this.registry.node };
+  started(
+    process: LocalProcess,
+    ref: AnyRef,
+    { target, accepts, isPermanent = false }: Incarnation,
+  ): void {
+    const { name } = target;
     remember(ref, new ActorHandle(name, target, this.handles));
     this.#completed.delete(name);
     const recipient = new ActorRecipient(ref, this.#processes, accepts);
+    recipient.isPermanent = isPermanent;
+    this.#finished.delete(wireNameOf(target));
     this.#recipients.set(process, recipient);
   }
 
@@ -172,16 +208,32 @@ export class ProcessAccess {
     });
   }
 
-  /** Settles the requests of an actor that has ended. */
-  ended(process: LocalProcess, end: RecipientEnd): void {
+  /** Settles the requests of an actor that has ended. Returns it if it has completed. */
+  ended(
+    process: LocalProcess,
+    end: RecipientEnd,
+    wireName: string,
+  ): ActorRecipient | undefined {
     const recipient = this.#recipients.get(process);
     this.#recipients.delete(process);
     if (!recipient) return;
     this.messaging.ended(recipient, end);
     if (end.type !== "completed") return;
     this.#completed.set(process.name!, recipient);
-    const [oldest] = this.#completed.keys();
-    if (this.#completed.size > COMPLETED_MAX) this.#completed.delete(oldest!);
+    this.#finished.set(wireName, new WeakRef(recipient));
+    for (const all of [this.#completed, this.#finished]) {
+      const [oldest] = all.keys();
+      if (all.size > COMPLETED_MAX) all.delete(oldest!);
+    }
+    return recipient;
+  }
+
+  /** Finds an actor by a name of `spawn_name.ts`. */
+  #findSpawn(wireName: string): ActorRecipient | undefined {
+    const name = wireName.slice(0, wireName.indexOf("/"));
+    const own = this.#spawned?.(name) === wireName && this.registry.find(name);
+    return (own && this.#recipients.get(own)) ||
+      this.#finished.get(wireName)?.deref();
   }
 
   get hasEnded(): boolean {

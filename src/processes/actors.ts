@@ -109,6 +109,10 @@ export class RunningActors implements Actors {
     this.access = new ProcessAccess({
       registry,
       processes,
+      spawned: (name) => {
+        const actor = this.#entries.get(name)?.actor;
+        return actor?.isOver ? undefined : actor?.wireName;
+      },
       nowMs,
       listenerFailed,
       dropped,
@@ -133,7 +137,7 @@ export class RunningActors implements Actors {
   }
 
   /** Starts an actor whose logic already handles exits of processes. */
-  start(name: string, logic: Logic, options: StartOptions): LocalActor {
+  start(name: string, logic: Logic, options: StartOptions): SpawnedActor {
     const supervisor = this.#supervisor(options.supervisor);
     const { input, restart = "permanent", trapExit = false } = options;
     const { memberships } = options;
@@ -147,7 +151,7 @@ export class RunningActors implements Actors {
       trapExit,
       this.access,
       () => this.#stop(actor),
-      options,
+      { ...options, restart },
     );
     for (const { scope, group } of memberships) {
       actor.joined(this.access.registry.groups(scope), group);

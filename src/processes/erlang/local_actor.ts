@@ -12,7 +12,15 @@ import {
 } from "../../api/erlang.ts";
 import type { StandardSchema } from "../../api/actors.ts";
 import type { EventReader } from "../../protocol/erlang/event_terms.ts";
-import type { RecipientEnd } from "../../protocol/messaging/recipient.ts";
+import type {
+  Recipient,
+  RecipientEnd,
+} from "../../protocol/messaging/recipient.ts";
+import {
+  type NamedActor,
+  spawnOf,
+  wireNameOf,
+} from "../../protocol/messaging/spawn_name.ts";
 import {
   DIRECTORY_SCOPE,
   stoppingTerm,
@@ -69,10 +77,17 @@ export class SpawnedActor implements LocalActor {
   readonly name: string;
   /** Whether it has ended and won't restart. */
   isOver = false;
+  /** Its address through all restarts, once it has started. */
+  target!: NamedActor;
+  /** The same as a name. */
+  wireName: string | undefined;
+  /** Keeps the incarnation that has finished for its handle, when a later actor has taken the name. */
+  finished: Recipient | undefined;
   /** Groups that each incarnation joins. */
   readonly #memberships = new Map<string, Membership>();
   readonly #access: ProcessAccess;
   readonly #trapsExits: boolean;
+  readonly #isPermanent: boolean;
   readonly #typed: TypedOptions | undefined;
   /** Its name in Erlang's `global`. */
   readonly #global: string | undefined;
@@ -87,10 +102,14 @@ export class SpawnedActor implements LocalActor {
     trapsExits: boolean,
     access: ProcessAccess,
     onStop: () => void,
-    { typed, global }: Pick<StartOptions, "typed" | "global"> = {},
+    { typed, global, restart }: Pick<
+      StartOptions,
+      "typed" | "global" | "restart"
+    > = {},
   ) {
     this.name = name;
     this.#trapsExits = trapsExits;
+    this.#isPermanent = restart === "permanent";
     this.#access = access;
     this.#onStop = onStop;
     this.#typed = typed;
@@ -129,7 +148,14 @@ export class SpawnedActor implements LocalActor {
     });
     const { pid } = process;
     this.#pid = pid;
-    this.#access.started(process, ref, this.#typed?.accepts);
+    this.target ??= { name, node: pid.node, spawn: spawnOf(pid) };
+    this.wireName ??= wireNameOf(this.target);
+    this.finished = undefined;
+    this.#access.started(process, ref, {
+      target: this.target,
+      accepts: typed?.accepts,
+      isPermanent: this.#isPermanent,
+    });
     if (this.#global !== undefined) {
       this.#access.globalNames?.started(this.#global, pid);
     }
@@ -195,7 +221,7 @@ export class SpawnedActor implements LocalActor {
     if (this.#global !== undefined) {
       this.#access.globalNames?.ended(this.#global, process.pid);
     }
-    this.#access.ended(process, end);
+    this.finished = this.#access.ended(process, end, this.wireName!);
     this.#access.due(this.#access.registry.ended(process, reason));
   }
 
@@ -207,7 +233,10 @@ export class SpawnedActor implements LocalActor {
 
   call(request: Encodable, options?: CallOptions): Promise<Term> {
     const { node } = this.#access.registry;
-    const address = { name: this.name, node };
+    // The name may be a later actor's. A call of the last pid fails as that of a name without a process does.
+    const address = this.isOver && this.#pid
+      ? this.#pid
+      : { name: this.name, node };
     return new ProcessHandle(address, this.#access).call(request, options);
   }
 

@@ -61,9 +61,11 @@ export class PubSubAdapter {
   subscribe(topic: string, listener: Listener): () => void {
     const listeners = this.#listeners.get(topic) ?? new Set();
     this.#listeners.set(topic, listeners);
-    listeners.add(listener);
+    // The same function may subscribe again.
+    const own: Listener = (message) => listener(message);
+    listeners.add(own);
     return () => {
-      listeners.delete(listener);
+      if (!listeners.delete(own)) return;
       if (listeners.size === 0) this.#listeners.delete(topic);
     };
   }

@@ -18,10 +18,14 @@ import {
   type RequestOutcome,
   Subject,
 } from "../../protocol/messaging/outcome.ts";
+import {
+  PRESENT_MAX,
+  type PresentId,
+} from "../../protocol/messaging/presence.ts";
 import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { ActorReference } from "./actor_reference.ts";
-import { errorOf } from "./request_errors.ts";
+import { Ended, errorOf } from "./request_errors.ts";
 import { refuseTransaction } from "./no_transaction.ts";
 import {
   type Answered,
@@ -131,11 +135,30 @@ export class ActorHandle extends ObservableHandle<Target>
     );
   }
 
-  /** Continues after a restart. */
+  override reportPresent(
+    ids: readonly PresentId[],
+    options?: AskOptions,
+  ): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const done = ({ value, version }: Success): void => {
+        if (version === undefined && value === true) return resolve();
+        const why = version === undefined
+          ? `${PRESENT_MAX} are present already`
+          : "its node runs an older version of Rookery";
+        reject(new Error(`Cannot tell ${this.name} who is present: ${why}`));
+      };
+      const question = `0,true,${JSON.stringify(ids)}`;
+      const what = "the report of who is present";
+      this.#request(Subject.SNAPSHOT, question, what, options, done, reject);
+    });
+  }
+
+  /** Stays with the actor that has answered while that lasts, and then looks for the one that the handle means. */
   async *observations(
     interest: Interest,
     endMs: number,
     signal?: AbortSignal,
+    absentMsMax = Infinity,
   ): AsyncGenerator<Observation, void, void> {
     const { messaging, nowMs, references } = this.#handles;
     const onlyEnd = interest === "end";
@@ -143,43 +166,75 @@ export class ActorHandle extends ObservableHandle<Target>
     const first = onlyEnd ? LAST_SNAPSHOT : 0;
     let known = first, failures = 0;
     let node = onlyEnd ? messaging.lastNodeOf(this.target) : undefined;
+    /** When to give up an actor that is missing. */
+    let absentUntilMs = nowMs() + absentMsMax;
+    /** Whether later messages of this node may have overtaken the first request. */
+    let isLate = false;
     while (nowMs() < endMs) {
-      const timeoutMs = Math.min(WATCH_MS, endMs - nowMs());
+      const askedMs = nowMs();
+      const untilMs = Math.min(askedMs + WATCH_MS, endMs, absentUntilMs);
       try {
+        const timeoutMs = Math.max(0, untilMs - askedMs);
         const options = { timeoutMs, ...(signal && { signal }) };
         const question = questionOf(interest, known, details?.emitted?.last);
-        const latest = await this.#on(node).#snapshotAfter(question, options);
+        const latest = await this.#on(node, !onlyEnd)
+          .#snapshotAfter(question, options);
         // If the actor finishes before the next request, only its node still knows it.
         node = latest.node;
         known = latest.version;
-        failures = 0;
+        absentUntilMs = Infinity;
         details = completed(details, latest.details);
-        yield new Observation(latest.snapshot, known, details, references);
-        if (latest.snapshot.status !== "active") return;
+        const shown = details && isLate ? { ...details, isLate } : details;
+        const seen = new Observation(latest.snapshot, known, shown, references);
+        yield seen;
+        if (!seen.isLast) {
+          failures = 0;
+          continue;
+        }
+        // A listener goes on after this restart, as after a crash.
+        if (interest !== "events" || !seen.willRestart) return;
       } catch (error) {
-        if (!this.#mayReturn(error)) throw error;
-        if (error.code === "timeout") continue;
-        if (onlyEnd && error.code === "exit") throw error.cause ?? error;
-        node = details = undefined;
-        // The next incarnation numbers its snapshots from the start.
-        if (error.code !== "busy") known = first;
-        if (failures++ === 0) continue;
-        await messaging.pause(Math.min(RETRY_MS, endMs - nowMs()));
+        if (!this.#mayReturn(error, onlyEnd)) throw error;
+        const { code } = error;
+        if (nowMs() >= absentUntilMs) throw error;
+        if (code === "ambiguous" && nowMs() >= endMs) throw error;
+        if (onlyEnd && code === "exit") throw error.cause ?? error;
+        // A request that has waited for the name all the time is repeated at once.
+        isLate ||= code === "timeout" || nowMs() < untilMs;
+        if (code === "timeout") continue;
+        if (code === "busy") {
+          await messaging.pause(Math.min(RETRY_MS, endMs - nowMs()));
+          continue;
+        }
       }
+      node = details = undefined;
+      // The next incarnation numbers its snapshots from the start.
+      known = first;
+      absentUntilMs = Math.min(absentUntilMs, nowMs() + absentMsMax);
+      if (failures++ === 0 || nowMs() >= untilMs) continue;
+      await messaging.pause(Math.min(RETRY_MS, endMs - nowMs()));
     }
   }
 
-  /** A handle that asks this node for the actor's name. */
-  #on(node: string | undefined): ActorHandle {
-    if (node === undefined || this.target instanceof Pid) return this;
-    const { name } = this;
-    return new ActorHandle(name, { name, node, isDirect: true }, this.#handles);
+  /** The handle for an observer's next request: to the node that has answered the last one, if there is one. */
+  #on(node: string | undefined, isPatient: boolean): ActorHandle {
+    const { name, target } = this;
+    if (target instanceof Pid) return this;
+    const to = (target: Target): ActorHandle =>
+      new ActorHandle(name, target, this.#handles);
+    // Only its node can tell whether it has ended for good.
+    if ("spawn" in target) return to({ ...target, isDirect: true });
+    if (node !== undefined) return to({ name, node, isDirect: true });
+    return isPatient && "anywhere" in target
+      ? to({ ...target, isPatient })
+      : this;
   }
 
-  /** Whether the actor may answer later: it is restarting or busy, or nothing has changed. */
-  #mayReturn(error: unknown): error is ActorError {
-    if (!(error instanceof ActorError)) return false;
+  /** Whether the actor may answer later: it is restarting, busy or one of two, or nothing has changed. */
+  #mayReturn(error: unknown, onlyEnd: boolean): error is ActorError {
+    if (!(error instanceof ActorError) || error instanceof Ended) return false;
     if (error.code === "timeout" || error.code === "busy") return true;
+    if (error.code === "ambiguous") return !onlyEnd;
     return !(this.target instanceof Pid) &&
       ["noproc", "exit", "noconnection"].includes(error.code);
   }
@@ -261,7 +316,7 @@ export class ActorHandle extends ObservableHandle<Target>
 }
 
 /** Adds a further element to a message. */
-function traced(event: string, trace: string | undefined): string {
+export function traced(event: string, trace: string | undefined): string {
   return trace === undefined ? event : `${event},${JSON.stringify(trace)}`;
 }
 

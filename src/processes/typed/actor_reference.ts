@@ -65,9 +65,12 @@ export class ActorReference {
         last = snapshot;
         observer.next?.(snapshot);
       },
-      error: (error) => observer.error?.(error),
+      error: observer.error?.bind(observer),
       complete: () => {
-        if (last?.status === "error") return observer.error?.(last.error);
+        if (last?.status === "error") {
+          if (!observer.error) throw last.error;
+          return observer.error(last.error);
+        }
         this.#last = last;
         try {
           observer.complete?.();

@@ -6,13 +6,25 @@
 // deno-lint-ignore-file no-explicit-any -- src/api/actors.ts has the types
 import type { EventObject } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
-import type { AskOptions, Group, Member } from "../../api/actors.ts";
+import type { AskOptions, ClusterGroup, Member } from "../../api/actors.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
-import type { Pid } from "../../wire/etf/mod.ts";
-import { ActorHandle, ASK_MS, type Handles } from "./actor_handle.ts";
+import type { Broadcast } from "../../protocol/messaging/messaging.ts";
+import { tracing } from "../../protocol/tracing.ts";
+import { format, type Pid } from "../../wire/etf/mod.ts";
+import {
+  ActorHandle,
+  ASK_MS,
+  eventText,
+  type Handles,
+  traced,
+} from "./actor_handle.ts";
 import { refuseTransaction } from "./no_transaction.ts";
+import { waitForCount } from "./wait_for_count.ts";
 
-export class GroupHandle implements Group<any, any> {
+/** A member has one handle while it is in the directory, so that programs can compare lists of members. */
+const memberHandles = new WeakMap<Pid, MemberHandle>();
+
+export class GroupHandle implements ClusterGroup<any, any> {
   readonly name: string;
   readonly #directory: Directory;
   readonly #handles: Handles;
@@ -24,8 +36,40 @@ export class GroupHandle implements Group<any, any> {
   }
 
   get members(): readonly Member<any, any>[] {
-    return this.#directory.group(this.name).values()
-      .map((pid) => new MemberHandle(this.name, pid, this.#handles));
+    const directory = this.#directory;
+    return directory.group(this.name).values().map((pid) => {
+      const name = directory.nameOf(pid) ?? format(pid);
+      const known = memberHandles.get(pid);
+      if (known?.name === name) return known;
+      const member = new MemberHandle(name, pid, this.#handles);
+      memberHandles.set(pid, member);
+      return member;
+    });
+  }
+
+  async waitForMembers(
+    count = 1,
+    options: AskOptions = {},
+  ): Promise<readonly Member<any, any>[]> {
+    const { name } = this, directory = this.#directory;
+    let members: readonly Member<any, any>[] = [];
+    await waitForCount(
+      count,
+      {
+        subject: `members in the group ${name}`,
+        count: () => {
+          if (directory.isClosed) return undefined;
+          const { size } = directory.group(name);
+          // One may leave before the caller continues.
+          if (size >= count) members = this.members;
+          return size;
+        },
+        watch: (onChange) => directory.watch("group", name, onChange),
+      },
+      options,
+      this.#handles.messaging,
+    );
+    return members;
   }
 
   send(event: EventObject, options?: unknown): boolean {
@@ -57,7 +101,21 @@ export class GroupHandle implements Group<any, any> {
 
   broadcast(event: EventObject, options?: unknown): boolean {
     refuseTransaction(options);
-    return this.members.map((member) => member.send(event)).every(Boolean);
+    return this.#broadcast(event).isFree;
+  }
+
+  publish(event: EventObject, options?: unknown): number {
+    refuseTransaction(options);
+    return this.#broadcast(event).members;
+  }
+
+  #broadcast(event: EventObject): Broadcast {
+    const { messaging, references } = this.#handles;
+    const text = traced(
+      eventText(event, references),
+      tracing.tracer?.current(),
+    );
+    return messaging.broadcast(this.name, event.type, text);
   }
 
   changes(): AsyncIterableIterator<readonly Member<any, any>[]> {
@@ -98,8 +156,8 @@ export class GroupHandle implements Group<any, any> {
 class MemberHandle extends ActorHandle implements Member<any, any> {
   readonly node: string;
 
-  constructor(group: string, pid: Pid, handles: Handles) {
-    super(group, pid, handles);
+  constructor(name: string, pid: Pid, handles: Handles) {
+    super(name, pid, handles);
     this.node = pid.node;
   }
 

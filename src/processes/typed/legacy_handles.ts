@@ -12,6 +12,7 @@ import type {
   NamedProcess,
   RemoteActor,
 } from "../../api/erlang.ts";
+import type { NamedActor } from "../../protocol/messaging/spawn_name.ts";
 import { ActorHandle, type Handles } from "./actor_handle.ts";
 import {
   type Encodable,
@@ -74,8 +75,8 @@ function nameOf(target: string | NamedProcess | Pid): string {
 export class SpawnedHandle extends ActorHandle implements DeprecatedSpawned {
   readonly #actor: LocalActor;
 
-  constructor(actor: LocalActor, node: string, handles: Handles) {
-    super(actor.name, { name: actor.name, node }, handles);
+  constructor(actor: LocalActor, target: NamedActor, handles: Handles) {
+    super(actor.name, target, handles);
     this.#actor = actor;
   }
 

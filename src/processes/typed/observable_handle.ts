@@ -9,10 +9,11 @@ import { ActorError } from "../../api/actor_error.ts";
 import type { Actor, AskOptions, ListenOptions } from "../../api/actors.ts";
 import type { DurableAskOptions } from "../../api/durable.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
+import type { PresentId } from "../../protocol/messaging/presence.ts";
 import { ActorReference, type DurableTarget } from "./actor_reference.ts";
 import type { Cursor, Observation } from "./observation.ts";
 import { refuseTransaction } from "./no_transaction.ts";
-import { notCreated } from "./request_errors.ts";
+import { noPresence, notCreated } from "./request_errors.ts";
 
 /** What an observer wants: snapshots, also emitted events, or only the last snapshot of this incarnation. */
 export type Interest = "snapshots" | "events" | "end";
@@ -59,12 +60,24 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     options?: AskOptions,
   ): Promise<Observation>;
 
-  /** Reads the actor now and after each change, until it has finished or that time is reached. */
+  /**
+   * Reads the actor now and after each change, until it has finished or that time is reached. It fails once an actor in
+   * memory has been missing for `absentMsMax`.
+   */
   abstract observations(
     interest: Interest,
     endMs: number,
     signal?: AbortSignal,
+    absentMsMax?: number,
   ): AsyncGenerator<Observation, void, void>;
+
+  /** Tells an actor in memory who is present. */
+  reportPresent(
+    _ids: readonly PresentId[],
+    _options?: AskOptions,
+  ): Promise<void> {
+    return Promise.reject(noPresence(this.name));
+  }
 
   getSnapshot(): any {
     return this.#latest?.snapshot;
@@ -92,9 +105,12 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     const notify = this.#notifier(stop.signal);
     const follow = async () => {
       const interest = onlyEnd ? "end" : "snapshots";
+      let last: Observation | undefined;
       for await (
         const seen of this.observations(interest, Infinity, stop.signal)
       ) {
+        if (seen.repeats(last)) continue;
+        last = seen;
         if (!onlyEnd && seen.isAfter(this.#latest)) this.#latest = seen;
         const snapshot = this.#snapshotIn(seen);
         notify(() => next?.(snapshot));
@@ -102,7 +118,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     };
     follow().then(
       () => notify(() => complete?.()),
-      (thrown) => notify(() => error?.(thrown)),
+      (thrown) => notify(() => (error ?? this.#unheard)(thrown)),
     );
     return { unsubscribe: () => stop.abort() };
   }
@@ -114,7 +130,8 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
   ): { unsubscribe(): void } {
     const { listenerFailed } = this.#parts;
     const {
-      onError = listenerFailed,
+      onComplete,
+      onError = this.#unheard,
       onMissed = () =>
         listenerFailed(
           new Error(`A listener may have missed events of ${this.name}`),
@@ -142,11 +159,19 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
         }
       }
     };
-    listen().catch((error) => {
-      const isStop = error instanceof ActorError && error.code === "stopped";
-      if (!isStop || options.onError) notify(() => onError(error));
-    });
+    listen().then(
+      () => notify(() => onComplete?.()),
+      (error) => notify(() => onError(error)),
+    );
     return { unsubscribe: () => stop.abort() };
+  }
+
+  /** Takes the error that ends an observer without a function for it. The program knows that it has stopped its node. */
+  get #unheard(): (error: unknown) => void {
+    return (error) => {
+      if (error instanceof ActorError && error.code === "stopped") return;
+      this.#parts.listenerFailed(error);
+    };
   }
 
   /** Returns a function that calls the program until the signal aborts. */

@@ -26,6 +26,7 @@ export class ActorRecipient implements Recipient {
   readonly requests = new Set<OpenRequest>();
   readonly requestTypes = new Set<string>();
   erlangCalls = 0;
+  isPermanent = false;
   #kind: LogicKind | undefined;
   readonly ref: AnyRef;
   readonly #sender: () => AnyRef | undefined;

@@ -2,7 +2,8 @@
  * References to actors within events, replies and snapshots.
  *
  * A reference is encoded as `["counter"]` for an actor with that name on any node, as `["counter", "web@10.0.0.1"]` for
- * one on that node, or as the node and the three numbers of a pid. `["order", null, "42"]` is a durable actor.
+ * one on that node, or as the node and the three numbers of a pid. `["order", null, "42"]` is a durable actor. After a
+ * node, the `spawn` of `spawn_name.ts` may follow, which earlier releases ignore.
  *
  * @module
  */
@@ -26,7 +27,9 @@ export class ActorReferences implements References {
     if (target instanceof Pid) return numbersOf(target);
     if ("key" in target) return [target.type, null, target.key];
     if ("anywhere" in target) return [target.anywhere];
-    return "group" in target ? undefined : [target.name, target.node];
+    if ("group" in target) return undefined;
+    const { name, node, spawn } = target;
+    return spawn === undefined ? [name, node] : [name, node, spawn];
   }
 
   read(address: unknown): unknown {
@@ -39,9 +42,10 @@ export class ActorReferences implements References {
       const pid = new Pid(first, node, serial, creation);
       return new ActorHandle(format(pid), pid, handles).ref;
     }
+    const spawn: unknown = numbers[0];
     const target = node === undefined
       ? { anywhere: first }
-      : { name: first, node };
+      : { name: first, node, ...(typeof spawn === "string" && { spawn }) };
     return new ActorHandle(first, target, handles).ref;
   }
 }

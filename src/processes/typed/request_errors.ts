@@ -60,6 +60,7 @@ export function errorOf(
         "exit",
       );
     case "noproc": {
+      if (error === true) return new Ended(`${actor} has ended`, "noproc");
       const lack = isGroup
         ? `The group ${name} has no members`
         : `${actor} is not running`;
@@ -122,6 +123,16 @@ export function isMachineError(error: unknown): boolean {
 
 function errorFrom(thrown: unknown): Error {
   return thrown instanceof Error ? thrown : new Error(String(thrown));
+}
+
+/** The actor that a handle was made for will never run again. */
+export class Ended extends ActorError {}
+
+export function noPresence(name: string): TypeError {
+  return new TypeError(
+    `Cannot serve ${name} with presence: it is durable, and presence is for actors in memory. ` +
+      "Remove the option presence, or host the type with store: false",
+  );
 }
 
 /** Unlike other errors with the code `noproc`, this one is an answer of the actor's host. */

@@ -5,9 +5,10 @@
  */
 // deno-lint-ignore-file no-explicit-any -- src/api/actors.ts has the types
 import type { AnyActorLogic } from "xstate";
+import { ActorError } from "../../api/actor_error.ts";
 import type {
   Actor,
-  Group,
+  ClusterGroup,
   SpawnedActor,
   SpawnOptions,
   SupervisorOptions,
@@ -31,6 +32,7 @@ import type { LocalActor } from "../../api/erlang.ts";
 import type { Node } from "../../api/node.ts";
 import type { ProcessAccess } from "../access.ts";
 import type { RunningActors } from "../actors.ts";
+import type { SpawnedActor as Spawned } from "../erlang/local_actor.ts";
 import { offerFunctions } from "../erlang/offered_functions.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 import { PubSubAdapter, pubsubOf } from "../erlang/pubsub.ts";
@@ -62,9 +64,20 @@ export class ClusterActors implements
     options: SupervisorOptions = {},
   ): ReturnType<Node<any>["supervisor"]> {
     this.#running.startSupervisor(name, options);
-    const spawn = (actor: string, logic: AnyActorLogic, given?: Options) =>
-      this.spawn(actor, logic, given, name);
-    return { spawn, stop: () => this.#running.stopSupervisor(name) };
+    // Afterwards, another supervisor may have the name.
+    let isStopped = false;
+    return {
+      spawn: (actor: string, logic: AnyActorLogic, given?: Options) => {
+        if (!isStopped) return this.spawn(actor, logic, given, name);
+        const message = `Cannot spawn: the supervisor ${name} was stopped`;
+        throw new ActorError(message, "stopped");
+      },
+      stop: () => {
+        if (isStopped) return;
+        isStopped = true;
+        this.#running.stopSupervisor(name);
+      },
+    };
   }
 
   spawn(
@@ -143,7 +156,7 @@ export class ClusterActors implements
     offerFunctions({ registry: access.registry, due }, modules);
   }
 
-  group(name: string): Group<any, any> {
+  group(name: string): ClusterGroup<any, any> {
     const { directory, handles } = this.#running.access;
     return new GroupHandle(name, directory, handles);
   }
@@ -155,8 +168,8 @@ export type OwnActor = SpawnedActor<any, any> & SpawnedHandle;
 class OwnActorHandle extends SpawnedHandle implements SpawnedActor<any, any> {
   readonly #actor: LocalActor;
 
-  constructor(actor: LocalActor, { registry, handles }: ProcessAccess) {
-    super(actor, registry.node, handles);
+  constructor(actor: Spawned, { handles }: ProcessAccess) {
+    super(actor, actor.target, handles);
     this.#actor = actor;
   }
 

@@ -39,6 +39,12 @@ export class Directory {
   readonly #entries = new Map<string, Entry>();
   /** Results of `owner`, until the name changes. Every call of an actor needs one. */
   readonly #owners = new Map<string, Owner>();
+  /** The names of actors, by the keys of their pids. */
+  readonly #names = new Map<string, string>();
+  /** Names that actors on several nodes have. */
+  readonly #ambiguous = new Set<string>();
+  /** Called when actors on several nodes begin to have the same name. */
+  onAmbiguous: ((name: string, nodes: readonly string[]) => void) | undefined;
   #isClosed = false;
 
   /** Whether the node has stopped, so that nothing will change any more. */
@@ -58,11 +64,16 @@ export class Directory {
     const key = keyOf(group);
     if (key === undefined) return;
     const entry = this.#entry(key);
+    const [, stopping, name] = /^(stopping_)?name (.*)/s.exec(key) ?? [];
     for (const pid of members) {
-      if (type === "joined") entry.members.add(pidKey(pid), pid);
-      else entry.members.remove(pidKey(pid));
+      const id = pidKey(pid);
+      if (type === "joined") {
+        const known = name === undefined ? this.#names.get(id) : undefined;
+        entry.members.add(id, pid, known && `${known} ${pid.node}`);
+      } else entry.members.remove(id);
+      if (name !== undefined) this.#noteName(id, name);
     }
-    if (key.startsWith("name ")) this.#owners.delete(key.slice("name ".length));
+    if (name !== undefined && !stopping) this.#renamed(name, entry);
     for (const watcher of [...entry.watchers]) watcher();
     this.#tidy(key, entry);
   }
@@ -74,6 +85,11 @@ export class Directory {
     const owner = entry && ownerOf(name, entry.members.values());
     if (owner) this.#owners.set(name, owner);
     return owner;
+  }
+
+  /** The name of a spawned actor, if its node has reported it. */
+  nameOf(pid: Pid): string | undefined {
+    return this.#names.get(pidKey(pid));
   }
 
   /** Whether an actor on that node has the name. */
@@ -106,9 +122,26 @@ export class Directory {
     const entry = this.#entry(key);
     entry.watchers.add(onChange);
     return () => {
-      entry.watchers.delete(onChange);
-      this.#tidy(key, entry);
+      if (entry.watchers.delete(onChange)) this.#tidy(key, entry);
     };
+  }
+
+  #noteName(id: string, name: string): void {
+    const hasName = ["name", "stopping_name"].some((kind) =>
+      this.#entries.get(`${kind} ${name}`)?.members.has(id)
+    );
+    if (hasName) this.#names.set(id, name);
+    else this.#names.delete(id);
+  }
+
+  /** Handles a change of the actors that have a name. */
+  #renamed(name: string, { members }: Entry): void {
+    this.#owners.delete(name);
+    const owner = members.size > 1 ? this.owner(name) : undefined;
+    if (!Array.isArray(owner)) return void this.#ambiguous.delete(name);
+    if (this.#ambiguous.has(name)) return;
+    this.#ambiguous.add(name);
+    this.onAmbiguous?.(name, [...owner]);
   }
 
   #entry(key: string): Entry {

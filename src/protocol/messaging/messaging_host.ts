@@ -25,6 +25,10 @@ export interface MessagingHost {
   readonly directory: Directory;
   readonly nowMs: () => number;
   find(target: Pid | string): Recipient | undefined;
+  /** Whether a name of `spawn_name.ts` belongs to an actor that has ended for good. */
+  isOver(name: string): boolean;
+  /** The members of a group on this node, also while it stops. */
+  ownMembers(group: string): readonly Pid[];
   /** Whether a message may be sent directly, since no earlier one is waiting. */
   isFree(node: string, urgency: "request" | "answer"): boolean;
   /** Sends a message behind the waiting ones. Connects to the node if necessary. */

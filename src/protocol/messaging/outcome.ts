@@ -7,7 +7,7 @@ import type { Details } from "./observers.ts";
 
 /** Why a request has no reply. */
 export type RequestFailure =
-  /** The actor doesn't exist. */
+  /** The actor doesn't exist. `error` is true if it never will again. */
   | "noproc"
   /** Its node is not connected, or the connection was lost. */
   | "noconnection"

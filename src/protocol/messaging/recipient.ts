@@ -38,6 +38,10 @@ export interface OpenRequest {
 export interface Recipient {
   /** Whether the actor has completed. Then it still answers with its last snapshot. */
   readonly isCompleted: boolean;
+  /** Whether it starts again once it has completed. */
+  readonly isPermanent?: boolean | undefined;
+  /** Whether it takes no events, because it is about to move to another node. */
+  readonly isFrozen?: boolean | undefined;
   /** Unanswered requests. */
   readonly requests: Set<OpenRequest>;
   /** Number of unanswered calls of Erlang processes. They aren't kept in `requests`, since no caller says when it gives up. */

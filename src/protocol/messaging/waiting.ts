@@ -3,20 +3,21 @@
  *
  * @module
  */
-import type { Address, NamedProcess } from "../distribution/route.ts";
+import type { Address } from "../distribution/route.ts";
 import { pidKey } from "../distribution/numbering.ts";
 import type { Directory } from "./directory.ts";
 import type { RequestFailure } from "./outcome.ts";
+import type { NamedActor } from "./spawn_name.ts";
 
 /** Limit of messages that wait for one actor or group. */
 export const WAITING_MAX = 1_024;
 
 /** An actor to look up. */
 export type Wanted =
-  /** By name, on any node. */
-  | { readonly anywhere: string }
+  /** By name, on any node. With `isPatient`, it also waits while several actors have the name. */
+  | { readonly anywhere: string; readonly isPatient?: true }
   /** By name on one node. With `isDirect`, also if the directory doesn't list it, as after it has finished. */
-  | NamedProcess & { readonly isDirect?: true }
+  | NamedActor & { readonly isDirect?: true }
   /** Any member of a group that isn't in `tried`. The chosen one is added to it. */
   | { readonly group: string; readonly tried: Set<string> };
 
@@ -38,7 +39,7 @@ interface Queue {
 /** Queues of messages, one for each name or group. Messages leave in order. */
 export class WaitingRoom {
   readonly #directory: Directory;
-  readonly #mayBeOn: (name: string, node: string) => boolean;
+  readonly #mayBeOn: (wanted: NamedActor) => boolean;
   readonly #queues = new Map<string, Queue>();
   #turns = 0;
   /** The name of this node, once it stops. Its running work can still call its actors, which others no longer find. */
@@ -47,7 +48,7 @@ export class WaitingRoom {
   /** `mayBeOn` returns whether messages for that name may go to that node. */
   constructor(
     directory: Directory,
-    mayBeOn: (name: string, node: string) => boolean,
+    mayBeOn: (wanted: NamedActor) => boolean,
   ) {
     this.#directory = directory;
     this.#mayBeOn = mayBeOn;
@@ -70,11 +71,11 @@ export class WaitingRoom {
   add(item: Waiting): void {
     const { wanted } = item;
     const key = keyOf(wanted);
+    const nodes = this.#namesakes(wanted);
+    if (nodes && !("isPatient" in wanted)) return item.fail("ambiguous", nodes);
     const known = this.#queues.get(key);
     if (known && known.items.length >= WAITING_MAX) return item.fail("busy");
     if (known) return void known.items.push(item);
-    const found = this.#lookUp(wanted);
-    if (Array.isArray(found)) return item.fail("ambiguous", found);
     const [kind, name] = "group" in wanted
       ? ["group", wanted.group] as const
       : ["name", "anywhere" in wanted ? wanted.anywhere : wanted.name] as const;
@@ -97,7 +98,10 @@ export class WaitingRoom {
       const late = queue.items.filter(({ deadlineMs }) => deadlineMs <= nowMs);
       queue.items = queue.items.filter(({ deadlineMs }) => deadlineMs > nowMs);
       this.#tidy(key, queue);
-      for (const item of late) item.fail("noproc");
+      for (const item of late) {
+        const nodes = this.#namesakes(item.wanted);
+        item.fail(nodes ? "ambiguous" : "noproc", nodes);
+      }
     }
   }
 
@@ -108,6 +112,12 @@ export class WaitingRoom {
       this.#tidy(key, queue);
       for (const item of items) item.fail("closed");
     }
+  }
+
+  /** The nodes, if several have an actor with the wanted name. */
+  #namesakes(wanted: Wanted): readonly string[] | undefined {
+    const found = "anywhere" in wanted ? this.#lookUp(wanted) : undefined;
+    return Array.isArray(found) ? found : undefined;
   }
 
   /** The actor's address, or the nodes if several have an actor with that name. */
@@ -130,7 +140,7 @@ export class WaitingRoom {
       const own = this.#directory.stopping("group", group, node);
       return own[this.#turns++ % own.length];
     }
-    return this.#mayBeOn(wanted.name, wanted.node) ? wanted : undefined;
+    return this.#mayBeOn(wanted) ? wanted : undefined;
   }
 
   /** Sends waiting messages after a change of the directory. */
@@ -141,8 +151,8 @@ export class WaitingRoom {
     // `run` and `fail` may add or remove items.
     for (let item; (item = queue.items.shift());) {
       const found = this.#lookUp(item.wanted);
-      if (!found) left.push(item);
-      else if ("node" in found) item.run(found);
+      if (found && "node" in found) item.run(found);
+      else if (!found || "isPatient" in item.wanted) left.push(item);
       else item.fail("ambiguous", found);
     }
     queue.items = left;
