@@ -9,12 +9,15 @@
  */
 import {
   type AnyActorLogic,
+  assertEvent,
   assign,
   enqueueActions,
   raise,
   setup,
 } from "xstate";
 import { effect, type Logic, pool } from "../../src/otp/mod.ts";
+import { quickRetryMs } from "../../src/protocol/distribution/dialing.ts";
+import { sweepMs } from "../../src/protocol/distribution/traffic.ts";
 import { connectionMachine } from "./connection.ts";
 import type { ConnectionEvent, ConnectionInput } from "./connection_effects.ts";
 import type {
@@ -35,14 +38,14 @@ import {
   prove,
   renew,
   reportRefusals,
+  retry,
   startDials,
   sweepConnections,
   updateOverview,
   want,
 } from "./connections_effects.ts";
 
-/** Time between checks of the deadlines, in ms. Silence is noticed up to this much late. */
-export const sweepMs = 1_000;
+export { sweepMs };
 
 /** The pool of connections. `logic` is a connection machine with its `socket`. */
 export function connectionsPool(logic: Logic): AnyActorLogic {
@@ -59,7 +62,7 @@ export const connectionsMachine = setup({
     tags: {} as "healthy" | "troubled",
   },
   actors: { pool: connectionsPool(connectionMachine) },
-  delays: { untilSweep: sweepMs },
+  delays: { untilSweep: sweepMs, untilRetry: quickRetryMs },
   guards: {
     nothingLeft: ({ context: { store: { nodes, dialing }, refused } }) =>
       nodes.connected.size === 0 && dialing.size === 0 && refused.size === 0,
@@ -80,6 +83,11 @@ export const connectionsMachine = setup({
     startDials: effect(startDials),
     sweepConnections: effect(sweepConnections),
     renew: effect(renew),
+    retry: effect(retry),
+    scheduleRetry: raise(({ event }) => {
+      assertEvent(event, "retry.wanted");
+      return { type: "retry.due" as const, node: event.node };
+    }, { delay: "untilRetry" }),
     reportRefusals: effect(reportRefusals),
     updateOverview: effect(updateOverview),
     scheduleSweep: raise({ type: "sweep.due" }, { delay: "untilSweep" }),
@@ -103,6 +111,7 @@ export const connectionsMachine = setup({
   ],
   on: {
     "node.discovered": { actions: ["want", "startDials", "keepSweeping"] },
+    "node.listed": { actions: ["want", "startDials", "keepSweeping"] },
     "node.connect": { actions: ["want", "startDials", "keepSweeping"] },
     "node.disconnect": { actions: ["disconnect", "updateOverview"] },
     "socket.accepted": { actions: "accept" },
@@ -120,6 +129,8 @@ export const connectionsMachine = setup({
     "pool.lost": {
       actions: ["ended", "startDials", "updateOverview", "keepSweeping"],
     },
+    "retry.wanted": { actions: "scheduleRetry" },
+    "retry.due": { actions: ["retry", "startDials"] },
     "settings.changed": { actions: "keepSweeping" },
     "sweep.due": [
       { guard: "nothingLeft", actions: "stopSweeping" },

@@ -10,6 +10,7 @@ import {
   membersOf,
   type Outbox,
 } from "../../src/otp/mod.ts";
+import { explanationOf } from "../../src/protocol/advice.ts";
 import {
   flagsInForce,
   isHidden,
@@ -41,6 +42,11 @@ interface ActionArgs {
 /** Reasons for an end that are not the other node's fault. */
 const harmless: ReadonlySet<string> = new Set(["nok", "older_connection_kept"]);
 
+const wishes = {
+  "node.discovered": "discovered",
+  "node.listed": "listed",
+} as const;
+
 /** Removes connections of an earlier incarnation of this actor. They ended with it. */
 export function forgetAll(args: ActionArgs): void {
   const { store } = args.context;
@@ -54,11 +60,15 @@ export function forgetAll(args: ActionArgs): void {
 /** Records that a node should be connected. */
 export function want(args: ActionArgs): void {
   const { context: { store }, event } = args;
-  assertEvent(event, ["node.discovered", "node.connect"]);
+  assertEvent(event, ["node.discovered", "node.listed", "node.connect"]);
   const { node } = event;
-  const isDiscovered = event.type === "node.discovered";
+  const isDiscovered = event.type !== "node.connect";
   const reason = store.notTried(node);
-  const wish = isDiscovered ? "discovered" : event.keep ? "kept" : "asked";
+  const wish = isDiscovered
+    ? wishes[event.type]
+    : event.keep
+    ? "kept"
+    : "asked";
   const address = isDiscovered ? event.address : undefined;
   if (reason === undefined || reason === "connected" && wish === "kept") {
     store.dialing.want(node, wish, store.ambient.nowMs(), address);
@@ -166,7 +176,7 @@ export function ended(args: ActionArgs): void {
     store.nodes.remove(node.node);
     store.namesakes.lost(node.node);
     if (reason === "disconnected") store.dialing.forget(node.node);
-    else store.dialing.lost(node.node, nowMs);
+    else if (store.dialing.lost(node.node, nowMs)) retrySoon(args, node.node);
     reportDown(args, node, reason);
   } else if (store.dialing.isDialing(id)) {
     judgeFailure(args, id, output);
@@ -180,6 +190,12 @@ export function renew({ context: { store } }: ActionArgs): void {
   const { dialing, ambient } = store;
   dialing.renew(ambient.nowMs());
   dialing.tidy(ambient.nowMs());
+}
+
+/** Queues a node again that may have started since the latest attempt. */
+export function retry({ context: { store }, event }: ActionArgs): void {
+  assertEvent(event, "retry.due");
+  store.dialing.retry(event.node, store.ambient.nowMs());
 }
 
 /** Starts as many attempts as the limits allow. */
@@ -252,9 +268,20 @@ function judgeFailure(
     return reportFailure(args, notTried(node, "own_name"));
   }
   const durationMs = nowMs - (store.dialing.beganAtMs(node) ?? nowMs);
-  const { isNotification } = store.dialing.failed(node, reason, nowMs);
-  const isRepeated = !isNotification;
-  reportFailure(args, { ...failure, node, ...output, durationMs, isRepeated });
+  const failed = store.dialing.failed(node, reason, nowMs);
+  if (failed.isRetriedSoon) retrySoon(args, node);
+  reportFailure(args, {
+    ...failure,
+    node,
+    ...output,
+    ...(failed.onlyAnnounces && { advice: explanationOf("only_announces") }),
+    durationMs,
+    isRepeated: !failed.isNotification,
+  });
+}
+
+function retrySoon({ outbox, self }: ActionArgs, node: string): void {
+  outbox.sendTo<ConnectionsEvent>(self, { type: "retry.wanted", node });
 }
 
 const failure = { type: "connect.failed" } as const;

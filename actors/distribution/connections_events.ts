@@ -27,6 +27,8 @@ export type ConnectionsEvent =
   | ConnectionNotification
   /** A topology discovered the node at this address. */
   | { type: "node.discovered"; node: string; address: string }
+  /** Another node or a place such as DNS lists the node; `address` is the host in its name. */
+  | { type: "node.listed"; node: string; address: string }
   /** A request to connect, once or (`keep`) from now on. */
   | { type: "node.connect"; node: string; keep?: boolean }
   | { type: "node.disconnect"; node: string }
@@ -34,6 +36,8 @@ export type ConnectionsEvent =
   | { type: "socket.accepted"; socket: unknown } & Endpoint
   | { type: "pool.completed"; id: string; output: ConnectionOutput }
   | { type: "pool.lost"; id: string }
+  /** The node may be about to start, and should be dialled again soon. */
+  | { type: "retry.wanted" | "retry.due"; node: string }
   /** The settings may list other nodes. */
   | { type: "settings.changed" }
   /** Checks all deadlines. */
@@ -77,6 +81,6 @@ export interface ConnectFailed {
   readonly advice?: string;
   /** Duration of the attempt, in ms. */
   readonly durationMs: number;
-  /** Whether the previous attempt failed for the same reason. */
+  /** Whether the failure is not worth a report: its reason was reported before, or the node may be about to start. */
   readonly isRepeated: boolean;
 }

@@ -85,6 +85,8 @@ interface Context extends EpmdInput {
   readonly port: number;
   /** Refusals in a row. */
   readonly attempt: number;
+  /** Whether another program has taken EPMD's port just before this node, since the node was last registered. */
+  readonly wasBeaten: boolean;
   /** Time until the next attempt, in ms. */
   readonly retryInMs: number;
   /** For the next pause, in `[0, 1)`. */
@@ -120,6 +122,9 @@ export const epmdMachine = setup({
   guards: {
     anotherPort: ({ context, event }) =>
       event.type === "listener.listening" && event.port !== context.port,
+    justBeaten: ({ context, event }) =>
+      event.type === "epmd.unserved" && event.reason === "address_in_use" &&
+      !context.wasBeaten,
   },
   actions: {
     askListener: effect(({ context, outbox }) =>
@@ -136,7 +141,8 @@ export const epmdMachine = setup({
       retryInMs: backoffMs(attempt, random),
       random: nextRandom(random),
     })),
-    forgetRefusals: assign({ attempt: 0, reason: "" }),
+    forgetRefusals: assign({ attempt: 0, reason: "", wasBeaten: false }),
+    recordBeaten: assign({ wasBeaten: true }),
     openRegistry: effect(({ context: { registry, ...context } }) => {
       registry.clear();
       registry.register(ownClient, nodeOf(context));
@@ -180,6 +186,7 @@ export const epmdMachine = setup({
     ...input,
     port: 0,
     attempt: 0,
+    wasBeaten: false,
     retryInMs: 0,
     random: input.ambient.random(),
     reason: "",
@@ -242,7 +249,15 @@ export const epmdMachine = setup({
       entry: "openRegistry",
       initial: "binding",
       on: {
-        "epmd.unserved": { target: "backingOff", actions: "recordReason" },
+        "epmd.unserved": [
+          // Of nodes that start together, one gets the port. The others register with it.
+          {
+            guard: "justBeaten",
+            target: "registering",
+            actions: "recordBeaten",
+          },
+          { target: "backingOff", actions: "recordReason" },
+        ],
         "epmd.asked": { actions: "answer" },
         "epmd.left": { actions: "forgetClient" },
         "epmd.rebinding": { target: ".binding", actions: "reportRebinding" },

@@ -5,12 +5,24 @@
  * It stays silent if the node accepts no connections, because every libcluster peer that receives a heartbeat tries to
  * connect. It also stays silent if the node doesn't know its own address: peers would connect to themselves.
  *
+ * A node with a cookie announces itself only while others can connect to it. Its first heartbeats follow each other
+ * quickly until a node is connected, because one may get lost, or reach peers that still hold the connection of its
+ * previous run.
+ *
  * @module
  */
 import { assign, emit, not, setup } from "xstate";
 import { effect } from "../../src/otp/mod.ts";
 import type { SocketNotice } from "../socket.ts";
 import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
+
+/** What the beacon of a node with a cookie needs to know about its connections. */
+export interface Reach {
+  /** Whether the node listens, and other nodes can look up its port. */
+  readonly isReachable: boolean;
+  /** Whether no other node is connected. */
+  readonly isAlone: boolean;
+}
 
 interface BeaconInput {
   /** This node's name, `name@host`. */
@@ -22,12 +34,16 @@ interface BeaconInput {
   readonly socket: string;
   /** Longest interval between two heartbeats, in ms. Default: libcluster's. */
   readonly heartbeatMsMax?: number;
+  /** Undefined without a cookie. Its values change; `reach.changed` follows a change of `isReachable`. */
+  readonly reach?: Reach | undefined;
   readonly ambient: Ambient;
 }
 
 interface Context extends BeaconInput {
   /** For the next interval, in `[0, 1)`. */
   readonly random: number;
+  /** Heartbeats since the search for other nodes began. */
+  readonly searches: number;
 }
 
 /** Events that a beacon emits. */
@@ -40,15 +56,22 @@ export type BeaconNotification =
 /** Longest interval between two heartbeats, in ms (libcluster: `:rand.uniform(5_000)`). */
 export const heartbeatMsMax = 5_000;
 
+/** Interval between the first heartbeats of a node that is alone, in ms. */
+export const searchMs = 250;
+
+/** Number of such heartbeats. They outlast the second that peers need to notice that the previous run is gone. */
+export const searchesMax = 8;
+
 export const beaconMachine = setup({
   types: {
     context: {} as Context,
-    events: {} as SocketNotice,
+    events: {} as SocketNotice | { type: "reach.changed" },
     input: {} as BeaconInput,
     emitted: {} as BeaconNotification,
     tags: {} as "healthy" | "waiting" | "troubled",
   },
   delays: {
+    search: searchMs,
     heartbeat: ({ context }) =>
       1 +
       Math.floor(context.random * (context.heartbeatMsMax ?? heartbeatMsMax)),
@@ -56,6 +79,10 @@ export const beaconMachine = setup({
   guards: {
     announces: ({ context }) => context.announce,
     addressKnown: ({ context }) => context.isAddressKnown,
+    hasCookie: ({ context }) => context.reach !== undefined,
+    reachable: ({ context }) => context.reach?.isReachable ?? true,
+    stillSearching: ({ context }) =>
+      context.searches < searchesMax && context.reach?.isAlone === true,
   },
   actions: {
     askSocket: effect(({ context, outbox }) =>
@@ -68,6 +95,8 @@ export const beaconMachine = setup({
     chooseInterval: assign({
       random: ({ context }) => nextRandom(context.random),
     }),
+    beginSearch: assign({ searches: 0 }),
+    countSearch: assign({ searches: ({ context }) => context.searches + 1 }),
     reportRefused: emit({
       type: "announcement.refused",
       reason: "address_unknown",
@@ -79,7 +108,11 @@ export const beaconMachine = setup({
   },
 }).createMachine({
   id: "beacon",
-  context: ({ input }) => ({ ...input, random: input.ambient.random() }),
+  context: ({ input }) => ({
+    ...input,
+    random: input.ambient.random(),
+    searches: 0,
+  }),
   initial: "choosing",
   states: {
     choosing: {
@@ -105,7 +138,39 @@ export const beaconMachine = setup({
       description: "Waits until the socket is ready.",
       tags: "waiting",
       entry: "askSocket",
-      on: { "socket.ready": "announcing" },
+      on: {
+        "socket.ready": [
+          { guard: "hasCookie", target: "unreachable" },
+          "announcing",
+        ],
+      },
+    },
+    unreachable: {
+      description:
+        "Waits until the node listens and is registered with EPMD. Before that, peers would fail to connect.",
+      tags: "waiting",
+      entry: "beginSearch",
+      always: { guard: "reachable", target: "searching" },
+      on: {
+        "reach.changed": { guard: "reachable", target: "searching" },
+        "socket.lost": "waiting",
+      },
+    },
+    searching: {
+      description:
+        "Sends the first heartbeats in quick succession, until a node is connected.",
+      tags: "healthy",
+      entry: ["sendHeartbeat", "reportSent", "countSearch"],
+      after: {
+        search: [
+          { guard: "stillSearching", target: "searching", reenter: true },
+          { target: "announcing" },
+        ],
+      },
+      on: {
+        "reach.changed": { guard: not("reachable"), target: "unreachable" },
+        "socket.lost": "waiting",
+      },
     },
     announcing: {
       description:
@@ -114,7 +179,10 @@ export const beaconMachine = setup({
       entry: ["sendHeartbeat", "reportSent"],
       exit: "chooseInterval",
       after: { heartbeat: { target: "announcing", reenter: true } },
-      on: { "socket.lost": "waiting" },
+      on: {
+        "reach.changed": { guard: not("reachable"), target: "unreachable" },
+        "socket.lost": "waiting",
+      },
     },
   },
 });

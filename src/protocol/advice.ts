@@ -40,6 +40,10 @@ const explanations: ReadonlyMap<string, Explanation> = new Map(
       "no node with that name is running there",
       "Start it, or check the name",
     ],
+    only_announces: [
+      "the node sends heartbeats but accepts no connections, probably because it has no cookie",
+      "Start it with the cookie of this cluster (--cookie), and the same EPMD port",
+    ],
     epmd_closed: [
       "EPMD on that host has just stopped",
       "If this continues, check that no other program uses its port",

@@ -12,6 +12,7 @@ import {
   type ResolvedTopology,
   resolveTopology,
 } from "../protocol/settings/node.ts";
+import { DistributionReach } from "./reach.ts";
 import { RunningTopology } from "./topology.ts";
 import type { KnownAs, TopologyParts } from "./tree.ts";
 import { type Topologies, TopologyError } from "../api/topologies.ts";
@@ -30,6 +31,8 @@ interface TopologiesHost {
   readonly supervisor: () => AnyRef | undefined;
   /** Called for each heartbeat. */
   readonly discovered: (node: string, address: string) => void;
+  /** Whether no other node is connected. */
+  readonly isAlone: () => boolean;
   /** Called when a topology's socket is bound, or refused. */
   readonly reported: (topology: string, refusal?: TopologyError) => void;
   /** Publishes an event of the node. */
@@ -37,6 +40,8 @@ interface TopologiesHost {
 }
 
 export class RunningTopologies implements Topologies {
+  /** Undefined if the node has no cookie. */
+  readonly reach: DistributionReach | undefined;
   readonly #host: TopologiesHost;
   readonly #running = new Map<string, RunningTopology>();
   readonly #canBeConnectedTo: boolean;
@@ -46,7 +51,14 @@ export class RunningTopologies implements Topologies {
   /** Creates the topologies of the settings, without starting them. */
   constructor(host: TopologiesHost) {
     this.#host = host;
-    this.#canBeConnectedTo = host.settings.distribution !== undefined;
+    const { distribution } = host.settings;
+    this.#canBeConnectedTo = distribution !== undefined;
+    this.reach = distribution &&
+      new DistributionReach(
+        distribution,
+        host.isAlone,
+        () => this.#reachChanged(),
+      );
     for (const [name, settings] of Object.entries(host.settings.topologies)) {
       this.#running.set(name, this.#make(name, settings, host.loopback));
     }
@@ -188,7 +200,15 @@ export class RunningTopologies implements Topologies {
       us,
       supervisor,
       loopback,
+      reach: this.reach,
     });
+  }
+
+  #reachChanged(): void {
+    const system = this.#host.supervisor()?.system;
+    for (const name of this.#running.keys()) {
+      system?.get(`topologies/${name}/beacon`)?.send({ type: "reach.changed" });
+    }
   }
 
   #of(name: string): RunningTopology {

@@ -19,6 +19,7 @@ import { topologyDifference } from "../protocol/topology/difference.ts";
 import {
   type KnownAs,
   networkChildren,
+  type Reach,
   type Topology,
   topologyChild,
   type TopologyParts,
@@ -39,6 +40,8 @@ interface TopologyHost {
   readonly supervisor: () => AnyRef | undefined;
   /** What the topology does on the loopback interface while its settings allow it. */
   readonly loopback: LoopbackRole | undefined;
+  /** Undefined if the node has no cookie. */
+  readonly reach: Reach | undefined;
 }
 
 export class RunningTopology implements Topology {
@@ -59,6 +62,10 @@ export class RunningTopology implements Topology {
 
   get loopback(): LoopbackRole | undefined {
     return loopbackRoleOf(this.settings, this.#host.loopback);
+  }
+
+  get reach(): Reach | undefined {
+    return this.#host.reach;
   }
 
   /**

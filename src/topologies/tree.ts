@@ -10,7 +10,7 @@
  * @module
  */
 import type { AnyActorLogic } from "xstate";
-import { beaconMachine } from "../../actors/topology/beacon.ts";
+import { beaconMachine, type Reach } from "../../actors/topology/beacon.ts";
 import {
   identityMachine,
   type KnownAs,
@@ -32,7 +32,7 @@ import { gossipPort } from "./sockets.ts";
 import { PROBE_ID_BYTES } from "../wire/libcluster/probe.ts";
 import { addressWaitMs } from "../protocol/startup.ts";
 
-export type { KnownAs };
+export type { KnownAs, Reach };
 
 /** Longest interval between heartbeats on the loopback interface, in ms: a second terminal finds the first at once. */
 const loopbackHeartbeatMsMax = 1_000;
@@ -73,6 +73,8 @@ export interface Topology {
   readonly name: string;
   settings: ResolvedTopology;
   readonly loopback: LoopbackRole | undefined;
+  /** Undefined if the node has no cookie. */
+  readonly reach: Reach | undefined;
 }
 
 /** Nodes add and remove topologies at run time. */
@@ -180,7 +182,7 @@ function loopbackChild(
 function beaconChild(
   { ambient }: TopologyParts,
   us: KnownAs,
-  { name, settings, loopback }: Topology,
+  { name, settings, loopback, reach }: Topology,
 ): ChildSpec {
   const way = loopback === undefined
     ? { announce: settings.announce, socket: `topologies/${name}/socket` }
@@ -194,7 +196,7 @@ function beaconChild(
   return {
     id: "beacon",
     logic: beaconMachine,
-    input: { ...us, ...way, ambient },
+    input: { ...us, ...way, reach, ambient },
   };
 }
 

@@ -125,15 +125,25 @@ export class RunningDistribution {
     return await this.#ask({ type: "node.disconnect", node }) !== undefined;
   }
 
-  /** Connects to a node that was discovered at this address, unless it is connected. */
-  discovered(node: string, address: string): void {
+  /** Connects to a node whose heartbeat came from this address, unless it is connected. */
+  announced(node: string, address: string): void {
+    this.#found("node.discovered", node, address);
+  }
+
+  #found(
+    type: "node.discovered" | "node.listed",
+    node: string,
+    address: string,
+  ): void {
     const { store, connections } = this.#parts;
     const { us, settings: { strategy } } = store;
     const isListed = strategy?.listNodes?.().includes(node) ??
       this.#isConnected(node);
     if (isListed || node === us.node) return;
     if (!strategy?.connect) {
-      return connections()?.send({ type: "node.discovered", node, address });
+      // While a mesh forms, every new connection lists the same nodes again.
+      if (type === "node.listed" && store.dialing.isWanted(node)) return;
+      return connections()?.send({ type, node, address });
     }
     const nowMs = store.ambient.nowMs();
     this.#customDialing.want(node, "discovered", nowMs, address);
@@ -217,7 +227,7 @@ export class RunningDistribution {
   }
 
   #foundAll(nodes: readonly string[]): void {
-    for (const node of nodes) this.discovered(node, hostOf(node));
+    for (const node of nodes) this.#found("node.listed", node, hostOf(node));
   }
 
   #take(settings: ResolvedDistribution): void {

@@ -3,11 +3,17 @@
  * jitter (see `backoff.ts`), unless a person requests the connection.
  *
  * As in libcluster, each heartbeat of a discovered node leads to another attempt. So only connections that must be kept
- * are retried without one. Changes in place; the caller passes the time.
+ * are retried without one. The first heartbeat after a silence ends the pause, since it shows that the node is back.
+ *
+ * A node that the settings or another source list may be about to start. While its host answers that it isn't running,
+ * it is retried quickly for a while, and the first of these failures aren't reported.
+ *
+ * Changes in place; the caller passes the time.
  *
  * @module
  */
 import { backoffMs } from "../backoff.ts";
+import { hostOf } from "./allow.ts";
 import { DialQueues, type Place } from "./dial_queues.ts";
 
 /**
@@ -22,17 +28,42 @@ const forgottenMs = 120_000;
 /** How long a discovered node waits in the queue, in ms. A running node will send another heartbeat. */
 const waitingMsMax = 30_000;
 
+/** Pause before a node is dialled again that may be about to start, in ms. */
+export const quickRetryMs = 500;
+
+/** Quick retries before such a node is reported as missing: two seconds. */
+export const unreportedRetriesMax = 4;
+
+/** Quick retries of a node that must be kept connected: a minute, which is enough for a restart. */
+export const keptRetriesMax = 120;
+
+/** Time without a heartbeat that a running node doesn't reach, in ms. Its longest interval is 5 s. */
+const announcedMsMax = 6_000;
+
+/** Reasons of hosts that answer at once that the node isn't running. Such attempts cost little. */
+const absences: ReadonlySet<string> = new Set([
+  "not_registered",
+  "epmd_refused",
+  "epmd_closed",
+  "epmd_reset",
+  "refused",
+]);
+
 /**
- * Why a node should be connected: a topology discovered it, the program requested it once (dialled at once), or the
- * settings list it (dialled until it is connected).
+ * Why a node should be connected: a topology received its heartbeat, another node or a place such as DNS lists it, the
+ * program requested it once (dialled at once), or the settings name it (dialled until it is connected).
  */
-type Wish = "discovered" | "asked" | "kept";
+type Wish = "discovered" | "listed" | "asked" | "kept";
 
 interface FailedDial {
-  /** Whether the reason differs from that of the previous failure, and should be reported. */
+  /** Whether the failure should be reported. A reason is reported once. */
   readonly isNotification: boolean;
   /** Time until the next attempt is allowed, in ms. */
   readonly retryInMs: number;
+  /** Whether the caller should call `retry` after `quickRetryMs`. */
+  readonly isRetriedSoon: boolean;
+  /** Whether the node sends heartbeats although its host doesn't know it as a node that accepts connections. */
+  readonly onlyAnnounces: boolean;
 }
 
 interface Entry {
@@ -50,6 +81,14 @@ interface Entry {
   sinceMs: number;
   /** Why the latest attempt failed. */
   reason: string;
+  /** The latest reason that was reported. */
+  reported: string;
+  /** Whether a source other than a heartbeat has listed it. */
+  isListed: boolean;
+  /** Quick retries since it was last connected. */
+  retries: number;
+  /** When its latest heartbeat arrived, in ms. */
+  announcedAtMs: number;
 }
 
 export class Dialing {
@@ -74,11 +113,13 @@ export class Dialing {
     const entry = this.#entries.get(node) ?? this.#add(node, wish);
     if (!entry) return false;
     if (wish === "kept") this.#kept.add(entry);
+    if (wish === "listed") entry.isListed = true;
+    if (wish === "discovered") this.#announced(entry, nowMs);
     this.#setAttempt(entry, entry.attempt);
     if (wish === "asked") entry.isAsked = true;
     if (entry.state === "waiting") this.#promote(entry, address);
     if (entry.state !== "idle") return true;
-    if (wish === "discovered" && nowMs < entry.notBeforeMs) return false;
+    if (isFound(wish) && nowMs < entry.notBeforeMs) return false;
     this.#enqueue(entry, nowMs, address);
     return true;
   }
@@ -90,6 +131,15 @@ export class Dialing {
         entry.state === "idle" && nowMs >= entry.notBeforeMs;
       if (isDue) this.#enqueue(entry, nowMs);
     }
+  }
+
+  /** Queues a node after `failed` or `lost` has asked for a quick retry, unless something else has happened since. */
+  retry(node: string, nowMs: number): void {
+    const entry = this.#entries.get(node);
+    if (entry?.state !== "idle") return;
+    // Timers may fire a little early.
+    if (nowMs + 1 < entry.notBeforeMs) return;
+    this.#enqueue(entry, nowMs, hostOf(node));
   }
 
   /**
@@ -141,15 +191,28 @@ export class Dialing {
   /** Handles a failed attempt. */
   failed(node: string, reason: string, nowMs: number): FailedDial {
     const entry = this.#entries.get(node);
-    if (!entry) return { isNotification: true, retryInMs: 0 };
+    if (!entry) {
+      const never = { isRetriedSoon: false, onlyAnnounces: false };
+      return { isNotification: true, retryInMs: 0, ...never };
+    }
     this.#rest(entry);
-    const isNotification = entry.reason !== reason;
-    const retryInMs = backoffMs(entry.attempt, this.#random());
-    this.#setAttempt(entry, entry.attempt + 1);
+    const isAbsent = absences.has(reason);
+    const isRetriedSoon = isAbsent && entry.retries < this.#retriesMax(entry);
+    const mayBeStarting = isRetriedSoon && !entry.isAsked &&
+      entry.retries < unreportedRetriesMax;
+    const isNotification = entry.reported !== reason && !mayBeStarting;
+    if (isNotification) entry.reported = reason;
+    const retryInMs = isRetriedSoon
+      ? quickRetryMs
+      : backoffMs(entry.attempt, this.#random());
+    if (isRetriedSoon) entry.retries++;
+    // Pauses begin to grow when the quick retries are over.
+    this.#setAttempt(entry, isRetriedSoon ? 1 : entry.attempt + 1);
     entry.isAsked = false;
     entry.reason = reason;
     entry.notBeforeMs = nowMs + retryInMs;
-    return { isNotification, retryInMs };
+    const onlyAnnounces = isAbsent && isAnnounced(entry, nowMs);
+    return { isNotification, retryInMs, isRetriedSoon, onlyAnnounces };
   }
 
   /** Handles an open connection, whichever side opened it. Forgets earlier failures. */
@@ -159,19 +222,22 @@ export class Dialing {
     this.#rest(entry, true);
     this.#setAttempt(entry, 0);
     entry.isAsked = false;
-    entry.reason = "";
+    entry.reason = entry.reported = "";
+    entry.retries = 0;
+    entry.announcedAtMs = -Infinity;
     entry.notBeforeMs = -Infinity;
     entry.state = "connected";
     if (!this.#kept.has(entry)) this.#entries.delete(node);
   }
 
-  /** Handles a lost connection. If it must be kept, the next attempt follows after a pause. */
-  lost(node: string, nowMs: number): void {
+  /** Handles a lost connection. Returns whether it must be kept: then call `retry` after `quickRetryMs`. */
+  lost(node: string, nowMs: number): boolean {
     const entry = this.#entries.get(node);
-    if (!entry) return;
+    if (!entry) return false;
     this.#rest(entry);
     this.#setAttempt(entry, 1);
     entry.notBeforeMs = nowMs + backoffMs(0, this.#random());
+    return this.#kept.has(entry);
   }
 
   /** Stops keeping a node connected. An existing connection stays open. */
@@ -229,7 +295,7 @@ export class Dialing {
   }
 
   #add(node: string, wish: Wish): Entry | undefined {
-    if (this.#entries.size >= dialedNodesMax && wish === "discovered") {
+    if (this.#entries.size >= dialedNodesMax && isFound(wish)) {
       const oldest = this.#entries.values().find(this.#isForgettable);
       if (!oldest) return undefined;
       this.forget(oldest.node);
@@ -243,9 +309,26 @@ export class Dialing {
       notBeforeMs: -Infinity,
       sinceMs: 0,
       reason: "",
+      reported: "",
+      isListed: false,
+      retries: 0,
+      announcedAtMs: -Infinity,
     };
     this.#entries.set(node, entry);
     return entry;
+  }
+
+  #announced(entry: Entry, nowMs: number): void {
+    if (!isAnnounced(entry, nowMs)) {
+      entry.notBeforeMs = -Infinity;
+      entry.attempt = Math.min(entry.attempt, 1);
+    }
+    entry.announcedAtMs = nowMs;
+  }
+
+  #retriesMax(entry: Entry): number {
+    if (this.#kept.has(entry)) return keptRetriesMax;
+    return entry.isListed ? unreportedRetriesMax : 0;
   }
 
   #enqueue(entry: Entry, nowMs: number, address?: string): void {
@@ -295,4 +378,13 @@ export class Dialing {
 
   readonly #isForgettable = (entry: Entry): boolean =>
     ["idle", "waiting"].includes(entry.state) && !this.#isRequested(entry);
+}
+
+/** Whether the wish comes from outside, rather than from the program or its settings. */
+function isFound(wish: Wish): boolean {
+  return wish === "discovered" || wish === "listed";
+}
+
+function isAnnounced({ announcedAtMs }: Entry, nowMs: number): boolean {
+  return nowMs - announcedAtMs < announcedMsMax;
 }

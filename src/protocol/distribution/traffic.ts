@@ -4,6 +4,9 @@
  * @module
  */
 
+/** Time between checks of the connections, in ms. Silence is noticed up to this much late. */
+export const sweepMs = 1_000;
+
 /**
  * Traffic of a connection. The port updates it in place, since an event for each frame would cost more than the frame.
  */

@@ -25,6 +25,7 @@ const input = {
 const listening = { type: "listener.listening", port: 5_000 };
 const absent = { type: "epmd.absent" };
 const serving = [listening, absent, { type: "epmd.serving" }];
+const inUse = { type: "epmd.unserved", reason: "address_in_use" };
 const kill = { type: "epmd.kill", client: "x" };
 
 const table: Record<string, [object[], string, string[]]> = {
@@ -92,8 +93,25 @@ const table: Record<string, [object[], string, string[]]> = {
     "serving.binding",
     ["emits epmd.refused"],
   ],
-  "registers with another EPMD that took the port": [
-    [listening, absent, { type: "epmd.unserved", reason: "address_in_use" }],
+  "registers at once with another EPMD that took the port": [
+    [listening, absent, inUse],
+    "registering.asking",
+    ["stops a child", "starts registration", `waits ${registeringMs}`],
+  ],
+  "also if that happens again after a registration": [
+    [
+      listening,
+      absent,
+      inUse,
+      { type: "epmd.registered" },
+      absent,
+      inUse,
+    ],
+    "registering.asking",
+    ["stops a child", "starts registration", `waits ${registeringMs}`],
+  ],
+  "pauses if the port is in use and no EPMD answers there": [
+    [listening, absent, inUse, absent, inUse],
     "backingOff",
     ["stops a child", "emits epmd.refused", "waits 250"],
   ],
