@@ -200,7 +200,8 @@ export class RunningNode implements Node {
       settings,
       loopback,
       supervisor: () => childOf(this.#tree.root, "topologies"),
-      discovered: (...by) => this.#processes.distribution?.discovered(...by),
+      discovered: (...by) => this.#processes.distribution?.announced(...by),
+      isAlone: () => this.nodes().length === 0,
       reported: (topology, refusal) =>
         this.startup.report(`topologies/${topology}`, refusal),
       publish,
@@ -456,6 +457,7 @@ export class RunningNode implements Node {
       case "http":
         return isBranch ? this.#http.started(ref) : undefined;
       case "distribution":
+        this.topologies.reach?.started(ref, path);
         return this.#processes.started(ref, path);
       case "overlays":
         return isBranch
