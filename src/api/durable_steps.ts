@@ -11,18 +11,29 @@ import type { WorkPolicy } from "./durable_work.ts";
  * Runs `work`, unless a step with this name has finished in an earlier run of the function. Resolves to a copy of the
  * result once that is stored.
  *
- * `id` is an idempotency key: it stays the same in all attempts of this step. `signal` aborts at the step's timeout, and
- * when the function is stopped or has ended.
+ * `id` is an idempotency key: it stays the same in all attempts of this step. `attempt` counts them from 1, and anew after
+ * `retry()`. `signal` aborts at the step's timeout, and when the function is stopped or has ended.
  *
  * @throws The error of the last attempt that the policy allows.
- * @throws {TypeError | RangeError} If this run has used the name already, or if the result can't be stored.
+ * @throws {TypeError | RangeError} If this run has used the name already, if `policy` is invalid, or if the result can't be stored.
  */
 export type RunStep = <Result>(
   name: string,
   work: (
-    given: { readonly id: string; readonly signal: AbortSignal },
+    given: {
+      readonly id: string;
+      readonly signal: AbortSignal;
+      readonly attempt: number;
+    },
   ) => Result,
+  policy?: StepPolicy,
 ) => Promise<Awaited<Result>>;
+
+/** Replaces these options of the function's policy for one step. Only `retry()` gives a step more than its `attempts`. */
+export type StepPolicy = Pick<
+  WorkPolicy,
+  "attempts" | "timeoutMs" | "pauseMs" | "pauseMsMax" | "retryIf" | "retryAfter"
+>;
 
 /** What the function of `fromSteps` gets. */
 export interface StepsArguments<Input> {

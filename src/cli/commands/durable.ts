@@ -80,6 +80,11 @@ export function addDurable(
   )
     .argument("[ids...]", "types and keys, such as order/42")
     .option("--all <type>", "all parked actors of this type")
+    .option(
+      "--step <name>",
+      "also repeat this failed step of a function; repeatable",
+      (name: string, names: readonly string[] = []) => [...names, name],
+    )
     .action(async (ids: readonly string[], options: RetryOptions) => {
       const { retry } = await import("../durable/change.ts");
       setExitCode(await retry(ids, options));

@@ -26,4 +26,5 @@ export interface HistoryOptions extends StoreOptions {
 
 export interface RetryOptions extends StoreOptions {
   readonly all?: string;
+  readonly step?: readonly string[];
 }

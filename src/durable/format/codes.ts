@@ -25,8 +25,13 @@ export function isRetried(failures: Failures | undefined): boolean {
 }
 
 /** Records a call of `retry()`. */
-export function retried(failures: Failures, wallMs: number): Failures {
-  return { ...failures, count: 0, retryAtMs: wallMs };
+export function retried(
+  failures: Failures,
+  wallMs: number,
+  steps?: readonly string[],
+): Failures {
+  const named = steps && [...new Set([...failures.named ?? [], ...steps])];
+  return { ...failures, count: 0, retryAtMs: wallMs, ...(named && { named }) };
 }
 
 /** A stamp identifies one append, so that its writer recognises it if the store's answer is lost. */

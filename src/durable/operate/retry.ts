@@ -6,7 +6,7 @@
 import { stateText } from "../xstate/machine_nodes.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
-import { isParked, retried } from "../format/codes.ts";
+import { isParked, isRetried, retried } from "../format/codes.ts";
 import { TRYING } from "../format/failures.ts";
 
 interface Parsed {
@@ -22,17 +22,18 @@ export function parkedReason(
   return isParked(failures) ? failures!.reason : undefined;
 }
 
-/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. */
+/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. `steps` run again too. */
 export function retryOf(
   id: string,
   stored: StoredActor,
   wallMs: number,
+  steps?: readonly string[],
 ): Append | undefined {
   const { machine, bookkeeping } = JSON.parse(stored.state) as Parsed;
-  if (
-    !bookkeeping.failures?.count || bookkeeping.failures.retryAtMs === TRYING
-  ) return undefined;
-  const failures = retried(bookkeeping.failures, wallMs);
+  const before = bookkeeping.failures;
+  if (!before || before.retryAtMs === TRYING) return undefined;
+  if (isRetried(before) && !steps) return undefined;
+  const failures = retried(before, wallMs, steps);
   const state = { machine, bookkeeping: { ...bookkeeping, failures } };
   return {
     id,

@@ -1,0 +1,162 @@
+/**
+ * Rule 2: attempts belong to steps. A step is tried as its policy says, and no attempt starts without the lease, or on a
+ * replica that drains.
+ *
+ * @module
+ */
+import type { RunStep } from "../../api/durable_steps.ts";
+import type { WorkPolicy } from "../../api/durable_work.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { attemptsOf, pauseAfter } from "../actor/policy.ts";
+import type { StepHost } from "../actor/step_policy.ts";
+import { type Timers, untilAborted } from "../logs/waits.ts";
+import { abortReason } from "../xstate/abortable.ts";
+import type { Journal } from "./journal.ts";
+import type { Tried } from "./record.ts";
+import type { RunningSteps } from "./running_steps.ts";
+
+/** A call of `step`. */
+export interface Step {
+  readonly name: string;
+  /** Computes its idempotency key, which a replayed step doesn't need. */
+  id(): string;
+  /** Starts the messages of errors. */
+  readonly place: string;
+  readonly work: Parameters<RunStep>[1];
+  readonly policy: WorkPolicy;
+}
+
+/** What the last attempt of a step has returned or thrown. */
+export interface Result {
+  readonly hasFailed: boolean;
+  readonly value: unknown;
+  /** The number of that attempt, from 1. */
+  readonly attempt: number;
+}
+
+export interface AttemptParts {
+  readonly host: StepHost;
+  readonly clock: Timers;
+  readonly journal: Journal;
+  readonly running: RunningSteps;
+  /** One more step only waits. */
+  pausing(): void;
+}
+
+/** The attempts of the steps of one run. */
+export class Attempts {
+  readonly #parts: AttemptParts;
+  readonly #controllers = new Set<AbortController>();
+  /** Each ends a pause. */
+  readonly #pauses = new Set<() => void>();
+  /** After `halted`, no attempt starts. After `aborted`, those that ran don't count. */
+  #phase: "running" | "halted" | "aborted" = "running";
+
+  constructor(parts: AttemptParts) {
+    this.#parts = parts;
+  }
+
+  /** How many steps wait for their next attempt. */
+  get pausing(): number {
+    return this.#pauses.size;
+  }
+
+  /** Resolves to undefined if the function is over before the step has a result. */
+  async tryAll(step: Step): Promise<Result | undefined> {
+    const { host, journal, clock } = this.#parts, { name, policy } = step;
+    for (;;) {
+      const { untilMs = 0, ...tried } = journal.record.pauses.get(name) ??
+        { failures: 0 };
+      if (untilMs > 0) {
+        await this.#pause((end) => {
+          const leftMs = Math.max(0, untilMs - host.wallMs());
+          const timer = clock.setTimeout(end, leftMs);
+          return () => clock.clearTimeout(timer);
+        });
+      }
+      while (this.#phase === "running" && !host.mayStart()) {
+        await this.#pause(host.whenMayStart);
+      }
+      if (this.#phase !== "running") return undefined;
+      const attempt = tried.failures + 1;
+      const result = await this.#attempt(step, tried).then(
+        (value) => ({ hasFailed: false, value, attempt }),
+        (value) => ({ hasFailed: true, value, attempt }),
+      );
+      if (this.#isAborted) return undefined;
+      if (!result.hasFailed) return result;
+      let pauseMs: number | undefined;
+      try {
+        pauseMs = pauseAfter(policy, attempt, result.value, host.random);
+      } catch (value) {
+        return { ...result, value };
+      }
+      if (pauseMs === undefined) return result;
+      host.retrying(name, result.value, pauseMs);
+      const pause = [attempt, host.wallMs() + pauseMs] as const;
+      await journal.write([[name, "paused", pause, triedOf(policy, result)]]);
+    }
+  }
+
+  /** Starts no more attempts. Those that run may finish. */
+  halt(): void {
+    if (this.#phase === "running") this.#phase = "halted";
+    for (const end of this.#pauses) end();
+  }
+
+  abort(reason: unknown): void {
+    this.halt();
+    this.#phase = "aborted";
+    for (const controller of this.#controllers) controller.abort(reason);
+  }
+
+  get #isAborted(): boolean {
+    return this.#phase === "aborted";
+  }
+
+  async #attempt(step: Step, tried: Tried): Promise<unknown> {
+    const { name, id, place, work, policy } = step, { timeoutMs } = policy;
+    const controller = new AbortController(), { signal } = controller;
+    const { clock, running } = this.#parts;
+    const late = Promise.withResolvers<never>();
+    const timer = timeoutMs && clock.setTimeout(() => {
+      const message = `${place} did not finish within ${timeoutMs} ms`;
+      late.reject(Object.assign(new Error(message), { name: "TimeoutError" }));
+      controller.abort(abortReason("timeout"));
+    }, timeoutMs);
+    this.#controllers.add(controller);
+    running.add(name, { ...tried, attempts: limitOf(policy) });
+    try {
+      const result = work({ id: id(), signal, attempt: tried.failures + 1 });
+      const finished = untilAborted(Promise.resolve(result), signal);
+      return await Promise.race([late.promise, finished]);
+    } finally {
+      if (timeoutMs) clock.clearTimeout(timer);
+      this.#controllers.delete(controller);
+      running.delete(name);
+    }
+  }
+
+  /** Waits until `begin` calls `end`, or the function is over. `begin` returns what cancels it. */
+  async #pause(begin: (end: () => void) => () => void): Promise<void> {
+    if (this.#phase !== "running") return;
+    const { promise, resolve } = Promise.withResolvers<void>();
+    this.#pauses.add(resolve);
+    const cancel = begin(resolve);
+    this.#parts.pausing();
+    await promise;
+    cancel();
+    this.#pauses.delete(resolve);
+  }
+}
+
+/** What the journal keeps of the attempts up to this failure. */
+export function triedOf(policy: WorkPolicy, { value, attempt }: Result): Tried {
+  const reason = reasonOf(value);
+  return { failures: attempt, reason, attempts: limitOf(policy) };
+}
+
+function limitOf(policy: WorkPolicy): number | undefined {
+  const attempts = attemptsOf(policy);
+  return attempts === Infinity ? undefined : attempts;
+}

@@ -1,0 +1,62 @@
+/**
+ * Work whose finished steps don't run again. `function_run.ts` connects the files with the rules.
+ *
+ * @module
+ */
+import { fromPromise } from "xstate";
+import type { StepsArguments, StepsLogic } from "../../api/durable_steps.ts";
+import { logsOf } from "../logs/own_logs.ts";
+import { endOf, runs } from "../xstate/run.ts";
+import type { Ref } from "../xstate/xstate_internals.ts";
+import { entriesOfRetry } from "./finality.ts";
+import { FunctionRun, type Steps } from "./function_run.ts";
+import { Journal } from "./journal.ts";
+
+/**
+ * Returns promise logic whose function can store its progress. After a crash or a retry the function runs again from its
+ * start, and each `step` that has finished returns its stored result. So put every effect into a step, and everything
+ * that could differ in the next run, such as the time.
+ *
+ * The `attempts` and `timeoutMs` of the work's policy apply to each step, and its limits to the whole function. Under
+ * `createActor` and `spawn`, nothing is stored, and a step runs once unless it has a policy of its own.
+ *
+ * @example
+ * ```ts
+ * import { fromSteps } from "rookery/durable";
+ *
+ * export const greet = fromSteps<string, { name: string }>(async ({ input, step }) => {
+ *   const code = await step("code", () => crypto.randomUUID());
+ *   await step("mail", () => console.log(`Dear ${input.name}, your code is ${code}`));
+ *   return code;
+ * });
+ * ```
+ */
+export function fromSteps<Output, Input = unknown>(
+  steps: (given: StepsArguments<Input>) => PromiseLike<Output>,
+): StepsLogic<Output, Input> {
+  if (typeof steps !== "function") {
+    throw new TypeError("fromSteps needs an async function");
+  }
+  const logic = fromPromise<Output, Input>(({ input, self, signal }) =>
+    runSteps(
+      self as unknown as Ref,
+      (step) => steps({ input, step, self: self as never, signal }),
+    )
+  );
+  return Object.assign(logic, { hasSteps: true } as const);
+}
+
+async function runSteps<Output>(
+  self: Ref,
+  steps: Steps<Output>,
+): Promise<Output> {
+  const run = runs.get(self), ended = endOf(self);
+  const journal = run
+    ? await Journal.open(logsOf(self), run.effectId, ended)
+    : new Journal();
+  if (run?.stepsRetry) {
+    await journal.write(entriesOfRetry(journal.record, run.stepsRetry));
+  }
+  ended.throwIfAborted();
+  return await new FunctionRun(self, journal, ended).run(steps);
+}

@@ -1,0 +1,289 @@
+/**
+ * One run of a function from `fromSteps`. Each of the five rules has its own file, and this one connects them:
+ * 1. `turns.ts`, 2. `attempts.ts`, 3. `finality.ts`, 4. `error_copies.ts`, 5. `unwinding.ts`.
+ *
+ * @module
+ */
+import type { RunStep, StepPolicy } from "../../api/durable_steps.ts";
+import { markStorageError } from "../actor/machine_text.ts";
+import { type StepHost, stepHostOf } from "../actor/step_policy.ts";
+import { digest } from "../format/receipts.ts";
+import type { LogServices } from "../logs/actor_logs.ts";
+import { logsOf } from "../logs/own_logs.ts";
+import { effectId } from "../xstate/effect_id.ts";
+import { errorHandlerOf } from "../xstate/error_handler.ts";
+import { placeOf } from "../xstate/family.ts";
+import { type Run, runs } from "../xstate/run.ts";
+import type { Ref } from "../xstate/xstate_internals.ts";
+import { Attempts, type Step } from "./attempts.ts";
+import { StrayWatch } from "./error_copies.ts";
+import { Finality, type Verdict } from "./finality.ts";
+import type { Journal } from "./journal.ts";
+import { listOf } from "./names.ts";
+import { storeOutcome } from "./outcomes.ts";
+import { policyOfStep } from "./own_policy.ts";
+import { type Entry, noted, type Outcome } from "./record.ts";
+import { RunningSteps } from "./running_steps.ts";
+import { Turns } from "./turns.ts";
+import { Unwinding } from "./unwinding.ts";
+
+/** How long a function that has failed waits for the attempts that still run, in ms. */
+const FINISH_MS = 30_000;
+
+export type Steps<Output> = (step: RunStep) => PromiseLike<Output>;
+
+export class FunctionRun {
+  readonly #self: Ref;
+  /** Work outside durable actors has none. */
+  readonly #run: Run | undefined;
+  readonly #host: StepHost;
+  readonly #services: LogServices;
+  readonly #journal: Journal;
+  readonly #turns: Turns;
+  readonly #attempts: Attempts;
+  readonly #finality: Finality;
+  readonly #watch: StrayWatch;
+  readonly #unwinding: Unwinding;
+  readonly #running: RunningSteps;
+  /** The steps that have started, and aren't stored yet. */
+  readonly #performing = new Set<Promise<void>>();
+  /** Whether a step has started, so that the run was more than a replay. */
+  #hasStarted = false;
+  /** Once set, the function gets nothing more, and no attempt starts. */
+  #isOver = false;
+  /** Ends the run past the function, which must not see what isn't stored. */
+  readonly #broken = Promise.withResolvers<never>();
+
+  constructor(self: Ref, journal: Journal, ended: AbortSignal) {
+    this.#self = self;
+    this.#journal = journal;
+    const run = this.#run = runs.get(self), host = this.#host = stepHostOf(run);
+    const { clock, access } = this.#services = logsOf(self).services;
+    const { record } = journal;
+    const { called } = this.#finality = new Finality(record);
+    this.#watch = new StrayWatch(record, called);
+    this.#unwinding = new Unwinding(clock);
+    this.#turns = new Turns({
+      way: record.way(),
+      clock,
+      called,
+      watch: this.#watch,
+      skipped: (name) =>
+        host.warn(
+          `${placeOf(self)} doesn't call the step ${JSON.stringify(name)} ` +
+            "where an earlier run did, and goes on without it",
+        ),
+      strayed: () => this.#break(this.#strayError()),
+    });
+    const running = this.#running = new RunningSteps({
+      journal,
+      clock,
+      wallMs: host.wallMs,
+      failed: (error) => this.#break(error),
+    });
+    const pausing = (): void => this.#offerHandover();
+    this.#attempts = new Attempts({ host, clock, journal, running, pausing });
+    if (run) {
+      run.isPausing = () => this.#isPausing;
+      running.show(access, run.effectId);
+    }
+    ended.addEventListener("abort", () => this.#stop(ended.reason));
+  }
+
+  run<Output>(steps: Steps<Output>): Promise<Output> {
+    const step: RunStep = (name, work, policy) => {
+      const result = this.#step(name, work, policy);
+      // A function that waits for another step first doesn't handle the error in time.
+      result.catch(() => {});
+      return result as Promise<never>;
+    };
+    return Promise.race([this.#call(steps, step), this.#broken.promise]);
+  }
+
+  async #call<Output>(steps: Steps<Output>, step: RunStep): Promise<Output> {
+    let output: Output;
+    try {
+      output = await steps(step);
+    } catch (error) {
+      if (this.#unwinding.isStopped) throw error;
+      this.#end();
+      await this.#failed(error);
+      throw error;
+    }
+    if (!this.#unwinding.isStopped) this.#end();
+    return output;
+  }
+
+  #step(
+    name: string,
+    work: Step["work"],
+    policy: StepPolicy | undefined,
+  ): Promise<unknown> {
+    return new Promise((resolve, reject) => {
+      if (this.#isOver) return this.#unwinding.hold(reject);
+      const step = this.#checked(name, work, policy);
+      this.#unwinding.hold(reject);
+      const note = this.#finality.call(name, this.#turns.given);
+      const stored = this.#journal.record.outcomes.get(name);
+      const offer = (outcome: Outcome): void =>
+        this.#turns.offer(outcome, () => {
+          if (stored) this.#watch.replayed(stored);
+          this.#finality.got(outcome);
+          this.#offerHandover();
+          this.#unwinding.release(reject);
+          (outcome.kind === "done" ? resolve : reject)(outcome.value);
+        });
+      if (stored) return offer(stored);
+      this.#turns.admit(name, () => {
+        this.#hasStarted = true;
+        const performing = this.#perform(step, note, offer)
+          .catch((error) => this.#break(error))
+          .finally(() => this.#performing.delete(performing));
+        this.#performing.add(performing);
+      });
+    });
+  }
+
+  /** @throws {TypeError} If the call is a mistake. */
+  #checked(name: string, work: Step["work"], own?: StepPolicy): Step {
+    const place = this.#placeOf(name);
+    if (typeof name !== "string" || name === "" || typeof work !== "function") {
+      throw this.#hopeless(
+        new TypeError(`${place} needs a name and a function`),
+      );
+    }
+    if (this.#finality.called.has(name)) {
+      const advice =
+        "Give each step its own name, in a loop with an index, and don't call step inside a step";
+      throw this.#hopeless(new TypeError(`${place} is used twice. ${advice}`));
+    }
+    const policy = policyOfStep(this.#host.policy, own, place);
+    if (policy instanceof TypeError) throw this.#hopeless(policy);
+    const id = (): string => digest(`${effectId(this.#self)}/${name}`);
+    return { name, id, place, work, policy };
+  }
+
+  async #perform(
+    step: Step,
+    note: Entry | undefined,
+    offer: (outcome: Outcome) => void,
+  ): Promise<void> {
+    const journal = this.#journal, { references } = this.#services;
+    if (note && journal.isStored) await journal.write([note]);
+    const result = await this.#attempts.tryAll(step);
+    if (!result || this.#unwinding.isStopped) return;
+    const unstorable = (error: Error): Error => this.#hopeless(error);
+    offer(
+      await storeOutcome(step, result, { journal, references, unstorable }),
+    );
+  }
+
+  /** Whether all steps that the function waits for pause, so that stopping it loses nothing. */
+  get #isPausing(): boolean {
+    const { pausing } = this.#attempts;
+    return pausing > 0 && pausing === this.#finality.running;
+  }
+
+  /** A replica that drains doesn't notice by itself that only pauses are left. */
+  #offerHandover(): void {
+    if (this.#isPausing && !this.#host.mayStart()) this.#host.nudge();
+  }
+
+  /** @throws If the function has ended on another way than an earlier run took. */
+  #end(): void {
+    this.#halt();
+    if (this.#watch.missing !== undefined) throw this.#strayError();
+  }
+
+  /** Closes the journal, and tells the actor how to count the failure. */
+  async #failed(error: unknown): Promise<void> {
+    const run = this.#run, { record } = this.#journal;
+    if (!run) return;
+    // Another run will follow, which would repeat the steps that are cut off now.
+    if (!errorHandlerOf(this.#self)) await this.#letFinish();
+    this.#stop(functionFailed());
+    const verdict = this.#finality.verdictOn(error);
+    const { open, first, blamed, source } = verdict;
+    await this.#journal.write([noted({ open, first, blamed })]);
+    const tried = open.map((name) => record.failureOf(name)!.about);
+    run.stepsFailure = {
+      length: record.length,
+      failures: tried.reduce((n, each) => Math.max(n, each?.failures ?? 1), 0),
+      isSpent: tried.some((each) => each?.isSpent),
+    };
+    // Attempts of the function would multiply those of the step.
+    if (open.length > 0 || source !== undefined) run.isFinal = true;
+    if (errorHandlerOf(this.#self) !== "unguarded") this.#warnOf(verdict, run);
+  }
+
+  async #letFinish(): Promise<void> {
+    if (this.#performing.size === 0) return;
+    const { clock } = this.#services, waited = Promise.withResolvers<void>();
+    const timer = clock.setTimeout(waited.resolve, FINISH_MS);
+    await Promise.race([Promise.all(this.#performing), waited.promise]);
+    clock.clearTimeout(timer);
+  }
+
+  #warnOf({ open, source, followed, later }: Verdict, run: Run): void {
+    const { warn } = this.#host;
+    if (followed.length > 0) {
+      warn(
+        `A retry of ${placeOf(this.#self)} repeats ${listOf(followed)}, ` +
+          `although ${listOf(later) || "other steps"} followed. ` +
+          "If that undid something, await it and throw a new error",
+      );
+    }
+    // Automatic retries that only replay would repeat the warning.
+    const isNews = this.#hasStarted || !run.stepsRetry?.isAutomatic;
+    if (open.length === 0 && source !== undefined && isNews) {
+      warn(
+        `${this.#placeOf(source)} stays failed, since other steps followed. ` +
+          `retry({ step: ${JSON.stringify(source)} }) runs it again`,
+      );
+    }
+  }
+
+  /** Marks an error with which another run would fail again. */
+  #hopeless(error: Error): Error {
+    markStorageError(error);
+    if (this.#run) this.#run.isFinal = true;
+    return error;
+  }
+
+  /** Parks the actor, whatever its machine would do with an error. */
+  #strayError(): Error {
+    const { held } = this.#turns;
+    const error = this.#watch.errorOf(held, (name) => this.#placeOf(name));
+    if (this.#run) this.#run.parksWith = error;
+    return error;
+  }
+
+  #placeOf(name: string): string {
+    return `The step ${JSON.stringify(name)} of ${placeOf(this.#self)}`;
+  }
+
+  #break(error: unknown): void {
+    if (this.#unwinding.isStopped) return;
+    this.#broken.reject(error);
+    this.#stop(functionFailed());
+  }
+
+  #halt(): void {
+    this.#isOver = true;
+    this.#turns.close();
+    this.#attempts.halt();
+  }
+
+  /** From now on, no outcome is stored. */
+  #stop(reason: object): void {
+    if (this.#unwinding.isStopped) return;
+    this.#halt();
+    this.#running.close();
+    this.#unwinding.stop(reason, this.#finality.calls);
+    this.#attempts.abort(reason);
+  }
+}
+
+function functionFailed(): DOMException {
+  return new DOMException("The function has failed", "AbortError");
+}

@@ -1,0 +1,72 @@
+/**
+ * Reads and writes the journal of a function, which is a log of its actor.
+ *
+ * @module
+ */
+import { STEPS_PREFIX } from "../format/logs.ts";
+import type { ActorLogs } from "../logs/actor_logs.ts";
+import type { Pipe } from "../logs/pipe.ts";
+import {
+  type AboutFailure,
+  type Entry,
+  type Kind,
+  StepRecord,
+} from "./record.ts";
+
+/** Each write resolves only once the store has acknowledged it. */
+export class Journal {
+  /** Has the entries that are being written too. It keeps only the values of earlier runs. */
+  readonly record: StepRecord = new StepRecord();
+  readonly #pipe: Pipe | undefined;
+
+  /** Without a pipe, as outside durable actors, it stores nothing. */
+  constructor(pipe?: Pipe) {
+    this.#pipe = pipe;
+  }
+
+  /** Reads what earlier runs have stored. Waits while the store fails, until the run has `ended`. */
+  static async open(
+    logs: ActorLogs,
+    effectId: string,
+    ended: AbortSignal,
+  ): Promise<Journal> {
+    const name = STEPS_PREFIX + effectId;
+    const entries = await logs.reader<Entry>(name)
+      .read({ timeoutMs: Infinity, signal: ended });
+    const journal = new Journal(logs.continuePipe(name, ended));
+    for (const { value } of entries) journal.record.add(value);
+    return journal;
+  }
+
+  get isStored(): boolean {
+    return this.#pipe !== undefined;
+  }
+
+  /** Resolves to the place of the outcome. `text` is its value, written by `encodeValue`. */
+  async store(
+    name: string,
+    kind: Kind,
+    text: string,
+    about: AboutFailure | undefined,
+  ): Promise<number> {
+    const at = this.record.add(
+      about ? [name, kind, undefined, about] : [name, kind, undefined],
+    );
+    const more = about ? `,${JSON.stringify(about)}` : "";
+    await this.#pipe?.write(
+      `[${JSON.stringify(name)},"${kind}",${text}${more}]`,
+    );
+    return at;
+  }
+
+  /** Stores entries that are no outcomes, together. */
+  async write(entries: readonly Entry[]): Promise<void> {
+    // A pipe sends its first entry alone, unless an empty batch comes first.
+    if (entries.length > 1) void this.#pipe?.write();
+    for (const entry of entries) {
+      this.record.add(entry);
+      void this.#pipe?.write(JSON.stringify(entry));
+    }
+    await this.#pipe?.flush();
+  }
+}

@@ -1,0 +1,64 @@
+/**
+ * Stores what a step has returned or thrown.
+ *
+ * @module
+ */
+import { reasonOf } from "../../protocol/reason.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import type { References } from "../../wire/values/encode.ts";
+import { encodeEntry } from "../format/logs.ts";
+import { type Result, type Step, triedOf } from "./attempts.ts";
+import { isWholeCopy } from "./error_copies.ts";
+import type { Journal } from "./journal.ts";
+import type { Outcome } from "./record.ts";
+
+export interface OutcomeParts {
+  readonly journal: Journal;
+  readonly references: References;
+  /** Gets the error that replaces a result which can't be stored. */
+  unstorable(error: Error): void;
+}
+
+/** Resolves once the outcome is stored. It has a copy of a result, but the original of an error. */
+export async function storeOutcome(
+  step: Step,
+  result: Result,
+  parts: OutcomeParts,
+): Promise<Outcome> {
+  if (result.hasFailed) return await storeFailure(step, result, parts);
+  const { name, place } = step, { journal, references } = parts;
+  let text: string, value: unknown;
+  try {
+    text = encodeEntry(result.value, place, references);
+    value = decodeValue(text, references);
+  } catch (error) {
+    parts.unstorable(error as Error);
+    return await storeFailure(step, { ...result, value: error }, parts);
+  }
+  const at = await journal.store(name, "done", text, undefined);
+  return { name, kind: "done", value, at };
+}
+
+async function storeFailure(
+  { name, place, policy }: Step,
+  result: Result,
+  { journal, references }: OutcomeParts,
+): Promise<Outcome> {
+  let { value } = result, text: string;
+  try {
+    text = encodeEntry(value, `${place} has failed`, references);
+  } catch (problem) {
+    // The first run gets the replacement too, so that it takes the way of the later ones.
+    const { message } = problem as Error;
+    value = new Error(`${message}. It threw: ${reasonOf(value)}`);
+    text = encodeEntry(value, place, references);
+  }
+  const about = {
+    ...triedOf(policy, { ...result, value }),
+    isLossy: journal.isStored &&
+      !isWholeCopy(decodeValue(text, references), value),
+    isSpent: policy.attempts !== undefined,
+  };
+  const at = await journal.store(name, "failed", text, about);
+  return { name, kind: "failed", value, about, at };
+}
