@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { StepsProgress } from "./durable_step_status.ts";
 
 /** Why a durable actor doesn't move on. Times are in ms since the Unix epoch. */
 export type WaitingReason =
@@ -58,7 +59,7 @@ export type WaitingReason =
   | { readonly for: "nothing"; readonly exists: boolean };
 
 /** The most pressing thing that a durable actor waits for. `text` says it in a sentence, for people. */
-export type Waiting = WaitingReason & {
+export type Waiting = WaitingReason & StepsProgress & {
   readonly text: string;
   /** The durable children that it has, each as `type/key`. */
   readonly children?: readonly string[];

@@ -32,7 +32,7 @@ export type {
   StoredState,
 } from "../api/durable.ts";
 export { append, logOf } from "./logs/own_logs.ts";
-export { fromSteps } from "./logs/steps.ts";
+export { fromSteps } from "./steps/from_steps.ts";
 export { refTo } from "./caller/ref_to.ts";
 export { fromDurable } from "./xstate/durable_child.ts";
 export { effectId } from "./xstate/effect_id.ts";
@@ -56,3 +56,4 @@ export type * from "../api/durable_waiting.ts";
 export type * from "../api/durable_lists.ts";
 export type * from "../api/durable_logs.ts";
 export type * from "../api/durable_steps.ts";
+export type * from "../api/durable_step_status.ts";

@@ -10,10 +10,12 @@ import {
 } from "../../durable/format/deletion.ts";
 import { parseRecord } from "../../durable/format/record.ts";
 import { retryOf } from "../../durable/operate/retry.ts";
+import { checkRetry, StepRefused } from "../../durable/steps/named_retry.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import type { RetryOptions, StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
+import { waitingIn } from "../step_lines.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
 
 /** A busy actor may win the race to its row several times. */
@@ -26,13 +28,18 @@ export async function retry(
   ids: readonly string[],
   options: RetryOptions,
 ): Promise<number> {
-  const { all, json = false } = options;
+  const { all, step, json = false } = options;
   if ((all === undefined) === (ids.length === 0)) {
     throw new UsageError("Name the actors to retry, or pass --all <type>");
   }
   return await useStore(options, async (store) => {
     const parked = all === undefined ? ids : await parkedOf(store, all);
-    const change: Change = (id, stored) => retryOf(id, stored, Date.now());
+    const change: Change = async (id, stored) => {
+      if (step) {
+        checkRetry(id, step, await waitingIn(store, id, undefined, step));
+      }
+      return retryOf(id, stored, Date.now(), step);
+    };
     return await changeAll(store, parked, change, "is not parked", json);
   });
 }
@@ -70,8 +77,11 @@ async function parkedOf(
   return ids;
 }
 
-/** Returns the new state of an actor; undefined if there is nothing to do. */
-type Change = (id: string, stored: StoredActor) => Append | undefined;
+/** Returns the new state of an actor; undefined if there is nothing to do. Throws `StepRefused` to leave this actor alone. */
+type Change = (
+  id: string,
+  stored: StoredActor,
+) => Append | undefined | Promise<Append | undefined>;
 
 /** Changes actors, prints how many, and returns the exit code. Errors call it `problem` if there is nothing to do. */
 async function changeAll(
@@ -83,8 +93,12 @@ async function changeAll(
 ): Promise<number> {
   const changed: string[] = [];
   for (const id of ids) {
-    const outcome = await changeOne(store, id, change);
+    const outcome = await changeOne(store, id, change).catch((error) => {
+      if (error instanceof StepRefused) return error;
+      throw error;
+    });
     if (outcome === "changed") changed.push(id);
+    else if (outcome instanceof StepRefused) printError(outcome.message);
     else {
       printError(
         outcome === "busy"
@@ -105,7 +119,7 @@ async function changeOne(
 ): Promise<"changed" | "unchanged" | "busy"> {
   for (let attempt = 0; attempt < attemptsMax; attempt++) {
     const stored = await store.load(id);
-    const next = stored && change(id, stored);
+    const next = stored && await change(id, stored);
     if (!next) return "unchanged";
     const [isAccepted] = await store.append([next]);
     if (!isAccepted) continue;

@@ -4,12 +4,12 @@
  * @module
  */
 import { unlinked } from "../../durable/operate/stored_check.ts";
-import { waitingOf } from "../../durable/operate/waiting.ts";
 import { partsOf } from "../../durable/format/message.ts";
 import { printable } from "../../protocol/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
+import { stepLines, waitingIn } from "../step_lines.ts";
 import { typesOf } from "./check.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
 import { waitingJson } from "../../http/bodies/waiting_json.ts";
@@ -28,10 +28,9 @@ export async function why(
     throw new UsageError(`${file} has no machine for ${name}`);
   }
   return await useStore(options, async (store) => {
-    const waiting = waitingOf(
+    const waiting = await waitingIn(
+      store,
       id,
-      await store.load(id),
-      Date.now(),
       type && { type, references: unlinked },
     );
     if (waiting.for === "nothing" && !waiting.exists) {
@@ -39,7 +38,9 @@ export async function why(
       return storeCodes.failed;
     }
     if (options.json) printJson(waitingJson(waiting));
-    else console.log(printable(waiting.text));
+    else {console.log(
+        [printable(waiting.text), ...stepLines(waiting)].join("\n"),
+      );}
     return storeCodes.ok;
   });
 }

@@ -27,6 +27,8 @@ export interface ActorHost {
   readonly mayClaim: boolean;
   /** Whether the replica's own clock proves that nobody can have revoked its lease. */
   readonly isLeaseSure: boolean;
+  /** Called whenever `mayClaim` or `isLeaseSure` may have become true. */
+  readonly leaseWatchers?: Set<() => void>;
   /** The places that work on trial has taken. See `crashes.ts`. */
   readonly trials: { places: number };
   /** Only if the store has logs. Work uses them, and no turn waits for them. */

@@ -7,6 +7,11 @@ import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { FailuresByKey } from "../format/failures.ts";
 import { encodeMachine } from "../format/record.ts";
 import type { HeldActor } from "../xstate/held_actor.ts";
+import {
+  isOfSteps,
+  withoutContext,
+  withoutCopy,
+} from "../xstate/steps_machine.ts";
 
 export interface Limits {
   readonly references: References;
@@ -37,15 +42,20 @@ export function machineText(
   limits: Limits,
 ): string {
   const choices = [
-    () => true,
-    (value: unknown) => textOf(value, limits) !== undefined,
-    () => false,
+    () => held.store(() => true),
+    () => held.store((value) => textOf(value, limits) !== undefined),
+    () => held.store(() => false),
   ];
+  if (isOfSteps(held.snapshot)) {
+    const whole = choices[0]!;
+    choices[1] = () => withoutCopy(whole());
+    choices[2] = () => withoutContext(whole());
+  }
   let reason: unknown;
-  for (const keeps of choices) {
+  for (const choice of choices) {
     try {
       const text = encodeMachine(
-        held.store(keeps),
+        choice(),
         limits.references,
         limits.stateBytesMax,
       );

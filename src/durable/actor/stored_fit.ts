@@ -12,6 +12,7 @@ import { upgraded } from "../format/first_format.ts";
 import { HeldActor, type HeldActorHost } from "../xstate/held_actor.ts";
 import { type Changes, changesOf } from "../xstate/machine_changes.ts";
 import { replaceParts } from "../xstate/replace_parts.ts";
+import { isStepsMachine, wholeState } from "../xstate/steps_machine.ts";
 import {
   childrenIn,
   type StoredChild,
@@ -51,6 +52,7 @@ export function fitState(
   writtenBy: string,
 ): Fit {
   if (stored.running) stored = upgraded(id, stored);
+  if (isStepsMachine(type.machine)) stored = wholeState(stored);
   const isCurrent = writtenBy === type.version;
   const { migrate } = type;
   let fit = migrate && !isCurrent

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { StepsProgress } from "../../api/durable_step_status.ts";
 import type { Waiting, WaitingReason } from "../../api/durable_waiting.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import type { StoredActor } from "../../ports/store.ts";
@@ -46,6 +47,7 @@ export function waitingOf(
   stored: StoredActor | undefined,
   wallMs: number,
   hosting?: Hosting,
+  steps?: StepsProgress,
 ): Waiting {
   const record = stored && parseRecord(stored.state);
   const reason = reasonIn(id, stored, record, wallMs, hosting);
@@ -54,6 +56,7 @@ export function waitingOf(
     : {} as Bookkeeping;
   return withText({
     ...reason,
+    ...steps,
     ...(children && { children: children.map(({ id }) => id) }),
     ...(parent && { parent: parent.id }),
   }, wallMs);

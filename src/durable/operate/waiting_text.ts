@@ -4,6 +4,7 @@
  * @module
  */
 import type { Waiting, WaitingReason } from "../../api/durable_waiting.ts";
+import { stepText } from "../steps/step_text.ts";
 
 /** Types of events that a sentence names. */
 const EVENTS_MAX = 5;
@@ -11,7 +12,7 @@ const EVENTS_MAX = 5;
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;
 
 export function withText(
-  reason: WaitingReason & Pick<Waiting, "children" | "parent">,
+  reason: WaitingReason & Pick<Waiting, "children" | "parent" | "step">,
   wallMs: number,
 ): Waiting {
   const { children: [child, ...others] = [], parent } = reason;
@@ -23,6 +24,9 @@ export function withText(
     text = reason.for === "event"
       ? `Waits for ${children}${orEvents(reason.events)}`
       : `${text}. It also waits for ${children}`;
+  }
+  if (reason.step) {
+    text += `. ${stepText(reason.step, text, wallMs, lengthText)}`;
   }
   if (parent !== undefined) text += `. It belongs to ${parent}`;
   return { ...reason, text };

@@ -8,9 +8,19 @@ import type { Waiting } from "../../api/durable_waiting.ts";
 export function waitingJson(
   waiting: Waiting,
 ): Readonly<Record<string, unknown>> {
+  const { step, steps } = waiting;
+  return renamed({
+    ...waiting,
+    ...(step && { step: renamed(step) }),
+    ...(steps && { steps: steps.map(renamed) }),
+  });
+}
+
+function renamed(fields: object): Readonly<Record<string, unknown>> {
   return Object.fromEntries(
-    Object.entries(waiting).map((
-      [field, value],
-    ) => [field.replace(/Ms$/, "_ms"), value]),
+    Object.entries(fields).map(([field, value]) => [
+      field.replace(/[A-Z]/g, (letter) => `_${letter.toLowerCase()}`),
+      value,
+    ]),
   );
 }
