@@ -11,6 +11,8 @@ import {
 } from "../support/browser/nodes.ts";
 import {
   openPart,
+  panelOf,
+  resize,
   rowOf,
   selectActor,
   showInfrastructure,
@@ -19,6 +21,7 @@ import {
 } from "../support/browser/page.ts";
 import { patienceMs } from "../support/browser/visit.ts";
 import { eventually } from "../support/eventually.ts";
+import { freePort } from "../support/free_port.ts";
 
 const browser = openBrowser();
 
@@ -43,7 +46,6 @@ Deno.test({
     await page.getByRole("button", { name: /of 2 nodes$/ }).click();
     await page.getByRole("group", { name: "Nodes" })
       .getByRole("button", { name }).click();
-    await showInfrastructure(page);
     await rowOf(page, "distribution/inspector").waitFor();
     assert.equal(await rowOf(page, "http/server").count(), 0);
     const panel = await selectActor(page, "distribution/processes");
@@ -130,10 +132,50 @@ Deno.test({
       await nodes.filter({ hasText: name }).filter({ hasText: /\d/ }).waitFor();
     }
     await visit.screenshot("cluster-nodes");
+    assert.equal(await panelOf(page).count(), 0, "no actor beside the map");
+    await showInfrastructure(page);
+    await resize(page, 1_366, 600);
+    const heights = await page.locator(".tree, .side-list").evaluateAll(
+      (lists: { clientHeight: number }[]) =>
+        lists.map((list) => list.clientHeight),
+    );
+    assert(
+      heights.length >= 3 && heights.every((px) => px > 0 && px % 30 === 0),
+      `whole rows: ${heights}`,
+    );
+    await resize(page, 1_280, 800);
     await nodes.getByRole("button", { name: "west" }).click();
     await rowOf(page, "actors/pong").waitFor();
     assert.equal(await rowOf(page, "actors/lights").count(), 0);
     const title = page.getByRole("heading", { level: 1 });
     await title.getByText("west@127.0.0.1").waitFor();
   },
+});
+
+Deno.test({
+  name:
+    "a node without actors opens on its beacon, and says how to connect the peer that it has discovered",
+  ignore,
+}, async () => {
+  const topologies = {
+    gossip: { announce: true, port: freePort(), multicast_if: "127.0.0.1" },
+  };
+  await using shown = await startInspectedNode({ topologies });
+  await using _west = await startInspectedNode({ topologies, name });
+  await using visit = await browser.visit(shown.loginAddress);
+  const { page } = visit;
+  await page.getByRole("treeitem", {
+    name: /^beacon, machine, announcing/,
+    selected: true,
+  }).waitFor();
+  await page.getByRole("button", { name: /1 node, 1 discovered$/ }).click();
+  await page.getByRole("region", { name: "How to connect" }).getByText(
+    "--cookie SECRET",
+  ).waitFor();
+  await page.getByRole("row", { name }).getByText("not connected").waitFor();
+  await page.getByRole("button", { name: /^topology gossip/ }).click();
+  await page.getByRole("region", { name: "Peers" }).getByRole("button", {
+    name,
+  }).click();
+  await panelOf(page).getByRole("heading", { name }).waitFor();
 });

@@ -16,7 +16,9 @@ const browser = openBrowser();
 const chat = createMachine({
   types: { events: {} as { type: "say"; text: string } },
   invoke: {
-    src: fromPromise(({ self }) => logOf(self, "answer").pipe(["<i>Hi</i>"])),
+    src: fromPromise(({ self }) =>
+      logOf(self, "answer").pipe(["<i>Hi", " there</i>"])
+    ),
   },
   initial: "idle",
   states: { idle: {} },
@@ -53,8 +55,10 @@ Deno.test({
     assert.equal(await logs.getByText("No. ").count(), last - first + 1);
   };
   const click = (name: string) => logs.getByRole("button", { name }).click();
-  await logs.getByText("1 entry, piped").click();
-  await logs.getByText("<i>Hi</i>").waitFor();
+  await logs.getByText("2 entries, piped").click();
+  await logs.getByText("<i>Hi there</i>").waitFor();
+  await click("Show entries");
+  await logs.getByText('"<i>Hi"').waitFor();
   await logs.getByText("45 entries").click();
   await shows(26, 45);
   await click("Earlier");
@@ -96,7 +100,8 @@ Deno.test({
   const link = (name: string) =>
     page.getByRole("navigation", { name }).getByRole("button");
   await link("Children").click();
-  await page.getByRole("heading", { name: /^helper/ }).waitFor();
+  await page.getByRole("heading", { name: /^helper of boss\/7 \w{8}$/ })
+    .waitFor();
   assert.equal(await link("Parent").textContent(), "boss/7");
   await visit.screenshot("child");
   await link("Parent").click();

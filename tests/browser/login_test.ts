@@ -5,7 +5,7 @@ import {
 } from "../support/browser/browser.ts";
 import { root, startInspectedNode, token } from "../support/browser/nodes.ts";
 import { logIn } from "../support/browser/login.ts";
-import { menuOf, rowOf, showInfrastructure } from "../support/browser/page.ts";
+import { menuOf, rowOf } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -26,7 +26,6 @@ Deno.test({
 
     await logIn(page, root);
     await title.getByText("shown@127.0.0.1").waitFor();
-    await showInfrastructure(page);
     await rowOf(page, "http/server").waitFor();
 
     await menuOf(page).click();
@@ -59,7 +58,7 @@ Deno.test({
     }
     assert.equal(await page.getByRole("tree").count(), 0);
     await logIn(page, root);
-    await page.getByRole("heading", { name: "No actors yet" }).waitFor();
+    await page.getByRole("heading", { name: "root" }).waitFor();
   },
 });
 
@@ -71,7 +70,7 @@ Deno.test({
     await using shown = await startInspectedNode();
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
-    const start = page.getByRole("heading", { name: "No actors yet" });
+    const start = page.getByRole("heading", { name: "root" });
     await start.waitFor();
     assert(!page.url().includes("token"), page.url());
     assert.equal(
@@ -98,7 +97,7 @@ Deno.test({
     await page.getByRole("radio", { name: "Token" }).check();
     await page.getByRole("textbox", { name: "Token" }).fill(token);
     await page.getByRole("button", { name: "Log in" }).click();
-    await page.getByRole("heading", { name: "No actors yet" }).waitFor();
+    await page.getByRole("heading", { name: "root" }).waitFor();
     await using other = await browser.visit(shown.address, { expectedErrors });
     await other.page.getByRole("button", { name: "Log in" }).waitFor();
   },
@@ -123,7 +122,7 @@ Deno.test({
   await page.goto(`${shown.address}#token=wrong`);
   await page.getByText(/wrong|invalid/i).waitFor();
   await page.goto(shown.loginAddress);
-  const start = page.getByRole("heading", { name: "No actors yet" });
+  const start = page.getByRole("heading", { name: "root" });
   await start.waitFor();
   assert.deepEqual(
     [...urls, page.url()].filter((url) => url.includes(token)),

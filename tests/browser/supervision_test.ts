@@ -87,8 +87,20 @@ Deno.test({
     actor.send({ type: "push" });
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
-    await selectActor(page, "actors/door");
     const chart = chartOf(page);
+    shown.node.erlang.spawn("gate", door);
+    await selectActor(page, "actors/door");
+    await selectActor(page, "actors/gate");
+    await chart.getByRole("button", { name: "Restart" }).click();
+    await page.getByRole("dialog").getByText("actors/gate").waitFor();
+    await page.goBack();
+    await page.locator(".actor-head h2", { hasText: "door" }).waitFor();
+    assert.equal(
+      await page.getByRole("dialog").count(),
+      0,
+      "the question was about the gate",
+    );
+
     assert.equal(await chart.getByRole("button", { name: "Crash" }).count(), 0);
     await chart.getByRole("button", { name: "Restart" }).click();
     await page.getByRole("dialog").waitFor();

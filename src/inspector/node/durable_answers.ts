@@ -34,6 +34,7 @@ import { payloadOf } from "../watch/payload.ts";
 import { previewOf } from "../watch/preview.ts";
 import type { NoPreview, Preview, SentEvent } from "../watch/source.ts";
 import { eventSchema } from "./event_schema.ts";
+import { textOf } from "./log_text.ts";
 import type { Log } from "../../api/durable_logs.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 
@@ -117,10 +118,12 @@ async function answer(
     case "actor":
       return await detailOf(node, request.id, chartOf);
     case "log": {
-      const { id, name, before } = request;
+      const { id, name, before, asText } = request;
       const known = (await node.logs(id)).some((log) => log.name === name);
       if (!known) return [];
       const log = node.actor(...partsOf(id)).log(name);
+      const text = asText && await textOf(log);
+      if (text) return text;
       const entries = await log.read({ before, last: logPage });
       return entries.map(({ n, value }) => ({ n, value: jsonOf(value) }));
     }

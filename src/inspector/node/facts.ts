@@ -40,6 +40,7 @@ export function nodeFacts(
       const members = overlays.members(name);
       return {
         name,
+        memberName: overlays.settings(name).member_name,
         members: members.slice(0, listedMax).map(memberFacts),
         memberCount: members.length,
         traffic: { ...crossings(name) },

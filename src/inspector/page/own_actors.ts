@@ -4,7 +4,7 @@
  * @module
  */
 import type { ActorRow } from "../watch/frame.ts";
-import type { Moment } from "./world.ts";
+import { type Moment, pathIn } from "./world.ts";
 
 /** Id of the supervisor that has all actors of the user; undefined if this isn't a node, but a program of the user. */
 export function ownSupervisor(
@@ -34,7 +34,8 @@ export function* ownActors(moment: Moment): Generator<string, void> {
 
 /**
  * Id of the actor to show first: the one that crashed last, else the busiest. One with states is better, because its chart
- * shows more. Supervisors and pools come last, because they only start others.
+ * shows more. Supervisors and pools come last, because they only start others. A node without actors of the user shows
+ * its beacon, which is at work all the time, or else its root.
  */
 export function firstActor(moment: Moment): string | undefined {
   let best: ActorRow | undefined;
@@ -42,7 +43,15 @@ export function firstActor(moment: Moment): string | undefined {
     const row = moment.actors.get(id)!;
     if (!best || isBetter(row, best)) best = row;
   }
-  return best?.id;
+  return best?.id ?? beaconIn(moment) ?? moment.children.get(undefined)?.[0];
+}
+
+function beaconIn(moment: Moment): string | undefined {
+  const beacons = [...moment.actors.values()].filter(({ id, name }) =>
+    name === "beacon" && pathIn(moment, id).startsWith("topologies/")
+  );
+  return (beacons.find(({ value }) => value === "announcing") ?? beacons[0])
+    ?.id;
 }
 
 function isBetter(row: ActorRow, than: ActorRow): boolean {

@@ -123,7 +123,7 @@ export class ReportedSystem implements InspectorSource {
     if (report.type === "event") actor.receive(++this.#number, report);
     if (report.type === "snapshot") {
       const step = actor.change(report);
-      if (step) this.#steps.add(actor.path, [JSON.stringify(step)], 0);
+      if (step) this.#steps.add(actor.path, [step], 0);
     }
     // A new viewer gets all actors.
     if (this.#viewings.size > 0) this.#changed.add(id);

@@ -35,6 +35,8 @@ export type DurableRequest =
     readonly id: string;
     readonly name: string;
     readonly before?: number | undefined;
+    /** Returns {@linkcode DurableText} instead if the entries are pieces of a text. Earlier releases ignore it. */
+    readonly asText?: boolean | undefined;
   }
   /** `preview` returns what an event would do. `send` returns `{ reply }` or null once it is stored. Both return `{ reason }` on failure. */
   | {
@@ -122,6 +124,12 @@ export interface DurableLog {
 export interface DurableEntry {
   readonly n: number;
   readonly value: Json;
+}
+
+export interface DurableText {
+  readonly text: string;
+  /** Its beginning is left out. */
+  readonly isCut?: true;
 }
 
 /** Entries in one page of a log. */

@@ -239,6 +239,8 @@ export interface NodeFacts {
 
 export interface OverlayFacts {
   readonly name: string;
+  /** The name of this node as a member. Earlier releases don't send it. */
+  readonly memberName?: string;
   /** Members known to this node, at most 5,000. */
   readonly members: readonly MemberFacts[];
   /** The number of all members. */

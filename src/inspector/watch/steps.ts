@@ -197,7 +197,7 @@ export class StepRecorder {
     const written = steps.slice(-writtenMax);
     this.#store.add(
       path,
-      written.map((each) => JSON.stringify(stepOf(each, id))),
+      written.map((each) => stepOf(each, id)),
       steps.length - written.length,
     );
   }

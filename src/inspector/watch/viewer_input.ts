@@ -57,6 +57,7 @@ const durableRequest = v.variant("what", [
     id: durableId,
     name: id,
     before: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
+    asText: v.optional(v.boolean()),
   }),
   v.object({ what: v.picklist(["preview", "send"]), id: durableId, event }),
   v.object({ what: v.picklist(["actor", "retry", "delete"]), id: durableId }),

@@ -97,12 +97,17 @@ Deno.test("long lists are cut, and their full length is given", () => {
   }));
   const counts = { from_group: 0, to_group: 1, from_clients: 2, to_clients: 3 };
   const facts = nodeFacts({
-    overlays: { names: () => ["office"], members: () => members },
+    overlays: {
+      names: () => ["office"],
+      members: () => members,
+      settings: () => ({ member_name: "us" }),
+    },
     topologies: { names: () => ["gossip", "empty"] },
     peers: () => peers,
     nodes: () => [],
   } as unknown as Node, () => counts);
   const [office] = facts.overlays;
+  assert.equal(office!.memberName, "us");
   assert.equal(office!.members.length, listedMax);
   assert.equal(office!.memberCount, 10_000);
   assert.equal(office!.members[0]!.address, "[::1]:1");

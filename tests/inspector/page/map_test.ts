@@ -9,6 +9,7 @@ import {
   type MapNode,
   mapOf,
   type Sights,
+  unconnectedIn,
 } from "../../../src/inspector/page/cluster/map.ts";
 import {
   lanesOf,
@@ -109,7 +110,7 @@ Deno.test("trouble is told before a crash, and a crash for a minute only", () =>
   assert.deepEqual(wordsOf({ troubled: 1_200, crashedAtMs }), [
     "quarantine: 1,200 need attention",
   ]);
-  assert.deepEqual(wordsOf({ crashedAtMs }), ["reachable: crash 30 s ago"]);
+  assert.deepEqual(wordsOf({ crashedAtMs }), ["crashed: crash 30 s ago"]);
   assert.deepEqual(wordsOf({ crashedAtMs: nowMs - 60_000 }), [
     "reachable: healthy",
   ]);
@@ -216,4 +217,15 @@ Deno.test("messages a second are taken from what either end told, and not from o
   assert.equal(talk.perSecond("a", "b"), 1, "what is long ago is forgotten");
   talk.note("a", 500, out("b", 3, 0));
   assert.equal(talk.perSecond("a", "b"), undefined, "another life");
+});
+
+Deno.test("a peer is unconnected if its heartbeats arrive, and counts once for all topologies", () => {
+  const peers = [
+    peer("a@h", "alive"),
+    peer("b@h", "alive"),
+    peer("c@h", "silent"),
+  ];
+  const topologies = [{ name: "one", peers }, { name: "two", peers }];
+  assert.deepEqual(unconnectedIn(factsOf(["a@h"], { topologies })), ["b@h"]);
+  assert.deepEqual(unconnectedIn(undefined), []);
 });

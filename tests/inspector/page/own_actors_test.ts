@@ -35,5 +35,19 @@ Deno.test("the first actor is the one that crashed last, else the busiest with s
   assert.equal(first(counter, lights, station, door, oven), "oven");
   assert.equal(first(counter, lights, station), "station");
   assert.equal(first(counter), "counter");
-  assert.equal(first(), undefined, "actors of Rookery are not selected");
+});
+
+Deno.test("a node without actors of the user shows a beacon that announces it, or else its root", () => {
+  const beacon = (topology: string, value: string) => [
+    rowOf(topology, "topologies", { kind: "supervisor" }),
+    rowOf(`${topology} beacon`, topology, { name: "beacon", value }),
+  ];
+  const first = (...rows: ReturnType<typeof rowOf>[]) =>
+    firstActor(momentOf(...node, ...rows));
+  const quiet = beacon("lan", "quiet"), loud = beacon("gossip", "announcing");
+  assert.equal(first(...quiet, ...loud), "gossip beacon");
+  assert.equal(first(...quiet), "lan beacon");
+  assert.equal(first(...loud, rowOf("counter", "actors")), "counter");
+  assert.equal(first(rowOf("beacon", "distribution")), "root");
+  assert.equal(firstActor(momentOf()), undefined);
 });

@@ -6,9 +6,11 @@
 import type { JSX } from "preact";
 import type { ActorRow } from "../../watch/frame.ts";
 import { callers } from "../cluster/callers.ts";
+import { memberLabels } from "../cluster/labels.ts";
 import {
   detail,
   moment,
+  node,
   nowMs,
   select,
   selectedPath,
@@ -34,7 +36,7 @@ export function ActorHead(): JSX.Element | null {
       <div>
         <h2>
           <Above id={row.id} />
-          {row.name}
+          {memberLabels.value.get(selectedPath.value ?? "") ?? row.name}
         </h2>
         <p>
           <State row={row} />
@@ -44,7 +46,8 @@ export function ActorHead(): JSX.Element | null {
           )}
         </p>
       </div>
-      <ActorActions row={row} />
+      {/* The key closes an open question, which must not go on to another actor. */}
+      <ActorActions key={`${node.value} ${selectedPath.value}`} row={row} />
     </header>
   );
 }

@@ -8,7 +8,9 @@ import { useEffect, useRef } from "preact/hooks";
 import { useChart } from "../chart/use_chart.ts";
 import { Logs } from "../durable/logs.tsx";
 import { selectedPath, selectedRow } from "../model.ts";
+import { part } from "../shell/places.ts";
 import { crashShown } from "../timeline/steps.ts";
+import { ActorHead } from "./actor_head.tsx";
 import { Context } from "./context.tsx";
 import { CrashCard } from "./crash_card.tsx";
 import { EventList } from "./event_list.tsx";
@@ -22,6 +24,7 @@ export function ActorPanel(): JSX.Element {
   useEffect(() => top.current!.scrollTo(0, 0), [crash?.sequence]);
   return (
     <section class="story" aria-label="Selected actor" key={selectedPath.value}>
+      {part.value === "cluster" && <ActorHead />}
       <div class="story-top" ref={top}>
         {crash
           ? <CrashCard crash={crash} chart={chart ?? undefined} />

@@ -20,15 +20,19 @@ interface ConfirmationProps {
 export function Confirmation(props: ConfirmationProps): JSX.Element {
   const { title, about, warning, verb, confirm, cancel } = props;
   const dialog = useRef<HTMLDialogElement>(null);
+  const isConfirmed = useRef(false);
   // At once, because the next key can come before the next frame.
   useLayoutEffect(() => {
     const before = document.activeElement;
     dialog.current!.showModal();
     // Nothing else can get the focus until the dialog is removed.
-    return () =>
+    return () => {
       queueMicrotask(() => {
         if (before instanceof HTMLElement) before.focus();
       });
+      // A question that went with the connection or its actor must not come back by itself.
+      if (!isConfirmed.current) cancel();
+    };
   }, []);
   return (
     <dialog
@@ -45,7 +49,16 @@ export function Confirmation(props: ConfirmationProps): JSX.Element {
       </div>
       <div class="dialog-buttons">
         <button type="button" onClick={cancel} autofocus>Cancel</button>
-        <button type="button" class="danger" onClick={confirm}>{verb}</button>
+        <button
+          type="button"
+          class="danger"
+          onClick={() => {
+            isConfirmed.current = true;
+            confirm();
+          }}
+        >
+          {verb}
+        </button>
       </div>
     </dialog>
   );

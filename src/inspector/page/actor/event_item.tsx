@@ -14,7 +14,7 @@ import { maySend, prepare } from "../send/send_state.ts";
 import { copy } from "../shell/clipboard.ts";
 import { Icon, type IconName } from "../shell/icons.tsx";
 import { stopAt } from "../timeline/playhead.ts";
-import { dateText, timeText, zoneText } from "../words/durations.ts";
+import { countText, dateText, timeText, zoneText } from "../words/durations.ts";
 import { eventText, isOwnEvent } from "../words/event_text.ts";
 import { failureText } from "../words/failure_text.ts";
 import { movesOf } from "./changes.ts";
@@ -52,7 +52,7 @@ export function EventItem(
     readonly transitions: Transitions;
   },
 ): JSX.Element {
-  const { atMs, isLater, step, crash } = row;
+  const { atMs, isLater, step, crash, count = 1 } = row;
   const isShown = past.value?.atMs === atMs;
   const hasPayload = step !== undefined &&
     (step.payload !== undefined || !isOwnEvent(step.type));
@@ -76,6 +76,14 @@ export function EventItem(
         <Icon name={iconOf(row)} />
         <span class="event-title">
           <span class="mono">{titleOf(row, transitions)}</span>{" "}
+          {count > 1 && (
+            <span
+              class="tally event-count"
+              title="The latest of so many recorded events. A filter lists each of them."
+            >
+              {countText(count)} times
+            </span>
+          )}
           <Origin row={row} transitions={transitions} />
         </span>
         <time title={`${timeText(atMs)} ${zoneText(atMs)}`}>

@@ -16,6 +16,7 @@ import { countText } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
 import { EventItem, titleOf, transitionsOf } from "./event_item.tsx";
 import { type EventRow, eventRows } from "./event_rows.ts";
+import { withRepeatsFolded } from "./repeats.ts";
 
 /** Rows at first, and added by each press of the button below them. */
 const pageRows = 40;
@@ -33,12 +34,13 @@ export function EventList(
   const untilMs = shownMs ?? heldMs.value ?? Infinity;
   const known = history.value;
   const matches = filter.value ? seekerOf(filter.value) : undefined;
-  const rows = known
-    ? eventRows(known, untilMs, matches ? Infinity : max.value)
-      .filter((row) => shownMs !== undefined || !row.isLater)
-      .filter((row) => !matches || matches(textOf(row)))
-      .slice(0, max.value)
-    : [];
+  const all = known ? eventRows(known, untilMs, Infinity) : [];
+  const earlier = all.filter(({ isLater }) => !isLater);
+  const rows = [
+    ...shownMs === undefined ? [] : all.filter(({ isLater }) => isLater),
+    // A filter lists each event.
+    ...matches ? earlier : withRepeatsFolded(earlier.reverse()).reverse(),
+  ].filter((row) => !matches || matches(textOf(row))).slice(0, max.value);
   const waiting = heldMs.value === undefined || shownMs !== undefined
     ? 0
     : known?.steps.filter(({ atMs }) => atMs > heldMs.value!).length ?? 0;

@@ -19,6 +19,8 @@ export interface EventRow {
   /** The states before the event, if known. */
   readonly before?: StateValue | undefined;
   readonly crash?: CrashReport | undefined;
+  /** The number of events that it stands for, if they tick. It is the latest of them. */
+  readonly count?: number;
 }
 
 /** The latest `max` rows until this time and a few after it, newest first. */

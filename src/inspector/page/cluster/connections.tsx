@@ -5,9 +5,10 @@
  */
 import type { JSX } from "preact";
 import type { ConnectionFacts } from "../../watch/frame.ts";
-import { about, look, moment, select } from "../model.ts";
+import { about, look, moment } from "../model.ts";
 import { factText } from "./connection_words.ts";
 import { factsNow } from "./facts_now.ts";
+import { selectWithin } from "./selection.ts";
 import { idAt } from "../world.ts";
 
 export function Connections(
@@ -57,7 +58,7 @@ function Connection(
           <button
             type="button"
             class="link"
-            onClick={() => select(id)}
+            onClick={() => selectWithin("connections", id)}
           >
             Its actor here
           </button>

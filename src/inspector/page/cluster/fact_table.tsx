@@ -34,13 +34,14 @@ export function FactTable(
 
 /** A name, as a link if `go` is set. */
 export function NameCell(
-  { name, go }: {
+  { name, title, go }: {
     readonly name: string;
+    readonly title?: string;
     readonly go: (() => void) | undefined;
   },
 ): JSX.Element {
   return (
-    <td class="mono">
+    <td class="mono" title={title}>
       {go
         ? <button type="button" class="link" onClick={go}>{name}</button>
         : name}

@@ -35,7 +35,9 @@ const silence = "It does not respond.";
 /** Limits for remembering disconnected nodes: time in ms, and number. */
 const metMsMax = 5 * 60_000, metMax = 64;
 
-const others: Signal<ReadonlyMap<string, Glance>> = signal(new Map());
+/** The latest visit to each of the other nodes. */
+export const others: Signal<ReadonlyMap<string, Glance>> = signal(new Map());
+
 const met: Signal<ReadonlyMap<string, number>> = signal(new Map());
 const talk = new Talk();
 const refused = new Map<string, number>();

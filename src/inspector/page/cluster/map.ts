@@ -44,7 +44,12 @@ export interface MapNode {
   readonly isShown: boolean;
   readonly canLook: boolean;
   /** Decides the mark. */
-  readonly state: "reachable" | "quarantine" | "unreachable" | "silent";
+  readonly state:
+    | "reachable"
+    | "crashed"
+    | "quarantine"
+    | "unreachable"
+    | "silent";
   /** The state as text. */
   readonly words: string;
   /** Missing if it was not visited. */
@@ -161,10 +166,18 @@ function fareOf(
   const crashedMs = atMs - crashedAtMs;
   // Tenths of a second would flicker.
   const ago = agoText(crashedMs).replace(/\.\d/, "");
-  return {
-    state: "reachable",
-    words: crashedMs < crashToldMs ? `crash ${ago}` : "healthy",
-  };
+  return crashedMs < crashToldMs
+    ? { state: "crashed", words: `crash ${ago}` }
+    : { state: "reachable", words: "healthy" };
+}
+
+/** The nodes whose heartbeats arrive, and to which there is no connection. */
+export function unconnectedIn(facts: NodeFacts | undefined): readonly string[] {
+  const connected = new Set(facts?.connections.map(({ node }) => node));
+  const peers = peersOf(facts).filter(({ node, state }) =>
+    state === "alive" && !connected.has(node)
+  );
+  return [...new Set(peers.map(({ node }) => node))];
 }
 
 function isConnected(facts: NodeFacts | undefined, name: string): boolean {

@@ -5,27 +5,37 @@
  */
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
-import { look, past } from "../model.ts";
+import { look, moment, past } from "../model.ts";
 import { countText, rateText } from "../words/durations.ts";
 import { FactTable, NameCell, StateCell } from "./fact_table.tsx";
 import { clusterMap, lookAround, talkOf } from "./glances.ts";
-import { type ClusterMap, drawnMax, type MapNode } from "./map.ts";
+import {
+  type ClusterMap,
+  drawnMax,
+  type MapNode,
+  unconnectedIn,
+} from "./map.ts";
 import { NodesDrawing } from "./nodes_drawing.tsx";
 import { rowsMax } from "./search.ts";
+import { Unconnected } from "./unconnected.tsx";
 
 export function Nodes(): JSX.Element {
   useEffect(lookAround, []);
   const map = clusterMap.value;
   const { nodes } = map;
+  const unconnected = unconnectedIn(moment.value.facts);
   return (
     <div class="overlay nodes">
       <div class="overlay-picture">
-        <NodesDrawing map={map} />
+        <NodesDrawing map={map} unconnected={unconnected} />
       </div>
       <div class="overlay-facts">
+        {unconnected.length > 0 && <Unconnected nodes={unconnected} />}
         <p class="hint nodes-hint">
           {past.value
             ? "As the shown node knew it at this moment."
+            : map.links.length === 0 && unconnected.length > 0
+            ? "Dotted lines are heartbeats."
             : "Lines are connections, with messages per second. Click a node to show its actors."}
           {nodes.length > drawnMax && ` The map has ${drawnMax} of them.`}
         </p>

@@ -24,10 +24,14 @@ import { StateShape } from "./state_mark.tsx";
 const labelledMax = 5;
 
 /** Longest name, in characters. */
-const lettersMax = 14;
+const lettersMax = 16;
 
 export function NodesDrawing(
-  { map }: { readonly map: ClusterMap },
+  { map, unconnected }: {
+    readonly map: ClusterMap;
+    /** The nodes that the shown one has only discovered. */
+    readonly unconnected: readonly string[];
+  },
 ): JSX.Element {
   const svg = useRef<SVGSVGElement>(null);
   const { width, height } = useSize(svg, { width: 360, height: 230 });
@@ -35,6 +39,12 @@ export function NodesDrawing(
   const placed = placedNodes(drawn, width, height);
   const radius = radiusFor(drawn.length, height);
   const states = drawn.map(({ name, words }) => `${name} ${words}`).join(", ");
+  const shown = drawn.find(({ isShown }) => isShown)?.name ?? "";
+  const heard = lanesOf(
+    unconnected.map((from) => ({ from, to: shown })),
+    placed,
+    radius,
+  ).filter(({ to }) => to === shown);
   return (
     <svg
       ref={svg}
@@ -43,6 +53,12 @@ export function NodesDrawing(
       role="img"
       aria-label={`Cluster: ${states}`}
     >
+      {heard.map(({ from, start, end }) => (
+        <g key={from} class="lane heard">
+          <title>{`Heartbeats from ${from}`}</title>
+          <path d={`M${start.x} ${start.y}L${end.x} ${end.y}`} />
+        </g>
+      ))}
       {lanesOf(map.links, placed, radius).map((lane) => (
         <LaneLine
           key={`${lane.from} ${lane.to}`}

@@ -23,7 +23,7 @@ export interface Lane {
 }
 
 /** Space for the text of nodes, in px. */
-const below = 34, beside = 52;
+const above = 16, below = 42, beside = 76;
 
 /** Half of the distance between the two directions of a connection, in px. */
 const laneOffset = 4;
@@ -43,8 +43,8 @@ export function placedNodes(
   height: number,
 ): readonly PlacedNode[] {
   const radius = radiusFor(nodes.length, height);
-  const [top, bottom] = [radius + 8, height - radius - below];
-  const across = Math.min(width / 2 - beside, 1.6 * height);
+  const [top, bottom] = [radius + above, height - radius - below];
+  const across = Math.min(width / 2 - beside, 0.9 * height);
   const first = nodes.length === 2 ? -Math.PI / 2 : 0;
   const angles = nodes.map((_, at) => first + 2 * Math.PI * at / nodes.length);
   // Three nodes would not use the whole height.

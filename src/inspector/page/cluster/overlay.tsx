@@ -5,16 +5,21 @@
  */
 import { type Signal, signal } from "@preact/signals";
 import type { JSX } from "preact";
+import { useEffect } from "preact/hooks";
 import type { MemberFacts, OverlayFacts } from "../../watch/frame.ts";
-import { moment, select, selected } from "../model.ts";
+import { moment, selected } from "../model.ts";
 import { recording } from "../timeline/playhead.ts";
 import { agoText, countOf, countText, rateText } from "../words/durations.ts";
 import { FactTable, NameCell, StateCell } from "./fact_table.tsx";
 import { factsNow } from "./facts_now.ts";
+import { lookAround } from "./glances.ts";
+import { memberLabel } from "./labels.ts";
+import { isGenerated } from "./member_label.ts";
 import { idAt } from "../world.ts";
 import { statesOf } from "./ring.ts";
 import { RingDrawing } from "./ring_drawing.tsx";
 import { search } from "./search.ts";
+import { selectWithin } from "./selection.ts";
 import { StateMark } from "./state_mark.tsx";
 import {
   type Traffic,
@@ -34,13 +39,16 @@ export function Overlay(
 ): JSX.Element {
   const { atMs } = moment.value;
   const { name, members } = overlay;
+  // Only the other nodes know which generated name is theirs.
+  const isUnnamed = members.some((member) => isGenerated(member.name));
+  useEffect(() => isUnnamed ? lookAround() : undefined, [isUnnamed]);
   const told = recording.value.traffic(atMs - trafficSpanMs, atMs);
   const traffic = trafficOf(overlay, told, atMs);
   const idOf = (member: MemberFacts) =>
     idAt(moment.value, `overlays/${name}/members/pool/${member.name}`);
   const choose = (member: MemberFacts) => {
     const id = idOf(member);
-    if (id !== undefined) select(id);
+    if (id !== undefined) selectWithin(`overlay ${name}`, id);
     else words.value = member.name;
   };
   return (
@@ -59,7 +67,7 @@ export function Overlay(
       <div class="overlay-facts">
         <States members={members} />
         <TrafficCounts traffic={traffic} />
-        <Members members={members} idOf={idOf} />
+        <Members members={members} idOf={idOf} choose={choose} />
       </div>
     </div>
   );
@@ -109,8 +117,9 @@ function TrafficCounts(
 }
 
 function Members(
-  { members, idOf }: {
+  { members, idOf, choose }: {
     readonly members: readonly MemberFacts[];
+    readonly choose: (member: MemberFacts) => void;
     readonly idOf: (member: MemberFacts) => string | undefined;
   },
 ): JSX.Element {
@@ -121,7 +130,8 @@ function Members(
   const { shown, more } = search(
     inState,
     words.value,
-    ({ name, address, state, side }) => `${name} ${address} ${state} ${side}`,
+    (one) =>
+      `${memberLabel(one)} ${one.name} ${one.address} ${one.state} ${one.side}`,
   );
   return (
     <>
@@ -144,6 +154,7 @@ function Members(
             key={`${member.side} ${member.name}`}
             member={member}
             id={idOf(member)}
+            choose={() => choose(member)}
             isSided={hasClients}
           />
         ))}
@@ -154,9 +165,10 @@ function Members(
 }
 
 function MemberRow(
-  { member, id, isSided }: {
+  { member, id, choose, isSided }: {
     readonly member: MemberFacts;
     readonly id: string | undefined;
+    readonly choose: () => void;
     readonly isSided: boolean;
   },
 ): JSX.Element {
@@ -164,9 +176,9 @@ function MemberRow(
   return (
     <tr class={id !== undefined && id === selected.value ? "selected" : ""}>
       <NameCell
-        name={name}
-        go={id === undefined ? undefined : () =>
-          select(id)}
+        name={memberLabel(member)}
+        title={name}
+        go={id === undefined ? undefined : choose}
       />
       <StateCell state={state} />
       <td class="number">{agoText(factsNow.value - lastSeenAtMs)}</td>

@@ -1,5 +1,5 @@
 /**
- * Finds the nodes of incoming connections.
+ * Finds the actors that stand for members, peers and connections.
  *
  * @module
  */
@@ -14,4 +14,20 @@ export function callersIn(
     if (path && !path.endsWith(`/${node}`)) found.set(path, node);
   }
   return found;
+}
+
+/** Whether a tab of the cluster, such as `overlay town`, lists the actor at this path. */
+export function isInSubject(
+  subject: string | undefined,
+  path: string | undefined,
+): boolean {
+  const [, kind, name] = /^(\w+) ?(.*)$/s.exec(subject ?? "") ?? [];
+  const pool = kind === "overlay"
+    ? `overlays/${name}/members/pool/`
+    : kind === "topology"
+    ? `topologies/${name}/peers/pool/`
+    : kind === "connections"
+    ? "distribution/connections/pool/"
+    : undefined;
+  return pool !== undefined && path !== undefined && path.startsWith(pool);
 }

@@ -13,12 +13,13 @@ import {
   rateText,
 } from "../words/durations.ts";
 import { textStart } from "../words/short_text.ts";
+import { memberLabel } from "./labels.ts";
 import { type Arc, arcPath, type PlacedMember, radii } from "./ring.ts";
 import { StateShape } from "./state_mark.tsx";
 import type { Traffic } from "./traffic.ts";
 
-/** Longest name, in characters. */
-const lettersMax = 14;
+/** Longest name, in characters: an IPv4 address and four digits. */
+const lettersMax = 20;
 
 /** Shorter names are left out. */
 const lettersMin = 3;
@@ -85,7 +86,7 @@ export function MemberMark(
       </g>
       {isNamed && room >= lettersMin && (
         <text x={label.x} y={label.y} text-anchor={anchor}>
-          {textStart(name, room)}
+          {textStart(memberLabel(member), room)}
           {isAged && (
             <tspan class="ring-age" x={label.x} dy="1em">
               {state === "reachable" ? durationText(ageMs) : state}

@@ -6,12 +6,13 @@
 import { type Signal, signal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { TopologyFacts } from "../../watch/frame.ts";
-import { moment, select, selected } from "../model.ts";
+import { moment, selected } from "../model.ts";
 import { agoText, countOf, countText } from "../words/durations.ts";
 import { FactTable, NameCell, StateCell } from "./fact_table.tsx";
 import { factsNow } from "./facts_now.ts";
 import { idAt } from "../world.ts";
 import { search } from "./search.ts";
+import { selectWithin } from "./selection.ts";
 
 const words: Signal<string> = signal("");
 
@@ -55,6 +56,7 @@ export function Topology(
           <PeerRow
             key={peer.node}
             peer={peer}
+            topology={name}
             isConnected={connected.has(peer.node)}
             id={idAt(
               moment.value,
@@ -70,8 +72,9 @@ export function Topology(
 }
 
 function PeerRow(
-  { peer, isConnected, id }: {
+  { peer, topology, isConnected, id }: {
     readonly peer: Peer;
+    readonly topology: string;
     readonly isConnected: boolean;
     readonly id: string | undefined;
   },
@@ -83,8 +86,10 @@ function PeerRow(
     <tr class={id !== undefined && id === selected.value ? "selected" : ""}>
       <NameCell
         name={node}
-        go={id === undefined ? undefined : () =>
-          select(id)}
+        go={id === undefined
+          ? undefined
+          : () =>
+            selectWithin(`topology ${topology}`, id)}
       />
       <StateCell state={state} />
       <td class="number">

@@ -17,7 +17,7 @@ import { playhead, record, recording } from "../timeline/playhead.ts";
 import { valueShown } from "../timeline/steps.ts";
 import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
-import { isTroubled, keyOf, WaitsFor } from "./durable_row.tsx";
+import { isTroubled, Key, WaitsFor } from "./durable_row.tsx";
 import { Relatives } from "./relatives.tsx";
 import { storedActorOf } from "./stored_actor.ts";
 import { useUpdates } from "./updates.ts";
@@ -60,7 +60,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
     <section class="chart-pane" aria-label="Statechart">
       <header class="actor-head">
         <div>
-          <h2>
+          <h2 title={id}>
             <span class="actor-above">
               <button
                 type="button"
@@ -69,9 +69,9 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
               >
                 {type}
               </button>
-              {" / "}
+              {actor.value?.waiting?.parent ? " " : " / "}
             </span>
-            {keyOf(id)}
+            <Key actor={actor.value ?? { id }} />
           </h2>
           {actor.value && actor.value.waiting?.for !== "store" && (
             <State actor={actor.value} />

@@ -10,6 +10,7 @@ import { ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
 import { agoText, durationText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
+import { idText, keyText, withShortIds } from "./ids.ts";
 import { isNarrow } from "../shell/narrow.ts";
 
 export function DurableRow(props: {
@@ -33,9 +34,10 @@ export function DurableRow(props: {
         <button
           type="button"
           class="link mono durable-key"
+          title={id}
           onClick={() => selectDurable(id)}
         >
-          {keyOf(id)}
+          <Key actor={actor} />
         </button>
       </span>
       <span role="cell" title={value}>{value || status}</span>
@@ -50,6 +52,20 @@ export function DurableRow(props: {
   );
 }
 
+/** A child is known by its parent. */
+export function Key(
+  { actor: { id, waiting } }: {
+    readonly actor: Pick<DurableActor, "id" | "waiting">;
+  },
+): JSX.Element {
+  if (waiting?.parent === undefined) return <>{keyText(id)}</>;
+  return (
+    <>
+      of {idText(waiting.parent)} <span class="hint">{keyText(id)}</span>
+    </>
+  );
+}
+
 export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
   return status === "parked" || reason !== undefined || waiting?.for === "node";
 }
@@ -60,7 +76,7 @@ export function WaitsFor(
     readonly isBrief?: boolean;
   },
 ): JSX.Element {
-  const text = isBrief ? briefText(actor) : waitingText(actor);
+  const text = withShortIds(isBrief ? briefText(actor) : waitingText(actor));
   if (!isTroubled(actor)) return <span>{text}</span>;
   return (
     <span class="durable-reason">
@@ -88,9 +104,4 @@ function briefText({ waiting, reason, dueAtMs, status }: DurableActor): string {
   if (dueAtMs === undefined) return status === "done" ? "Done" : "Idle";
   const leftMs = dueAtMs - nowSlow.value;
   return leftMs > 0 ? `Timer in ${durationText(leftMs)}` : "Works";
-}
-
-/** The key in an id such as `order/42`. */
-export function keyOf(id: string): string {
-  return id.slice(id.indexOf("/") + 1);
 }

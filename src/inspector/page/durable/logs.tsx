@@ -1,5 +1,6 @@
 /**
- * The logs of the selected durable actor. An open log shows a page of its entries, at first the newest.
+ * The logs of the selected durable actor. An open log shows a page of its entries, at first the newest. One that
+ * work pipes text into shows that text.
  *
  * @module
  */
@@ -8,6 +9,7 @@ import type { JSX } from "preact";
 import {
   type DurableEntry,
   type DurableLog,
+  type DurableText,
   logPage,
 } from "../../watch/durable.ts";
 import { JsonTree } from "../actor/json_tree.tsx";
@@ -54,22 +56,53 @@ function Log({ id, log }: LogProps): JSX.Element {
   );
 }
 
-function Page({ id, log: { name, first, last } }: LogProps): JSX.Element {
+function Page(
+  { id, log: { name, first, last, isPiped } }: LogProps,
+): JSX.Element {
   /** Undefined follows the end of the log. */
   const before = useSignal<number | undefined>(undefined);
-  const entries = useSignal<readonly DurableEntry[] | undefined>(undefined);
+  const view = useSignal<"text" | "entries">("text");
+  const page = useSignal<DurableEntry[] | DurableText | undefined>(undefined);
   const problem = useSignal<string | undefined>(undefined);
+  const key = (): string => `${view.value} ${before.value}`;
   useUpdates(async () => {
-    const request = { what: "log", id, name, before: before.peek() } as const;
-    const found = await askForDurable<DurableEntry[]>(node.peek(), request);
-    if (request.before !== before.peek()) return;
+    const asked = key();
+    const found = await askForDurable<DurableEntry[] | DurableText>(
+      node.peek(),
+      {
+        what: "log",
+        id,
+        name,
+        before: before.peek(),
+        asText: isPiped && view.peek() === "text" &&
+          before.peek() === undefined,
+      },
+    );
+    if (asked !== key()) return;
     problem.value = "answer" in found ? undefined : found.reason;
-    if ("answer" in found) entries.value = found.answer;
-  }, before.value);
-  if (problem.value || !entries.value) {
+    if ("answer" in found) page.value = found.answer;
+  }, key());
+  const entries = page.value;
+  if (problem.value || !entries) {
     return <p class="hint">{problem.value ?? "Loading…"}</p>;
   }
-  const oldest = entries.value[0]?.n ?? first;
+  if ("text" in entries) {
+    return (
+      <>
+        <p class="durable-log-text">{entries.isCut && "… "}{entries.text}</p>
+        <p class="durable-log-pages">
+          <button
+            type="button"
+            class="link"
+            onClick={() => view.value = "entries"}
+          >
+            Show entries
+          </button>
+        </p>
+      </>
+    );
+  }
+  const oldest = entries[0]?.n ?? first;
   const later = Math.max(first, before.value ?? Infinity) + logPage;
   return (
     <>
@@ -92,10 +125,22 @@ function Page({ id, log: { name, first, last } }: LogProps): JSX.Element {
             Later
           </button>
         )}
+        {view.value === "entries" && (
+          <button
+            type="button"
+            class="link"
+            onClick={() => {
+              before.value = undefined;
+              view.value = "text";
+            }}
+          >
+            Show text
+          </button>
+        )}
       </p>
       <JsonTree
         value={Object.fromEntries(
-          entries.value.map(({ n, value }) => [n, value]),
+          entries.map(({ n, value }) => [n, value]),
         )}
       />
     </>

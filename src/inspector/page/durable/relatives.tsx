@@ -6,6 +6,7 @@
 import type { JSX } from "preact";
 import type { DurableActor } from "../../watch/durable.ts";
 import { selectDurable } from "../model.ts";
+import { idText } from "./ids.ts";
 
 export function Relatives(
   { waiting }: Pick<DurableActor, "waiting">,
@@ -30,9 +31,10 @@ function Links(
           key={id}
           type="button"
           class="link"
+          title={id}
           onClick={() => selectDurable(id)}
         >
-          {id}
+          {idText(id)}
         </button>
       ))}
     </nav>

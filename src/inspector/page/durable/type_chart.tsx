@@ -23,7 +23,10 @@ import { isNarrow } from "../shell/narrow.ts";
 import { nowSlow } from "../shell/ticks.ts";
 
 /** The chart grows or shrinks to fill its box. Below the smaller scale its numbers would be unreadable, so it scrolls. */
-const scaleMin = 0.75, scaleMax = 2;
+const scaleMin = 0.75, scaleMax = 1.25;
+
+/** The mark of an initial state reaches beyond the drawing by this much, in px. */
+const startPx = 10;
 
 /** The numbers at the bottom of a state, in px: a row of badges, and the age of the oldest actor below it. */
 const footerHeight = 40, badgeHeight = 17, badgeGap = 4;
@@ -74,7 +77,8 @@ function CountedChart(
   const direction = isNarrow.value ? "DOWN" : "RIGHT";
   const { drawing } = useDrawing(chart, { direction, folded, footer });
   if (!drawing) return null;
-  const { width, height, states } = drawing;
+  const { states } = drawing;
+  const width = drawing.width + startPx, height = drawing.height + startPx;
   const piles = pilesOf(
     type,
     oldest,
@@ -89,7 +93,7 @@ function CountedChart(
         minWidth: `${width * scaleMin}px`,
         minHeight: `${height * scaleMin}px`,
       }}
-      viewBox={`0 0 ${width} ${height}`}
+      viewBox={`${-startPx} ${-startPx} ${width} ${height}`}
     >
       <DrawingParts drawing={drawing} tree={tree} lit={unlit} />
       {states.filter(({ node, inside }) => inside !== "open" && !node.history)

@@ -10,6 +10,7 @@ import type { DurableOldest, DurableType } from "../../watch/durable.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { agoText, countOf, countText } from "../words/durations.ts";
 import { DurableList } from "./durable_list.tsx";
+import { idText } from "./ids.ts";
 import { TypeChart } from "./type_chart.tsx";
 import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
 import { pilesOf } from "./piles.ts";
@@ -110,7 +111,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
                   class="link mono"
                   onClick={() => selectDurable(chosen.oldest!.id)}
                 >
-                  {chosen.oldest.id}
+                  {idText(chosen.oldest.id)}
                 </button>, changed{" "}
                 {agoText(nowSlow.value - chosen.oldest.changedAtMs)}
               </span>

@@ -15,7 +15,8 @@ import { countText } from "../words/durations.ts";
 import { durableTypes, loadTypes, totalsOf, typeActors } from "./type_state.ts";
 import { useUpdates } from "./updates.ts";
 
-export function DurableTypes(): JSX.Element | null {
+/** Keeps the types up to date, and shows a type in place of the actor that receives its messages. */
+export function useDurableTypes(): void {
   useUpdates(loadTypes);
   useSignalEffect(() => {
     const row = selectedRow.value;
@@ -23,11 +24,12 @@ export function DurableTypes(): JSX.Element | null {
     redirect();
     selectDurable(row.name);
   });
+}
+
+export function DurableTypes(): JSX.Element {
   const types = durableTypes.value ?? [];
-  if (types.length === 0) return null;
   return (
     <section class="side-list" aria-label="Durable">
-      <h2>Durable</h2>
       {types.map((type) => <Type key={type.name} type={type} />)}
     </section>
   );

@@ -39,5 +39,6 @@ export function scrollTo(
   const bottom = top + rowPx;
   const nearest = Math.max(bottom - viewPx, Math.min(top, scrollPx));
   const isNear = Math.abs(nearest - scrollPx) <= nearRows * rowPx;
-  return isNear ? nearest : Math.max(0, (top + bottom - viewPx) / 2);
+  const rowsAbove = Math.max(0, Math.floor((viewPx / rowPx - 1) / 2));
+  return isNear ? nearest : Math.max(0, top - rowsAbove * rowPx);
 }

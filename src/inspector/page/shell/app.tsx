@@ -7,21 +7,14 @@ import type { JSX } from "preact";
 import { ActorHead } from "../actor/actor_head.tsx";
 import { ActorPanel } from "../actor/actor_panel.tsx";
 import { ChartView } from "../chart/chart_view.tsx";
-import {
-  about,
-  durableId,
-  link,
-  moment,
-  node,
-  selectedPath,
-} from "../model.ts";
+import { isClusterAlone } from "../cluster/selection.ts";
+import { about, durableId, link, node } from "../model.ts";
 import { SendForm } from "../send/send_form.tsx";
 import { Announcer } from "./announcer.tsx";
 import { TimeBar } from "../timeline/time_bar.tsx";
 import { Later } from "./later.tsx";
 import { Login } from "./login.tsx";
 import { LostNotice } from "./lost_notice.tsx";
-import { NoActors } from "./no_actors.tsx";
 import { PartBar } from "./part_bar.tsx";
 import { part } from "./places.ts";
 import { PastNotice } from "./past_notice.tsx";
@@ -38,18 +31,17 @@ export function App(): JSX.Element {
 }
 
 function Workplace(): JSX.Element {
-  const isEmpty = selectedPath.value === undefined &&
-    moment.value.actors.size > 0;
   // The list of a type takes the whole width.
   const durable = part.value === "cluster" || link.value === "file"
     ? undefined
     : durableId.value;
   const isList = durable !== undefined && !durable.includes("/");
+  const hasPanel = !isList && !isClusterAlone.value;
   return (
     <main class={`workplace show-${part.value} link-${link.value}`}>
       <h1 class="unseen">{node.value ?? about.value?.title ?? "Inspector"}</h1>
       <Side />
-      <div class={isList ? "stage whole" : "stage"}>
+      <div class={hasPanel ? "stage" : "stage whole"}>
         {part.value === "cluster"
           ? <Later name="ClusterView" />
           : durable !== undefined
@@ -57,14 +49,14 @@ function Workplace(): JSX.Element {
           : (
             <section class="chart-pane" aria-label="Statechart">
               <ActorHead />
-              {isEmpty ? <NoActors /> : <ChartView />}
+              <ChartView />
             </section>
           )}
         <SendForm />
         <PastNotice />
         <LostNotice />
       </div>
-      {!isList && <ActorPanel key={durable} />}
+      {hasPanel && <ActorPanel key={durable} />}
       {!isList && <TimeBar key={durable} />}
       <PartBar />
     </main>

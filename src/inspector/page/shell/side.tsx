@@ -6,22 +6,19 @@
 import type { JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import { ChartMap } from "../chart/chart_map.tsx";
-import { DurableTypes } from "../durable/types.tsx";
-import { about, link, moment, selected } from "../model.ts";
+import { unconnectedIn } from "../cluster/map.ts";
+import { about, moment, selected } from "../model.ts";
 import { isPaletteOpen } from "../palette/palette_state.ts";
-import { otherNodes, RemoteActors } from "../tree/remote_actors.tsx";
-import { Tree } from "../tree/tree.tsx";
 import {
   infrastructure,
-  infrastructureLines,
   isInfrastructureOpen,
   openTowards,
-  ownLines,
 } from "../tree/tree_state.ts";
 import { countOf, countText } from "../words/durations.ts";
 import { Icon, ToneMark } from "./icons.tsx";
 import { NodeMenu } from "./node_menu.tsx";
 import { part } from "./places.ts";
+import { SideLists } from "./side_lists.tsx";
 
 export function Side(): JSX.Element {
   useLayoutEffect(() => {
@@ -40,24 +37,7 @@ export function Side(): JSX.Element {
         <span>Search or run…</span>
         <kbd aria-hidden="true">{isMac ? "⌘K" : "Ctrl K"}</kbd>
       </button>
-      <h2>Your actors</h2>
-      {ownLines.value.length > 0
-        ? <Tree label="Your actors" lines={ownLines} />
-        : otherNodes.value.length === 0 && (
-          <p class="side-none">
-            {moment.value.actors.size > 0 || link.value === "live"
-              ? "None yet"
-              : "Loading…"}
-          </p>
-        )}
-      <RemoteActors />
-      <DurableTypes />
-      {infrastructure.value && isInfrastructureOpen.value && (
-        <>
-          <h2>Infrastructure</h2>
-          <Tree label="Infrastructure" lines={infrastructureLines} />
-        </>
-      )}
+      <SideLists />
       <ChartMap />
       <div class="side-foot">
         <Infrastructure />
@@ -98,6 +78,7 @@ function Infrastructure(): JSX.Element | null {
 function Cluster(): JSX.Element | null {
   if (!moment.value.facts) return null;
   const nodes = about.value?.nodes.length ?? 1;
+  const discovered = unconnectedIn(moment.value.facts).length;
   return (
     <button
       type="button"
@@ -108,7 +89,10 @@ function Cluster(): JSX.Element | null {
     >
       <Icon name="cluster" />
       <span>Cluster</span>
-      <span class="hint">{countOf(nodes, "node")}</span>
+      <span class="hint">
+        {countOf(nodes, "node")}
+        {discovered > 0 && `, ${countText(discovered)} discovered`}
+      </span>
     </button>
   );
 }

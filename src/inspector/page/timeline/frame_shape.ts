@@ -108,7 +108,7 @@ const facts = fields({
       lastSeenAtMs: time,
     })),
     traffic: tableOf(number),
-  }, { memberCount: number })),
+  }, { memberCount: number, memberName: text })),
   topologies: listOf(fields({
     name: text,
     peers: listOf(fields({

@@ -220,7 +220,7 @@ function useMotion(window: Window): {
 }
 
 function useNextBars(window: Window, nowMs: number) {
-  const row = selectedRow.peek();
+  const row = history.peek() && selectedRow.peek();
   const chart = useChart(row?.chart);
   if (!chart || playhead.value !== undefined || window.toMs <= nowMs) return [];
   const timers = detail.peek()?.timers ?? [];

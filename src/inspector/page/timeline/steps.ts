@@ -5,6 +5,7 @@
  */
 import { computed, effect, type ReadonlySignal } from "@preact/signals";
 import type { CrashReport, StateValue, Step } from "../../watch/frame.ts";
+import { isClusterAlone } from "../cluster/selection.ts";
 import { past, selectedPath, selectedRow, stored } from "../model.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
 import { news, playhead, recording, stopAt } from "./playhead.ts";
@@ -14,6 +15,7 @@ import { nowSlow } from "../shell/ticks.ts";
 /** The recorded history of the selected actor, including what happened after the shown moment. */
 export const history: ReadonlySignal<ActorHistory | undefined> = computed(
   () => {
+    if (isClusterAlone.value) return undefined;
     if (stored.value) return stored.value.history;
     news.value;
     const path = selectedPath.value;

@@ -27,6 +27,14 @@ export const otherNodes: ReadonlySignal<readonly NodeOverview[]> = computed(
   },
 );
 
+/** The number of rows in the list. */
+export const remoteRows: ReadonlySignal<number> = computed(() =>
+  otherNodes.value.reduce(
+    (sum, { rows, count }) => sum + Math.min(count, rows.length + 1),
+    0,
+  )
+);
+
 export function selectRemote(node: string, name: string): void {
   batch(() => {
     look(node);
@@ -35,12 +43,15 @@ export function selectRemote(node: string, name: string): void {
   });
 }
 
-export function RemoteActors(): JSX.Element | null {
+/** Keeps the list up to date. */
+export function useOverviews(): void {
   const nodes = about.value?.nodes.length ?? 0;
   useUpdates(async () => {
     overviews.value = nodes > 1 ? await askForOverviews() : [];
   }, nodes);
-  if (otherNodes.value.length === 0) return null;
+}
+
+export function RemoteActors(): JSX.Element {
   return (
     <section class="side-list" aria-label="Your actors on other nodes">
       {otherNodes.value.map((one) => <Actors key={one.node} {...one} />)}

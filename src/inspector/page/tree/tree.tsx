@@ -7,7 +7,6 @@ import { type ReadonlySignal, useSignal } from "@preact/signals";
 import type { JSX, RefObject } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
 import { LongList } from "../list/long_list.tsx";
-import { rowPx } from "../list/row_height.ts";
 import { select, selected } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
 import { part } from "../shell/places.ts";
@@ -16,9 +15,6 @@ import { moveOf } from "./tree_keys.ts";
 import type { TreeLine } from "./tree_lines.ts";
 import { TreeRow } from "./tree_row.tsx";
 import { setOpen } from "./tree_state.ts";
-
-/** Lines that stay in view, however long the other lists of the column are, unless the window is very low. */
-const rowsMin = 3;
 
 interface TreeProps {
   readonly label: string;
@@ -39,11 +35,6 @@ export function Tree({ label, lines }: TreeProps): JSX.Element {
       reveal={reveal}
       outer={{
         class: "tree",
-        style: {
-          minHeight: `min(${
-            Math.min(all.length, rowsMin) * rowPx.value
-          }px, 13vh)`,
-        },
         role: "tree",
         "aria-label": label,
         onKeyDown: (event) => handleKey(event, all, place),

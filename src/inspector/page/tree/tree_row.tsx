@@ -6,6 +6,7 @@
 import type { CSSProperties, JSX } from "preact";
 import type { ActorRow } from "../../watch/frame.ts";
 import { callers } from "../cluster/callers.ts";
+import { memberLabels } from "../cluster/labels.ts";
 import { rates } from "../model.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
@@ -76,10 +77,10 @@ function Actor({ row, path, isGrouped }: ActorLine): JSX.Element {
         class="tree-name"
         title={rate ? `${path}: ${rateText(rate)} events` : path}
       >
-        {caller ?? row.name}
+        {caller ?? memberLabels.value.get(path) ?? row.name}
       </span>
       <span class="tree-state" title={stateOf(row)}>
-        {!isGrouped && shortState(row)}
+        <span>{!isGrouped && shortState(row)}</span>
       </span>
       <Restarts {...row} />
     </>

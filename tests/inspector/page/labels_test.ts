@@ -1,0 +1,45 @@
+import assert from "node:assert/strict";
+import { labelOf } from "../../../src/inspector/page/cluster/member_label.ts";
+import { isInSubject } from "../../../src/inspector/page/cluster/places.ts";
+import {
+  idText,
+  withShortIds,
+} from "../../../src/inspector/page/durable/ids.ts";
+import { childId } from "../../../src/durable/format/relatives.ts";
+
+const uuid = "9bb1c044-313c-42ff-8190-f4c7610d72d5";
+
+Deno.test("a member with a generated name is called after its node, or else its host", () => {
+  const name = `town0.0.0.0:6666@${uuid}`, address = "10.0.0.2:6666";
+  const nodes = new Map([[name, "west@h"], ["printer", "east@h"]]);
+  assert.equal(labelOf({ name, address }, nodes), "west@h");
+  assert.equal(labelOf({ name, address }, new Map()), "10.0.0.2 9bb1");
+  assert.equal(labelOf({ name: "printer", address }, nodes), "printer");
+});
+
+Deno.test("only the generated keys of children are shortened", () => {
+  const child = childId("ship", uuid);
+  assert.equal(idText(child), "ship/9bb1c044");
+  assert.equal(idText(`order/${uuid}`), `order/${uuid}`);
+  assert.equal(
+    withShortIds(`Waits for ${child} and ${child}.`),
+    "Waits for ship/9bb1c044 and ship/9bb1c044.",
+  );
+});
+
+Deno.test("a tab of the cluster has only its own members, peers or connections", () => {
+  const paths = [
+    "overlays/old town/members/pool/a",
+    "overlays/old town/multicast",
+    "overlays/old/members/pool/a",
+    "topologies/gossip/peers/pool/a@h",
+    "distribution/connections/pool/a@h",
+    undefined,
+  ];
+  const of = (subject?: string) =>
+    paths.filter((path) => isInSubject(subject, path));
+  assert.deepEqual(of("overlay old town"), [paths[0]]);
+  assert.deepEqual(of("topology gossip"), [paths[3]]);
+  assert.deepEqual(of("connections"), [paths[4]]);
+  assert.deepEqual([...of("nodes"), ...of()], []);
+});
