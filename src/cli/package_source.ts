@@ -4,11 +4,15 @@
  * @module
  */
 import { existsSync, readFileSync } from "node:fs";
-import { join, resolve, sep } from "node:path";
+import { join, sep } from "node:path";
+
+/** Paths, also as URLs and on Windows, and the protocols of workspaces. */
+const local =
+  /^((catalog|link|portal|workspace|(git\+)?file):|[./\\]|~[/\\]|[a-z]:[/\\]|[^:]*\.(tgz|tar|tar\.gz)$)/i;
 
 /**
- * What another package.json needs to depend on the package in `folder`: a git URL, a tarball or a version. Undefined
- * if no project records it, as after a global installation, or if the tarball is gone.
+ * What another package.json needs to depend on the package in `folder`: a URL or a version. Undefined if no project
+ * records it, as after a global installation, or if it is a place on this computer, which others don't have.
  */
 export function sourceOf(folder: string): string | undefined {
   const [project, inside] = folder.split(`${sep}node_modules${sep}`);
@@ -16,14 +20,7 @@ export function sourceOf(folder: string): string | undefined {
   const manifest = read<Manifest>(join(project, "package.json"));
   const source = manifest?.dependencies?.rookery ??
     manifest?.devDependencies?.rookery;
-  if (source === undefined || /^(catalog|link|workspace):/.test(source)) {
-    return undefined;
-  }
-  if (/^(file:|[./])/.test(source)) {
-    const path = resolve(project, source.replace(/^file:/, ""));
-    const isTarball = /\.(tgz|tar\.gz)$/.test(path) && existsSync(path);
-    return isTarball ? `file:${path}` : undefined;
-  }
+  if (source === undefined || local.test(source)) return undefined;
   // The branch may have moved since.
   const lock = read<Lock>(join(project, "node_modules", ".package-lock.json"));
   const resolved = lock?.packages?.["node_modules/rookery"]?.resolved ?? "";

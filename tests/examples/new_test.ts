@@ -50,7 +50,14 @@ Deno.test({
       .map(([, command]) => command!.replace(/^deno\b/, deno).split(" "));
     const [enter, start, call, test] = commands as string[][];
     assert.deepEqual(enter, ["cd", "my-cluster"]);
-    const cwd = `${parent}/my-cluster`;
+    // It is far from the clone, so it has all that it needs.
+    const cwd = `${parent}/moved/my-cluster`;
+    await Deno.mkdir(`${parent}/moved`);
+    await Deno.rename(`${parent}/my-cluster`, cwd);
+    assert.match(
+      await Deno.readTextFile(`${cwd}/deno.json`),
+      /"rookery": "\.\/vendor\/rookery\/mod\.ts"/,
+    );
     // Not on the host, which can't download the project's packages.
     const check = await new Deno.Command(deno, { args: ["check"], cwd })
       .output();
@@ -61,7 +68,7 @@ Deno.test({
     assert.match(await host.run(call!, { cwd }), /^5$/m);
     await host.run([...test!, "--no-check"], { cwd });
     await assert.rejects(
-      host.run(create, { cwd: parent }),
+      host.run(create, { cwd: `${parent}/moved` }),
       /it has files already/,
     );
   } finally {

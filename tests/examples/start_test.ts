@@ -30,6 +30,10 @@ Deno.test({
   try {
     await Deno.symlink(fileURLToPath(root), `${parent}/rookery`);
     await run(create, parent);
+    const { imports: places } = JSON.parse(
+      await Deno.readTextFile(`${folder}/deno.json`),
+    );
+    assert.equal(places.rookery, "../rookery/mod.ts");
     for (const [name, code] of filesIn(page)) {
       assert.equal(await Deno.readTextFile(`${folder}/${name}`), code);
     }

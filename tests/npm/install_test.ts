@@ -115,7 +115,7 @@ for (const [runtime, name] of [["node22", "node"], ["bun", "bun"]] as const) {
     assert.deepEqual(enter, ["cd", folder]);
     const cwd = `${parent}/${folder}`;
 
-    assert.equal(await sourceIn(cwd), `file:${parent}/${tarball}`);
+    assert.equal(await sourceIn(cwd), "file:vendor/rookery");
     await run(install!, cwd, env);
     await run([name === "bun" ? "bun" : "npm", "run", "check"], cwd, env);
 
@@ -130,16 +130,19 @@ for (const [runtime, name] of [["node22", "node"], ["bun", "bun"]] as const) {
 
 Deno.test({
   name:
-    "a new project depends on the commit that the command was installed from",
+    "a new project depends on the commit that the command was installed from, unless only this computer has it",
   ignore: needs("git", "npm", "node22"),
 }, async () => {
   const cwd = await fromGit();
-  await run([whereIs("node22")!, "node_modules/.bin/rookery", "new", "a"], cwd);
+  const create = [whereIs("node22")!, "node_modules/.bin/rookery", "new"];
+  await run([...create, "local"], cwd);
+  assert.equal(await sourceIn(`${cwd}/local`), "file:vendor/rookery");
+
+  const url = "git+https://example.com/rookery.git";
+  await run(["npm", "pkg", "set", `dependencies.rookery=${url}`], cwd);
+  await run([...create, "shared"], cwd);
   const commit = await run(["git", "rev-parse", "HEAD"], `${cwd}/source.git`);
-  assert.equal(
-    await sourceIn(`${cwd}/a`),
-    `${await sourceIn(cwd)}#${commit.trim()}`,
-  );
+  assert.equal(await sourceIn(`${cwd}/shared`), `${url}#${commit.trim()}`);
 });
 
 Deno.test({

@@ -5,7 +5,15 @@
  *
  * @module
  */
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs";
+import {
+  cpSync,
+  existsSync,
+  mkdirSync,
+  readdirSync,
+  realpathSync,
+  writeFileSync,
+} from "node:fs";
+import { basename, dirname } from "node:path";
 import process from "node:process";
 import { fileURLToPath } from "node:url";
 import config from "../../../deno.json" with { type: "json" };
@@ -45,8 +53,22 @@ const programs = {
 
 const xstate = `^${config.imports.xstate.replace(/.*@/, "")}`;
 
-/** Where a project has Rookery if it can't install it from its source. */
+/** Where a project has Rookery if it can't install it from a source that other computers reach too. */
 const copy = "vendor/rookery";
+
+/** The root of the clone, if one runs this command. */
+const clone = new URL("../../../", import.meta.url);
+
+/** What a program or the command needs of a clone. */
+const cloneParts = [
+  "LICENSE",
+  "deno.json",
+  "main.ts",
+  "mod.ts",
+  "actors",
+  "src",
+  "docs/examples/counter",
+];
 
 /** Writes the project and prints the next commands. */
 export function writeProject(folder: string): void {
@@ -81,7 +103,7 @@ function write(folder: string): Template {
     if (readdirSync(folder).length > 0) {
       throw new Error("it has files already. Choose another folder");
     }
-    const template = templateOf();
+    const template = templateOf(folder);
     const files = { ...programs, ...template.files };
     for (const [name, text] of Object.entries(files)) {
       writeFileSync(`${folder}/${name}`, text);
@@ -101,17 +123,20 @@ function packageFolder(): string {
 }
 
 function copyPackage(target: string): void {
-  const folder = packageFolder();
+  const folder = isClone ? fileURLToPath(clone) : packageFolder();
   mkdirSync(target, { recursive: true });
-  for (const name of readdirSync(folder)) {
-    // It must use the project's XState.
-    if (name === "node_modules") continue;
-    cpSync(folder + name, `${target}/${name}`, { recursive: true });
+  for (const name of isClone ? cloneParts : readdirSync(folder)) {
+    if (!existsSync(folder + name)) continue;
+    cpSync(folder + name, `${target}/${name}`, {
+      recursive: true,
+      // It must use the project's XState.
+      filter: (path) => basename(path) !== "node_modules",
+    });
   }
 }
 
-function templateOf(): Template {
-  if ("Deno" in globalThis) return deno();
+function templateOf(folder: string): Template {
+  if ("Deno" in globalThis) return deno(folder);
   // `bunx` runs this command with Node if it is installed.
   const isBun = process.versions.bun !== undefined ||
     process.env.npm_config_user_agent?.startsWith("bun/");
@@ -194,11 +219,22 @@ function npmFiles(
   };
 }
 
-function deno(): Template {
-  const root = new URL("../../../", import.meta.url);
+/** How a project in `folder` reaches the clone without a copy, if it can: at an address, or as its neighbour. */
+function placeOfClone(folder: string): string | undefined {
+  if (clone.protocol !== "file:") return clone.href;
+  const path = fileURLToPath(clone);
+  return realpathSync(dirname(path)) === dirname(realpathSync(folder))
+    ? `../${encodeURIComponent(basename(path))}/`
+    : undefined;
+}
+
+function deno(folder: string): Template {
+  const place = isClone ? placeOfClone(folder) : undefined;
   const modules = Object.entries(config.imports)
     .filter(([name]) => /^rookery\b/.test(name))
-    .map(([name, path]) => [name, new URL(path, root).href]);
+    .map((
+      [name, path],
+    ) => [name, path.replace("./", () => place ?? `./${copy}/`)]);
   const sources = isClone
     ? {
       imports: {
@@ -214,13 +250,13 @@ function deno(): Template {
       // Deno installs neither tarballs nor git URLs.
       links: [`./${copy}`],
       nodeModulesDir: "auto",
-      exclude: ["vendor"],
     };
   return {
-    needsCopy: !isClone,
+    needsCopy: place === undefined,
     files: {
       "deno.json": json({
         ...sources,
+        ...(place === undefined && { exclude: ["vendor"] }),
         tasks: {
           start: "deno run --allow-net host.ts",
           call: "deno run --allow-net caller.ts",

@@ -1,0 +1,35 @@
+import assert from "node:assert/strict";
+import { sourceOf } from "../../src/cli/package_source.ts";
+
+Deno.test("a new project takes over a source only if other computers can reach it", () => {
+  const project = Deno.makeTempDirSync();
+  function taken(rookery: string): string | undefined {
+    const manifest = JSON.stringify({ dependencies: { rookery } });
+    Deno.writeTextFileSync(`${project}/package.json`, manifest);
+    return sourceOf(`${project}/node_modules/rookery/dist/npm/`);
+  }
+  try {
+    const shared = [
+      "^0.3.0",
+      "~0.3.0",
+      "ada/rookery",
+      "git+ssh://git@example.com/rookery.git",
+      "https://example.com/rookery.tgz",
+    ];
+    assert.deepEqual(shared.map(taken), shared);
+    const local = [
+      "file:r.tgz",
+      "r.tgz",
+      "./r.tgz",
+      "../rookery",
+      "/srv/rookery",
+      "~/rookery",
+      "C:\\rookery",
+      "git+file:///srv/rookery",
+      "workspace:*",
+    ];
+    assert.deepEqual(local.filter(taken), []);
+  } finally {
+    Deno.removeSync(project, { recursive: true });
+  }
+});
