@@ -13,6 +13,7 @@ import {
 } from "../../durable/operate/census.ts";
 import type { DurableStore, Listed, StoredActor } from "../../ports/store.ts";
 import { fitState, snapshotOf } from "../../durable/actor/stored_fit.ts";
+import { isStepsMachine } from "../../durable/xstate/steps_machine.ts";
 import type { Logic } from "../../otp/mod.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import { reasonOf } from "../../protocol/reason.ts";
@@ -60,7 +61,7 @@ export interface DurableNode {
     answer(
       event: SentEvent,
     ): Promise<{ readonly value: unknown; readonly isReply: boolean }>;
-    retry(): Promise<unknown>;
+    retry(options: { readonly step: string | undefined }): Promise<unknown>;
     delete(): Promise<void>;
   };
 }
@@ -111,7 +112,7 @@ async function answer(
       if (pages.length > 1) listed.sort((a, b) => a.id < b.id ? -1 : 1);
       return await Promise.all(
         listed.slice(0, durablePage).map(async (actor) =>
-          shownOf(actor, await waitingOf(node, actor.id))
+          shownOf(actor, briefOf(await waitingOf(node, actor.id)))
         ),
       );
     }
@@ -135,12 +136,20 @@ async function answer(
           ({ value, isReply }) => isReply ? { reply: jsonOf(value) } : null,
           refusal,
         );
-    case "retry":
-    case "delete": {
-      const [type, key] = partsOf(request.id);
-      await node.actor(type, key)[request.what]();
-      return null;
+    case "retry": {
+      const { id, step } = request;
+      try {
+        await node.actor(...partsOf(id)).retry({ step });
+        return null;
+      } catch (error) {
+        // The page's list of steps can be a few seconds old.
+        if (step === undefined || !(error instanceof RangeError)) throw error;
+        return refusal(error);
+      }
     }
+    case "delete":
+      await node.actor(...partsOf(request.id)).delete();
+      return null;
   }
 }
 
@@ -167,9 +176,12 @@ async function preview(
 function chartIn(
   machine: Logic | undefined,
   chartOf: ChartOf,
-): { readonly chart?: string } {
+): Pick<DurableType, "chart" | "isFunction"> {
   const chart = machine && chartOf(machine);
-  return chart === undefined ? {} : { chart };
+  return {
+    ...chart !== undefined && { chart },
+    ...machine && isStepsMachine(machine) && { isFunction: true },
+  };
 }
 
 async function countsOf(
@@ -192,6 +204,13 @@ function waitingOf(
   id: string,
 ): Promise<Waiting> | undefined {
   return node.types.has(partsOf(id)[0]) ? node.waiting(id) : undefined;
+}
+
+/** A page of a list would have up to 10,000 steps. */
+function briefOf(waiting: Waiting | undefined): Waiting | undefined {
+  if (!waiting?.steps) return waiting;
+  const { steps: _, ...brief } = waiting;
+  return brief;
 }
 
 function shownOf(

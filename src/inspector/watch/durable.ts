@@ -44,8 +44,14 @@ export type DurableRequest =
     readonly id: string;
     readonly event: SentEvent;
   }
-  /** Lets a failing or parked actor continue, or deletes an actor. Returns null. */
-  | { readonly what: "retry" | "delete"; readonly id: string };
+  /** Lets a failing or parked actor continue, or repeats one of its steps. Returns null, or `{ reason }` if it has no such step. */
+  | {
+    readonly what: "retry";
+    readonly id: string;
+    readonly step?: string | undefined;
+  }
+  /** Returns null. */
+  | { readonly what: "delete"; readonly id: string };
 
 export type DurableStatus = "active" | "done" | "parked";
 
@@ -53,6 +59,8 @@ export interface DurableType {
   readonly name: string;
   /** Key of its chart, as in `ActorRow.chart`. */
   readonly chart?: string;
+  /** It is a function of `fromSteps`, whose chart says nothing. */
+  readonly isFunction?: true;
   readonly counts: readonly {
     readonly status: DurableStatus;
     /** State value, such as `open.paying`. */
@@ -90,12 +98,41 @@ export interface DurableActor {
     readonly text: string;
     readonly parent?: string;
     readonly children?: readonly string[];
+    /** A descendant holds it up. `path` leads from the child down to that one. */
+    readonly stuck?: {
+      readonly path: readonly string[];
+      readonly text: string;
+    };
+    /** The step that `text` names. */
+    readonly step?: DurableStep;
+    /** Lists leave them out. */
+    readonly steps?: readonly DurableStep[];
+    readonly stepsOmitted?: number;
+    readonly stepsError?: string;
   };
+}
+
+/** A step of a function, as in `waiting()`. */
+export interface DurableStep {
+  readonly name: string;
+  /** The name of its function. */
+  readonly work: string;
+  readonly status: "running" | "pausing" | "failed" | "done";
+  readonly attempt?: number;
+  readonly attempts?: number;
+  readonly error?: string;
+  readonly sinceMs?: number;
+  /** The time of the next attempt. */
+  readonly atMs?: number;
+  readonly isFinal?: true;
+  readonly canRetry?: true;
 }
 
 export interface DurableDetail extends DurableActor {
   /** Key of its chart, as in `ActorRow.chart`. */
   readonly chart?: string;
+  /** As in {@linkcode DurableType}. */
+  readonly isFunction?: true;
   /** Missing if it can't be loaded. */
   readonly context?: Json;
   /** The next first. */

@@ -60,7 +60,12 @@ const durableRequest = v.variant("what", [
     asText: v.optional(v.boolean()),
   }),
   v.object({ what: v.picklist(["preview", "send"]), id: durableId, event }),
-  v.object({ what: v.picklist(["actor", "retry", "delete"]), id: durableId }),
+  v.object({
+    what: v.literal("retry"),
+    id: durableId,
+    step: v.optional(v.string()),
+  }),
+  v.object({ what: v.picklist(["actor", "delete"]), id: durableId }),
 ]);
 
 /** Parses a viewer's options; undefined if they are invalid. */

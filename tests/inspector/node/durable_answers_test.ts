@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fromSteps } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
@@ -195,4 +196,34 @@ Deno.test("a log that an actor doesn't have is empty, whatever its name", async 
   await using shop = await openShop();
   const request = { what: "log", id: "order/1", name: "" } as const;
   assert.deepEqual(await viewerOf(shop)(request), []);
+});
+
+Deno.test("only the detail of an actor has all steps, and a retry of an unknown one is refused with those that exist", async () => {
+  const pay = fromSteps(async ({ step }) => {
+    await step("reserve", () => 1);
+    await step("charge", () => Promise.reject(new Error("no bank")));
+  });
+  const machine = createMachine({ invoke: { src: pay } });
+  await using shop = await openShop({ machine });
+  const ask = viewerOf(shop);
+  await shop.sim.settle(shop.orderOf("1").create());
+  await shop.sim.advanceAsync(3_600_000);
+  const [listed] = await ask<DurableActor[]>({ what: "list", type: "order" });
+  assert.equal(listed!.waiting!.step!.name, "charge");
+  assert.equal(listed!.waiting!.steps, undefined);
+  const { waiting, isFunction } = await ask<DurableDetail>({
+    what: "actor",
+    id: "order/1",
+  });
+  assert.deepEqual(waiting!.steps!.map(({ status }) => status), [
+    "done",
+    "failed",
+  ]);
+  assert.equal(isFunction, undefined);
+  const { reason } = await ask<NoPreview>({
+    what: "retry",
+    id: "order/1",
+    step: "pay",
+  });
+  assert.match(reason, /"pay".*"charge"/);
 });

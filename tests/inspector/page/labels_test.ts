@@ -5,6 +5,7 @@ import {
   idText,
   withShortIds,
 } from "../../../src/inspector/page/durable/ids.ts";
+import { stepText } from "../../../src/inspector/page/durable/step_text.ts";
 import { childId } from "../../../src/durable/format/relatives.ts";
 
 const uuid = "9bb1c044-313c-42ff-8190-f4c7610d72d5";
@@ -42,4 +43,24 @@ Deno.test("a tab of the cluster has only its own members, peers or connections",
   assert.deepEqual(of("topology gossip"), [paths[3]]);
   assert.deepEqual(of("connections"), [paths[4]]);
   assert.deepEqual([...of("nodes"), ...of()], []);
+});
+
+Deno.test("a step says which attempt runs or has failed, and when the next one starts", () => {
+  const text = (step: Omit<Parameters<typeof stepText>[0], "name" | "work">) =>
+    stepText({ name: "pay", work: "book", ...step }, 60_000);
+  assert.equal(
+    text({ status: "running", attempt: 2, sinceMs: 48_000 }),
+    "attempt 2 has run for 12 s",
+  );
+  assert.equal(text({ status: "running" }), "attempt 1 runs");
+  const pausing = { status: "pausing", attempt: 2, attempts: 5 } as const;
+  assert.equal(
+    text({ ...pausing, atMs: 90_000 }),
+    "attempt 2 of 5 failed, next in 30 s",
+  );
+  assert.equal(
+    text({ ...pausing, atMs: 60_000 }),
+    "attempt 2 of 5 failed, next is due",
+  );
+  assert.equal(text({ status: "failed", attempt: 3 }), "attempt 3 failed");
 });

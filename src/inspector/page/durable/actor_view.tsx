@@ -19,12 +19,13 @@ import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
 import { isTroubled, Key, WaitsFor } from "./durable_row.tsx";
 import { Relatives } from "./relatives.tsx";
+import { StepList } from "./step_list.tsx";
 import { storedActorOf } from "./stored_actor.ts";
 import { useUpdates } from "./updates.ts";
 
 export function ActorView({ id }: { readonly id: string }): JSX.Element {
   const [type = ""] = id.split("/");
-  const actor = useSignal<DurableActor | undefined>(undefined);
+  const actor = useSignal<DurableDetail | undefined>(undefined);
   const problem = useSignal<string | undefined>(undefined);
   const update = useUpdates(async () => {
     const from = { node: node.peek() };
@@ -96,11 +97,17 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
         </p>
       )}
       <Relatives waiting={actor.value?.waiting} />
-      {stored.value
-        ? <ChartView />
-        : <div class="empty">{problem.value ?? "Loading…"}</div>}
+      {actor.value && hasSteps(actor.value) &&
+        <StepList actor={actor.value} onChange={update} />}
+      {!stored.value
+        ? <div class="empty">{problem.value ?? "Loading…"}</div>
+        : !actor.value?.isFunction && <ChartView />}
     </section>
   );
+}
+
+function hasSteps({ isFunction, waiting }: DurableDetail): boolean {
+  return (isFunction ?? waiting?.steps ?? waiting?.stepsError) !== undefined;
 }
 
 function State({ actor }: { readonly actor: DurableActor }): JSX.Element {

@@ -21,7 +21,7 @@ export function DurableRow(props: {
   readonly onChange: () => void;
 }): JSX.Element {
   const { actor, index, style, onFocus, onChange } = props;
-  const { id, status, value, changedAtMs } = actor;
+  const { id, changedAtMs } = actor, state = stateOf(actor);
   return (
     <div
       class={`durable-row ${isTroubled(actor) ? "stuck" : ""}`}
@@ -40,7 +40,7 @@ export function DurableRow(props: {
           <Key actor={actor} />
         </button>
       </span>
-      <span role="cell" title={value}>{value || status}</span>
+      <span role="cell" title={state}>{state}</span>
       <span role="cell">{agoText(nowSlow.value - changedAtMs)}</span>
       <span role="cell" title={waitingText(actor)}>
         <WaitsFor actor={actor} isBrief={isNarrow.value} />
@@ -50,6 +50,13 @@ export function DurableRow(props: {
       </span>
     </div>
   );
+}
+
+function stateOf({ status, value, waiting }: DurableActor): string {
+  if (!waiting?.step) return value || status;
+  // A function has no other state until it is done.
+  const step = `step ${waiting.step.name}`;
+  return value === "running" || value === "" ? step : `${value}, ${step}`;
 }
 
 /** A child is known by its parent. */
@@ -67,7 +74,8 @@ export function Key(
 }
 
 export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
-  return status === "parked" || reason !== undefined || waiting?.for === "node";
+  return status === "parked" || reason !== undefined ||
+    waiting?.for === "node" || waiting?.stuck !== undefined;
 }
 
 export function WaitsFor(
@@ -98,6 +106,7 @@ function waitingText(actor: DurableActor): string {
 
 function briefText({ waiting, reason, dueAtMs, status }: DurableActor): string {
   if (reason !== undefined) return reason;
+  if (waiting?.stuck) return waiting.stuck.text;
   if (waiting?.for === "limit" || waiting?.for === "node") {
     return `Waits for a ${waiting.for}`;
   }

@@ -1,5 +1,5 @@
 /**
- * Links to the durable actor that another one belongs to, and to those that it waits for.
+ * Links to the durable actor that another one belongs to, to those that it waits for, and down to the one that holds it up.
  *
  * @module
  */
@@ -13,6 +13,7 @@ export function Relatives(
 ): JSX.Element {
   return (
     <>
+      <Links label="Held up by" ids={waiting?.stuck?.path ?? []} isPath />
       <Links label="Parent" ids={waiting?.parent ? [waiting.parent] : []} />
       <Links label="Children" ids={waiting?.children ?? []} />
     </>
@@ -20,11 +21,19 @@ export function Relatives(
 }
 
 function Links(
-  { label, ids }: { readonly label: string; readonly ids: readonly string[] },
+  { label, ids, isPath }: {
+    readonly label: string;
+    readonly ids: readonly string[];
+    /** Each is a child of the one before. */
+    readonly isPath?: boolean;
+  },
 ): JSX.Element | null {
   if (ids.length === 0) return null;
   return (
-    <nav class="durable-relatives" aria-label={label}>
+    <nav
+      class={isPath ? "durable-relatives path" : "durable-relatives"}
+      aria-label={label}
+    >
       {label}
       {ids.map((id) => (
         <button

@@ -20,7 +20,8 @@ export function storedActorOf(
     id,
     name: id,
     kind: "machine",
-    ...(actor.chart !== undefined && { chart: actor.chart }),
+    ...(actor.chart !== undefined && !actor.isFunction &&
+      { chart: actor.chart }),
     status: status === "done" ? "done" : "active",
     value: valueOf(actor.value),
     events: 0,

@@ -53,7 +53,7 @@ export function TypeChart(props: TypeChartProps): JSX.Element | null {
   const { type } = props;
   const chart = useChart(type.chart);
   // Its place is reserved, so that the list doesn't move when the chart is drawn.
-  return type.counts.some(({ value }) => value !== "")
+  return !type.isFunction && type.counts.some(({ value }) => value !== "")
     ? (
       <div class="durable-chart" aria-hidden="true" tabIndex={-1}>
         {chart && <CountedChart {...props} chart={chart} />}

@@ -60,25 +60,27 @@ export function SideLists(): JSX.Element {
   );
 }
 
-/** The first list is there even without rows, for its heading. */
 function listsNow(): readonly List[] {
   const own = ownLines.value.length, remote = remoteRows.value;
+  const durable = durableTypes.value?.length ?? 0;
+  const isEmpty = own + remote + durable === 0;
   const isOpen = infrastructure.value && isInfrastructureOpen.value;
   return [{
     key: "own",
     heading: "Your actors",
-    rows: own + remote > 0 ? own : 1,
+    rows: isEmpty ? 1 : own,
     weight: 2,
     content: own > 0 ? <Tree label="Your actors" lines={ownLines} /> : <None />,
   }, {
     key: "remote",
+    ...own === 0 && { heading: "Your actors" },
     rows: remote,
     weight: 1,
     content: <RemoteActors />,
   }, {
     key: "durable",
     heading: "Durable",
-    rows: durableTypes.value?.length ?? 0,
+    rows: durable,
     weight: 1,
     content: <DurableTypes />,
   }, {
@@ -87,11 +89,10 @@ function listsNow(): readonly List[] {
     rows: isOpen ? infrastructureLines.value.length : 0,
     weight: 3,
     content: <Tree label="Infrastructure" lines={infrastructureLines} />,
-  }].filter(({ rows }, at) => rows > 0 || at === 0);
+  }].filter(({ rows }) => rows > 0);
 }
 
-function None(): JSX.Element | null {
-  if (remoteRows.value > 0) return null;
+function None(): JSX.Element {
   return (
     <p class="side-none">
       {moment.value.actors.size > 0 || link.value === "live"
