@@ -14,6 +14,8 @@ export class Readiness {
   /** The same moment on the monotonic clock, in ms. */
   readonly sinceMs: number;
   readonly #blockers = new Set(["node"]);
+  /** Returns the paths of the hosts of keyed actors that can't take keys yet. */
+  keyed: () => readonly string[] = () => [];
 
   /** Create it before the node starts, so that it misses no event. */
   constructor(
@@ -26,9 +28,9 @@ export class Readiness {
     events.listen((event) => update(event, this.#blockers, announces));
   }
 
-  /** What is not ready: `node` while it isn't running, and the paths of actors that lack a socket or an address. */
+  /** What is not ready: `node` while it isn't running, and the paths of actors that lack a socket, an address or their cluster. */
   get blockers(): ReadonlySet<string> {
-    return this.#blockers;
+    return new Set([...this.#blockers, ...this.keyed()]);
   }
 }
 

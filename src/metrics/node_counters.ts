@@ -7,11 +7,13 @@ import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
 import { Counter, type Family, Histogram } from "./registry.ts";
 import type { DurableCounters } from "./durable_counters.ts";
+import { KeyedCounters } from "./keyed_counters.ts";
 
 const perSecond = 1_000;
 
 export class NodeCounters {
   readonly durable: DurableCounters;
+  readonly keyed: KeyedCounters = new KeyedCounters();
   /** Requests to spawned actors, by outcome. */
   asks: Readonly<Record<string, number>> = {};
   readonly datagrams: Counter = new Counter({
@@ -96,6 +98,7 @@ export class NodeCounters {
       ...[this.#strangers, this.#lost],
       ...this.histograms,
       ...this.durable.families(),
+      ...this.keyed.families(),
       {
         name: "rookery_spawned_asks_total",
         help: "Requests to spawned actors and groups.",
@@ -149,6 +152,8 @@ export class NodeCounters {
   }
 
   #labelOf(path: string): string {
+    // Callers choose keys.
+    if (path.startsWith("keyed/")) return path.split("/", 2).join("/");
     return withoutMember(this.durable.withoutKey(path));
   }
 

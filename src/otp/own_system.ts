@@ -13,10 +13,9 @@ import type { Inspected } from "./inspection.ts";
 import type { AnyRef, Logic } from "./logic.ts";
 import {
   isLost,
-  lifecycle,
   logicOf,
   onTermination,
-  pathOf,
+  reportLate,
   systemIdOf,
 } from "./system.ts";
 
@@ -200,6 +199,5 @@ async function follow(
 }
 
 function fail(error: unknown, ref: AnyRef): void {
-  if (crash(ref, error)) return;
-  lifecycle(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
+  if (!crash(ref, error)) reportLate(ref, error);
 }

@@ -11,6 +11,7 @@
  *
  * @module
  */
+import { Attached } from "./attached.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { keepLastEvents } from "./mailbox.ts";
@@ -201,8 +202,19 @@ export function dispose(ref: AnyRef): void {
   try {
     disposer?.();
   } catch (error) {
-    adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
+    reportLate(ref, error);
   }
+}
+
+/** For systems that keep no history: what gets the errors of {@linkcode reportLate}. */
+export const lateErrors: Attached<{ failedLate(error: unknown): void }> =
+  new Attached();
+
+/** Records an error of an actor that has ended as a crash. */
+export function reportLate(ref: AnyRef, error: unknown): void {
+  const listener = lateErrors.get(ref.system);
+  if (listener) return listener.failedLate(error);
+  adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }
 
 /** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */

@@ -6,6 +6,7 @@
 import * as v from "valibot";
 import { ActorError, type ActorErrorCode } from "../../api/actor_error.ts";
 import type { DurableAskOptions } from "../../api/durable.ts";
+import { hostsEntry } from "../../protocol/keyed/entries.ts";
 import {
   DIRECTORY_SCOPE,
   directoryTerm,
@@ -90,13 +91,17 @@ export const askRoutes: readonly Route[] = [
     title: "the actor with that name, wherever in the cluster it runs",
     find(host, name, key) {
       if (key !== null) return host.actor(name, key);
-      const isListed = (kind: "hosts" | "name"): boolean =>
-        host.erlang.groups(DIRECTORY_SCOPE).members(directoryTerm(kind, name))
+      const isListed = (kind: "hosts" | "name", entry = name): boolean =>
+        host.erlang.groups(DIRECTORY_SCOPE).members(directoryTerm(kind, entry))
           .length > 0;
-      if (!isListed("hosts") || isListed("name")) return host.actor(name);
+      const isDurable = isListed("hosts");
+      const isType = isDurable || isListed("hosts", hostsEntry(name));
+      if (!isType || isListed("name")) return host.actor(name);
       throw new Problem(
         422,
-        `${name} is a type of durable actors. Name one with ?key= or --key`,
+        `${name} is a type of ${
+          isDurable ? "durable" : "keyed"
+        } actors. Name one with ?key= or --key`,
       );
     },
   }),

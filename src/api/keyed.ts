@@ -1,0 +1,36 @@
+/**
+ * Keyed actors without a store: one for each key in the cluster, in memory.
+ *
+ * @module
+ */
+import type { Intensity } from "../otp/mod.ts";
+
+/** The options of `host` for actors in memory. A type with a store ignores the limits. */
+export interface MemoryOptions {
+  /** With `false`, the actors live in memory. They move with their state when nodes join or stop, and lose it if theirs dies. */
+  readonly store?: false;
+  /** Forgets an actor in memory that had no calls, watchers or running work for so long. Without it, actors stay. */
+  readonly idleMs?: number;
+  /** A node with so many actors of the type in memory starts no further one: its call fails as `busy`. Default 100,000. */
+  readonly keysMax?: number;
+  /** After more crashes than this, a key in memory starts only after a delay. Default: three in five seconds. */
+  readonly intensity?: Intensity;
+  /** A key that always runs, once in the cluster, without a caller. */
+  readonly singleton?: string;
+}
+
+/** Actors of a type with `store: false` have lost their state. */
+export interface StateLost {
+  readonly type: "state_lost";
+  /** `room/42`, or `room/*` for all that ran on that node. */
+  readonly actor: string;
+  /** Where it ran. */
+  readonly node: string;
+  /**
+   * `lost`: the node has died or is cut off. `superseded`: an older copy has turned up. `stopped`: no host took it in time.
+   * `unfit`: its state can't be sent, or doesn't fit the machine of its new node.
+   */
+  readonly reason: "lost" | "superseded" | "stopped" | "unfit";
+  /** The reason in words. For `unfit`, it says what is wrong with the state. */
+  readonly message: string;
+}

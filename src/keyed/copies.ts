@@ -1,0 +1,214 @@
+/**
+ * The copies of a type on this node: starts and ends them, and keeps the limits.
+ *
+ * @module
+ */
+import type { NodeNotification } from "../api/events.ts";
+import type { StateLost } from "../api/keyed.ts";
+import type { KeyedCounters } from "../metrics/keyed_counters.ts";
+import type { KeyedRecipient, Refusal } from "../protocol/messaging/keyed.ts";
+import { reasonOf } from "../protocol/reason.ts";
+import { Copy, type CopyParts, type Origin, type Parcel } from "./copy.ts";
+import { Crashes } from "./crashes.ts";
+import type { KeyedType } from "./hosted_type.ts";
+
+/** Copies that one round checks for idleness. */
+const SWEPT_MAX = 2_000;
+
+export interface CopiesParts
+  extends
+    Pick<CopyParts, "access" | "clock" | "router" | "routes" | "dropped"> {
+  readonly counters: KeyedCounters;
+  handleOf(type: string, key: string): ReturnType<CopyParts["handleOf"]>;
+  publish(notification: NodeNotification): void;
+}
+
+/** What the host does when its copies change. */
+export interface CopiesListener {
+  /** A copy has started or arrived. */
+  added(copy: Copy): void;
+  removed(copy: Copy): void;
+}
+
+const causes: Readonly<Record<StateLost["reason"], string>> = {
+  lost: "the node has died or is cut off",
+  superseded: "an older copy has turned up",
+  stopped: "the node stopped, and no other host took over in time",
+  unfit: "it can't continue on another node",
+};
+
+export class Copies {
+  readonly #all = new Map<string, Copy>();
+  readonly #parts: CopiesParts;
+  readonly #listener: CopiesListener;
+  readonly #crashes = new Crashes();
+  #copyParts!: CopyParts;
+  /** The error of the copy that has crashed last. */
+  #lastError: unknown;
+  /** The check for idle copies that is under way. */
+  #sweep: Iterator<Copy> | undefined;
+  #sweepAtMs = Infinity;
+  #hasAbandoned = false;
+
+  constructor(type: KeyedType, parts: CopiesParts, listener: CopiesListener) {
+    this.#parts = parts;
+    this.#listener = listener;
+    this.type = type;
+  }
+
+  get size(): number {
+    return this.#all.size;
+  }
+
+  get type(): KeyedType {
+    return this.#copyParts.type;
+  }
+
+  /** Copies that exist keep the type with which they started. */
+  set type(type: KeyedType) {
+    const parts = this.#parts;
+    this.#sweepAtMs = -Infinity;
+    this.#copyParts = {
+      ...parts,
+      type,
+      requestTypes: new Set(),
+      handleOf: (key) => parts.handleOf(type.name, key),
+      crashed: (copy, error) => this.#crashed(copy, error),
+      failedLate: (copy, error) => this.#reportCrash(copy, error),
+    };
+  }
+
+  /** When `sweep` has something to do. */
+  get sweepAtMs(): number {
+    const mayIdle = this.type.idleMs < Infinity && this.size > 0;
+    return mayIdle ? this.#sweepAtMs : Infinity;
+  }
+
+  get(id: string): Copy | undefined {
+    return this.#all.get(id);
+  }
+
+  /** Also yields copies that are added meanwhile. */
+  values(): MapIterator<Copy> {
+    return this.#all.values();
+  }
+
+  /** From when on a key that has crashed may start. */
+  resumesAtMs(id: string): number {
+    return this.#crashes.resumesAtMs(id);
+  }
+
+  /** Starts a key from its input, unless a limit forbids that. */
+  start(id: string): KeyedRecipient | Refusal {
+    const { clock, access } = this.#parts, { type } = this;
+    if (this.resumesAtMs(id) > clock.nowMs()) {
+      return { code: "noproc", holder: undefined };
+    }
+    if (this.size >= type.keysMax && !this.#isSingleton(id)) {
+      const error = new RangeError(
+        `Cannot start ${id}: ${access.registry.node} has ${this.size} keys of ${type.name}, and keysMax is ${type.keysMax}. Set idleMs, raise keysMax, or add a node`,
+      );
+      return { code: "busy", error };
+    }
+    const copy = this.#add(id, { bornMs: clock.wallMs(), moves: 0 });
+    try {
+      copy.start();
+    } catch (error) {
+      this.#crashed(copy, error);
+    }
+    const { recipient } = copy;
+    if (!recipient) return { code: "crashed", error: this.#lastError };
+    this.#listener.added(copy);
+    return recipient;
+  }
+
+  /** Continues a key from a parcel, which another node or this one has packed. */
+  resume(parcel: Parcel, moves: number, aheadMs: number, from: string): void {
+    const copy = this.#add(parcel.id, { bornMs: parcel.bornMs, moves });
+    try {
+      copy.resume(parcel, aheadMs);
+    } catch (error) {
+      this.remove(copy);
+      return this.report(copy.id, "unfit", from, error);
+    }
+    if (copy.recipient) this.#listener.added(copy);
+  }
+
+  /** Ends a copy. `isContinued` says that its parcel is in other hands. */
+  remove(copy: Copy, isContinued = false): void {
+    if (this.#all.get(copy.id) !== copy) return;
+    this.#all.delete(copy.id);
+    this.#listener.removed(copy);
+    copy.end(isContinued);
+  }
+
+  /** Ends a copy for which there is no other host. One report covers all of them. */
+  abandon(copy: Copy): void {
+    if (!this.#hasAbandoned) this.report(`${this.type.name}/*`, "stopped");
+    this.#hasAbandoned = true;
+    this.remove(copy);
+  }
+
+  report(
+    actor: string,
+    reason: StateLost["reason"],
+    node: string = this.#parts.access.registry.node,
+    error?: unknown,
+  ): void {
+    const message = error === undefined ? causes[reason] : reasonOf(error);
+    this.#parts.counters.lost.add([this.type.name, reason]);
+    this.#parts.publish({ type: "state_lost", actor, node, reason, message });
+  }
+
+  /** Ends a part of the copies that are idle. Each is checked four times in `idleMs`. */
+  sweep(nowMs: number): void {
+    if (nowMs < this.sweepAtMs) return;
+    const { idleMs } = this.type, sweep = this.#sweep ??= this.values();
+    for (let left = SWEPT_MAX; left > 0; left--) {
+      const { value: copy, done } = sweep.next();
+      if (done) {
+        this.#sweep = undefined;
+        this.#sweepAtMs = nowMs + idleMs / 4;
+        return;
+      }
+      const { recipient } = copy;
+      if (!recipient || this.#isSingleton(copy.id)) continue;
+      // A subscriber has no request here for a moment after each answer.
+      if (recipient.requests.size > 0 || copy.isWorking) copy.usedMs = nowMs;
+      else if (nowMs - copy.usedMs >= idleMs) this.remove(copy);
+    }
+  }
+
+  #isSingleton(id: string): boolean {
+    const { name, singleton } = this.type;
+    return singleton !== undefined && id === `${name}/${singleton}`;
+  }
+
+  #add(id: string, origin: Origin): Copy {
+    const copy = new Copy(id, origin, this.#copyParts);
+    this.#all.set(id, copy);
+    return copy;
+  }
+
+  #crashed(copy: Copy, error: unknown): void {
+    const { clock, publish } = this.#parts, { intensity } = this.type;
+    const restartInMs = this.#crashes.add(copy.id, clock.nowMs(), intensity);
+    this.remove(copy);
+    this.#reportCrash(copy, error);
+    this.#lastError = error;
+    if (restartInMs === 0) return;
+    const { restarts, withinMs } = intensity;
+    const reason = reasonOf(
+      new Error(`crashed more than ${restarts} times within ${withinMs} ms`, {
+        cause: error,
+      }),
+    );
+    const actor = `keyed/${copy.id}`;
+    publish({ type: "actor_suspended", actor, reason, restartInMs });
+  }
+
+  #reportCrash({ id }: Copy, error: unknown): void {
+    const actor = `keyed/${id}`, reason = reasonOf(error);
+    this.#parts.publish({ type: "actor_crashed", actor, reason });
+  }
+}

@@ -1,0 +1,112 @@
+/**
+ * Checks what is passed to `node.host` with `store: false`.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { HostOptions } from "../api/durable.ts";
+import type { MemoryOptions } from "../api/keyed.ts";
+import { type HostedType, hostedType } from "../durable/actor/hosted_type.ts";
+import { checkKey } from "../durable/caller/ref_to.ts";
+import { shown } from "../durable/format/term.ts";
+import { type Intensity, intensityDefault } from "../otp/mod.ts";
+
+/** Default limit of keys for a type and a node. Idle ones take about a gigabyte. */
+const KEYS_MAX = 100_000;
+
+export type Options = HostOptions & Pick<HostedType, "input">;
+
+/** A machine whose actors this node runs in memory. */
+export interface KeyedType extends HostedType {
+  readonly name: string;
+  readonly idleMs: number;
+  readonly keysMax: number;
+  readonly intensity: Intensity;
+}
+
+const ownOptions: readonly string[] = Object.keys(
+  {
+    store: true,
+    idleMs: true,
+    keysMax: true,
+    intensity: true,
+    singleton: true,
+  } satisfies Record<keyof MemoryOptions, true>,
+);
+
+const sharedOptions: readonly string[] = [
+  "input",
+  "accepts",
+  "context",
+  "migrate",
+  "replace",
+  "erlang",
+] satisfies (keyof Options)[];
+
+const storeOptions: readonly string[] = [
+  "deleteDoneAfterMs",
+  "forgetDeletedAfterMs",
+  "requireCreate",
+  "work",
+  "logs",
+  "index",
+] satisfies (keyof Options)[];
+
+/** @throws {TypeError} If the state of the machine can't move, or if an option is invalid. Lists all problems. */
+export function keyedType(
+  name: string,
+  machine: AnyStateMachine,
+  options: Options,
+): KeyedType {
+  const problems = problemsOf(options);
+  if (typeof machine === "object" && machine && "hasSteps" in machine) {
+    problems.push("fromSteps needs a store. Remove store: false");
+  }
+  if (problems.length > 0) {
+    throw new TypeError(`Cannot host ${name}:\n- ${problems.join("\n- ")}`);
+  }
+  if (options.singleton !== undefined) checkKey(name, options.singleton);
+  const { idleMs = Infinity, keysMax = KEYS_MAX } = options;
+  const { intensity = intensityDefault } = options;
+  const type = hostedType(name, machine, options);
+  return { ...type, name, idleMs, keysMax, intensity };
+}
+
+function problemsOf(options: Options): string[] {
+  const known = [...ownOptions, ...sharedOptions], found: string[] = [];
+  for (const [name, value] of Object.entries(options)) {
+    if (known.includes(name) || value === undefined) continue;
+    found.push(
+      storeOptions.includes(name)
+        ? `${name}: needs a store. Remove it, or store: false`
+        : `${name}: unknown option. Use ${known.join(", ")}`,
+    );
+  }
+  const expect = (
+    name: keyof Options,
+    isValid: boolean,
+    what: string,
+  ): void => {
+    if (isValid || options[name] === undefined) return;
+    found.push(`${name}: expected ${what}, got ${shown(options[name])}`);
+  };
+  const { idleMs, keysMax, intensity, input, migrate } = options;
+  expect("idleMs", isFrom(1, idleMs), "milliseconds from 1");
+  expect(
+    "keysMax",
+    isFrom(1, keysMax) && Math.floor(keysMax!) === keysMax,
+    "a whole number from 1, or Infinity",
+  );
+  expect(
+    "intensity",
+    isFrom(0, intensity?.restarts) && isFrom(1, intensity?.withinMs),
+    "numbers as in { restarts: 3, withinMs: 5000 }",
+  );
+  expect("input", typeof input === "function", "a function of the key");
+  expect("migrate", typeof migrate === "function", "a function");
+  return found;
+}
+
+function isFrom(least: number, value: unknown): boolean {
+  return typeof value === "number" && value >= least;
+}

@@ -1,0 +1,308 @@
+/**
+ * The keyed actors of a node that have no store: its hosts, and the ways to all hosts.
+ *
+ *     keyed           one_for_one, if the node hosts such a type
+ *     └── <type>      searching, meeting, serving, moving, leaving or left
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import { ActorError } from "../api/actor_error.ts";
+import type { StandardSchema } from "../api/actors.ts";
+import type { NodeNotification } from "../api/events.ts";
+import type { DurableHandles } from "../durable/caller/handle.ts";
+import type { Router } from "../durable/caller/router.ts";
+import type { MemoryActors } from "../durable/durable.ts";
+import type { KeyedCounters } from "../metrics/keyed_counters.ts";
+import {
+  type AnyRef,
+  childOf,
+  lifecycle,
+  startChild,
+  supervisor,
+} from "../otp/mod.ts";
+import type { World } from "../ports/world.ts";
+import type { RunningActors } from "../processes/actors.ts";
+import { hostsEntry } from "../protocol/keyed/entries.ts";
+import { SEARCH_MS } from "../protocol/keyed/hosts.ts";
+import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
+import { reasonOf } from "../protocol/reason.ts";
+import type { ResolvedSettings } from "../protocol/settings/node.ts";
+import { outsideTraces } from "../protocol/tracing.ts";
+import {
+  KeyedHandle,
+  type KeyedHandles,
+  lacksStore,
+  routedHandles,
+} from "./handle.ts";
+import { KeyedHost } from "./host.ts";
+import { keyedType, type Options } from "./hosted_type.ts";
+import { KeyedRouter } from "./router.ts";
+import { Routes } from "./routes.ts";
+import { KeyedSender } from "./sender.ts";
+import type { KeyedView } from "./view.ts";
+
+/** Time between two checks of a node that stops, in ms. */
+const CHECK_MS = 10;
+
+export interface KeyedParts {
+  readonly running: RunningActors;
+  readonly root: AnyRef;
+  readonly counters: KeyedCounters;
+  readonly world: Pick<World, "clock">;
+  readonly settings: Pick<ResolvedSettings, "drain_ms" | "distribution">;
+  readonly dropped: MessagingHost["dropped"];
+  publish(notification: NodeNotification): void;
+}
+
+export class NodeKeyed implements MemoryActors, KeyedView {
+  readonly #parts: KeyedParts;
+  readonly #routes: Routes;
+  readonly #router: KeyedRouter;
+  readonly #hosts = new Map<string, KeyedHost>();
+  readonly #durableTypes = new Set<string>();
+  /** Until then, the hosts that this node calls may just not be connected yet. */
+  readonly #searchEndsMs: number;
+  #sender!: KeyedSender;
+  #handles: KeyedHandles | undefined;
+  #drained: { readonly done: Promise<unknown> | undefined } | undefined;
+  #isClosed = false;
+
+  constructor(parts: KeyedParts) {
+    const { running: { access }, world: { clock }, dropped } = parts;
+    this.#parts = parts;
+    this.#routes = new Routes(access.directory, access.registry.node);
+    this.#router = new KeyedRouter(access.messaging, clock, dropped);
+    this.#searchEndsMs = clock.nowMs() +
+      (parts.settings.distribution ? SEARCH_MS : 0);
+    access.messaging.keyed = {
+      admit: (id) =>
+        this.#hostOf(id)?.admit(id) ?? { code: "noproc", holder: undefined },
+      find: (id) => this.#hostOf(id)?.copies.get(id)?.recipient,
+      holderOf: (id) => this.#hostOf(id)?.holderOf(id),
+    };
+  }
+
+  /** The paths of the hosts that can't take keys yet. */
+  get blockers(): readonly string[] {
+    return [...this.#hosts].filter(([, host]) => !host.isReady)
+      .map(([type]) => `keyed/${type}`);
+  }
+
+  senderFor(router: Router): KeyedSender {
+    return this.#sender = new KeyedSender(router, {
+      clock: this.#parts.world.clock,
+      routes: this.#routes,
+      router: this.#router,
+      flush: () => this.#until(() => !this.#isCalling),
+    });
+  }
+
+  handle(type: string, key: string, durable: DurableHandles): KeyedHandle {
+    const { running: { access }, counters } = this.#parts;
+    this.#handles ??= {
+      durable,
+      inMemory: routedHandles(access.handles, this.#router, counters.asks),
+      routes: this.#routes,
+      sender: this.#sender,
+    };
+    return new KeyedHandle(type, key, this.#handles);
+  }
+
+  refuse(what: string, type: string): void {
+    if (this.#routes.isInMemory(type)) throw lacksStore(what, type);
+  }
+
+  host(
+    name: string,
+    machine: AnyStateMachine,
+    options: Options,
+    durable: DurableHandles,
+  ): void {
+    const type = keyedType(name, machine, options);
+    const { running, world: { clock }, settings, counters } = this.#parts;
+    if (this.#drained || this.#isClosed) {
+      throw new ActorError(
+        `Cannot host ${name}: the node was stopped`,
+        "stopped",
+      );
+    }
+    const known = this.#hosts.get(name);
+    if (known && options.replace) {
+      const before = known.copies.type.erlang;
+      if (JSON.stringify(before) === JSON.stringify(type.erlang)) {
+        return known.replace(type);
+      }
+      throw new TypeError(
+        `Cannot replace ${name}: its option erlang has changed. Restart the node`,
+      );
+    }
+    const host = new KeyedHost(type, {
+      ...this.#parts,
+      access: running.access,
+      clock,
+      router: this.#router,
+      routes: this.#routes,
+      drainMs: settings.drain_ms,
+      isAlone: !settings.distribution,
+      handleOf: (type, key) => this.handle(type, key, durable),
+    });
+    this.#hosts.set(name, host);
+    counters.keys.set(name, () => host.copies.size);
+    for (const way of ["in", "out"]) counters.moves.add([name, way], 0);
+    for (const reason of ["lost", "superseded", "stopped", "unfit"]) {
+      counters.lost.add([name, reason], 0);
+    }
+    outsideTraces(() => this.#supervise(host));
+    this.#reportRivals(name, name, "with a store, and this node without one");
+  }
+
+  hostedDurably(name: string, options: Options, durable: DurableHandles): void {
+    const { singleton, input } = options;
+    if (!this.#durableTypes.has(name)) {
+      const how = "without a store, and this node with one";
+      this.#reportRivals(name, hostsEntry(name), how);
+    }
+    this.#durableTypes.add(name);
+    if (singleton === undefined) return;
+    // With a store, an actor that exists keeps running.
+    const handle = this.handle(name, singleton, durable);
+    const create = async (): Promise<unknown> =>
+      await handle.create(input?.(singleton), { timeoutMs: Infinity });
+    create().catch((error) => {
+      if (this.#drained) return;
+      const message = `Cannot start ${handle.name}: ${reasonOf(error)}`;
+      this.#parts.publish({ type: "store_warning", message });
+    });
+  }
+
+  types(): readonly string[] {
+    return [...this.#hosts.keys()];
+  }
+
+  hostsOf(type: string): readonly string[] {
+    const pids = this.#parts.running.access.directory.hosts(hostsEntry(type));
+    return [...new Set(pids.map(({ node }) => node))].sort();
+  }
+
+  count(type: string): number {
+    return this.#hosts.get(type)?.copies.size ?? 0;
+  }
+
+  keys(type: string): Iterable<string> {
+    return this.#hosts.get(type)?.copies.values().map(({ key }) => key) ?? [];
+  }
+
+  actor(type: string, key: string): AnyRef | undefined {
+    return this.#hosts.get(type)?.copies.get(`${type}/${key}`)?.recipient?.ref;
+  }
+
+  machineOf(type: string): AnyStateMachine | undefined {
+    return this.#hosts.get(type)?.copies.type.machine;
+  }
+
+  acceptsOf(type: string): StandardSchema | undefined {
+    return this.#hosts.get(type)?.copies.type.accepts;
+  }
+
+  /**
+   * Hands the keys over, and waits for the calls of this node. Returns undefined if there is nothing to wait for.
+   *
+   * @param others The drain of spawned actors, which may still call keys.
+   */
+  drain(others: Promise<unknown> | undefined): Promise<unknown> | undefined {
+    const isQuiet = this.#hosts.values().every((host) => this.#isQuiet(host));
+    this.#drained ??= {
+      done: this.#hosts.size > 0 && (others || !isQuiet) || this.#isCalling
+        ? this.#handOver(others)
+        : others,
+    };
+    return this.#drained.done;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    // Events that the copies have held back are reported as dropped.
+    this.#router.close();
+    for (const host of this.#hosts.values()) host.close();
+  }
+
+  #hostOf(id: string): KeyedHost | undefined {
+    const slash = id.indexOf("/");
+    return slash < 0 ? undefined : this.#hosts.get(id.slice(0, slash));
+  }
+
+  #supervise(host: KeyedHost): void {
+    const { root } = this.#parts, parent = childOf(root, "keyed");
+    if (parent) return void startChild(parent, host.child);
+    // A supervisor that restarts knows none of its children.
+    lifecycle(root).subscribe(({ type, path }, ref) => {
+      if (type !== "started" || path !== "keyed") return;
+      for (const { child: spec } of this.#hosts.values()) {
+        ref.send({ type: "child.start", spec });
+      }
+    });
+    const logic = supervisor({ id: "keyed", strategy: "one_for_one" });
+    root.send({ type: "child.start", spec: { id: "keyed", logic } });
+  }
+
+  /** Reports each node that is listed under `entry`, and so hosts the type in the other way. */
+  #reportRivals(type: string, entry: string, how: string): void {
+    const { running: { access: { directory } }, publish } = this.#parts;
+    let known = new Set<string>();
+    const look = (): void => {
+      const nodes = new Set(directory.hosts(entry).map(({ node }) => node));
+      const added = [...nodes].filter((node) => !known.has(node));
+      known = nodes;
+      for (const node of added) {
+        publish({
+          type: "store_warning",
+          message:
+            `${node} hosts ${type} ${how}, so the two have separate actors with the same keys. Give all hosts of a type the same option store`,
+        });
+      }
+    };
+    directory.watch("hosts", entry, look);
+    look();
+  }
+
+  /** Whether a message of this node is unanswered, or waits for a host that may be about to connect. */
+  get #isCalling(): boolean {
+    return this.#router.isWorking || this.#routes.hasParked &&
+        this.#parts.world.clock.nowMs() < this.#searchEndsMs;
+  }
+
+  /** The last host of a type has nobody to hand over to, so its keys go on answering until their work is done. */
+  #isQuiet(host: KeyedHost): boolean {
+    return host.isLast && !host.copies.values().some((copy) => copy.isWorking);
+  }
+
+  async #handOver(others: Promise<unknown> | undefined): Promise<void> {
+    const { running: { access }, settings: { drain_ms } } = this.#parts;
+    const { messaging, registry } = access, hosts = [...this.#hosts.values()];
+    const withdraw = (): void => {
+      for (const host of hosts) if (!host.isLast) host.withdraw();
+    };
+    withdraw();
+    // Each answer arrives behind what that node sent before it learnt of the stop.
+    const callers = hosts.length > 0 ? registry.connections.up() : [];
+    let isWaiting = true;
+    void Promise.all([
+      others,
+      ...callers.map(({ node }) => messaging.roundTrip(node, drain_ms)),
+    ]).finally(() => isWaiting = false);
+    await this.#until(() => {
+      withdraw();
+      return !isWaiting && !this.#isCalling && !messaging.isWorking &&
+        hosts.every((host) => host.isDone || this.#isQuiet(host));
+    });
+  }
+
+  /** Resolves when the condition holds, or the node has stopped. Returns undefined if that is so already. */
+  #until(holds: () => boolean): Promise<void> | undefined {
+    if (this.#isClosed || holds()) return undefined;
+    const { clock } = this.#parts.world;
+    return new Promise<void>((next) => clock.setTimeout(next, CHECK_MS))
+      .then(() => this.#until(holds));
+  }
+}

@@ -1,0 +1,292 @@
+/**
+ * The XState actor of a key, with its children and timers. All of this folder that touches XState's internals is here.
+ *
+ * It runs as a spawned actor does, but as the root of a system of its own. Its state has the form in which durable actors
+ * are stored, so the same rules decide whether it fits another machine.
+ *
+ * @module
+ */
+import { type AnyStateMachine, createActor } from "xstate";
+import { changed, type Fit } from "../durable/actor/stored_fit.ts";
+import type { StoredMachine } from "../durable/format/stored_machine.ts";
+import { Family, numberOf } from "../durable/xstate/family.ts";
+import {
+  restoreFamily,
+  storeFamily,
+} from "../durable/xstate/family_storage.ts";
+import {
+  type Addition,
+  markSettled,
+} from "../durable/xstate/machine_changes.ts";
+import { onClock, useClock } from "../durable/xstate/now.ts";
+import type { Timer } from "../durable/xstate/timers.ts";
+import {
+  afterActions,
+  type AnyEvent,
+  isMachine,
+  isRunning,
+  type Logic,
+  type Ref,
+  type Scope,
+  type System,
+} from "../durable/xstate/xstate_internals.ts";
+import { type AnyRef, kindOf } from "../otp/mod.ts";
+import { useOwnSystem } from "../otp/own_system.ts";
+import { dispose, hasEnded, lateErrors } from "../otp/system.ts";
+import type { Clock } from "../ports/world.ts";
+
+/** Connects an actor with its node. */
+export interface Surroundings {
+  readonly id: string;
+  readonly clock: Clock;
+  /** Gets the machine's `self` before its first step. */
+  created(self: AnyRef): void;
+  /** May replace the target of a `sendTo`. What it returns has the original as `reference`. */
+  targetOf(target: object): object;
+  /** Gets the errors of actions and cleanups whose actor has ended. */
+  failedLate(error: unknown): void;
+}
+
+interface Scheduled extends Omit<Timer, "dueAtMs" | "target"> {
+  readonly target: Ref & { readonly reference?: Ref };
+  /** By the monotonic clock. */
+  firesAtMs: number;
+}
+
+interface OwnSystem extends System {
+  readonly _snapshot: { readonly _scheduledEvents: Record<string, Scheduled> };
+  start(): void;
+}
+
+/** What this file adds to the options of `createActor`. */
+interface Options {
+  readonly live?: LiveActor;
+  readonly number?: number | undefined;
+}
+
+const logics = new WeakMap<AnyStateMachine, AnyStateMachine>();
+
+const nothing = (): void => {};
+
+export class LiveActor {
+  readonly #around: Surroundings;
+  readonly #family: Family;
+  #root!: Ref;
+  #system!: OwnSystem;
+  /** The restored actors that have yet to start, parents first. */
+  #restored: readonly Ref[] | undefined;
+
+  /**
+   * Creates the actor, and runs no action yet. Timers of a state are due by this node's wall clock.
+   *
+   * @throws What the machine throws.
+   */
+  constructor(
+    machine: AnyStateMachine,
+    from: Fit | { readonly input: unknown },
+    around: Surroundings,
+  ) {
+    this.#around = around;
+    const { id, clock } = around, logic = LiveActor.#logicOf(machine);
+    const options = { id, clock, live: this };
+    this.#family = new Family(id, "state" in from ? from.state.lastNumber : 0);
+    onClock(clock, () => {
+      if ("state" in from) return this.#restore(logic, options, from);
+      createActor(logic, { ...options, input: from.input } as never);
+    });
+    const { status, error } = this.#root._snapshot;
+    if (status === "error") throw error;
+  }
+
+  get ref(): AnyRef {
+    return this.#root as unknown as AnyRef;
+  }
+
+  get runsPromise(): boolean {
+    for (const ref of this.#family.members.values()) {
+      if (ref._parent && kindOf(ref as never) === "promise") return true;
+    }
+    return false;
+  }
+
+  /** Promises and callbacks of a restored actor start again. */
+  start(): void {
+    const refs = this.#restored ?? [this.#root];
+    this.#restored = undefined;
+    onClock(this.#around.clock, () => {
+      for (const ref of refs) {
+        // A parent starts the children that it lists.
+        const parent = ref._parent;
+        if (hasEnded(ref as never) || parent && !isRunning(parent)) continue;
+        ref.start();
+      }
+    });
+  }
+
+  /**
+   * Returns all that is needed to continue. `keeps` decides about values that no actor needs.
+   *
+   * @throws {TypeError} If the logic of a child has no name.
+   */
+  stored(
+    machine: AnyStateMachine,
+    keeps: (value: unknown) => boolean,
+  ): StoredMachine {
+    const { clock } = this.#around, toWall = clock.wallMs() - clock.nowMs();
+    const timers = Object.values(this.#system._snapshot._scheduledEvents)
+      .map(({ target, firesAtMs, ...timer }) => ({
+        ...timer,
+        target: target.reference ?? target,
+        dueAtMs: firesAtMs + toWall,
+      }));
+    const stored = storeFamily(this.#family, timers, keeps);
+    markSettled(machine, stored);
+    return stored;
+  }
+
+  /** Runs no exit actions, as in XState. */
+  stop(): void {
+    this.#root._stop();
+  }
+
+  /** Returns the machine, such that each of its actors is prepared before its first snapshot. */
+  static #logicOf(machine: AnyStateMachine): AnyStateMachine {
+    const known = logics.get(machine);
+    if (known) return known;
+    const prepare = ({ self }: Scope): void => {
+      const { live } = self.options as Options;
+      // A preview of a step creates an actor of its own.
+      if (live) live.#prepare(self);
+    };
+    // Inherits from the machine, so that inspectors find its properties.
+    const logic: AnyStateMachine = Object.create(machine);
+    logic.getInitialSnapshot = (scope, input) => {
+      prepare(scope as never);
+      return machine.getInitialSnapshot(scope, input);
+    };
+    logic.restoreSnapshot = (snapshot, scope) => {
+      prepare(scope as never);
+      return machine.restoreSnapshot(snapshot, scope);
+    };
+    logics.set(machine, logic);
+    return logic;
+  }
+
+  #prepare(root: Ref): void {
+    const around = this.#around, family = this.#family;
+    const system = this.#system = root.system as OwnSystem;
+    const { _relay: relay, _unregister: unregister } = system;
+    const { _sendInspectionEvent: inspect, scheduler: { schedule } } = system;
+    family.add(this.#root = root, undefined);
+    // XState would set each restored timer a second time.
+    system.start = nothing;
+    system._sendInspectionEvent = (event) => {
+      if (event.type === "@xstate.actor") {
+        const { actorRef } = event as unknown as { actorRef: Ref };
+        family.add(actorRef, (actorRef.options as Options).number);
+      }
+      inspect(event);
+    };
+    system._relay = (source, target, event) => {
+      const outer = useClock(around.clock);
+      try {
+        relay(source, target, event);
+      } finally {
+        useClock(outer);
+      }
+    };
+    system._unregister = (ref) => {
+      unregister(ref);
+      // `stopChild` calls this early, to free the system id.
+      if (!isRunning(ref)) this.#ended(ref);
+    };
+    system.scheduler.schedule = (...given) =>
+      this.#schedule(schedule, ...given);
+    lateErrors.set(system, around);
+    useOwnSystem(root as never, (target) => around.targetOf(target));
+    around.created(root as never);
+  }
+
+  /** XState neither cleans up after a callback that throws, nor stops the children of a machine that does. */
+  #ended(ref: Ref): void {
+    const { members } = this.#family;
+    if (ref._parent) members.delete(numberOf(ref));
+    dispose(ref as never);
+    if (!isMachine(ref.logic)) return;
+    for (const child of [...members.values()].reverse()) {
+      if (child._parent !== ref) continue;
+      if (!isRunning(child)) members.delete(numberOf(child));
+      child._stop();
+    }
+  }
+
+  /** Gives each timer an id, and notes when it fires. */
+  #schedule(
+    schedule: System["scheduler"]["schedule"],
+    source: Ref,
+    target: Ref,
+    event: AnyEvent,
+    delayMs: number,
+    id = `#${++this.#family.lastNumber}`,
+  ): void {
+    const { _snapshot: { _scheduledEvents: all }, scheduler } = this.#system;
+    const key = `${source.sessionId}.${id}`, former = all[key];
+    const nowMs = this.#around.clock.nowMs();
+    if (former) {
+      // It still fires, but XState would no longer list it.
+      scheduler.cancel(source, id);
+      const leftMs = Math.max(0, former.firesAtMs - nowMs);
+      this.#schedule(schedule, source, former.target, former.event, leftMs);
+    }
+    schedule(source, target, event, delayMs, id);
+    all[key]!.firesAtMs = nowMs + delayMs;
+  }
+
+  #restore(logic: AnyStateMachine, own: object, fit: Fit): void {
+    const family = this.#family;
+    const { timers, refs } = restoreFamily(
+      family,
+      logic,
+      fit.state,
+      (logic, options, child) => {
+        const ref = createActor(logic as AnyStateMachine, {
+          ...(child ? { number: child.number } : own),
+          ...options,
+        } as never) as unknown as Ref;
+        // No child may start before its parents have their contexts.
+        ref.start = nothing;
+        return ref;
+      },
+    );
+    const restored: Ref[] = this.#restored = [];
+    for (const ref of refs.values()) {
+      if (hasEnded(ref as never)) family.members.delete(numberOf(ref));
+      else if (Reflect.deleteProperty(ref, "start")) restored.push(ref);
+    }
+    const wallMs = this.#around.clock.wallMs();
+    for (const timer of timers.toSorted((a, b) => a.dueAtMs - b.dueAtMs)) {
+      const { source, target, event, dueAtMs, id } = timer;
+      const delayMs = Math.max(0, dueAtMs - wallMs);
+      source.system.scheduler.schedule(source, target, event, delayMs, id);
+    }
+    for (
+      const [path, added] of Map.groupBy(fit.additions, ({ path }) => path)
+    ) {
+      catchUp(refs.get(path)!, added);
+    }
+  }
+}
+
+/** Makes it the first step of an actor to start what was added to its active states. */
+function catchUp(ref: Ref, added: readonly Addition[]): void {
+  const { logic } = ref;
+  const transition: Logic["transition"] = (snapshot, event, scope) => {
+    ref.logic = logic;
+    const actions = added
+      .filter(({ node }) => node && snapshot._nodes!.includes(node))
+      .flatMap(({ actions }) => actions);
+    return afterActions(actions, snapshot, event, scope);
+  };
+  ref.logic = Object.assign(Object.create(logic), { transition });
+  ref.send({ ...changed });
+}

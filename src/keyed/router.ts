@@ -1,0 +1,380 @@
+/**
+ * Takes messages to keyed actors in memory.
+ *
+ * Only callers wait: a host takes a message or refuses it at once. So the caller's lane for a key is the one place that keeps
+ * messages in order. It repeats only what was refused.
+ *
+ * @module
+ */
+import { ActorError } from "../api/actor_error.ts";
+import type { Clock } from "../ports/world.ts";
+import { hostError } from "../processes/typed/request_errors.ts";
+import { keyedAddress, Kind } from "../protocol/messaging/keyed_address.ts";
+import type { Messaging } from "../protocol/messaging/messaging.ts";
+import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
+import {
+  type OutgoingRequest,
+  type RequestOutcome,
+  Subject,
+} from "../protocol/messaging/outcome.ts";
+import { outsideTraces } from "../protocol/tracing.ts";
+import type { Route } from "./routes.ts";
+
+/** Default time limit, as for durable actors, in ms. It covers the time in which a vanished node is noticed. */
+export const ASK_MS = 10_000;
+
+/** Pause after a refusal, in ms. It doubles. */
+const RETRY_MS = 5, RETRY_MS_MAX = 160;
+
+/** Limits of unanswered messages, for one key and for all. Further ones fail as `busy`, except those from an outbox. */
+export const LANE_MAX = 8_192, MESSAGES_MAX = 262_144;
+
+/** A keyed actor as the sender of events. When it moves, it takes those along that haven't left. */
+export interface Author {
+  /** Whether its events must stay. */
+  readonly isFrozen: boolean;
+  sending: Set<Message> | undefined;
+}
+
+/** The messages for one key. */
+class Lane {
+  readonly id: string;
+  readonly route: Route;
+  /** Unanswered, in their order. All went to `node`. */
+  readonly sent: Message[] = [];
+  /** They come before `waiting`, once the refusals of those behind them have arrived too. */
+  refused: Message[] | undefined;
+  waiting: Message[] | undefined;
+  node: string | undefined;
+  timer: unknown;
+  pauseMs = 0;
+  isSending = false;
+
+  constructor(id: string, route: Route) {
+    this.id = id;
+    this.route = route;
+  }
+
+  get size(): number {
+    return this.sent.length + (this.refused?.length ?? 0) +
+      (this.waiting?.length ?? 0);
+  }
+}
+
+/** A request as `Messaging` gets it, once for each attempt. */
+export class Message implements OutgoingRequest {
+  readonly subject: OutgoingRequest["subject"];
+  readonly content: OutgoingRequest["content"];
+  readonly deadlineMs: number;
+  readonly isWork: boolean;
+  node: string | undefined;
+  readonly to: string;
+  readonly route: Route;
+  /** Its kind and tag. */
+  readonly label: string;
+  readonly request: OutgoingRequest;
+  /** Only with an author. */
+  eventType: string | undefined;
+  author: Author | undefined;
+  /** Its number while it is on its way, else 0. */
+  n = 0;
+  giveUp: (() => void) | undefined;
+  isOver = false;
+  readonly #router: KeyedRouter;
+
+  constructor(
+    router: KeyedRouter,
+    route: Route,
+    to: string,
+    label: string,
+    request: OutgoingRequest,
+  ) {
+    this.#router = router;
+    this.route = route;
+    this.to = to;
+    this.label = label;
+    this.request = request;
+    this.subject = request.subject;
+    this.content = request.content;
+    this.deadlineMs = request.deadlineMs;
+    this.isWork = request.isWork;
+  }
+
+  settle(outcome: RequestOutcome): void {
+    this.#router.answered(this, outcome);
+  }
+}
+
+export class KeyedRouter {
+  readonly #messaging: Messaging;
+  readonly #clock: Clock;
+  readonly #dropped: MessagingHost["dropped"];
+  readonly #lanes = new Map<string, Lane>();
+  #last = 0;
+  #open = 0;
+  #working = 0;
+  #isClosed = false;
+
+  constructor(
+    messaging: Messaging,
+    clock: Clock,
+    dropped: MessagingHost["dropped"],
+  ) {
+    this.#messaging = messaging;
+    this.#clock = clock;
+    this.#dropped = dropped;
+  }
+
+  /** Whether a message is unanswered for which a node that stops waits. */
+  get isWorking(): boolean {
+    return this.#working > 0;
+  }
+
+  /** Sends an event, which is JSON. Returns whether more may be sent at once. */
+  send(
+    route: Route,
+    to: string,
+    eventType: string,
+    event: string,
+    author?: Author,
+  ): boolean {
+    const message = new Message(this, route, to, Kind.SEND, {
+      subject: Subject.EVENT,
+      content: event,
+      deadlineMs: this.#messaging.deadline(ASK_MS),
+      isWork: true,
+      settle: (outcome) => {
+        if (outcome.ok) return;
+        const { code, error } = outcome;
+        const details = error instanceof Error ? error.message : undefined;
+        this.#dropped(to, eventType, code, details);
+      },
+    });
+    if (author) {
+      message.eventType = eventType;
+      message.author = author;
+      (author.sending ??= new Set()).add(message);
+    }
+    this.#add(message);
+    return (this.#lanes.get(to)?.size ?? 0) < LANE_MAX / 2 &&
+      this.#open < MESSAGES_MAX / 2;
+  }
+
+  /** Makes a request. Returns a function that cancels it. */
+  request(
+    route: Route,
+    to: string,
+    label: string,
+    request: OutgoingRequest,
+  ): () => void {
+    const message = new Message(this, route, to, label, request);
+    this.#add(message);
+    return () => this.#cancel(message);
+  }
+
+  /** Ends the bond between an actor and its events. Returns those that haven't left, in their order, and forgets them. */
+  reclaim(author: Author): readonly Message[] {
+    const all = [...author.sending ?? []], unsent = all.filter(({ n }) => !n);
+    for (const message of unsent) this.#cancel(message);
+    for (const message of all) message.author = undefined;
+    author.sending = undefined;
+    return unsent;
+  }
+
+  close(): void {
+    this.#isClosed = true;
+    const lanes = [...this.#lanes.values()];
+    this.#lanes.clear();
+    for (const { timer, sent, refused = [], waiting = [] } of lanes) {
+      this.#clock.clearTimeout(timer);
+      for (const message of [...sent, ...refused, ...waiting]) {
+        message.giveUp?.();
+        this.#end(message, { ok: false, code: "closed" });
+      }
+    }
+  }
+
+  /** Handles the outcome of one attempt. */
+  answered(message: Message, outcome: RequestOutcome): void {
+    message.n = 0;
+    message.giveUp = undefined;
+    if (!outcome.ok && mustRepeat(message, outcome) && !this.#isClosed) {
+      return this.#repeat(message, outcome);
+    }
+    const lane = this.#lanes.get(message.to);
+    if (lane && remove(lane.sent, message)) lane.pauseMs = 0;
+    this.#end(message, outcome.ok ? outcome : explained(message, outcome));
+    if (lane) this.#send(lane);
+  }
+
+  #add(message: Message): void {
+    this.#open++;
+    if (message.isWork) this.#working++;
+    if (this.#isClosed) {
+      return this.#end(message, { ok: false, code: "closed" });
+    }
+    const known = this.#lanes.get(message.to);
+    const isFull = this.#open > MESSAGES_MAX ||
+      known !== undefined && known.size >= LANE_MAX;
+    if (isFull && message.label[0] !== Kind.SEND_ONCE) {
+      return this.#end(message, { ok: false, code: "busy" });
+    }
+    const lane = known ?? this.#laneOf(message);
+    if (lane.waiting) lane.waiting.push(message);
+    else lane.waiting = [message];
+    this.#send(lane);
+  }
+
+  #laneOf({ to, route }: Message): Lane {
+    let lane = this.#lanes.get(to);
+    if (!lane) this.#lanes.set(to, lane = new Lane(to, route));
+    return lane;
+  }
+
+  #cancel(message: Message): void {
+    if (message.isOver) return;
+    message.giveUp?.();
+    this.#end(message);
+    const lane = this.#lanes.get(message.to);
+    if (!lane) return;
+    for (const list of [lane.sent, lane.refused, lane.waiting]) {
+      if (list && remove(list, message)) break;
+    }
+    this.#send(lane);
+  }
+
+  #end(message: Message, outcome?: RequestOutcome): void {
+    if (message.isOver) return;
+    message.isOver = true;
+    this.#open--;
+    if (message.isWork) this.#working--;
+    message.author?.sending?.delete(message);
+    if (outcome) message.request.settle(outcome);
+  }
+
+  #repeat(message: Message, { code, error }: Failure): void {
+    const lane = this.#laneOf(message), { sent, route, id } = lane;
+    if (code === "noproc") {
+      route.refused(id, typeof error === "string" ? error : undefined);
+      // Refusals come in order, so those before it were taken, and hold nothing up.
+      sent.splice(0, sent.indexOf(message) + 1);
+    } else remove(sent, message);
+    (lane.refused ??= []).push(message);
+    const isRedirected = code === "noproc" && lane.pauseMs === 0 &&
+      sent.length === 0 && route.nodeOf(id) !== message.node;
+    if (isRedirected) this.#retry(lane);
+    else this.#send(lane);
+  }
+
+  /** Sends what may be sent. An actor of this node answers, and may send, while this runs. */
+  #send(lane: Lane): void {
+    if (lane.isSending || this.#lanes.get(lane.id) !== lane) return;
+    lane.isSending = true;
+    try {
+      while (lane.waiting?.length && !lane.refused && !this.#isClosed) {
+        const message = lane.waiting[0]!;
+        const isHeld = message.author?.isFrozen;
+        const node = isHeld ? undefined : nextNodeOf(lane);
+        if (!isHeld && node === undefined) break;
+        lane.waiting.shift();
+        if (node !== undefined) this.#post(lane, message, node);
+      }
+    } finally {
+      lane.isSending = false;
+    }
+    const { size } = lane;
+    if (size === 0) {
+      if (lane.timer !== undefined) this.#clock.clearTimeout(lane.timer);
+      this.#lanes.delete(lane.id);
+    } else if (size > lane.sent.length || lane.refused) this.#pause(lane);
+  }
+
+  #post(lane: Lane, message: Message, node: string): void {
+    const { sent } = lane, after = sent.at(-1)?.n ?? 0;
+    const n = message.n = ++this.#last;
+    message.request.node = lane.node = node;
+    sent.push(message);
+    const name = keyedAddress(n, after, message.label, lane.id);
+    const giveUp = this.#messaging.request(
+      { name, node, isDirect: true },
+      message,
+    );
+    if (message.n === n) message.giveUp = giveUp;
+  }
+
+  #pause(lane: Lane): void {
+    if (lane.timer !== undefined || this.#isClosed) return;
+    lane.timer = outsideTraces(() =>
+      this.#clock.setTimeout(() => {
+        lane.timer = undefined;
+        this.#retry(lane);
+      }, Math.max(RETRY_MS, lane.pauseMs))
+    );
+  }
+
+  #retry(lane: Lane): void {
+    // Also makes `Messaging` look after the time limits again.
+    const nowMs = this.#messaging.deadline(0);
+    lane.pauseMs = Math.min(2 * lane.pauseMs || RETRY_MS, RETRY_MS_MAX);
+    if (lane.refused && (lane.sent.length === 0 || lane.refused.length === 0)) {
+      lane.waiting = lane.refused.concat(lane.waiting ?? []);
+      lane.refused = undefined;
+    }
+    const hasStore = lane.route.isInMemory === false;
+    const late: Message[] = [];
+    const isInTime = (message: Message): boolean =>
+      !hasStore && message.deadlineMs > nowMs || !late.push(message);
+    lane.refused &&= lane.refused.filter(isInTime);
+    lane.waiting &&= lane.waiting.filter(isInTime);
+    for (const message of late) {
+      const code = lane.route.takers.nodes.length > 0 ? "timeout" : "noproc";
+      if (code === "noproc") message.request.node = undefined;
+      this.#end(
+        message,
+        hasStore ? nowDurable(lane.route) : { ok: false, code },
+      );
+    }
+    this.#send(lane);
+  }
+}
+
+type Failure = RequestOutcome & { readonly ok: false };
+
+/** A message follows those that are unanswered, or waits for their answers if their node stops. */
+function nextNodeOf({ sent, route, node, id }: Lane): string | undefined {
+  if (sent.length === 0) return route.nodeOf(id);
+  return route.takers.nodes.includes(node!) ? node : undefined;
+}
+
+/** Whether a message surely wasn't processed, or can't be processed twice. */
+function mustRepeat({ label }: Message, { code, error }: Failure): boolean {
+  if (code === "noproc") return true;
+  const isEvent = label[0] === Kind.SEND || label[0] === Kind.SEND_ONCE;
+  // Without an error, it is the connection that is busy.
+  if (code === "busy") return isEvent && !error;
+  return code === "noconnection" && label[0] === Kind.SEND_ONCE;
+}
+
+/** A host that has too many keys says so. */
+function explained({ label }: Message, failure: Failure): RequestOutcome {
+  const { code, error } = failure;
+  if (code !== "busy" || !(error instanceof Error)) return failure;
+  return label === Kind.SEND ? failure : {
+    ok: false,
+    code: "error",
+    error: hostError(new ActorError(error.message, "busy")),
+  };
+}
+
+function nowDurable({ type }: Route): RequestOutcome {
+  const message =
+    `${type} has a store now, and its actors in memory are gone. Call it again`;
+  return { ok: false, code: "error", error: hostError(new Error(message)) };
+}
+
+function remove(list: Message[], message: Message): boolean {
+  const at = list.indexOf(message);
+  if (at === 0) list.shift();
+  else if (at > 0) list.splice(at, 1);
+  return at >= 0;
+}

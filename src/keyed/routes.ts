@@ -1,0 +1,128 @@
+/**
+ * What the directory says of a type: whether its actors are in memory or in a store, and which nodes take its keys.
+ *
+ * @module
+ */
+import { hostsEntry, takersEntry } from "../protocol/keyed/entries.ts";
+import { Placement } from "../protocol/keyed/placement.ts";
+import type { Directory } from "../protocol/messaging/directory.ts";
+
+/** Limit of `Route.holders`. A key that isn't among them costs a further round trip. */
+const HOLDERS_MAX = 10_000;
+
+export class Route {
+  readonly type: string;
+  /** As the latest hosts had it; undefined until there was one. */
+  isInMemory: boolean | undefined;
+  takers: Placement = new Placement([]);
+  /** Calls that began before any host was known, in their order. Each runs when a host without a store appears. */
+  readonly parked: Set<() => void> = new Set();
+  /** Hosts that still have keys of others, because those work. */
+  readonly #holders = new Map<string, string>();
+
+  constructor(type: string) {
+    this.type = type;
+  }
+
+  /** Where a message for a key goes first. */
+  nodeOf(id: string): string | undefined {
+    const holder = this.#holders.size > 0 && this.#holders.get(id);
+    return holder && this.takers.nodes.includes(holder)
+      ? holder
+      : this.takers.ownerOf(id);
+  }
+
+  /** Notes what a host has said when it refused a message. */
+  refused(id: string, holder: string | undefined): void {
+    const holders = this.#holders;
+    holders.delete(id);
+    if (holder === undefined || holder === this.takers.ownerOf(id)) return;
+    holders.set(id, holder);
+    if (holders.size > HOLDERS_MAX) {
+      holders.delete(holders.keys().next().value!);
+    }
+  }
+}
+
+export class Routes {
+  readonly #directory: Directory;
+  readonly #node: string;
+  /** Of the types that have had a host without a store, or have parked calls. */
+  readonly #routes = new Map<string, Route>();
+  readonly #unwatch = new Map<Route, readonly (() => void)[]>();
+
+  constructor(directory: Directory, node: string) {
+    this.#directory = directory;
+    this.#node = node;
+  }
+
+  /** Undefined for a type that has never had a host without a store. */
+  find(type: string): Route | undefined {
+    return this.#routes.get(type) ??
+      (this.#directory.hosts(hostsEntry(type)).length > 0
+        ? this.#add(type)
+        : undefined);
+  }
+
+  /** For a type that another node knows to have no store. */
+  of(type: string): Route {
+    const route = this.find(type) ?? this.#add(type);
+    route.isInMemory ??= true;
+    return route;
+  }
+
+  /** Undefined while no host is known. */
+  isInMemory(type: string): boolean | undefined {
+    const route = this.find(type);
+    if (route) return route.isInMemory;
+    return this.#directory.hosts(type).length > 0 ? false : undefined;
+  }
+
+  /** Calls `resume` when the type turns out to have no store. Returns a function that prevents this. */
+  park(type: string, resume: () => void): () => void {
+    const route = this.find(type) ?? this.#add(type);
+    route.parked.add(resume);
+    return () => {
+      const wasLast = route.parked.delete(resume) && route.parked.size === 0;
+      if (!wasLast || route.isInMemory) return;
+      for (const unwatch of this.#unwatch.get(route)!) unwatch();
+      this.#unwatch.delete(route);
+      this.#routes.delete(type);
+    };
+  }
+
+  /** Whether a call waits for the first host of its type. */
+  get hasParked(): boolean {
+    return this.#routes.values().some(({ parked, isInMemory }) =>
+      parked.size > 0 && isInMemory === undefined
+    );
+  }
+
+  #add(type: string): Route {
+    const route = new Route(type), follow = (): void => this.#follow(route);
+    this.#routes.set(type, route);
+    this.#unwatch.set(
+      route,
+      [type, hostsEntry(type), takersEntry(type)]
+        .map((name) => this.#directory.watch("hosts", name, follow)),
+    );
+    follow();
+    return route;
+  }
+
+  /** If hosts disagree, a node goes by its own choice, or else by the store. */
+  #follow(route: Route): void {
+    const directory = this.#directory, { type, parked } = route;
+    const hosts = directory.hosts(hostsEntry(type));
+    const takers = directory.hosts(takersEntry(type));
+    route.takers = new Placement(takers.map(({ node }) => node));
+    if (hosts.some(({ node }) => node === this.#node)) route.isInMemory = true;
+    else if (directory.hosts(type).length > 0) route.isInMemory = false;
+    else if (hosts.length > 0) route.isInMemory = true;
+    if (!route.isInMemory) return;
+    for (const resume of parked) {
+      parked.delete(resume);
+      resume();
+    }
+  }
+}

@@ -1,0 +1,23 @@
+/**
+ * What the inspector may read of keyed actors in memory. Nothing here starts a key, or keeps one from being idle.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import type { StandardSchema } from "../api/actors.ts";
+import type { AnyRef } from "../otp/mod.ts";
+
+export interface KeyedView {
+  /** The types that this node hosts without a store. */
+  types(): readonly string[];
+  /** The nodes that host a type without a store, sorted. */
+  hostsOf(type: string): readonly string[];
+  /** The number of a type's keys on this node. */
+  count(type: string): number;
+  /** The keys on this node, the one that has been here longest first. */
+  keys(type: string): Iterable<string>;
+  /** The actor of a key, if it runs on this node. After a move or a crash it is another one. */
+  actor(type: string, key: string): AnyRef | undefined;
+  machineOf(type: string): AnyStateMachine | undefined;
+  acceptsOf(type: string): StandardSchema | undefined;
+}

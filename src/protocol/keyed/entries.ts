@@ -1,0 +1,11 @@
+/**
+ * The names under which the directory lists the hosts of a type without a store.
+ *
+ * @module
+ */
+
+/** All hosts. */
+export const hostsEntry = (type: string): string => `/memory/${type}`;
+
+/** Those whose node isn't stopping. */
+export const takersEntry = (type: string): string => `/memory/taking/${type}`;

@@ -1,0 +1,230 @@
+/**
+ * What a host of keyed actors knows of the other hosts of its type, and what follows from that.
+ *
+ * A key belongs to its owner among the takers, and nothing records where it runs. Hosts learn of changes at different times.
+ * So each tells each other its status, and which of the receiver's keys it still has. A key starts from its input only if
+ * every host says that it is this one's, and that it doesn't have it.
+ *
+ * @module
+ */
+import { Placement } from "./placement.ts";
+
+/** How long a new host looks for the cluster, in ms. Nodes that can find each other connect within a second. */
+export const SEARCH_MS = 2_000;
+
+/** How long a host waits for one that only others see, in ms. Heartbeats, after which nodes connect, come within 5 s. */
+export const MEET_MS = 6_000;
+
+/** Limit of the keys in a status that have two copies. The next ones follow when those are gone. */
+const DOUBLES_MAX = 1_000;
+
+/** What one host tells another. */
+export interface Status {
+  /** The nodes among which it places keys, sorted. */
+  readonly takers: readonly string[];
+  /** The ids of all other hosts that it sees, also of those that stop. */
+  readonly hosts: readonly string[];
+  /** Whether it has listed all keys of the receiver that it has. */
+  readonly isListed: boolean;
+  /** Keys that the receiver has listed, and that the sender or a third host has too. */
+  readonly doubles: readonly string[];
+  /** Whether it has found the cluster. */
+  readonly isSettled: boolean;
+  /** Whether it accepts keys that are its own. */
+  readonly isOpen: boolean;
+  /** Whether it stops, and has no keys left. */
+  readonly isDone: boolean;
+}
+
+/** How the list of the receiver's keys that the sender has changes. */
+export interface Listing {
+  /** Whether the list starts anew. */
+  readonly isFirst: boolean;
+  readonly added: readonly string[];
+  readonly removed: readonly string[];
+}
+
+/** Another host. */
+export class OtherHost {
+  /** Differs for each run of its node. */
+  readonly id: string;
+  readonly node: string;
+  status: Status | undefined;
+  /** By its takers. */
+  placement: Placement | undefined;
+  /** The keys of this host that it has. */
+  readonly holds: Set<string> = new Set();
+  /** Those of them that had a second copy at some time. */
+  readonly doubles: Set<string> = new Set();
+
+  constructor(id: string, node: string) {
+    this.id = id;
+    this.node = node;
+  }
+}
+
+export class Hosts {
+  /** By node. */
+  readonly others: Map<string, OtherHost> = new Map();
+  readonly #node: string;
+  readonly #has: (key: string) => boolean;
+  readonly #searchEndsMs: number;
+  /** Hosts that only others see, and until when this one waits for them. */
+  readonly #unmet = new Map<string, number>();
+  #id = "";
+  #placement = new Placement([]);
+  #isSettled = false;
+  #hasMetAll = false;
+
+  /** `has` returns whether this host has a copy of a key. */
+  constructor(
+    node: string,
+    searchEndsMs: number,
+    has: (key: string) => boolean,
+  ) {
+    this.#node = node;
+    this.#searchEndsMs = searchEndsMs;
+    this.#has = has;
+  }
+
+  /** Among the takers that this host sees. The object changes only if they do. */
+  get placement(): Placement {
+    return this.#placement;
+  }
+
+  /** Whether it has found the cluster, or has given up looking for one. */
+  get isSettled(): boolean {
+    return this.#isSettled;
+  }
+
+  /** Whether it has also heard from each host that any host names. */
+  get isOpen(): boolean {
+    return this.#isSettled && this.#hasMetAll;
+  }
+
+  /** Follows the directory. Returns the hosts that have left it. */
+  see(
+    ownId: string,
+    idsByNode: ReadonlyMap<string, string>,
+    takers: Placement,
+  ): readonly OtherHost[] {
+    this.#id = ownId;
+    const gone = [...this.others.values()]
+      .filter(({ id, node }) => idsByNode.get(node) !== id);
+    for (const { id, node } of gone) {
+      this.others.delete(node);
+      // Others may name it for a while.
+      this.#unmet.set(id, -Infinity);
+    }
+    for (const [node, id] of idsByNode) {
+      if (!this.others.has(node)) {
+        this.others.set(node, new OtherHost(id, node));
+      }
+    }
+    if (!takers.isAmong(this.#placement.nodes)) this.#placement = takers;
+    for (const other of this.others.values()) this.#place(other);
+    return gone;
+  }
+
+  /** Notes what another host has sent. Returns false if its listing continues one that this host lacks. */
+  hear(other: OtherHost, status: Status, listing: Listing): boolean {
+    const { holds, doubles } = other;
+    if (listing.isFirst) {
+      holds.clear();
+      doubles.clear();
+    } else if (!other.status) return false;
+    other.status = status;
+    this.#place(other);
+    for (const key of listing.removed) {
+      holds.delete(key);
+      doubles.delete(key);
+    }
+    for (const key of listing.added) {
+      holds.add(key);
+      if (this.#isDouble(key, other)) this.noteDouble(key);
+    }
+    return true;
+  }
+
+  /** Notes that the hosts which list this key don't have its only copy. */
+  noteDouble(key: string): void {
+    for (const { holds, doubles } of this.others.values()) {
+      if (holds.has(key)) doubles.add(key);
+    }
+  }
+
+  /** Finds out whether this host knows the cluster. Returns when time alone can change that. */
+  judge(nowMs: number): number {
+    const others = [...this.others.values()];
+    const named = new Set(others.flatMap(({ status }) => status?.hosts ?? []));
+    named.delete(this.#id);
+    for (const { id } of others) named.delete(id);
+    for (const id of this.#unmet.keys()) {
+      if (!named.has(id)) this.#unmet.delete(id);
+    }
+    for (const id of named) {
+      if (!this.#unmet.has(id)) this.#unmet.set(id, nowMs + MEET_MS);
+    }
+    const waits = [...this.#unmet.values()].filter((endMs) => endMs > nowMs);
+    this.#hasMetAll = waits.length === 0 &&
+      others.every(({ status }) => status !== undefined);
+    this.#isSettled ||= nowMs >= this.#searchEndsMs ||
+      this.#hasMetAll && others.some(({ status }) => status!.isSettled);
+    return Math.min(...waits, this.#isSettled ? Infinity : this.#searchEndsMs);
+  }
+
+  /** Whether this host may accept a key from another one. */
+  mayTake(key: string): boolean {
+    return this.isOpen && this.#placement.ownerOf(key) === this.#node;
+  }
+
+  /** Whether this host may start a key from its input. */
+  mayStart(key: string): boolean {
+    if (!this.mayTake(key)) return false;
+    for (const { status, placement, holds } of this.others.values()) {
+      if (!status!.isListed || holds.has(key)) return false;
+      if (placement === this.#placement) continue;
+      if (placement!.ownerOf(key) !== this.#node) return false;
+    }
+    return true;
+  }
+
+  /** The host that still has a key of this one. */
+  holderOf(key: string): OtherHost | undefined {
+    return this.others.values().find(({ holds }) => holds.has(key));
+  }
+
+  statusFor(other: OtherHost, isListed: boolean, isDone: boolean): Status {
+    const doubles: string[] = [];
+    for (const key of other.doubles) {
+      if (!this.#isDouble(key, other)) other.doubles.delete(key);
+      else if (doubles.push(key) === DOUBLES_MAX) break;
+    }
+    return {
+      takers: this.#placement.nodes,
+      hosts: Array.from(this.others.values(), ({ id }) => id),
+      isListed,
+      doubles,
+      isSettled: this.#isSettled,
+      isOpen: this.isOpen,
+      isDone,
+    };
+  }
+
+  #isDouble(key: string, holder: OtherHost): boolean {
+    return this.#has(key) ||
+      this.others.values().some((each) =>
+        each !== holder && each.holds.has(key)
+      );
+  }
+
+  /** Hosts that see the same share one object, so that `mayStart` can skip them. */
+  #place(other: OtherHost): void {
+    const takers = other.status?.takers;
+    if (!takers) return;
+    if (this.#placement.isAmong(takers)) other.placement = this.#placement;
+    else if (!other.placement?.isAmong(takers)) {
+      other.placement = new Placement(takers);
+    }
+  }
+}

@@ -1,0 +1,55 @@
+/**
+ * Assigns keys to nodes by rendezvous hashing: if a node joins or leaves, only its own share moves.
+ *
+ * All releases must compute the same owners, or their hosts never agree.
+ *
+ * @module
+ */
+
+export class Placement {
+  /** Sorted, and each once. */
+  readonly nodes: readonly string[];
+  readonly #seeds: readonly number[];
+
+  constructor(nodes: Iterable<string>) {
+    this.nodes = [...new Set(nodes)].sort();
+    this.#seeds = this.nodes.map((node) => mixed(hashOf(node)));
+  }
+
+  /** Undefined without nodes. */
+  ownerOf(id: string): string | undefined {
+    const seeds = this.#seeds;
+    if (seeds.length < 2) return this.nodes[0];
+    const hash = hashOf(id);
+    let owner = 0, highest = -Infinity;
+    for (let at = 0; at < seeds.length; at++) {
+      const weight = mixed(hash ^ seeds[at]!);
+      if (weight <= highest) continue;
+      owner = at;
+      highest = weight;
+    }
+    return this.nodes[owner];
+  }
+
+  /** Takes sorted nodes. */
+  isAmong(nodes: readonly string[]): boolean {
+    return nodes.length === this.nodes.length &&
+      nodes.every((node, at) => node === this.nodes[at]);
+  }
+}
+
+/** FNV-1a over UTF-16 code units. */
+function hashOf(text: string): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < text.length; at++) {
+    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  }
+  return hash;
+}
+
+/** The last step of MurmurHash3, after which similar numbers differ in all bits. */
+function mixed(hash: number): number {
+  hash = Math.imul(hash ^ (hash >>> 16), 0x85ebca6b);
+  hash = Math.imul(hash ^ (hash >>> 13), 0xc2b2ae35);
+  return hash ^ (hash >>> 16);
+}

@@ -1,0 +1,61 @@
+/**
+ * Messages for keyed actors in memory are ordinary requests to a name that no spawned actor can have:
+ * `/<n>/<after>/<kind><tag>/<type>/<key>`. A node without such actors answers `noproc`, which is also how a host refuses one.
+ *
+ * @module
+ */
+
+/** What a message asks for, as the letter in its address. */
+export const Kind = {
+  /** A reply or a snapshot. */
+  ASK: "a",
+  /** The same, but only once. The tag is the id of the request. */
+  ASK_ONCE: "r",
+  /** An event. The answer only says that it has arrived. */
+  SEND: "s",
+  /** The same from an outbox, which may repeat it. The tag is the event's number, a space, and its sender. */
+  SEND_ONCE: "o",
+  /** The next snapshot, if the actor runs on that node. It isn't started, and the message has no place in the order. */
+  WATCH: "w",
+} as const;
+
+export type Kind = typeof Kind[keyof typeof Kind];
+
+export interface KeyedAddress {
+  /** The caller's node numbers its messages. */
+  readonly n: number;
+  /** The number of its previous message to this key, if that has no answer yet; else 0. */
+  readonly after: number;
+  readonly kind: Kind;
+  readonly tag: string;
+  /** `type/key` */
+  readonly id: string;
+}
+
+/** Returns the kind and the tag as an address has them. */
+export function labelOf(kind: Kind, tag: string): string {
+  return kind + tag.replaceAll("%", "%25").replaceAll("/", "%2F");
+}
+
+export function keyedAddress(
+  n: number,
+  after: number,
+  label: string,
+  id: string,
+): string {
+  return `/${n}/${after}/${label}/${id}`;
+}
+
+/** Returns undefined for other names. Tags stay escaped, since they are only compared. */
+export function readKeyedAddress(to: unknown): KeyedAddress | undefined {
+  if (typeof to !== "string" || to[0] !== "/") return undefined;
+  const first = to.indexOf("/", 1), second = to.indexOf("/", first + 1);
+  const third = to.indexOf("/", second + 1);
+  if (first < 0 || second < 0 || third < 0) return undefined;
+  const kind = to[second + 1] as Kind;
+  const n = Number(to.slice(1, first));
+  const after = Number(to.slice(first + 1, second));
+  if (!"arsow".includes(kind) || !(n >= 0 && after >= 0)) return undefined;
+  const tag = to.slice(second + 2, third);
+  return { n, after, kind, tag, id: to.slice(third + 1) };
+}

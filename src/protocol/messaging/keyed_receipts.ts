@@ -1,0 +1,111 @@
+/**
+ * What a keyed actor in memory remembers of messages that may be repeated. It moves with the actor.
+ *
+ * @module
+ */
+import { encodeValue } from "../../wire/values/encode.ts";
+
+/** Limits of the remembered requests and of the senders, and of the characters of the replies. The oldest go first. */
+export const RECEIPTS_MAX = 1_024, REPLY_CHARS_MAX = 65_536;
+
+/** A message `[3, id, …]` or `[4, id, …]` without its id. */
+export type Answer = readonly [type: 3 | 4, rest: string];
+
+/** `snapshot` if that was the answer: a repetition gets the present one. */
+export type Receipt = Answer | "snapshot";
+
+/** Those who wait for the answer to a request that is under way. */
+type Waiters = Set<(answer: Answer) => void>;
+
+export interface PackedReceipts {
+  readonly requests: readonly (readonly [id: string, Receipt])[];
+  readonly senders: readonly (readonly [sender: string, n: number])[];
+}
+
+const forgotten: Answer = [
+  4,
+  `"error",${
+    encodeValue(
+      new Error("The request was processed, but its reply is no longer kept"),
+    )
+  }`,
+];
+
+const interrupted: Answer = [4, '"stopped",null'];
+
+export class Receipts {
+  readonly #requests = new Map<string, Receipt | Waiters>();
+  /** The ids of the requests whose reply is kept. */
+  readonly #replied = new Set<string>();
+  /** The number of the latest event of each outbox. */
+  readonly #senders: Map<string, number>;
+  #chars = 0;
+
+  constructor(packed?: PackedReceipts) {
+    this.#senders = new Map(packed?.senders);
+    for (const [id, receipt] of packed?.requests ?? []) this.#keep(id, receipt);
+  }
+
+  /** A request that is under way gets no answer after a move. */
+  packed(): PackedReceipts {
+    return {
+      requests: Array.from(
+        this.#requests,
+        ([id, known]) => [id, known instanceof Set ? interrupted : known],
+      ),
+      senders: [...this.#senders],
+    };
+  }
+
+  /** Notes an event from an outbox. Returns whether it is new. */
+  isNew(sender: string, n: number): boolean {
+    const last = this.#senders.get(sender);
+    if (last !== undefined && n <= last) return false;
+    this.#senders.delete(sender);
+    this.#senders.set(sender, n);
+    if (this.#senders.size > RECEIPTS_MAX) {
+      this.#senders.delete(this.#senders.keys().next().value!);
+    }
+    return true;
+  }
+
+  find(id: string): Receipt | Waiters | undefined {
+    return this.#requests.get(id);
+  }
+
+  /** Notes a new request. */
+  begin(id: string): Waiters {
+    const waiters: Waiters = new Set();
+    this.#requests.set(id, waiters);
+    if (this.#requests.size > RECEIPTS_MAX) {
+      this.forget(this.#requests.keys().next().value!);
+    }
+    return waiters;
+  }
+
+  end(id: string, receipt: Receipt): void {
+    if (this.#requests.get(id) instanceof Set) this.#keep(id, receipt);
+  }
+
+  forget(id: string): void {
+    this.#dropReply(id);
+    this.#requests.delete(id);
+  }
+
+  #keep(id: string, receipt: Receipt): void {
+    this.#requests.set(id, receipt);
+    if (receipt === "snapshot") return;
+    this.#replied.add(id);
+    this.#chars += receipt[1].length;
+    for (const oldest of this.#replied) {
+      if (this.#chars <= REPLY_CHARS_MAX || oldest === id) return;
+      this.#dropReply(oldest);
+    }
+  }
+
+  #dropReply(id: string): void {
+    if (!this.#replied.delete(id)) return;
+    this.#chars -= (this.#requests.get(id) as Answer)[1].length;
+    this.#requests.set(id, forgotten);
+  }
+}
