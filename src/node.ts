@@ -10,6 +10,7 @@
  *     ├── topologies      one_for_one
  *     │   └── <topology>  rest_for_one: peers → socket → beacon
  *     ├── http            REST and the inspector
+ *     ├── keyed           one_for_one: a host for each type without a store
  *     └── durable         one_for_one, with a store: store, lease, poller, scanner, dispatcher, indexer, cleaner
  *
  * @module
@@ -39,6 +40,8 @@ import {
 import type { AnyActors } from "./api/actors.ts";
 import type { Node, NodeView, PeerView } from "./api/node.ts";
 import { NodeDurable } from "./durable/durable.ts";
+import { NodeKeyed } from "./keyed/keyed.ts";
+import type { KeyedView } from "./keyed/view.ts";
 import type {
   ClusterActors,
   OwnActor,
@@ -147,6 +150,7 @@ export class RunningNode implements Node {
   readonly #processes: NodeProcesses;
   /** Set once the node knows its name, before anyone gets the node. */
   #durable: NodeDurable | undefined;
+  #keyed: NodeKeyed | undefined;
   readonly #inspector: LazyInspector | undefined;
   readonly #tree: Tree;
   readonly #actorTree: ActorTree;
@@ -256,6 +260,11 @@ export class RunningNode implements Node {
     return this.#http.handle;
   }
 
+  /** Its keyed actors without a store. */
+  get keyed(): KeyedView | undefined {
+    return this.#keyed;
+  }
+
   get name(): string {
     return this.#name;
   }
@@ -267,6 +276,7 @@ export class RunningNode implements Node {
     this.closed.then(() => this.startup.fail(stopped), (error) => {
       this.events.end();
       this.startup.fail(error);
+      this.#keyed?.close();
       void this.#durable?.close(0);
     });
     lifecycle.subscribe((event, ref) => {
@@ -389,9 +399,11 @@ export class RunningNode implements Node {
 
   async stop(): Promise<void> {
     const { drain_ms } = this.#parts.settings;
-    const drained = this.#durable?.close(drain_ms, this.#processes.drain());
+    const others = this.#keyed?.drain(this.#processes.drain());
+    const drained = this.#durable?.close(drain_ms, others);
     // With nothing to wait for, everything stops at once.
     if (drained) await drained;
+    this.#keyed?.close();
     this.overlays.leave();
     this.#tree.stop();
     this.overlays.end();
@@ -421,14 +433,22 @@ export class RunningNode implements Node {
       this.#processes.start(known.node);
       this.meter.counters.asks =
         this.#processes.actors.access.handles.messaging.asks;
-      this.#durable = new NodeDurable({
+      const parts = {
         ...this.#parts,
         running: this.#processes.actors,
         root: this.#tree.root,
         dropped: this.#processes.dropped,
-        counters: this.meter.counters.durable,
+        publish: (event: NodeNotification) => this.#publish(event),
+      };
+      const { counters } = this.meter;
+      const keyed = new NodeKeyed({ ...parts, counters: counters.keyed });
+      this.#keyed = keyed;
+      this.#http.readiness.keyed = () => keyed.blockers;
+      this.#durable = new NodeDurable({
+        ...parts,
+        keyed,
+        counters: counters.durable,
         connect: (node) => this.#processes.connect(node),
-        publish: (notification) => this.#publish(notification),
       });
       this.topologies.knownAs(known);
       this.#tree.root.send({ type: "child.start", spec: topologiesChild });

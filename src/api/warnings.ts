@@ -145,6 +145,11 @@ function stateOf(event: NodeEvent): State | undefined {
           event.restartInMs / 1_000
         } s, after this failure: ${event.reason}`,
       ];
+    case "state_lost":
+      return [
+        `${event.actor} on ${event.node}`,
+        `lost its state: ${event.message}`,
+      ];
     case "message_dropped":
       // Normal in Erlang: processes often send to one that has just exited.
       if (event.reason === "not_running") return undefined;
