@@ -45,6 +45,12 @@ const exceptions: readonly Exception[] = [
     because: "they start Deno, or need its permissions",
   },
   {
+    place: "tests/durable/steps_model_test.ts",
+    tests: /keeps? the rules of steps/,
+    because:
+      "their runners fail on the rejections that Rookery ignores; steps_test.ts here checks those",
+  },
+  {
     place: "tests/inspector/page/bundles_test.ts",
     tests: /^the bundles are up to date/,
     because: "it starts Deno",
