@@ -1,6 +1,6 @@
 /**
- * Builds the documentation as a site: `deno task docs`. The pages are those of docs/ and one for each module of the API. The
- * front page has the tour and the README.
+ * Builds the documentation as a site: `deno task docs`. The pages are those of docs/, and one for each example and each module of
+ * the API. The front page has the tour and the README.
  *
  * @module
  */
@@ -8,6 +8,7 @@ import { cpSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { build } from "vitepress";
 import { modulePage, modules } from "./api.ts";
+import { examplePage, examples } from "./examples.ts";
 import { pageList } from "./page_list.ts";
 import { readme } from "./readme.ts";
 
@@ -30,6 +31,9 @@ for (
 ) await copy(path);
 for (const module of modules) {
   await write(module.page, await modulePage(module));
+}
+for (const name of examples) {
+  await write(`examples/${name}.md`, examplePage(name));
 }
 await write(
   "public/icon.svg",

@@ -12,12 +12,17 @@ export default defineConfig({
   description: "XState actors in a cluster",
   srcDir: "dist/pages",
   outDir: "dist/www",
-  head: [["link", { rel: "icon", href: "/icon.svg", type: "image/svg+xml" }]],
+  head: [
+    ["link", { rel: "icon", href: "/icon.svg", type: "image/svg+xml" }],
+    // The front page's theme, which docs/tour/page builds.
+    ["script", { src: "/tour/theme.js" }],
+    ["link", { rel: "stylesheet", href: "/tour/shared.css" }],
+  ],
   markdown: {
     // Text such as `Map<string>` in a comment is no tag.
     html: false,
     attrs: { disable: true },
-    languageAlias: { caddy: "nginx" },
+    languageAlias: { caddy: "nginx", exs: "elixir" },
     config: renderAsInRepository,
   },
   themeConfig: {

@@ -6,6 +6,7 @@
 import type { MarkdownRenderer } from "vitepress";
 import { existsSync, readdirSync } from "node:fs";
 import { modules } from "../api.ts";
+import { placeOfExample } from "../examples.ts";
 
 const pages = new URL("../dist/pages/", import.meta.url);
 
@@ -37,7 +38,27 @@ export function renderAsInRepository(markdown: MarkdownRenderer): void {
       tokens.splice(at - 1, 3, place);
     }
   });
+  // For phones, see docs/tour/page/tables.css.
+  markdown.core.ruler.push("columns", ({ tokens }) => {
+    let titles: string[] = [], column = 0;
+    for (const [at, token] of tokens.entries()) {
+      if (token.type === "table_open") titles = [];
+      if (token.type === "tr_open") column = 0;
+      if (token.type === "th_open") {
+        titles.push(
+          tokens[at + 1]!.children!.map(({ content }) => content).join(""),
+        );
+      }
+      if (token.type !== "td_open") continue;
+      // The first cell is the heading of its row, and a single other one needs no name.
+      if (column > 0 && titles.length > 2 && titles[column]) {
+        token.attrSet("data-column", titles[column]!);
+      }
+      column++;
+    }
+  });
   const { rules } = markdown.renderer;
+  rules.table_open = () => '<table class="rows" tabindex="0">';
   // Vue would take double braces for an expression.
   for (const rule of ["text", "code_inline"] as const) {
     const render = rules[rule]!;
@@ -54,8 +75,8 @@ export function renderAsInRepository(markdown: MarkdownRenderer): void {
 }
 
 /**
- * Where a link leads on the site: that of a folder to its first page, that of a module to its API. Undefined for other
- * source code, which the site doesn't have.
+ * Where a link leads on the site: that of a folder to its first page, that of a module to its API, that of an example
+ * to its code. Undefined for other source code, which the site doesn't have.
  */
 function pageOf(link: string, from: string): string | undefined {
   if (/^([a-z]+:|#|\/)/.test(link)) return link;
@@ -68,8 +89,9 @@ function pageOf(link: string, from: string): string | undefined {
     const module = modules.find(({ source }) => href.endsWith(`/${source}`));
     return module && `/${module.page}`;
   }
-  if (!existsSync(file)) return undefined;
   const path = href.slice(pages.href.length);
+  if (path.startsWith("examples/")) return placeOfExample(path);
+  if (!existsSync(file)) return undefined;
   if (!path.endsWith("/")) return `/${path}`;
   const first = readdirSync(file).sort()
     .find((name) => name.endsWith(".md"));

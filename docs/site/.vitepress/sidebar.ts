@@ -16,6 +16,7 @@ export function sidebar(): DefaultTheme.SidebarItem[] {
       text: title,
       items: pages.map(({ title, link }) => itemOf(title, link)),
     })),
+    itemOf("Examples", "examples/"),
   ];
 }
 

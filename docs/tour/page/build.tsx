@@ -97,6 +97,7 @@ await esbuild.build({
   entryPoints: {
     theme: "theme.ts",
     service: "service.ts",
+    shared: "shared.css",
     main: "main.css",
     embed: "embed.css",
     inspector: "inspector.css",

@@ -28,6 +28,15 @@ client.listen((_, now) => {
 // Someone has pasted another link.
 addEventListener("hashchange", () => location.reload());
 
+// The keys that open the search on the other pages.
+addEventListener("keydown", (event) => {
+  const isTyping = (event.target as Element).matches("input, textarea");
+  const isShortcut = event.key === "k" && (event.ctrlKey || event.metaKey);
+  if (!isShortcut && (event.key !== "/" || isTyping)) return;
+  event.preventDefault();
+  document.getElementById("search")!.click();
+});
+
 /** Keeps the run in the address, so that a link to it repeats the run. */
 function keep(): void {
   // A link never contains code, which would run as a part of this site.

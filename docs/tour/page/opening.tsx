@@ -8,15 +8,14 @@ import { useState } from "preact/hooks";
 import type { ClusterView, Deed } from "../view.ts";
 import { Code } from "./code.tsx";
 
-const code = `const order = setup({ … }).createMachine({
-  initial: "open",
-  states: {
-    open: { on: { place: "paying" } },
-    paying: { after: { charging: "making" } },
-    // …
-  },
-});
-node.host("order", order);`;
+const code = `// On each node. They find each other.
+const node = await startNode(settings);
+node.spawn("grinder", grinder); // one, by name
+node.host("order", order); // one for each key
+
+// From any node, wherever the actor runs:
+await node.actor("grinder").ask({ type: "grind" });
+await node.actor("order", "7").ask({ type: "place" });`;
 
 export function Opening(
   { view, onDo, onStory }: {
@@ -32,11 +31,12 @@ export function Opening(
     <div class="tour-top">
       <div class="tour-text">
         <h1 class="tour-title" tabIndex={-1}>
-          Kill a node. The order continues.
+          XState actors in a cluster
         </h1>
         <p>
-          Rookery runs XState machines in a cluster. Here is one: three nodes
-          run in this page, with the same code as on servers.
+          Nodes find each other, call each other's actors, and take over when
+          one dies. Three of them run in this page, with the same code as on
+          servers.
         </p>
         <div class="tour-buttons">
           <button

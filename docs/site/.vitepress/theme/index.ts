@@ -21,8 +21,16 @@ export default {
     };
     onMounted(draw);
     watch([() => route.path, isDark], draw);
+    onMounted(openSearchIfAsked);
     const start = () => nextTick(startTours);
     onMounted(start);
     watch(() => route.path, start);
   },
 } satisfies Theme;
+
+/** The front page has no index of its own, so its search is a link to `#search`. */
+function openSearchIfAsked(): void {
+  if (location.hash !== "#search") return;
+  history.replaceState(history.state, "", location.pathname);
+  document.querySelector<HTMLElement>("#local-search button")!.click();
+}

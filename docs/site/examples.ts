@@ -1,0 +1,57 @@
+/**
+ * A page for each folder of docs/examples, with the code of its files.
+ *
+ * @module
+ */
+import { readdirSync, readFileSync } from "node:fs";
+
+const folder = new URL("../examples/", import.meta.url);
+
+export const examples: readonly string[] = readdirSync(folder).sort();
+
+export function examplePage(name: string): string {
+  const sections = filesIn(`${name}/`).map((path) => {
+    const code = readFileSync(new URL(path, folder), "utf8");
+    const language = path.split(".").at(-1);
+    // Four marks, because the code may have a block with three.
+    const fence = "````";
+    return `## \`${
+      path.slice(name.length + 1)
+    }\`\n\n${fence}${language}\n${code}${fence}\n`;
+  });
+  return [
+    `# ${name}\n`,
+    `These files are in \`docs/examples/${name}\` of the repository.\n`,
+    ...sections,
+  ].join("\n");
+}
+
+/**
+ * The address of a file or folder, such as `examples/chat/chat.ts`.
+ *
+ * @throws If the site doesn't show it.
+ */
+export function placeOfExample(path: string): string {
+  const [, name = "", ...inside] = path.split("/");
+  const file = inside.join("/");
+  if (
+    !examples.includes(name) ||
+    file && !filesIn(`${name}/`).includes(`${name}/${file}`)
+  ) {
+    throw new Error(`A page links to docs/${path}, which is no example`);
+  }
+  // As VitePress names the anchor of a heading.
+  const anchor = file.toLowerCase().replace(/[^a-z\d]+/g, "-");
+  return `/examples/${name}.md${anchor && `#${anchor}`}`;
+}
+
+/** Source files, without what running an example leaves behind. */
+function filesIn(path: string): string[] {
+  return readdirSync(new URL(path, folder), { withFileTypes: true })
+    .filter(({ name }) => !/^(\.|node_modules$|dist$)/.test(name))
+    .flatMap((entry) =>
+      entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
+    )
+    .filter((file) => /\.(tsx?|exs|html)$/.test(file))
+    .sort();
+}
