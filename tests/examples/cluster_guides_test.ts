@@ -18,8 +18,10 @@ const ignore = needs("ip", "sh", "curl");
 const clone = fileURLToPath(root);
 
 /** The only code block of a page that contains `text`. */
-function blockOf(page: string, text: string): string {
-  const guide = documents().find(({ path }) => path === `docs/guides/${page}`)!;
+function blockOf(page: string, text: string, folder = "guides"): string {
+  const guide = documents().find(({ path }) =>
+    path === `docs/${folder}/${page}`
+  )!;
   const found = examplesOf(guide).filter(({ code }) => code.includes(text));
   assert.equal(found.length, 1, text);
   return found[0]!.code;
@@ -140,11 +142,11 @@ Deno.test({
   const subscriber = terminal.spawn(one, block(" subscribe "));
   await arrives("office", subscriber, / chat {2}id=\S+ 1:string="hello"$/m);
 
-  await terminal.run(one, block("/overlays/lab"));
+  await terminal.run(one, blockOf("overlays.md", "/overlays/lab", "reference"));
   await nodes[0]!.waitFor(/bridge socket listening on \[::1\]:6701$/);
   await Deno.writeTextFile(
     `${terminal.cwd}/client.ts`,
-    `${block("joinLab")}
+    `${blockOf("overlays.md", "joinLab", "reference")}
     const client = await joinLab("reader", "its own");
     for await (const { fields } of client.subscribe(["chat"])) console.log(fields[0].value);`,
   );
