@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { type AnyActorLogic, assign, sendTo, setup } from "xstate";
+import { and, type AnyActorLogic, assign, not, sendTo, setup } from "xstate";
 import { effect, fromPort } from "../../src/otp/mod.ts";
 import {
   ack,
@@ -24,6 +24,7 @@ import {
   establishCommand,
   eventOf,
   hasAddress,
+  isClosedByPeer,
   isProven,
   mismatch,
   name,
@@ -70,6 +71,10 @@ export const connectionMachine = setup({
     askedAboutOlder: statusIs("alive"),
     olderConnectionGone: statusIs("true"),
     proven: isProven,
+    overdue: ({ context: { store, beganOnMs } }) =>
+      store.ambient.wallMs() - beganOnMs >= setupMs,
+    closedByPeer: isClosedByPeer,
+    nothingReceived: ({ context }) => context.traffic.bytesIn === 0,
     mismatch: (args) => mismatch(args) !== undefined,
   },
   actions: {
@@ -103,7 +108,6 @@ export const connectionMachine = setup({
     reportBusy: report(eventOf("connection.busy")),
     reportDrained: report(eventOf("connection.drained")),
     reportUnsendable: report(() => ({ type: "message.unsendable" })),
-    sendTick: sendTo("socket", { type: "tick.send" }),
     dropSocket: sendTo("socket", { type: "socket.close" }),
   },
 }).createMachine({
@@ -131,8 +135,14 @@ export const connectionMachine = setup({
     resolving: {
       description: "Asks EPMD on the other host for the port.",
       tags: "waiting",
-      on: { "socket.resolved": "connecting" },
+      on: { "socket.asking": "asking", "socket.resolved": "connecting" },
       after: { lookup: endWith("epmd_timed_out") },
+    },
+    asking: {
+      description: "The host exists, but may be busy. Waits for EPMD's answer.",
+      tags: "waiting",
+      on: { "socket.resolved": "connecting" },
+      after: { setup: endWith("epmd_timed_out") },
     },
     connecting: {
       description: "Opens the TCP connection, perhaps with TLS.",
@@ -144,6 +154,13 @@ export const connectionMachine = setup({
       description: "Both nodes prove that they know the cookie.",
       tags: "waiting",
       initial: "awaitingStatus",
+      // If this node was stalled, the other one has given up waiting.
+      on: {
+        "socket.closed": {
+          guard: and(["closedByPeer", "overdue"]),
+          ...endWith("timed_out"),
+        },
+      },
       states: {
         awaitingStatus: {
           description: "Waits until the other node accepts the name.",
@@ -190,7 +207,10 @@ export const connectionMachine = setup({
               endWith("wrong_cookie"),
             ],
             // OTP just closes the connection if the cookie is wrong.
-            "socket.closed": endWith("wrong_cookie"),
+            "socket.closed": {
+              guard: not("overdue"),
+              ...endWith("wrong_cookie"),
+            },
           },
           after: timeLimit,
         },
@@ -200,6 +220,11 @@ export const connectionMachine = setup({
             "frame.received": {
               target: "awaitingVerdict",
               actions: "storePeer",
+            },
+            // It gives up its attempt if this node has dialled it meanwhile.
+            "socket.closed": {
+              guard: and(["closedByPeer", "nothingReceived"]),
+              ...endWith("abandoned"),
             },
           },
           after: timeLimit,
@@ -271,7 +296,6 @@ export const connectionMachine = setup({
       entry: ["reportUp", "establish"],
       initial: "ready",
       on: {
-        "tick.due": { actions: "sendTick" },
         "message.unsendable": { actions: "reportUnsendable" },
         "silence.noticed": {
           target: "down",

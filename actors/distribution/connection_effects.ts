@@ -49,6 +49,8 @@ export interface ConnectionContext extends ConnectionInput {
   /** Updated in place by the port. */
   readonly traffic: Traffic;
   readonly beganAtMs: number;
+  /** The same moment as a date. Unlike the node's clock, the date advances while the process is paused. */
+  readonly beganOnMs: number;
   /** Why the connection ended. */
   readonly reason: string;
   /** The cause and what to do, if more is known than the reason. */
@@ -63,6 +65,8 @@ export interface ConnectionOutput {
 }
 
 export type ConnectionEvent =
+  /** The other host has accepted the connection to its EPMD. */
+  | { type: "socket.asking" }
   /** EPMD knows the other node's port. */
   | { type: "socket.resolved" }
   /** The TCP connection is open. */
@@ -83,8 +87,6 @@ export type ConnectionEvent =
   | { type: "name.judged"; verdict: Verdict }
   /** Older connections with that name are closed. */
   | { type: "name.cleared" }
-  /** This node has sent nothing for a while. */
-  | { type: "tick.due" }
   /** The other node has been silent for too long. */
   | { type: "silence.noticed" }
   /** The connection is no longer wanted. */
@@ -99,8 +101,6 @@ type PeerSocketCommand =
     readonly peer: string;
     readonly flags: bigint;
   }
-  /** Sends a keep-alive. */
-  | { readonly type: "tick.send" }
   /** Closes the connection at once and drops what waits. */
   | { readonly type: "socket.close" };
 
@@ -133,7 +133,7 @@ interface ActionArgs {
 }
 
 export function contextOf(input: ConnectionInput): ConnectionContext {
-  const { nowMs, challenge } = input.store.ambient;
+  const { nowMs, wallMs, challenge } = input.store.ambient;
   return {
     ...input,
     challenge: challenge(),
@@ -141,6 +141,7 @@ export function contextOf(input: ConnectionInput): ConnectionContext {
     them: undefined,
     traffic: new Traffic(nowMs()),
     beganAtMs: nowMs(),
+    beganOnMs: wallMs(),
     reason: "",
   };
 }
@@ -241,6 +242,12 @@ export function isProven({ context, event }: ActionArgs): boolean {
     isProof(us, challenge, frame.digest);
 }
 
+/** Guard: the other side has closed the connection. */
+export function isClosedByPeer({ event }: ActionArgs): boolean {
+  return event.type === "socket.closed" &&
+    (event.reason === "connection_closed" || event.reason === "reset");
+}
+
 /** Why the dialled node is not the expected one, in one word. */
 export function mismatch({ context, event }: ActionArgs): string | undefined {
   const them = themOf(event);
@@ -276,7 +283,7 @@ export function reasonOfEnd(event: ConnectionEvent): string {
   return isStatus ? (event.frame as { status: string }).status : "";
 }
 
-/** Time limit for EPMD at an address, in ms: enough to resend a lost packet. Short, because many names are made up. */
+/** Time limit to reach EPMD at an address, in ms: enough to resend a lost packet. Short, because many names are made up. */
 export const epmdMs = 2_000;
 
 /** Whether the dialled node's host is an address. Resolving a name takes 5 s if the first DNS server is down. */

@@ -26,10 +26,11 @@ import type {
   ConnectionEvent,
   ConnectionOutput,
 } from "./connection_effects.ts";
-import type {
-  ConnectFailed,
-  ConnectionsContext,
-  ConnectionsEvent,
+import {
+  type ConnectFailed,
+  type ConnectionsContext,
+  type ConnectionsEvent,
+  foundWishes,
 } from "./connections_events.ts";
 
 interface ActionArgs {
@@ -40,12 +41,11 @@ interface ActionArgs {
 }
 
 /** Reasons for an end that are not the other node's fault. */
-const harmless: ReadonlySet<string> = new Set(["nok", "older_connection_kept"]);
-
-const wishes = {
-  "node.discovered": "discovered",
-  "node.listed": "listed",
-} as const;
+const harmless: ReadonlySet<string> = new Set([
+  "nok",
+  "older_connection_kept",
+  "abandoned",
+]);
 
 /** Removes connections of an earlier incarnation of this actor. They ended with it. */
 export function forgetAll(args: ActionArgs): void {
@@ -65,7 +65,7 @@ export function want(args: ActionArgs): void {
   const isDiscovered = event.type !== "node.connect";
   const reason = store.notTried(node);
   const wish = isDiscovered
-    ? wishes[event.type]
+    ? foundWishes[event.type]
     : event.keep
     ? "kept"
     : "asked";
@@ -206,13 +206,19 @@ export function startDials({ context: { store }, outbox }: ActionArgs): void {
   }
 }
 
-/** Sends keep-alives where they are due, and closes silent connections. */
+/**
+ * Sends keep-alives where they are due, and closes silent connections. Like messages, keep-alives bypass the machine of
+ * their connection: they are most of the work of an idle mesh.
+ */
 export function sweepConnections(
-  { context: { store }, outbox }: ActionArgs,
+  { context: { store }, outbox, self }: ActionArgs,
 ): void {
+  const machines = membersOf(childOf(self, "pool")!);
   for (const node of store.nodes.connected.values()) {
     const due = store.dueFor(node);
-    if (due === "tick") send(outbox, node.id, { type: "tick.due" });
+    const machine = due === "tick" && machines.get(node.id);
+    const socket = machine && childOf(machine, "socket");
+    if (socket) outbox.sendTo(socket, { type: "tick.send" });
     if (due === "silence") send(outbox, node.id, { type: "silence.noticed" });
   }
 }

@@ -45,6 +45,12 @@ export type ConnectionsEvent =
   /** The state may no longer fit the connections. */
   | { type: "overview.changed" };
 
+/** Why the node in such an event should be connected. */
+export const foundWishes = {
+  "node.discovered": "discovered",
+  "node.listed": "listed",
+} as const;
+
 export type ConnectionsNotification =
   | {
     readonly type: "node.up";

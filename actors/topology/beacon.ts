@@ -6,7 +6,7 @@
  * connect. It also stays silent if the node doesn't know its own address: peers would connect to themselves.
  *
  * A node with a cookie announces itself only while others can connect to it. Its first heartbeats follow each other
- * quickly until a node is connected, because one may get lost, or reach peers that still hold the connection of its
+ * quickly until it knows of another node, because one may get lost, or reach peers that still hold the connection of its
  * previous run.
  *
  * @module
@@ -20,7 +20,7 @@ import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
 export interface Reach {
   /** Whether the node listens, and other nodes can look up its port. */
   readonly isReachable: boolean;
-  /** Whether no other node is connected. */
+  /** Whether no other node is connected, or is a peer. */
   readonly isAlone: boolean;
 }
 
@@ -141,7 +141,7 @@ export const beaconMachine = setup({
       on: {
         "socket.ready": [
           { guard: "hasCookie", target: "unreachable" },
-          "announcing",
+          { target: "announcing", actions: ["sendHeartbeat", "reportSent"] },
         ],
       },
     },
@@ -158,7 +158,7 @@ export const beaconMachine = setup({
     },
     searching: {
       description:
-        "Sends the first heartbeats in quick succession, until a node is connected.",
+        "Sends the first heartbeats in quick succession, until another node shows itself.",
       tags: "healthy",
       entry: ["sendHeartbeat", "reportSent", "countSearch"],
       after: {
@@ -173,12 +173,16 @@ export const beaconMachine = setup({
       },
     },
     announcing: {
-      description:
-        "Sends a heartbeat, and the next one after a random interval.",
+      description: "Sends heartbeats at random intervals.",
       tags: "healthy",
-      entry: ["sendHeartbeat", "reportSent"],
       exit: "chooseInterval",
-      after: { heartbeat: { target: "announcing", reenter: true } },
+      after: {
+        heartbeat: {
+          target: "announcing",
+          reenter: true,
+          actions: ["sendHeartbeat", "reportSent"],
+        },
+      },
       on: {
         "reach.changed": { guard: not("reachable"), target: "unreachable" },
         "socket.lost": "waiting",

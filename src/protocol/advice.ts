@@ -102,7 +102,7 @@ const explanations: ReadonlyMap<string, Explanation> = new Map(
     ],
     timed_out: [
       "the node doesn't respond",
-      "Check its address and the firewall",
+      "Check its address and the firewall, and whether either host is overloaded",
     ],
     name_taken: [
       "another node on this host has the same name",

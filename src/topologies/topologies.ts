@@ -56,7 +56,7 @@ export class RunningTopologies implements Topologies {
     this.reach = distribution &&
       new DistributionReach(
         distribution,
-        host.isAlone,
+        () => host.isAlone() && this.peers().length === 0,
         () => this.#reachChanged(),
       );
     for (const [name, settings] of Object.entries(host.settings.topologies)) {

@@ -27,12 +27,13 @@ const answerBytesMax = 1_024;
 
 /**
  * Sends the request. Calls `onAnswer` once, later, unless it is disposed before. Has no time limit; the caller must set
- * one.
+ * one. `onReached` tells it that EPMD's host has accepted the connection.
  */
 export function askEpmd(
   { tcp }: Pick<World, "tcp">,
   { host, name, epmdPort }: EpmdQuestion,
   onAnswer: (answer: EpmdAnswered) => void,
+  onReached: () => void = () => {},
 ): Disposable {
   let bytes: Uint8Array = new Uint8Array(0);
   const end = (answer: EpmdAnswered) => {
@@ -40,7 +41,7 @@ export function askEpmd(
     onAnswer(answer);
   };
   const socket = tcp.connect({ host, port: epmdPort }, {
-    opened: () => {},
+    opened: onReached,
     received(more) {
       bytes = concat(bytes, more);
       const answer = decodePortAnswer(bytes);

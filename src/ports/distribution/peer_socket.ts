@@ -26,6 +26,8 @@ import {
 } from "../../wire/distribution/mod.ts";
 import { DEPTH_CEILING } from "../../wire/etf/limits.ts";
 import type { AcceptedSocket } from "./accepted_socket.ts";
+import { Backlog } from "./backlog.ts";
+import type { DeliveryTurns } from "./delivery_turns.ts";
 import { askEpmd } from "./epmd_lookup.ts";
 import { MessageBatch } from "./message_batch.ts";
 import type {
@@ -34,6 +36,7 @@ import type {
   PeerSocketOptions,
   PeerSocketTraffic,
 } from "./peer_socket_types.ts";
+import { ReceivedMessages } from "./received_messages.ts";
 import type { TcpHandlers, TcpSocket } from "../tcp/world.ts";
 import type { TcpFailure } from "../world.ts";
 
@@ -58,6 +61,7 @@ const keptBytes = FRAGMENT_BYTES_MIN;
 export class PeerSocket implements Disposable {
   readonly #spec: PeerSocketOptions;
   readonly #traffic: PeerSocketTraffic;
+  readonly #turns: DeliveryTurns;
   /** Sends an event to the machine. */
   readonly #up: (event: PeerSocketEvent) => void;
   /** During the handshake. Later it is always 4. */
@@ -70,8 +74,14 @@ export class PeerSocket implements Disposable {
   /** The type of the next expected frame; undefined while it is this node's turn. */
   #due: HandshakeFrame["type"] | undefined;
   #established:
-    | { readonly peer: string; readonly form: MessageForm }
+    | {
+      readonly peer: string;
+      readonly form: MessageForm;
+      readonly backlog: Backlog;
+    }
     | undefined;
+  /** The frame of messages between actors that is being delivered. */
+  #messages: ReceivedMessages | undefined;
   /** Messages sent when the peer was reported as connected, which is before `socket.establish`. */
   readonly #early: OutgoingMessage[] = [];
   /** Must not be 0: see `fragmented`. */
@@ -79,7 +89,7 @@ export class PeerSocket implements Disposable {
   #isBusy = false;
   /** The largest write since the connection became busy. One large message doesn't show that the peer is slow. */
   #largestBytes = 0;
-  #isReading = false;
+  #isReadingHandshake = false;
   #isOver = false;
   readonly #batch = new MessageBatch((frame) => {
     this.#traffic.framesOut++;
@@ -89,10 +99,12 @@ export class PeerSocket implements Disposable {
   constructor(
     spec: PeerSocketOptions,
     traffic: PeerSocketTraffic,
+    turns: DeliveryTurns,
     up: (event: PeerSocketEvent) => void,
   ) {
     this.#spec = spec;
     this.#traffic = traffic;
+    this.#turns = turns;
     this.#up = up;
     this.#prefixBytes = spec.tls ? 4 : 2;
     this.#reader = new FrameReader({
@@ -132,7 +144,7 @@ export class PeerSocket implements Disposable {
       if ("refused" in answer) return this.#end(answer.refused);
       this.#up({ type: "socket.resolved" });
       if (!this.#isOver) this.#connect(host, answer.port);
-    });
+    }, () => this.#up({ type: "socket.asking" }));
   }
 
   /**
@@ -162,6 +174,7 @@ export class PeerSocket implements Disposable {
     this.#batch.flush();
     this.#isOver = true;
     this.#lookup?.[Symbol.dispose]();
+    this.#established?.backlog[Symbol.dispose]();
     this.#socket?.close();
   }
 
@@ -181,8 +194,15 @@ export class PeerSocket implements Disposable {
       this.#largestBytes = 0;
       this.#up({ type: "socket.drained" });
     },
-    closed: (failure) =>
-      this.#end(failure?.code ?? "connection_closed", this.#tlsAdvice(failure)),
+    closed: (failure) => {
+      const end = (): void =>
+        this.#end(
+          failure?.code ?? "connection_closed",
+          this.#tlsAdvice(failure),
+        );
+      if (this.#established) this.#established.backlog.close(end);
+      else end();
+    },
   };
 
   /** Explains the end of a connection, if TLS is the cause. */
@@ -211,25 +231,45 @@ export class PeerSocket implements Disposable {
     const nowMs = this.#spec.world.clock.nowMs();
     this.#traffic.receivedAtMs = nowMs;
     this.#traffic.bytesIn += bytes.length;
-    this.#reader.push(bytes);
-    this.#read();
-    const isQuiet = nowMs - this.#traffic.sentAtMs >= answerAfterMs;
-    if (this.#established && isQuiet && !this.#isOver) this.#write(TICK);
-    return this.#established !== undefined && this.#reader.release();
+    if (!this.#established) {
+      this.#reader.push(bytes);
+      this.#readHandshake();
+      return false;
+    }
+    const isHandled = this.#established.backlog.add(bytes, nowMs);
+    if (nowMs - this.#traffic.sentAtMs >= answerAfterMs) this.#write(TICK);
+    return isHandled && this.#reader.release();
   }
 
-  /** Reads the received frames one by one. During the handshake, later frames wait until this node has answered. */
-  #read(): void {
-    if (this.#isReading) return;
-    this.#isReading = true;
-    while (!this.#isOver && (this.#established || this.#due)) {
-      const body = this.#reader.next();
+  /** Reads the frames that are due. Later ones wait until this node has answered. */
+  #readHandshake(): void {
+    this.#isReadingHandshake = true;
+    while (!this.#isOver && !this.#established && this.#due) {
+      const body = this.#nextFrame();
       if (body === undefined) break;
-      if (this.#established) this.#takeMessage(body, this.#established.peer);
-      else this.#takeHandshake(body, this.#due!);
+      this.#takeHandshake(body, this.#due);
     }
-    this.#isReading = false;
+    this.#isReadingHandshake = false;
+    // Messages may have arrived with the last frame.
+    this.#established?.backlog.work(this.#spec.world.clock.nowMs());
+  }
+
+  /** Handles one message. Returns false if none is complete. */
+  #step(node: string): boolean {
+    if (this.#isOver) return false;
+    if (this.#messages) this.#deliver(this.#messages);
+    else {
+      const body = this.#nextFrame();
+      if (body === undefined) return false;
+      this.#takeMessage(body, node);
+    }
+    return true;
+  }
+
+  #nextFrame(): Uint8Array | undefined {
+    const body = this.#reader.next();
     if (this.#reader.error) this.#refuse(this.#reader.error.code);
+    return body;
   }
 
   #takeHandshake(body: Uint8Array, due: HandshakeFrame["type"]): void {
@@ -280,9 +320,15 @@ export class PeerSocket implements Disposable {
   #takeActorMessages(frame: Uint8Array, node: string): void {
     this.#traffic.framesIn++;
     const json = decodeActorMessages(frame);
-    const isTaken = json !== undefined &&
-      this.#spec.messaging.received(node, json);
-    if (!isTaken) this.#refuse("bad_actor_messages");
+    const messages = json &&
+      ReceivedMessages.parse(this.#spec.messaging, node, json);
+    if (messages) this.#deliver(messages);
+    else this.#refuse("bad_actor_messages");
+  }
+
+  #deliver(messages: ReceivedMessages): void {
+    if (!messages.deliverNext()) return this.#refuse("bad_actor_messages");
+    this.#messages = messages.isDone ? undefined : messages;
   }
 
   #reassembled(fragment: Uint8Array): Uint8Array | undefined {
@@ -300,7 +346,18 @@ export class PeerSocket implements Disposable {
 
   #establish(peer: string, flags: bigint): void {
     const form = formOf(flags);
-    this.#established = { peer, form };
+    const { clock } = this.#spec.world;
+    const backlog = new Backlog({
+      turns: this.#turns,
+      clock,
+      socket: this.#socket,
+      traffic: this.#traffic,
+      push: (chunk) => {
+        if (!this.#isOver) this.#reader.push(chunk);
+      },
+      step: () => this.#step(peer),
+    });
+    this.#established = { peer, form, backlog };
     this.#socket?.prove?.();
     // A whole fragment must fit, with its header.
     const bytesMax = Math.max(this.#spec.frameBytesMax, 2 * FRAGMENT_BYTES);
@@ -314,7 +371,7 @@ export class PeerSocket implements Disposable {
     if (form.isRookery && !this.#isOver) {
       this.#spec.messaging.opened(peer, this.#batch);
     }
-    this.#read();
+    if (!this.#isReadingHandshake) backlog.work(clock.nowMs());
   }
 
   #send(message: OutgoingMessage): void {

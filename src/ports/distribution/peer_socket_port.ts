@@ -11,6 +11,7 @@
  */
 import { fromPort, type Logic } from "../../otp/mod.ts";
 import type { AcceptedSocket } from "./accepted_socket.ts";
+import { DeliveryTurns } from "./delivery_turns.ts";
 import { PeerSocket } from "./peer_socket.ts";
 import type {
   PeerSocketCommand,
@@ -29,10 +30,11 @@ interface PeerSocketInput {
 export function peerSocketPort(
   spec: PeerSocketOptions,
 ): Logic<PeerSocketCommand, PeerSocketInput> {
+  const turns = new DeliveryTurns(spec.world.clock);
   return fromPort<PeerSocketCommand, PeerSocketInput, PeerSocketEvent>(
     ({ input, up }) => {
       // Copied, since the getters may return other values later: a connection keeps its TLS settings from start to end.
-      const socket = new PeerSocket({ ...spec }, input.traffic, up);
+      const socket = new PeerSocket({ ...spec }, input.traffic, turns, up);
       if (input.accepted) socket.claim(input.accepted);
       else socket.dial(input.node ?? "");
       return socket;

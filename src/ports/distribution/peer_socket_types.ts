@@ -28,7 +28,7 @@ export type PeerSocketCommand =
 
 /** Events for its machine. */
 export type PeerSocketEvent =
-  | { readonly type: "socket.resolved" | "socket.opened" }
+  | { readonly type: "socket.asking" | "socket.resolved" | "socket.opened" }
   | { readonly type: "socket.busy" | "socket.drained" | "message.unsendable" }
   | {
     readonly type: "socket.closed" | "frame.refused";
@@ -44,6 +44,8 @@ export interface PeerSocketTraffic {
   receivedAtMs: number;
   /** When data was last sent, in ms. */
   sentAtMs: number;
+  /** Whether received messages wait to be handled. */
+  isBehind: boolean;
   ticksReceived: number;
   framesIn: number;
   framesOut: number;
@@ -56,8 +58,17 @@ export interface PeerSocketTraffic {
 export interface ActorMessaging {
   /** Handles a new connection to a Rookery node. `socket` sends messages to it. */
   opened(node: string, socket: { post(message: string): void }): void;
-  /** Handles a JSON array of messages. Returns false if it is invalid. */
-  received(node: string, messages: string): boolean;
+  /**
+   * Handles one message. If it has further recipients, returns a function that delivers it to the next one, and says
+   * whether more follow.
+   *
+   * @throws If the message is invalid.
+   */
+  receive(
+    node: string,
+    message: readonly unknown[],
+    isMarked: boolean,
+  ): (() => boolean) | void;
 }
 
 /** Options for peer sockets. Each socket reads them when it starts. */

@@ -26,6 +26,7 @@ import {
   type RestartedActor,
 } from "../../protocol/distribution/difference.ts";
 import { explanationOf, refusalText } from "../../protocol/advice.ts";
+import { foundWishes } from "../../../actors/distribution/connections_events.ts";
 import { Dialing } from "../../protocol/distribution/dialing.ts";
 import { hostOf } from "../../protocol/distribution/allow.ts";
 import type { ConnectionStore } from "../../protocol/distribution/connection_store.ts";
@@ -131,7 +132,7 @@ export class RunningDistribution {
   }
 
   #found(
-    type: "node.discovered" | "node.listed",
+    type: keyof typeof foundWishes,
     node: string,
     address: string,
   ): void {
@@ -140,12 +141,14 @@ export class RunningDistribution {
     const isListed = strategy?.listNodes?.().includes(node) ??
       this.#isConnected(node);
     if (isListed || node === us.node) return;
-    if (!strategy?.connect) {
-      // While a mesh forms, every new connection lists the same nodes again.
-      if (type === "node.listed" && store.dialing.isWanted(node)) return;
-      return connections()?.send({ type, node, address });
-    }
     const nowMs = store.ambient.nowMs();
+    if (!strategy?.connect) {
+      if (!store.dialing.isWanted(node)) {
+        return connections()?.send({ type, node, address });
+      }
+      // While a mesh forms, the same nodes are found again and again. That starts nothing, and needs no step.
+      return void store.dialing.want(node, foundWishes[type], nowMs, address);
+    }
     this.#customDialing.want(node, "discovered", nowMs, address);
     for (const next of this.#customDialing.take(nowMs, () => false)) {
       void this.#connectByStrategy(next, strategy.connect);

@@ -99,10 +99,12 @@ export class ConnectionStore {
     return this.ambient.nowMs() < untilMs ? Math.max(own, ticktimeMs) : own;
   }
 
-  /** Whether a connected node needs a keep-alive, or has been silent for too long. */
+  /** Whether a connected node needs a keep-alive, or has been silent for too long. Call it once for each check. */
   dueFor({ isRookery, traffic }: Connected): Due | undefined {
     const nowMs = this.ambient.nowMs();
-    if (isRookery) return dueOnRookery(traffic, nowMs);
+    if (isRookery) {
+      return dueOnRookery(traffic, nowMs, this.#settings.down_after_ms);
+    }
     const ticktimeMs = this.#settings.net_ticktime * 1_000;
     return dueOn(traffic, nowMs, ticktimeMs, this.silentMs());
   }

@@ -50,9 +50,14 @@ export interface DistributionSettings {
   readonly epmd_address?: string;
   /**
    * Silence after which an Erlang or Elixir node counts as down, in seconds; default 60. This node sends something every
-   * quarter of it. A silent Rookery node always counts as down within 5 s.
+   * quarter of it.
    */
   readonly net_ticktime?: number;
+  /**
+   * Silence after which a Rookery node counts as down, in ms; default 3500. It is noticed up to a second later. Raise it
+   * if a single event, or a pause of the process, may take longer. Nodes may have different values.
+   */
+  readonly down_after_ms?: number;
   /**
    * Nodes to keep connected, `name@host`, and places where nodes are listed, such as `{ "dns": "rookery.default.svc" }`;
    * default none. A program can also give a function that returns names, now or later.
@@ -190,6 +195,8 @@ export const distributionSchema = v.pipe(
     epmd_port: v.optional(whole(1, 65_535), 4_369),
     epmd_address: v.optional(ipAddress),
     net_ticktime: v.optional(whole(4, 86_400), 60),
+    // An idle node of an earlier release may be silent for almost 2 s.
+    down_after_ms: v.optional(whole(2_000, 86_400_000), 3_500),
     connect: v.optional(
       v.pipe(
         v.array(

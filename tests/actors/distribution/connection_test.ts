@@ -41,6 +41,12 @@ const table: Record<string, [object, object[], string, string[]]> = {
     "resolving",
     ["starts socket", `waits ${epmdMs}`],
   ],
+  "waits longer for an EPMD whose host has answered": [
+    out,
+    [{ type: "socket.asking" }],
+    "asking",
+    [`waits ${setupMs}`],
+  ],
   "then connects": [out, [resolved], "connecting", [`waits ${setupMs}`]],
   "then sends this node's name": [
     out,
@@ -89,12 +95,6 @@ const table: Record<string, [object, object[], string, string[]]> = {
     [...up, { type: "socket.busy" }, { type: "socket.drained" }],
     "up.ready",
     ["reportDrained"],
-  ],
-  "sends a keep-alive when it is due": [
-    out,
-    [...up, { type: "tick.due" }],
-    "up.ready",
-    ["sends tick.send to socket"],
   ],
   "an incoming connection waits for a name": [
     incoming,
@@ -213,6 +213,11 @@ const ends: Record<string, [object, object[], string]> = {
     out,
     [...challenged, closed],
     "wrong_cookie",
+  ],
+  "the end of an incoming socket before a name": [
+    incoming,
+    [closed],
+    "abandoned",
   ],
   "an incoming proof with another cookie": [
     incoming,

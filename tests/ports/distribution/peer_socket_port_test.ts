@@ -33,6 +33,7 @@ function trafficOf() {
   return {
     receivedAtMs: 0,
     sentAtMs: 0,
+    isBehind: false,
     ticksReceived: 0,
     framesIn: 0,
     framesOut: 0,
@@ -54,7 +55,7 @@ function startSocket(
     world: sim.host(host),
     epmdPort: 4_369,
     received: (_, message) => void delivered.push(message),
-    messaging: { opened: () => {}, received: () => true },
+    messaging: { opened: () => {}, receive: () => {} },
     frameBytesMax: 1_000_000,
     oversized: () => false,
     queueBytesMax: 16_000_000,

@@ -60,22 +60,43 @@ Deno.test("allow: a pattern with stars matches like a regular expression, in one
 
 Deno.test("traffic: a keep-alive is due after a quarter of the tick time, the end after all of it", () => {
   const traffic = new Traffic(0);
-  const due = (nowMs: number) => dueOn(traffic, nowMs, 60_000);
-  assert.equal(due(14_999), undefined);
-  assert.equal(due(15_000), "tick");
-  traffic.sentAtMs = 15_000;
-  assert.equal(due(29_999), undefined);
-  assert.equal(due(60_000), "silence");
-  traffic.receivedAtMs = 20_000;
-  assert.equal(due(79_999), "tick");
-  assert.equal(due(80_000), "silence");
+  const due: string[] = [];
+  for (let nowMs = 1_000; nowMs <= 80_000; nowMs += 1_000) {
+    if (nowMs === 20_000) traffic.receivedAtMs = nowMs;
+    const what = dueOn(traffic, nowMs, 60_000);
+    if (what) due.push(`${what} ${nowMs / 1_000}`);
+    if (what === "tick") traffic.sentAtMs = nowMs;
+  }
+  assert.deepEqual(
+    due,
+    ["tick 15", "tick 30", "tick 45", "tick 60", "tick 75", "silence 80"],
+  );
 });
 
 Deno.test("traffic: a silent Rookery node gets a keep-alive each second, and is down before 5 s", () => {
   const traffic = new Traffic(0);
-  const due = [400, 1_000, 2_000, 3_000, 4_000]
-    .map((nowMs) => dueOnRookery(traffic, nowMs));
+  const due = [400, 1_400, 2_400, 3_400, 4_400]
+    .map((nowMs) => dueOnRookery(traffic, nowMs, 3_500));
   assert.deepEqual(due, [undefined, "tick", "tick", "tick", "silence"]);
+});
+
+Deno.test("traffic: the time by which a check is late doesn't count as silence", () => {
+  const traffic = new Traffic(0);
+  const count = (nowMs: number) => traffic.countSilence(nowMs);
+  assert.deepEqual([900, 3_800, 6_700].map(count), [900, 1_900, 2_900]);
+  // Received just before another stall.
+  traffic.receivedAtMs = 6_701;
+  assert.deepEqual([9_600, 10_600].map(count), [1_000, 2_000]);
+});
+
+Deno.test("traffic: a node that is behind counts no silence, and sends keep-alives whatever it receives", () => {
+  const traffic = new Traffic(0);
+  traffic.isBehind = true;
+  for (let nowMs = 1_000; nowMs < 9_000; nowMs += 1_000) {
+    assert.equal(dueOnRookery(traffic, nowMs, 3_500), "tick");
+  }
+  traffic.receivedAtMs = 9_000;
+  assert.equal(dueOnRookery(traffic, 9_000, 3_500), "tick");
 });
 
 Deno.test("traffic: a shorter tick time applies only after peers can know of it", () => {

@@ -23,6 +23,7 @@ Deno.test("distribution: only the cookie is required", () => {
     port: 0,
     epmd_port: 4_369,
     net_ticktime: 60,
+    down_after_ms: 3_500,
     connect: [],
     frame_bytes_max: 134_217_728,
     auto_connect: true,

@@ -1,0 +1,94 @@
+/**
+ * What a connection has received and not handled yet, because the turn was used up (see `delivery_turns.ts`).
+ *
+ * Everything stays in order, including the end of the connection. If the backlog grows large, the socket stops reading,
+ * so that TCP slows the sender down and its `send` returns false.
+ *
+ * @module
+ */
+import type { DeliveryTurns } from "./delivery_turns.ts";
+import type { Clock, TcpSocket } from "../world.ts";
+import type { PeerSocketTraffic } from "./peer_socket_types.ts";
+
+/** Unread bytes at which the socket stops reading. */
+export const backlogBytesMax = 262_144;
+
+/** The connection to which a backlog belongs. */
+interface BacklogParts {
+  readonly turns: DeliveryTurns;
+  readonly clock: Clock;
+  readonly socket: Pick<TcpSocket, "pause" | "resume"> | undefined;
+  readonly traffic: PeerSocketTraffic;
+  /** Takes the next chunk of the stream. */
+  readonly push: (chunk: Uint8Array) => void;
+  /** Handles the next message in the chunks taken so far. Returns false if there is none. */
+  readonly step: () => boolean;
+}
+
+export class Backlog implements Disposable {
+  readonly #parts: BacklogParts;
+  readonly #chunks: Uint8Array[] = [];
+  #bytes = 0;
+  #isPaused = false;
+  /** Reports the end of the connection, once everything before it is handled. */
+  #end: (() => void) | undefined;
+
+  constructor(parts: BacklogParts) {
+    this.#parts = parts;
+    parts.turns.join();
+  }
+
+  /** Handles a chunk, now or in later turns. Returns whether it has been handled. */
+  add(chunk: Uint8Array, nowMs: number): boolean {
+    const { traffic, push, socket } = this.#parts;
+    if (!traffic.isBehind) {
+      push(chunk);
+      return this.work(nowMs);
+    }
+    this.#chunks.push(chunk);
+    this.#bytes += chunk.length;
+    if (this.#bytes >= backlogBytesMax && !this.#isPaused) {
+      this.#isPaused = true;
+      socket?.pause();
+    }
+    return false;
+  }
+
+  /** Handles messages for as long as the turn lasts. Returns whether none is left. */
+  work(nowMs: number): boolean {
+    const { turns, traffic } = this.#parts;
+    traffic.isBehind = !turns.run(this.#step, this.#resume, nowMs);
+    return !traffic.isBehind;
+  }
+
+  /** Calls `end` after the messages that were received. */
+  close(end: () => void): void {
+    if (this.#parts.traffic.isBehind) this.#end = end;
+    else end();
+  }
+
+  [Symbol.dispose](): void {
+    this.#parts.turns.leave(this.#resume);
+  }
+
+  readonly #step = (): boolean => {
+    const { step, push } = this.#parts;
+    if (step()) return true;
+    const chunk = this.#chunks.shift();
+    if (!chunk) return false;
+    this.#bytes -= chunk.length;
+    push(chunk);
+    return true;
+  };
+
+  readonly #resume = (): void => {
+    const { clock, traffic, socket } = this.#parts;
+    if (!this.work(clock.nowMs())) return;
+    if (this.#end) return this.#end();
+    if (!this.#isPaused) return;
+    this.#isPaused = false;
+    // The peer could not be heard meanwhile.
+    traffic.receivedAtMs = clock.nowMs();
+    socket?.resume();
+  };
+}
