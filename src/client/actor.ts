@@ -28,6 +28,9 @@ interface Watcher extends ClientObserver<Snapshot> {
   /** Only listeners have it. */
   readonly event?: (event: Event) => void;
   readonly missed?: (() => void) | undefined;
+  readonly finished?: (() => void) | undefined;
+  /** Whether a listener waits for the first update of a stream. The events in that are older than the listener. */
+  isNew?: boolean;
   /** The snapshot or error that it got last. */
   known?: unknown;
 }
@@ -49,8 +52,8 @@ export class RemoteActor implements Topic {
   #isLive = false;
   #listeners = 0;
   #cursor: Position | undefined;
-  /** Set until the server has answered a new listener. */
-  #registered: (() => void) | undefined;
+  /** They are called when the server has answered new listeners. */
+  readonly #registering = new Set<() => void>();
   /** Keeps calls in order. */
   #queue: Promise<unknown> = Promise.resolve();
 
@@ -75,7 +78,8 @@ export class RemoteActor implements Topic {
   on(
     type: string,
     listener: (event: Event) => void,
-    { onMissed, onError }: {
+    { onMissed, onError, onComplete }: {
+      onComplete?: () => void;
       onMissed?: () => void;
       onError?: (error: ClientError) => void;
     } = {},
@@ -83,7 +87,12 @@ export class RemoteActor implements Topic {
     const event = (event: Event): void => {
       if (type === "*" || event.type === type) listener(event);
     };
-    return this.#watch({ event, missed: onMissed, error: onError });
+    return this.#watch({
+      event,
+      missed: onMissed,
+      error: onError,
+      finished: onComplete,
+    });
   }
 
   async create(input?: unknown, options?: WaitOptions): Promise<object> {
@@ -166,28 +175,52 @@ export class RemoteActor implements Topic {
   }
 
   update(update: Update): void {
-    const { events = [], cursor, hasGap, snapshot } = update;
+    const { cursor, snapshot } = update, connection = this.#connection;
+    // The program may add others meanwhile.
+    const watchers = [...this.#watchers];
     this.#cursor = cursor ?? this.#cursor;
-    this.#registered?.();
+    this.#registered();
     const [epoch] = update.version!;
     const isInOrder = this.#isInOrder(epoch, this.#streamEpoch);
     if (isInOrder) this.#streamEpoch = epoch;
     // The stream and an answer have each brought another start. A new stream tells which is the later.
     else if (epoch !== this.#streamEpoch) this.#connection.renew();
-    const isLast = isInOrder && this.#take(update as Shown) && snapshot &&
-      snapshot.status !== "active";
+    if (isInOrder) this.#take(update as Shown);
+    const isLast = snapshot !== undefined && snapshot.status !== "active";
     // The server has ended this subscription, so the stream can stay for the others.
-    if (isLast) this.#connection.topics.delete(this);
+    if (isLast) connection.topics.delete(this);
     this.#publish();
-    if (hasGap) this.#each(({ missed }) => missed?.());
-    for (const emitted of events) this.#each(({ event }) => event?.(emitted));
-    if (isLast && this.#connection.topics.size === 0) this.#connection.renew();
+    this.#deliver(update, watchers, isLast && !update.willRestart);
+    if (!isLast) return this.#leaveIfUnwatched();
+    if (this.#watchers.size === 0) {
+      if (connection.topics.size === 0) connection.renew();
+      return;
+    }
+    // Those that are left follow the next actor with the name.
+    connection.topics.add(this);
+    connection.retry();
+  }
+
+  /** Gives the events of an update to the listeners among these watchers. */
+  #deliver(
+    { events = [], hasGap }: Update,
+    watchers: readonly Watcher[],
+    isEnd: boolean,
+  ): void {
+    const served = watchers.filter(({ isNew }) => !isNew);
+    for (const watcher of watchers) watcher.isNew = false;
+    if (hasGap) this.#each(({ missed }) => missed?.(), served);
+    for (const each of events) this.#each(({ event }) => event?.(each), served);
+    if (!isEnd) return;
+    this.#each((watcher) => {
+      if (watcher.event && this.#remove(watcher)) watcher.finished?.();
+    }, watchers);
   }
 
   fail(error: ClientError): void {
     if (!mayPass(error)) {
       this.#snapshot = undefined;
-      this.#registered?.();
+      this.#registered();
     }
     this.#setError(error);
     this.#publish();
@@ -279,13 +312,18 @@ export class RemoteActor implements Topic {
       if (watcher.known === (error ?? snapshot)) return;
       watcher.known = error ?? snapshot;
       if (error) return watcher.error?.(error);
-      watcher.next?.(snapshot!);
-      if (snapshot!.status !== "active") watcher.complete?.();
+      this.#transport.notify(() => watcher.next?.(snapshot!));
+      // A listener stays until the stream has brought the last events.
+      if (snapshot!.status === "active" || watcher.event) return;
+      if (this.#remove(watcher)) watcher.complete?.();
     });
   }
 
-  #each(call: (watcher: Watcher) => void): void {
-    for (const watcher of [...this.#watchers]) {
+  #each(
+    call: (watcher: Watcher) => void,
+    among: Iterable<Watcher> = this.#watchers,
+  ): void {
+    for (const watcher of [...among]) {
       if (this.#watchers.has(watcher)) {
         this.#transport.notify(() => call(watcher));
       }
@@ -295,33 +333,52 @@ export class RemoteActor implements Topic {
   #watch(watcher: Watcher): { unsubscribe(): void } {
     const { topics } = this.#connection;
     this.#watchers.add(watcher);
-    const isFirstListener = watcher.event && this.#listeners++ === 0;
-    if (isFirstListener) this.#holdCalls();
+    if (watcher.event) {
+      if (this.#listeners++ === 0) this.#cursor = undefined;
+      this.#holdCalls(watcher);
+    }
     if (!topics.has(this)) this.#isLive = false;
-    if (isFirstListener || !topics.has(this)) this.#renew();
+    // The running stream may have yet to bring events from before this listener.
+    if (watcher.event || !topics.has(this)) this.#renew();
     queueMicrotask(() => this.#publish());
     const unsubscribe = (): void => {
-      if (!this.#watchers.delete(watcher)) return;
-      if (watcher.event && --this.#listeners === 0) this.#registered?.();
-      if (this.#watchers.size === 0 && topics.delete(this)) {
-        this.#connection.renew();
-      }
+      this.#remove(watcher);
+      this.#leaveIfUnwatched();
     };
     return { unsubscribe };
   }
 
+  #remove(watcher: Watcher): boolean {
+    if (!this.#watchers.delete(watcher)) return false;
+    if (watcher.event && --this.#listeners === 0) this.#registered();
+    return true;
+  }
+
+  #leaveIfUnwatched(): void {
+    const connection = this.#connection;
+    if (this.#watchers.size === 0 && connection.topics.delete(this)) {
+      connection.renew();
+    }
+  }
+
   /** Lets later calls wait for the new listener, so that it gets what they cause. */
-  #holdCalls(): void {
-    this.#cursor = undefined;
+  #holdCalls(listener: Watcher): void {
+    listener.isNew = true;
     const wait = (): Promise<void> =>
-      new Promise((resolve) => this.#registered = resolve);
+      new Promise((resolve) => this.#registering.add(resolve));
     this.#enqueue(
       this.#transport.within({ timeoutMs: LISTEN_MS_MAX }, wait).catch(
         (error) => {
-          if (isTransient(error)) this.#each(({ missed }) => missed?.());
+          if (!isTransient(error)) return;
+          this.#each(({ missed }) => missed?.(), [listener]);
         },
       ),
     );
+  }
+
+  #registered(): void {
+    for (const resolve of this.#registering) resolve();
+    this.#registering.clear();
   }
 
   #renew(): void {

@@ -98,7 +98,7 @@ export class Connection implements Observable<ConnectionState> {
           topics[at]!.update({ ...update, snapshot: snapshots[at] });
         } else {
           const error = new ClientError(failure.code, failure.detail);
-          if (mayPass(error)) this.#retry();
+          if (mayPass(error)) this.retry();
           for (const topic of topics.slice(at, isExcess ? undefined : at + 1)) {
             topic.fail(error);
           }
@@ -168,7 +168,7 @@ export class Connection implements Observable<ConnectionState> {
   }
 
   #lost(error: ClientError): void {
-    if (mayPass(error)) this.#retry();
+    if (mayPass(error)) this.retry();
     this.#drop();
     this.#enter(mayPass(error) ? "reconnecting" : "refused", error);
     if (!mayPass(error)) {
@@ -176,7 +176,8 @@ export class Connection implements Observable<ConnectionState> {
     }
   }
 
-  #retry(): void {
+  /** Replaces the stream after a pause, which grows. */
+  retry(): void {
     const { clock } = this.#transport;
     if (clock.nowMs() - this.#openedAtMs > STABLE_MS) this.#failures = 0;
     this.#next ??= clock.setTimeout(

@@ -147,6 +147,8 @@ export interface ClientActor<Of extends Contract>
     options?: {
       readonly onMissed?: () => void;
       readonly onError?: (error: ClientError) => void;
+      /** The actor has finished, and the listener has had its last event. */
+      readonly onComplete?: () => void;
     },
   ): { unsubscribe(): void };
 }

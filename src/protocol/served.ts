@@ -83,6 +83,8 @@ export interface Update extends Partial<Shown> {
   readonly isExcess?: true;
   /** The snapshot is left out, since this stream has brought the same one last. Needs {@linkcode REVISION} 2. */
   readonly isSame?: true;
+  /** The actor has finished, which ends the subscription, and starts again. */
+  readonly willRestart?: true;
   readonly events?: readonly { readonly type: string }[];
   readonly cursor?: Position;
   readonly hasGap?: boolean;

@@ -10,13 +10,18 @@ import type { DurableHandle } from "../durable/caller/handle.ts";
 import type { Clock } from "../ports/world.ts";
 import type { Answered } from "../processes/typed/observable_handle.ts";
 import type { Observation } from "../processes/typed/observation.ts";
+import type { PresentId } from "../protocol/messaging/presence.ts";
 import { reasonOf } from "../protocol/reason.ts";
 import type { Result, Shown, ShownEntry, Wanted } from "../protocol/served.ts";
 import type { Feeds } from "./feeds.ts";
 import type { Caller, Spec } from "./options.ts";
+import type { Presences } from "./presence.ts";
 import { Refusal, returned } from "./refusal.ts";
 import type { Report } from "./report.ts";
 import type { ServeLimits, Viewer } from "./types.ts";
+
+/** Limit of an id that `presence` returns, since each report and each event repeats it. */
+const PRESENT_CHARS_MAX = 255;
 
 /** Shared by all requests of a handler. */
 export interface Service {
@@ -24,6 +29,7 @@ export interface Service {
   readonly specs: ReadonlyMap<string, Spec>;
   readonly limits: Required<ServeLimits>;
   readonly feeds: Feeds;
+  readonly presences: Presences;
   readonly clock: Clock;
   readonly report: Report;
 }
@@ -132,6 +138,18 @@ export class Access {
         },
       ),
     };
+  }
+
+  /** The id under which a subscriber is present; undefined if it isn't. */
+  presentId(): PresentId | undefined {
+    const id: unknown = this.spec.presence?.(this.viewer);
+    const isValid = id === undefined || Number.isFinite(id) ||
+      (typeof id === "string" && id.length <= PRESENT_CHARS_MAX);
+    if (isValid) return id as PresentId | undefined;
+    throw new TypeError(
+      `presence must return a number, a string of up to ${PRESENT_CHARS_MAX} characters or undefined for ${this.handle.name}, ` +
+        "and can't be async",
+    );
   }
 
   /** Undefined if the event stays on the server. */

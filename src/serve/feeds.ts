@@ -10,6 +10,9 @@ import type {
 import type { Observation } from "../processes/typed/observation.ts";
 import { freeze } from "./json.ts";
 
+/** Time after which clients learn that their actor is gone, in ms. A client that comes later waits as long for it. */
+const ABSENT_MS_MAX = 5_000;
+
 type Source = Pick<
   ObservableHandle<never>,
   "name" | "observe" | "observations"
@@ -81,6 +84,7 @@ export class Feeds {
             interest,
             Infinity,
             feed.stop.signal,
+            ABSENT_MS_MAX,
           )
         ) {
           feed.latest = frozen(seen);

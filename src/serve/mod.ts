@@ -12,6 +12,7 @@ import type { Service } from "./access.ts";
 import { Feeds } from "./feeds.ts";
 import { Handler } from "./handler.ts";
 import { resolve } from "./options.ts";
+import { Presences } from "./presence.ts";
 import { reporter } from "./report.ts";
 import { Streams } from "./streams.ts";
 import { listenerOf, type Respond, responseOf } from "./transports.ts";
@@ -22,6 +23,7 @@ import type {
   Served,
   ServeOptions,
 } from "./types.ts";
+import { whenClosed } from "./when_closed.ts";
 
 export type {
   Attempt,
@@ -29,6 +31,7 @@ export type {
   Exposed,
   Exposure,
   Identity,
+  PresenceEvent,
   Served,
   ServeLimits,
   ServeOptions,
@@ -62,6 +65,7 @@ export function serve<
     ...resolve(actors, options),
     node: node as unknown as Node,
     feeds: new Feeds(),
+    presences: new Presences(clock),
     clock,
     report: reporter(events, node.closed, clock, options.onError),
   };
@@ -74,9 +78,10 @@ export function serve<
   });
   const close = (): void => {
     unlisten();
+    unwait();
     streams.close();
   };
-  node.closed.then(close, close);
+  const unwait = whenClosed(node.closed, close);
   return Object.assign(
     async (request: Request, context?: unknown) =>
       responseOf(await respond({ request, context })),

@@ -7,6 +7,7 @@ import * as v from "valibot";
 import type { AnyActors } from "../api/actors.ts";
 import { logNameProblem } from "../durable/format/logs.ts";
 import { check } from "../processes/typed/validated.ts";
+import { PRESENCE_EVENT } from "../protocol/messaging/presence.ts";
 import { BODY_BYTES } from "../protocol/served.ts";
 import type { Exposed, Identity, ServeLimits, Views } from "./types.ts";
 
@@ -50,6 +51,10 @@ const exposure = v.record(
         (type) => !/^@?xstate\.|\*$/.test(type),
         "must be neither a wildcard nor one of XState's own events",
       ),
+      v.check(
+        (type) => type !== PRESENCE_EVENT,
+        `can't be ${PRESENCE_EVENT}, which only the actor's node sends`,
+      ),
     )),
     accepts: v.optional(v.custom(isSchema, "must be a Standard Schema")),
     create: v.optional(
@@ -59,6 +64,7 @@ const exposure = v.record(
       ),
     ),
     spawned: v.optional(v.boolean()),
+    presence: v.optional(fn),
     authorize: fn,
     view: v.lazy((given) => typeof given === "function" ? fn : views),
   }, keys),

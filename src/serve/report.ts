@@ -10,6 +10,7 @@ import { listenerErrors } from "../api/listener_failed.ts";
 import type { Clock } from "../ports/world.ts";
 import { framesOf } from "../protocol/reason.ts";
 import type { ServeOptions } from "./types.ts";
+import { whenClosed } from "./when_closed.ts";
 
 type OnError = NonNullable<ServeOptions<never>["onError"]>;
 
@@ -35,12 +36,6 @@ export function reporter(
   onError: OnError | undefined,
 ): Report {
   const limited = (limits?: typeof originLimits): (error: Error) => void => {
-    let timer: unknown, isClosed = false;
-    const close = (): void => {
-      isClosed = true;
-      clock.clearTimeout(timer);
-    };
-    closed.then(close, close);
     return listenerErrors(
       () => clock.nowMs(),
       (failed, error) =>
@@ -53,7 +48,11 @@ export function reporter(
       {
         ...limits,
         later(report, ms): void {
-          if (!isClosed) timer = clock.setTimeout(report, ms);
+          const timer = clock.setTimeout(() => {
+            unwait();
+            report();
+          }, ms);
+          const unwait = whenClosed(closed, () => clock.clearTimeout(timer));
         },
       },
     );

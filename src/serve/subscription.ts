@@ -5,11 +5,13 @@
  * @module
  */
 import type { Observation } from "../processes/typed/observation.ts";
+import type { PresentId } from "../protocol/messaging/presence.ts";
 import type { Position, Update, Wanted } from "../protocol/served.ts";
 import { digestOf } from "../wire/digest.ts";
 import { Access, type Service, type Session } from "./access.ts";
 import type { Follower } from "./feeds.ts";
 import { jsonText } from "./json.ts";
+import type { Visit } from "./presence.ts";
 import { Refusal, refusalOf } from "./refusal.ts";
 import { actorIn } from "./report.ts";
 
@@ -49,6 +51,8 @@ export class Subscription implements Follower {
   #isAuthorizing = false;
   #isStopped = false;
   #unfollow: (() => void) | undefined;
+  #presentId: PresentId | undefined;
+  #visit: Visit | undefined;
 
   constructor(outlet: Outlet, at: number, wanted: Wanted) {
     this.#outlet = outlet;
@@ -82,6 +86,7 @@ export class Subscription implements Follower {
       const interest = this.#listens ? "events" : "snapshots";
       const first =
         await (read && !this.#listens ? read : feeds.read(handle, interest));
+      this.#bePresent();
       this.next(first);
       if (!this.#isStopped && !first.isLast) {
         this.#unfollow = feeds.follow(handle, interest, first, this);
@@ -94,6 +99,7 @@ export class Subscription implements Follower {
   next(seen: Observation): void {
     if (!seen.isAfter(this.#latest)) return;
     this.#latest = seen;
+    this.#visit?.saw(seen);
     this.flush();
   }
 
@@ -125,6 +131,21 @@ export class Subscription implements Follower {
   stop(): void {
     this.#isStopped = true;
     this.#unfollow?.();
+    this.#visit?.end();
+  }
+
+  /** Call it whenever `authorize` has agreed, since the caller may be another one now. */
+  #bePresent(): void {
+    if (this.#isStopped) return;
+    const id = this.#access.presentId();
+    if (id === this.#presentId) return;
+    const before = this.#visit, { presences } = this.#outlet.service;
+    const fail = (error: unknown): void => this.fail(error);
+    this.#presentId = id;
+    this.#visit = id === undefined
+      ? undefined
+      : presences.visit(this.#access.handle, { id, fail });
+    before?.end();
   }
 
   async #authorize(seen: Observation): Promise<void> {
@@ -136,6 +157,7 @@ export class Subscription implements Follower {
       if (!await this.#access.authorize(reading, () => this.#allowed = seen)) {
         return this.#outlet.end();
       }
+      this.#bePresent();
     } catch (error) {
       return this.fail(error);
     }
@@ -156,6 +178,7 @@ export class Subscription implements Follower {
         at: this.#at,
         version,
         ...(isSame && { isSame }),
+        ...(seen.willRestart && { willRestart: true }),
         ...(this.#listens && this.#news(seen)),
       }, isSame ? undefined : text);
       if (seen.isLast) this.stop();

@@ -98,6 +98,13 @@ export interface Views<Entry, Caller> {
   ) => string | undefined;
 }
 
+/** Tells an actor that is served with `presence` who subscribes to it. Add it to the events of the machine. */
+export interface PresenceEvent<Id extends string | number = string> {
+  readonly type: "rookery.presence";
+  /** Each id once, in the order of arrival. */
+  readonly present: readonly Id[];
+}
+
 /** How clients reach the actors of one type. */
 export interface Exposed<Entry, Caller = undefined> {
   /** The types of the events that they may send. */
@@ -108,6 +115,11 @@ export interface Exposed<Entry, Caller = undefined> {
   readonly create?: StandardSchema | boolean;
   /** Set it for an actor without keys. */
   readonly spawned?: boolean;
+  /**
+   * Returns the id under which a page is present while it subscribes, or undefined to leave it out. The actor gets a
+   * {@linkcode PresenceEvent} after each change. Only for actors in memory.
+   */
+  readonly presence?: (viewer: Viewer<Caller>) => string | number | undefined;
   readonly authorize: (
     attempt: Attempt<Entry, Caller>,
   ) => Verdict | Promise<Verdict>;

@@ -31,6 +31,7 @@ import {
   type Answered,
   type Interest,
   ObservableHandle,
+  type ReportOptions,
 } from "./observable_handle.ts";
 import { Observation } from "./observation.ts";
 import { tracing } from "../../protocol/tracing.ts";
@@ -135,10 +136,21 @@ export class ActorHandle extends ObservableHandle<Target>
     );
   }
 
-  override reportPresent(
+  override async reportPresent(
     ids: readonly PresentId[],
-    options?: AskOptions,
+    { node, ...options }: ReportOptions = {},
   ): Promise<void> {
+    try {
+      await this.#report(ids, options);
+    } catch (error) {
+      const isAmbiguous = error instanceof ActorError &&
+        error.code === "ambiguous";
+      if (!isAmbiguous || node === undefined) throw error;
+      await this.#on(node, false).#report(ids, options);
+    }
+  }
+
+  #report(ids: readonly PresentId[], options: AskOptions): Promise<void> {
     return new Promise((resolve, reject) => {
       const done = ({ value, version }: Success): void => {
         if (version === undefined && value === true) return resolve();
@@ -186,6 +198,7 @@ export class ActorHandle extends ObservableHandle<Target>
         details = completed(details, latest.details);
         const shown = details && isLate ? { ...details, isLate } : details;
         const seen = new Observation(latest.snapshot, known, shown, references);
+        seen.node = node;
         yield seen;
         if (!seen.isLast) {
           failures = 0;

@@ -25,6 +25,11 @@ export interface Answered {
   readonly isReply: boolean;
 }
 
+export interface ReportOptions extends AskOptions {
+  /** The node whose actor the subscribers see. It decides while several actors have the name. */
+  readonly node?: string | undefined;
+}
+
 interface Parts {
   readonly nowMs: () => number;
   /** Receives errors thrown by observers. */
@@ -74,7 +79,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
   /** Tells an actor in memory who is present. */
   reportPresent(
     _ids: readonly PresentId[],
-    _options?: AskOptions,
+    _options?: ReportOptions,
   ): Promise<void> {
     return Promise.reject(noPresence(this.name));
   }

@@ -1,0 +1,116 @@
+/**
+ * Reports to actors who subscribes to them through this handler. `protocol/messaging/presence.ts` has the rules.
+ *
+ * @module
+ */
+import { ActorError } from "../api/actor_error.ts";
+import type { Clock } from "../ports/world.ts";
+import type { ObservableHandle } from "../processes/typed/observable_handle.ts";
+import type { Observation } from "../processes/typed/observation.ts";
+import { type PresentId, REPORT_MS } from "../protocol/messaging/presence.ts";
+
+type Target = Pick<ObservableHandle<never>, "name" | "reportPresent">;
+
+/** A subscription that makes somebody present. */
+export interface Visitor {
+  readonly id: PresentId;
+  fail(error: unknown): void;
+}
+
+export interface Visit {
+  /** Takes what the subscription gets. */
+  saw(seen: Observation): void;
+  end(): void;
+}
+
+export class Presences {
+  readonly #clock: Clock;
+  readonly #reporters = new Map<string, Reporter>();
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Keeps the visitor present until the visit ends. */
+  visit(target: Target, visitor: Visitor): Visit {
+    const { name } = target;
+    const reporter = this.#reporters.get(name) ??
+      new Reporter(target, this.#clock);
+    this.#reporters.set(name, reporter);
+    reporter.add(visitor);
+    return {
+      saw: (seen) => reporter.saw(seen),
+      end: () => {
+        if (reporter.removeWasLast(visitor)) this.#reporters.delete(name);
+      },
+    };
+  }
+}
+
+/** Makes the reports to one actor. */
+class Reporter {
+  readonly #target: Target;
+  readonly #clock: Clock;
+  readonly #visitors = new Set<Visitor>();
+  /** Those that the actor may not know yet. */
+  readonly #newcomers = new Set<Visitor>();
+  #seen: Pick<Observation, "epoch" | "node"> | undefined;
+  #soon: unknown;
+  #regular: unknown;
+
+  constructor(target: Target, clock: Clock) {
+    this.#target = target;
+    this.#clock = clock;
+    this.#repeat();
+  }
+
+  add(visitor: Visitor): void {
+    this.#visitors.add(visitor);
+    this.#newcomers.add(visitor);
+    // Visitors that come together share a report, and so an event.
+    this.#soon ??= this.#clock.setTimeout(() => {
+      this.#soon = undefined;
+      this.#report([...this.#newcomers]);
+      this.#newcomers.clear();
+    }, 0);
+  }
+
+  /** Returns whether that visitor was the last one, which ends the reports. */
+  removeWasLast(visitor: Visitor): boolean {
+    this.#newcomers.delete(visitor);
+    if (!this.#visitors.delete(visitor) || this.#visitors.size > 0) {
+      return false;
+    }
+    this.#clock.clearTimeout(this.#soon);
+    this.#clock.clearTimeout(this.#regular);
+    return true;
+  }
+
+  saw({ epoch, node }: Observation): void {
+    const hasRestarted = this.#seen !== undefined && this.#seen.epoch !== epoch;
+    this.#seen = { epoch, node };
+    if (hasRestarted) {
+      for (const visitor of this.#visitors) {
+        this.add(visitor);
+      }
+    }
+  }
+
+  #repeat(): void {
+    this.#regular = this.#clock.setTimeout(() => {
+      this.#repeat();
+      this.#report([...this.#visitors]);
+    }, REPORT_MS);
+  }
+
+  #report(visitors: readonly Visitor[]): void {
+    if (visitors.length === 0) return;
+    const ids = [...new Set(visitors.map(({ id }) => id))];
+    const options = { timeoutMs: REPORT_MS, node: this.#seen?.node };
+    this.#target.reportPresent(ids, options).catch((error) => {
+      // The next report makes up for one that didn't arrive, and subscriptions notice an actor that stays away.
+      if (error instanceof ActorError) return;
+      for (const visitor of visitors) visitor.fail(error);
+    });
+  }
+}

@@ -1,0 +1,124 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { assign, createMachine, emit } from "xstate";
+import { observedCluster } from "../support/observed_cluster.ts";
+
+const room = createMachine({
+  context: { n: 0 },
+  initial: "open",
+  states: { open: { on: { close: "closed" } }, closed: { type: "final" } },
+  on: {
+    say: {
+      actions: [
+        assign({ n: ({ context }) => context.n + 1 }),
+        emit(({ context }) => ({ type: "said", n: context.n })),
+      ],
+    },
+  },
+});
+
+async function page() {
+  const world = await observedCluster(1, 2, {
+    room: {
+      spawned: true,
+      events: ["say", "close"],
+      authorize: () => true,
+      view: {
+        snapshot: ({ context }: any) => context,
+        emitted: { said: ({ n }: any) => ({ n }) },
+      },
+    },
+  });
+  const page = world.page("ann", () => world.servers[1]!);
+  const actor = page.client.actor("room");
+  function subscribe() {
+    const seen: unknown[] = [];
+    actor.subscribe({
+      next: ({ n }: any) => seen.push(n),
+      error: ({ code }: any) => seen.push(code),
+      complete: () => seen.push("complete"),
+    });
+    return seen;
+  }
+  function listen() {
+    const heard: unknown[] = [];
+    actor.on("said", ({ n }: any) => heard.push(n), {
+      onMissed: () => heard.push("missed"),
+      onComplete: () => heard.push("complete"),
+    });
+    return heard;
+  }
+  async function tell(...types: string[]) {
+    for (const type of types) {
+      await world.pass(1_000);
+      node.actor("room").send({ type });
+    }
+    await world.pass(1_000);
+  }
+  const { node } = world.servers[0]!;
+  return { ...world, page, actor, node, subscribe, listen, tell };
+}
+
+Deno.test("a page learns within 5 s that its actor is gone, and goes on with the next", async () => {
+  await using world = await page();
+  const { node, pass, tell } = world;
+  let own = node.spawn("room", room);
+  const seen = world.subscribe(), heard = world.listen();
+  await tell("say");
+  own.stop();
+  await pass(4_000);
+  own = node.spawn("room", room);
+  await pass(60_000);
+  assert.deepEqual(seen.splice(0), [0, 1, 0]);
+  own.stop();
+  await pass(5_200);
+  assert.deepEqual(seen, ["unavailable"]);
+  assert.equal(world.actor.error.code, "unavailable");
+  node.spawn("room", room);
+  await tell("say");
+  assert.deepEqual(seen, ["unavailable", 0, 1]);
+  assert.deepEqual(heard, [1, "missed", "missed", 1]);
+});
+
+for (const end of ["on the server", "by the page"]) {
+  Deno.test(`observers in a page get nothing after an actor is finished ${end}`, async () => {
+    await using world = await page();
+    world.node.spawn("room", room);
+    const seen = world.subscribe(), heard = world.listen();
+    await world.tell("say");
+    if (end === "on the server") await world.tell("close");
+    else await world.sim.settle(world.actor.ask({ type: "close" }));
+    await world.pass(100);
+    assert.equal(world.page.client.connection.getSnapshot().status, "idle");
+    world.node.spawn("room", room);
+    const later = world.subscribe();
+    await world.tell("say");
+    assert.deepEqual(seen, [0, 1, 1, "complete"]);
+    assert.deepEqual(heard, [1, "complete"]);
+    assert.deepEqual(later, [0, 1]);
+  });
+}
+
+Deno.test("a listener in a page goes on with an actor that starts again after its end", async () => {
+  await using world = await page();
+  world.node.spawn("room", room, { restart: "permanent" });
+  const seen = world.subscribe(), heard = world.listen();
+  await world.tell("say", "close", "say");
+  assert.deepEqual(seen, [0, 1, 1, "complete"]);
+  assert.deepEqual(heard, [1, "missed", 1]);
+});
+
+Deno.test("a listener that begins while its page is offline gets nothing of what the others catch up on", async () => {
+  await using world = await page();
+  world.node.spawn("room", room);
+  const first = world.listen();
+  await world.tell("say");
+  world.page.isOffline = true;
+  world.page.cut();
+  await world.tell("say");
+  world.page.isOffline = false;
+  const second = world.listen();
+  await world.sim.settle(world.actor.send({ type: "say" }));
+  await world.pass(100);
+  assert.deepEqual([first, second], [[1, 2, 3], [3]]);
+});
