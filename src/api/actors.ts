@@ -164,7 +164,7 @@ export interface Group<Event extends EventObject, State = unknown> {
     event: Written<Event, Type>,
     options?: AskOptions & { readonly retries?: number },
   ): Promise<Answer<Event, Type, State>>;
-  /** Sends an event to every member; returns whether you may send more at once. */
+  /** Sends an event to every member; returns whether you may send more at once. `node.publish` counts them instead. */
   broadcast<Type extends StatementType<Event>>(
     event: Written<Event, Type>,
   ): boolean;
@@ -172,24 +172,6 @@ export interface Group<Event extends EventObject, State = unknown> {
   readonly members: readonly Member<Event, State>[];
   /** Yields the members now and after each change, until the node stops. */
   changes(): AsyncIterableIterator<readonly Member<Event, State>[]>;
-}
-
-/** A group as a node returns it. */
-export interface ClusterGroup<Event extends EventObject, State = unknown>
-  extends Group<Event, State> {
-  /** Like `broadcast`, but returns the number of members to which the event is on its way: 0 if it reaches nobody. */
-  publish<Type extends StatementType<Event>>(
-    event: Written<Event, Type>,
-  ): number;
-  /**
-   * Resolves to the members once there are at least `count`; 1 by default. Without `timeoutMs`, it has no time limit.
-   *
-   * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
-   */
-  waitForMembers(
-    count?: number,
-    options?: AskOptions,
-  ): Promise<readonly Member<Event, State>[]>;
 }
 
 /** How the actors of a supervisor restart. */

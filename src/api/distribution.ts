@@ -115,6 +115,13 @@ export type DistributionNotification =
     /** Time until the next attempt, in ms. */
     readonly retryInMs: number;
   }
+  /** Actors on several nodes have begun to have the same name. Calls to it fail until one is left. */
+  | {
+    readonly type: "name_ambiguous";
+    readonly name: string;
+    /** The nodes that had it at that moment. */
+    readonly nodes: readonly string[];
+  }
   /** An actor wants a name in Erlang's `global` that another process has. The node retries. */
   | {
     readonly type: "global_name_taken";

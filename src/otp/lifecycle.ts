@@ -111,8 +111,10 @@ export class Lifecycle {
    * reported at once, before other listeners get the first one; `sequence` has the order.
    */
   subscribe(listener: LifecycleListener): () => void {
-    this.#listeners.add(listener);
-    return () => void this.#listeners.delete(listener);
+    // The same function may subscribe again.
+    const own: LifecycleListener = (event, ref) => listener(event, ref);
+    this.#listeners.add(own);
+    return () => void this.#listeners.delete(own);
   }
 
   /** Adds an event. Only supervision and the inspector call this. */

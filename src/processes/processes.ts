@@ -4,6 +4,7 @@
  *
  * @module
  */
+import type { AskOptions } from "../api/actors.ts";
 import { DistributionError } from "../api/distribution.ts";
 import type { EmittedInDistribution } from "./cluster/distribution_events.ts";
 import {
@@ -31,6 +32,7 @@ import type { ProcessAccess } from "./access.ts";
 import type { ResolvedDistribution } from "../protocol/distribution/settings.ts";
 import { processesPath, RunningActors, unconnectedCreation } from "./actors.ts";
 import { ClusterActors } from "./typed/typed_actors.ts";
+import { type Counted, waitForCount } from "./typed/wait_for_count.ts";
 import { RunningDistribution } from "./cluster/distribution.ts";
 import { GlobalNames, globalNamesPort } from "./erlang/global_names.ts";
 import { drain } from "./drain.ts";
@@ -63,6 +65,8 @@ export class NodeProcesses {
   dropped!: MessagingHost["dropped"];
   #drained: { readonly done: Promise<unknown> | undefined } | undefined;
   readonly #reports: Throttle;
+  /** They are called after a node has connected, and when this one has stopped. */
+  readonly #nodeWatchers = new Set<() => void>();
   /** Dropped events for actors, by reason. */
   readonly #dropped = new Map<DropCode, number>();
 
@@ -121,6 +125,8 @@ export class NodeProcesses {
     this.#typed = new ClusterActors(this.#actors);
     this.dropped = dropped;
     const { access } = this.#actors;
+    access.directory.onAmbiguous = (name, nodes) =>
+      publish({ type: "name_ambiguous", name, nodes });
     const mesh = new Mesh({
       access,
       clock: this.#parts.world.clock,
@@ -141,7 +147,10 @@ export class NodeProcesses {
     this.#distribution = parts && new RunningDistribution({
       store: parts.store,
       mesh,
-      connected: () => names?.check(),
+      connected: () => {
+        names?.check();
+        this.#nodesChanged();
+      },
       connections: () => root.system.get(distributionPaths.connections),
       supervisor: () => childOf(root, "distribution"),
       autoConnect: (isOn) => access.registry.autoConnect = isOn,
@@ -192,6 +201,26 @@ export class NodeProcesses {
     throw new DistributionError(message, "missing");
   }
 
+  /** Resolves once the cluster has that many nodes, with this one and without hidden ones. */
+  waitForNodes(count: number, options: AskOptions = {}): Promise<void> {
+    const { access } = this.#actors, watchers = this.#nodeWatchers;
+    const visible = (): number =>
+      this.#distribution?.nodes().filter(({ hidden }) => !hidden).length ?? 0;
+    const nodes: Counted = {
+      subject: "nodes in the cluster",
+      count: () => access.hasEnded ? undefined : 1 + visible(),
+      watch(onChange): () => void {
+        watchers.add(onChange);
+        return () => void watchers.delete(onChange);
+      },
+    };
+    return waitForCount(count, nodes, options, access.messaging);
+  }
+
+  #nodesChanged(): void {
+    for (const watcher of [...this.#nodeWatchers]) watcher();
+  }
+
   /**
    * Applies new settings of the distribution.
    *
@@ -230,6 +259,7 @@ export class NodeProcesses {
   end(): void {
     this.#distribution?.end();
     this.#actors?.end();
+    this.#nodesChanged();
     this.#reports.close();
   }
 }

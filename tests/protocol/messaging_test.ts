@@ -21,3 +21,30 @@ Deno.test("the least busy member is next, and equally busy ones alternate", () =
   members.count("a", -1);
   assert.deepEqual(members.values(), ["B", "C"]);
 });
+
+Deno.test("a member that fails rests for twice as many rounds each time, up to eight", () => {
+  const members = new LeastBusy<string>();
+  members.add("a", "a");
+  members.add("b", "b", "bad");
+  members.count("a", 1);
+  /** Requests until the failing member gets one. */
+  const gap = () => {
+    let turns = 1;
+    while (turns < 99 && members.next(() => true) === "a") turns++;
+    return turns;
+  };
+  const gaps = Array.from({ length: 5 }, () => {
+    members.judge("b", false);
+    return gap();
+  });
+  assert.deepEqual(gaps, [2, 4, 8, 16, 16]);
+  assert.equal(gap(), 16, "it rests while the outcome is open");
+  assert.equal(members.next((key) => key === "b"), "b", "nobody else is left");
+  members.remove("b");
+  members.add("b2", "b", "bad");
+  assert.equal(gap(), 16, "a restart changes nothing");
+  members.count("b2", 1);
+  members.count("b2", -1);
+  members.judge("b2", true);
+  assert.deepEqual([gap(), gap()], [1, 1]);
+});

@@ -6,7 +6,7 @@
 // deno-lint-ignore-file no-explicit-any -- src/api/actors.ts has the types
 import type { EventObject } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
-import type { AskOptions, ClusterGroup, Member } from "../../api/actors.ts";
+import type { AskOptions, Group, Member } from "../../api/actors.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
 import type { Broadcast } from "../../protocol/messaging/messaging.ts";
 import { tracing } from "../../protocol/tracing.ts";
@@ -24,7 +24,7 @@ import { waitForCount } from "./wait_for_count.ts";
 /** A member has one handle while it is in the directory, so that programs can compare lists of members. */
 const memberHandles = new WeakMap<Pid, MemberHandle>();
 
-export class GroupHandle implements ClusterGroup<any, any> {
+export class GroupHandle implements Group<any, any> {
   readonly name: string;
   readonly #directory: Directory;
   readonly #handles: Handles;
@@ -64,7 +64,9 @@ export class GroupHandle implements ClusterGroup<any, any> {
           if (size >= count) members = this.members;
           return size;
         },
-        watch: (onChange) => directory.watch("group", name, onChange),
+        // A node that connects may report a group before the names of its members.
+        watch: (onChange) =>
+          directory.watch("group", name, () => queueMicrotask(onChange)),
       },
       options,
       this.#handles.messaging,
@@ -104,8 +106,8 @@ export class GroupHandle implements ClusterGroup<any, any> {
     return this.#broadcast(event).isFree;
   }
 
-  publish(event: EventObject, options?: unknown): number {
-    refuseTransaction(options);
+  /** Returns the number of members to which the event is on its way. */
+  publish(event: EventObject): number {
     return this.#broadcast(event).members;
   }
 

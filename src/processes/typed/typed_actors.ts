@@ -8,7 +8,6 @@ import type { AnyActorLogic } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type {
   Actor,
-  ClusterGroup,
   SpawnedActor,
   SpawnOptions,
   SupervisorOptions,
@@ -156,7 +155,7 @@ export class ClusterActors implements
     offerFunctions({ registry: access.registry, due }, modules);
   }
 
-  group(name: string): ClusterGroup<any, any> {
+  group(name: string): GroupHandle {
     const { directory, handles } = this.#running.access;
     return new GroupHandle(name, directory, handles);
   }
