@@ -305,6 +305,10 @@ export class RunningNode implements Node {
     return this.#processes.distribution?.nodes() ?? [];
   }
 
+  waitForNodes(...given: Parameters<Node["waitForNodes"]>): Promise<void> {
+    return this.#processes.waitForNodes(...given);
+  }
+
   health(): ReturnType<Node["health"]> {
     const blockers = new Set(this.#http.readiness.blockers);
     if (this.root.getSnapshot().status !== "active") blockers.add("node");
@@ -364,6 +368,12 @@ export class RunningNode implements Node {
   group(name: string): ReturnType<Node["group"]> {
     return this.#processes.typed.group(name);
   }
+
+  readonly publish: Node["publish"] = (group, event) =>
+    this.#processes.typed.group(group).publish(event);
+
+  readonly waitForMembers: Node["waitForMembers"] = (group, ...given) =>
+    this.#processes.typed.group(group).waitForMembers(...given);
 
   pubsub(
     ...given: Parameters<ClusterActors["pubsub"]>
