@@ -53,8 +53,8 @@ export type WaitingReason =
   | { readonly for: "store"; readonly error: string }
   /** It has something to do from `atMs` on, and no node runs it. */
   | { readonly for: "node"; readonly atMs: number }
-  /** The actor `to` hasn't confirmed an event. */
-  | { readonly for: "recipient"; readonly to: string }
+  /** The actor `to` hasn't confirmed an event. `error` says why, once several attempts have failed. */
+  | { readonly for: "recipient"; readonly to: string; readonly error?: string }
   /** It is done, or doesn't exist. */
   | { readonly for: "nothing"; readonly exists: boolean };
 
@@ -63,6 +63,16 @@ export type Waiting = WaitingReason & StepsProgress & {
   readonly text: string;
   /** The durable children that it has, each as `type/key`. */
   readonly children?: readonly string[];
+  /**
+   * A descendant that is parked, has no host, can't deliver or keeps failing, with its own reason and sentence. `path` leads
+   * from one of the `children` down to that actor.
+   */
+  readonly stuck?: WaitingReason & {
+    readonly path: readonly string[];
+    readonly text: string;
+  };
+  /** How many known descendants there was no time to look at, in a very large tree. */
+  readonly unchecked?: number;
   /** The actor that has started it with `fromDurable`. */
   readonly parent?: string;
 };

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
 import { fromDurable, SqliteStore } from "rookery/durable";
@@ -144,7 +145,7 @@ Deno.test("durable retry lets parked actors continue, and delete deletes", async
   assert.equal((await store.run("retry")).code, 2);
 });
 
-Deno.test("durable delete also deletes the descendants, which needs no node", async () => {
+Deno.test("durable why and delete reach the descendants without a node, and delete fails unless all are gone", async () => {
   const below = (type: string) => ({ actors: { below: fromDurable(type) } });
   const world = new World(), invoke = { src: "below" };
   const node = world.start("a", [
@@ -163,8 +164,21 @@ Deno.test("durable delete also deletes the descendants, which needs no node", as
       line.startsWith("cart/")
     ).length;
   assert.equal(await counts(), 1);
+  assert.match(
+    (await store.run("why", "top/1")).out[0]!,
+    /Stuck at middle\/\S+ No node hosts middle$/,
+  );
+  const database = new DatabaseSync(store.file);
+  database.exec(`CREATE TRIGGER busy BEFORE UPDATE ON durable_actor
+    WHEN old.type = 'cart' BEGIN SELECT RAISE(IGNORE); END`);
+  const failed = await store.run("delete", "top/1");
+  assert.deepEqual([failed.code, failed.out], [1, ["0 of 1 actors"]]);
+  assert.match(failed.err, /its descendant cart\/\S+ is too busy. Try again/);
+  database.exec("DROP TRIGGER busy");
+  database.close();
   assert.deepEqual((await store.run("delete", "top/1")).out, ["1 of 1 actors"]);
   assert.equal(await counts(), 0);
+  assert.match((await store.run("delete", "top/1")).err, /doesn't exist/);
 });
 
 Deno.test("durable check finds the actors that a new version can't continue", async () => {

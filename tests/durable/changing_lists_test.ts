@@ -1,8 +1,15 @@
 /** Actors change between the statements of one list. */
 import assert from "node:assert/strict";
 import { startNode } from "rookery";
-import { type DurableStore, MemoryStore, SqliteStore } from "rookery/durable";
+import {
+  type DurableStore,
+  MemoryStore,
+  PostgresStore,
+  SqliteStore,
+} from "rookery/durable";
 import { assign, createMachine } from "xstate";
+import { needs } from "../support/needs.ts";
+import { PostgresServer } from "../support/postgres.ts";
 import { intercepted } from "./world.ts";
 
 const task = createMachine({
@@ -42,14 +49,10 @@ async function setUp(store: DurableStore) {
   return { node, after, [Symbol.asyncDispose]: () => node.stop() };
 }
 
-const stores = {
-  MemoryStore: () => new MemoryStore(),
-  SQLite: () => new SqliteStore(":memory:"),
-};
-
-for (const [name, open] of Object.entries(stores)) {
-  Deno.test(`${name}: a search by state follows an actor to a state value that no actor had`, async () => {
-    await using store = open();
+const tests: Record<string, (store: DurableStore) => Promise<void>> = {
+  async "a search by state follows an actor to a state value that no actor had"(
+    store,
+  ) {
     await using it = await setUp(store);
     for (const [type, count] of [["next", 1], ["close", 0]] as const) {
       it.after("findValues", { type });
@@ -60,10 +63,11 @@ for (const [name, open] of Object.entries(stores)) {
       it.after("findValues", { type });
       assert.equal(await it.node.count("task", { state: "open" }), count);
     }
-  });
+  },
 
-  Deno.test(`${name}: the fields of a row agree with the search, although the actor changes`, async () => {
-    await using store = open();
+  async "the fields of a row agree with the search, although the actor changes"(
+    store,
+  ) {
     await using it = await setUp(store);
     const listedAfter = async (fields: object) => {
       it.after("list", { type: "set", fields });
@@ -76,5 +80,33 @@ for (const [name, open] of Object.entries(stores)) {
       { owner: "José", title: "Ünal's" },
     ]);
     assert.deepEqual(await listedAfter({ owner: "Zoë" }), []);
-  });
+  },
+};
+
+const stores = {
+  MemoryStore: () => new MemoryStore(),
+  SQLite: () => new SqliteStore(":memory:"),
+};
+
+for (const [kind, open] of Object.entries(stores)) {
+  for (const [name, test] of Object.entries(tests)) {
+    Deno.test(`${kind}: ${name}`, async () => {
+      await using store = open();
+      await test(store);
+    });
+  }
 }
+
+Deno.test({
+  name: "PostgreSQL: lists agree with actors that change",
+  ignore: needs("postgres"),
+  async fn(t) {
+    await using server = await PostgresServer.start();
+    for (const [name, test] of Object.entries(tests)) {
+      await t.step(name, async () => {
+        await using store = new PostgresStore(await server.newSchema());
+        await test(store);
+      });
+    }
+  },
+});

@@ -1,6 +1,10 @@
 /**
  * Grows and deletes trees of durable children on the nodes of `model_cluster.ts`, and creates actors from transactions.
- * Afterwards it reads all states that the store has accepted.
+ * Afterwards it reads all states that the store has accepted. Its rules:
+ *
+ * - Events from one actor to another arrive once and in order, whichever reference each was sent to.
+ * - A deleted tree stays deleted, and the command leaves no descendant.
+ * - A parent says so if a descendant is parked. An event that the database refuses blocks no stop.
  *
  * @module
  */
@@ -13,18 +17,28 @@ import {
   fromPromise,
 } from "xstate";
 import { createWithin, enqueue } from "../../src/durable/caller/enqueue.ts";
-import { deletionOf } from "../../src/durable/format/deletion.ts";
 import { partsOf } from "../../src/durable/format/message.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
 import { isChildId } from "../../src/durable/format/relatives.ts";
+import {
+  deleteDescendants,
+  deletionsOf,
+  descendantsOf,
+} from "../../src/durable/operate/delete.ts";
+import { withStuck } from "../../src/durable/operate/stuck.ts";
+import { waitingOf } from "../../src/durable/operate/waiting.ts";
+import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import type { Append } from "../../src/ports/store.ts";
 import { ModelCluster, type Mutation } from "./model_cluster.ts";
-import { Ref, type TestNode } from "./world.ts";
+import { intercepted, Ref, type TestNode } from "./world.ts";
 
 interface Context {
   /** Unique. A child's name is that of its parent, a dot and a number. */
   readonly name: string;
   readonly boss?: unknown;
+  readonly root?: unknown;
+  /** The references that its children have sent of themselves, by name. */
+  readonly refs: Readonly<Record<string, unknown>>;
   /** The names of the children that the machine has neither stopped nor heard the end of. */
   readonly open: readonly string[];
   /** How many events it has sent to each relative, by name. `audit` counts too. */
@@ -43,7 +57,10 @@ interface Life {
 }
 
 const roots = 2, steps = 50, depthMax = 3;
-const types = ["grow", "grow", "grow", "talk", "talk", "cut", "finish", "jam"];
+const types = [
+  ...["grow", "grow", "grow", "grow", "talk", "talk", "talk"],
+  ...["cut", "finish", "jam", "poison"],
+];
 const weathers = ["rough", "mild", "rough"] as const;
 const transaction = () => Promise.resolve();
 
@@ -58,6 +75,15 @@ export async function childViolationsOf(
 /** Lets a store take creations. Each transaction commits at once. */
 function withTransactions(store: MemoryStore): MemoryStore {
   return Object.assign(store, { addLetterWithin: store.addLetter });
+}
+
+/** Lets a store refuse, for ever, the state of a child that has got the event `poisoned`. */
+function withConstraint(store: MemoryStore): MemoryStore {
+  return intercepted(store, (call, method, [batch]) => {
+    const isRefused = method === "append" &&
+      (batch as Append[]).some(({ state }) => state.includes('"isPoisoned"'));
+    return isRefused ? Promise.reject(new DataRefused("No poison")) : call();
+  }) as MemoryStore;
 }
 
 class Run {
@@ -75,7 +101,7 @@ class Run {
     this.#cluster = new ModelCluster(
       seed,
       weathers[seed % weathers.length]!,
-      (store) => mutation(withTransactions(store)),
+      (store) => mutation(withConstraint(withTransactions(store))),
       () => this.#newMachine(),
       () => ({
         input: (key) => ({ name: key === "audit" ? key : `k${++this.#named}` }),
@@ -99,6 +125,7 @@ class Run {
         cluster.constrain();
       }
       await cluster.clock.advanceAsync(cluster.below(600));
+      if (step % 10 === 9) await this.#checkWaiting();
     }
     // An outbox waits for a parked recipient for ever, so the nodes can be idle only after an operator has come.
     this.#isJamming = false;
@@ -127,19 +154,80 @@ class Run {
       const all = cluster.accepted.filter(({ id }) => isChildId(id));
       const late = all[cluster.below(all.length)]?.id;
       if (late) anyhow(node.ask(late, { type: "talk" }));
-    } else if (cluster.happens(0.07)) {
+    } else if (cluster.happens(isRoot ? 0.15 : 0.05)) {
       this.#victims.add(id);
-      if (cluster.happens(0.5)) return anyhow(node.delete(id));
-      const row = await store.load(id);
-      if (!row || !parseRecord(row.state).machine) return;
-      const deletion = deletionOf(id, row, "command");
-      if ((await store.append([deletion]))[0]) cluster.accepted.push(deletion);
+      if (cluster.happens(0.5)) await this.#deleteByCommand(id);
+      else anyhow(node.delete(id));
+      // They run on for a moment, and send to their root.
+      for (const child of ids.slice(0, 4)) {
+        anyhow(node.ask(child, { type: "talk" }));
+      }
     } else if (isRoot && !listed.some((row) => row.id === id)) {
       const input = JSON.stringify({ name: `r${unique}` });
       anyhow(node.call(id, { control: "create", input }));
     } else {
       const type = types[cluster.below(types.length)]!;
       anyhow(node.ask(id, { type }));
+    }
+  }
+
+  /** Before that, a transaction creates the actor although it exists. */
+  async #deleteByCommand(id: string): Promise<void> {
+    const cluster = this.#cluster;
+    const store = intercepted(cluster.store, async (call, method, [batch]) => {
+      const result = await call();
+      if (method === "append" && (result as boolean[])[0]) {
+        cluster.accepted.push(...batch as Append[]);
+      }
+      return result;
+    });
+    const known = await descendantsOf(store, id), row = await store.load(id);
+    const context = row && contextOf(row);
+    if (!context) return;
+    if (!isChildId(id)) {
+      await createWithin(store, id, '{"name":"void"}', transaction);
+    }
+    const [deletion] = await deletionsOf(store, [[id, row]], "command", 1);
+    if (!(await store.append([deletion!]))[0]) return;
+    const { state } = deletion!;
+    const { left } = await deleteDescendants(store, id, state, known, 1);
+    for (const { id } of await store.list({ type: "m", limit: 999 })) {
+      const { name } = contextOf((await store.load(id))!) ?? {};
+      if (name?.startsWith(`${context.name}.`) || left.length > 0) {
+        this.#wrong.push(`the command has left ${name}`);
+      }
+    }
+  }
+
+  /** Each ancestor that waits for a parked child names a descendant that is stuck, and the way there. */
+  async #checkWaiting(): Promise<void> {
+    const { store, clock } = this.#cluster;
+    const relativesOf = async (id: string) => {
+      const row = await store.load(id);
+      return row && parseRecord(row.state).bookkeeping;
+    };
+    const has = async (parent: string, child: string) =>
+      (await relativesOf(parent))?.children?.some(({ id }) => id === child);
+    for (let { id } of await store.list({ status: "parked", limit: 9 })) {
+      for (let above; (above = (await relativesOf(id))?.parent?.id);) {
+        if (!await has(above, id)) break;
+        id = above;
+        const row = await store.load(id),
+          own = waitingOf(id, row, clock.wallMs());
+        const { stuck, text } = await withStuck(own, row, {
+          load: (id) => store.load(id),
+          hostingOf: () => undefined,
+          isHosted: () => true,
+          isLate: () => false,
+          descendantsMax: Infinity,
+          wallMs: clock.wallMs(),
+        });
+        const way = [id, ...stuck?.path ?? ["nobody"]];
+        const links = way.slice(1).map((child, at) => has(way[at]!, child));
+        const isRight = (await Promise.all(links)).every(Boolean) &&
+          text.includes(way.at(-1)!) && stuck!.for !== "retry";
+        if (!isRight) this.#wrong.push(`${id} waits in silence: ${text}`);
+      }
     }
   }
 
@@ -189,7 +277,7 @@ class Run {
     const gone = new Set<string>();
     const states = this.#cluster.accepted.toSorted((a, b) => a.seq - b.seq);
     for (const { id, state, status } of states) {
-      const context = parseRecord(state).machine?.snapshot.context as Context;
+      const context = contextOf({ state });
       const life = latest.get(id);
       if (!context) {
         if (life) life.isDeleted = true;
@@ -232,7 +320,20 @@ class Run {
       for (const child of runs(life) ? life.context.open : []) {
         if (!runs(lives.get(child))) wrong.push(`${child} is awaited for ever`);
       }
+      if (name === "void") wrong.push(`a creation has brought ${life.id} back`);
+      const isStranger = (text: string) =>
+        / \d+$/.test(text) && !text.startsWith(`${name}.`);
+      if (
+        !isChildId(life.id) && life !== audit &&
+        life.context.log.some(isStranger)
+      ) {
+        wrong.push(`a deleted tree has reached ${name}`);
+      }
       if (!isChildId(life.id)) continue;
+      const root = lives.get(name?.split(".")[0]!);
+      if (root && name?.split(".").length > 2) {
+        checkEvents(life, root, runs(root));
+      }
       // A child that was started without its input has no name.
       const parent = lives.get(name?.slice(0, name.lastIndexOf(".")));
       if (!parent) {
@@ -280,13 +381,18 @@ class Run {
           log: [...context.log, `${output} ${how}`],
         });
       });
-    const talk = actions(({ context, enqueue }) => {
-      const { name, open, boss } = context, sent = { ...context.sent };
+    const talk = actions(({ context, enqueue, self }) => {
+      const { name, open, boss, root, refs } = context,
+        sent = { ...context.sent };
       const tell = (to: unknown, key: string) => {
         sent[key] = (sent[key] ?? 0) + 1;
-        enqueue.sendTo(to, { type: "hear", text: `${name} ${sent[key]}` });
+        const text = `${name} ${sent[key]}`, from = Ref.to(self.id);
+        enqueue.sendTo(to, { type: "hear", text, name, from });
       };
-      for (const child of [...open, ...open]) tell(child, child);
+      for (const child of open) {
+        for (const to of [child, refs[child] ?? child, child]) tell(to, child);
+      }
+      if (name.split(".").length > 2) tell(root, name.split(".")[0]!);
       if (boss) tell(boss, name.slice(0, name.lastIndexOf(".")));
       tell(Ref.to("m/audit"), "audit");
       enqueue.assign({ sent });
@@ -295,6 +401,7 @@ class Run {
       id: "m",
       context: ({ input }: AnyEventObject) => ({
         open: [],
+        refs: {},
         sent: {},
         log: [],
         spawned: 0,
@@ -302,24 +409,33 @@ class Run {
       }),
       output: ({ context }: AnyEventObject) => context.name,
       on: {
-        grow: actions(({ context: { name, open, spawned }, enqueue, self }) => {
+        grow: actions(({ context, enqueue, self }) => {
+          const boss = Ref.to(self.id);
+          const { name, open, spawned, root = boss } = context;
           if (name.split(".").length > depthMax) return;
           const child = `${name}.${spawned}`;
           enqueue.spawnChild("child", {
             id: child,
-            input: { name: child, boss: Ref.to(self.id) },
+            input: { name: child, boss, root },
           });
           enqueue.assign({ open: [...open, child], spawned: spawned + 1 });
         }),
         talk,
-        hear: {
-          actions: assign({
-            log: ({ context, event }) => [...context.log, event.text],
-          }),
-        },
-        cut: actions(({ context: { open: [first, ...open] }, enqueue }) => {
-          if (first) enqueue.stopChild(first);
-          enqueue.assign({ open });
+        hear: actions(({ context: { log, open, refs }, event, enqueue }) => {
+          enqueue.assign({ log: [...log, event.text] });
+          if (!open.includes(event.name)) return;
+          enqueue.assign({ refs: { ...refs, [event.name]: event.from } });
+        }),
+        poison: actions(({ context: { open: [child] }, enqueue }) => {
+          if (!child) return;
+          enqueue.sendTo(child, { type: "poisoned" });
+          enqueue.raise({ type: "cut", child }, { delay: 3_000 });
+        }),
+        poisoned: { actions: assign({ isPoisoned: true }) },
+        cut: actions(({ context: { open }, event, enqueue }) => {
+          const { child = open[0] } = event;
+          if (open.includes(child)) enqueue.stopChild(child);
+          enqueue.assign({ open: open.filter((name) => name !== child) });
         }),
         "xstate.done.actor.*": ended("done"),
         "xstate.error.actor.*": ended("error"),
@@ -332,6 +448,10 @@ class Run {
       },
     } as never, { actors: { jam, child: fromDurable("m") } });
   }
+}
+
+function contextOf({ state }: { state: string }): Context | undefined {
+  return parseRecord(state).machine?.snapshot.context as Context | undefined;
 }
 
 /** What an actor has logged about another one. */

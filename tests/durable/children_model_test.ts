@@ -41,6 +41,11 @@ const mutations: [string, Mutation, RegExp][] = [
     /started twice|orphan/,
   ],
   [
+    "forgets which root a child belongs to",
+    replacing(/"life":\d+/g, '"life":-1'),
+    /deleted tree has reached/,
+  ],
+  [
     "writes a new actor without looking for its creation",
     changing((append) => ({
       ...append,

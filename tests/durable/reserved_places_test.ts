@@ -225,6 +225,20 @@ Deno.test("keys take turns whatever their priorities, which order the work of ea
   assert.equal(all.started.map((key) => key.at(-1)).join(""), "0263514");
 });
 
+Deno.test("a priority that throws is reported, and counts as 0", async () => {
+  await using all = new Jobs();
+  const go = await all.host({
+    concurrency: 1,
+    priority: (given) => JSON.parse(partOf(1)(given)),
+  });
+  for (const key of ["a,0,0", "a,-1,1", "a,none,2", "a,1,3"]) {
+    await all.sim.settle(go(key, 500));
+  }
+  await all.sim.advanceAsync(4_000);
+  assert.equal(all.started.map((key) => key.at(-1)).join(""), "0321");
+  assert.match(JSON.stringify(all.events), /Cannot compute work.run.priority/);
+});
+
 Deno.test("a priority that is no whole number within the range refuses the event", async () => {
   await using all = new Jobs();
   const go = await all.host({ concurrency: 1, priority });

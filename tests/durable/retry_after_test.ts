@@ -23,7 +23,7 @@ async function pausesAfter(
   const node = await all.start();
   node.host("mail", mail, {
     work: {
-      send: { ...policy, retryAfter: (error) => error.waitMs },
+      send: { retryAfter: (error) => error.waitMs, ...policy },
     },
   });
   await all.sim.settle(node.actor("mail", "1").create(undefined));
@@ -60,4 +60,15 @@ Deno.test("without attempts, only errors that ask for a pause are retried, and w
     await using all = new Replicas();
     assert.deepEqual(await pausesAfter(all, asked!, {}), pauses);
   }
+});
+
+Deno.test("a retryAfter that throws is reported, and the usual pause applies", async () => {
+  await using all = new Replicas();
+  const retryAfter = (error: { headers: Headers }) =>
+    Number(error.headers.get("retry-after"));
+  const policy = { attempts: 3, pauseMs: 100, pauseMsMax: 100, retryAfter };
+  const pauses = await pausesAfter(all, [], policy);
+  assert.deepEqual(pauses.map((ms) => ms >= 50 && ms <= 100), [true, true]);
+  assert.match(JSON.stringify(all.events), /Cannot compute retryAfter: .*get/);
+  assert.equal((await all.store.list({ limit: 1 }))[0]!.status, "active");
 });

@@ -3,12 +3,13 @@
  *
  * @module
  */
+import { deletionOf, isDeleted } from "../../durable/format/deletion.ts";
 import {
-  deleteChild,
-  deletionOf,
-  isDeleted,
-} from "../../durable/format/deletion.ts";
-import { parseRecord } from "../../durable/format/record.ts";
+  ATTEMPTS_MAX,
+  deleteDescendants,
+  deletionsOf,
+  descendantsOf,
+} from "../../durable/operate/delete.ts";
 import { retryOf } from "../../durable/operate/retry.ts";
 import { checkRetry, StepRefused } from "../../durable/steps/named_retry.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
@@ -17,9 +18,6 @@ import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
 import { waitingIn } from "../step_lines.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
-
-/** A busy actor may win the race to its row several times. */
-const attemptsMax = 100;
 
 /** Actors found at once. */
 const pageSize = 500;
@@ -34,13 +32,25 @@ export async function retry(
   }
   return await useStore(options, async (store) => {
     const parked = all === undefined ? ids : await parkedOf(store, all);
-    const change: Change = async (id, stored) => {
+    const next = async (
+      id: string,
+      stored: StoredActor,
+    ): Promise<Append | undefined> => {
       if (step) {
         checkRetry(id, step, await waitingIn(store, id, undefined, step));
       }
       return retryOf(id, stored, Date.now(), step);
     };
-    return await changeAll(store, parked, change, "is not parked", json);
+    return await changeAll(parked, async (id) => {
+      try {
+        const outcome = await changeOne(store, id, (row) => next(id, row));
+        if (outcome === "changed") return [];
+        return [outcome === "busy" ? busy(id) : `${id} is not parked`];
+      } catch (error) {
+        if (error instanceof StepRefused) return [error.message];
+        throw error;
+      }
+    }, json);
   });
 }
 
@@ -48,14 +58,48 @@ export async function deleteActors(
   ids: readonly string[],
   { json = false, ...source }: StoreOptions,
 ): Promise<number> {
-  const change: Change = (id, stored) =>
-    isDeleted(stored)
-      ? undefined
-      : deletionOf(id, stored, stored.writer, Date.now());
   return await useStore(
     source,
-    (store) => changeAll(store, ids, change, "doesn't exist", json),
+    (store) => changeAll(ids, (id) => deleteTree(store, id), json),
   );
+}
+
+/** An actor that is deleted already may still have descendants, if the command has failed before. */
+async function deleteTree(
+  store: DurableStore,
+  id: string,
+): Promise<readonly string[]> {
+  const known = await descendantsOf(store, id);
+  let state: string | undefined;
+  const outcome = await changeOne(store, id, async (stored) => {
+    state = stored.state;
+    if (isDeleted(stored)) return undefined;
+    const { writer, head } = stored;
+    // The first tables have neither heads nor inboxes.
+    const [deletion] = head
+      ? await deletionsOf(store, [[id, stored]], writer, Date.now())
+      : [deletionOf(id, stored, writer, Date.now())];
+    state = deletion!.state;
+    return deletion;
+  });
+  if (outcome === "busy") return [busy(id)];
+  const { count = 0, left = [] } = state === undefined
+    ? {}
+    : await deleteDescendants(store, id, state, known, Date.now());
+  if (outcome === "unchanged" && count + left.length === 0) {
+    return [`${id} doesn't exist`];
+  }
+  return left.map((child) =>
+    `${id} is deleted, but its descendant ${
+      child.reason === "busy"
+        ? busy(child.id)
+        : `${child.id} is not in this store. Delete it in its own`
+    }`
+  );
+}
+
+function busy(id: string): string {
+  return `${id} is too busy. Try again`;
 }
 
 async function parkedOf(
@@ -77,60 +121,37 @@ async function parkedOf(
   return ids;
 }
 
-/** Returns the new state of an actor; undefined if there is nothing to do. Throws `StepRefused` to leave this actor alone. */
-type Change = (
-  id: string,
-  stored: StoredActor,
-) => Append | undefined | Promise<Append | undefined>;
-
-/** Changes actors, prints how many, and returns the exit code. Errors call it `problem` if there is nothing to do. */
+/** Changes actors, prints how many, and returns the exit code. `change` resolves to its errors. */
 async function changeAll(
-  store: DurableStore,
   ids: readonly string[],
-  change: Change,
-  problem: string,
+  change: (id: string) => Promise<readonly string[]>,
   json: boolean,
 ): Promise<number> {
   const changed: string[] = [];
   for (const id of ids) {
-    const outcome = await changeOne(store, id, change).catch((error) => {
-      if (error instanceof StepRefused) return error;
-      throw error;
-    });
-    if (outcome === "changed") changed.push(id);
-    else if (outcome instanceof StepRefused) printError(outcome.message);
-    else {
-      printError(
-        outcome === "busy"
-          ? `${id} is too busy. Try again`
-          : `${id} ${problem}`,
-      );
-    }
+    const errors = await change(id);
+    if (errors.length === 0) changed.push(id);
+    for (const error of errors) printError(error);
   }
   if (json) printJson(changed);
   else console.log(`${changed.length} of ${ids.length} actors`);
   return changed.length === ids.length ? storeCodes.ok : storeCodes.failed;
 }
 
+/** `next` returns the new state of the actor; undefined if there is nothing to do. */
 async function changeOne(
   store: DurableStore,
   id: string,
-  change: Change,
+  next: (
+    stored: StoredActor,
+  ) => Promise<Append | undefined>,
 ): Promise<"changed" | "unchanged" | "busy"> {
-  for (let attempt = 0; attempt < attemptsMax; attempt++) {
+  for (let attempt = 0; attempt < ATTEMPTS_MAX; attempt++) {
     const stored = await store.load(id);
-    const next = stored && await change(id, stored);
-    if (!next) return "unchanged";
-    const [isAccepted] = await store.append([next]);
-    if (!isAccepted) continue;
-    if (next.status === "deleted") {
-      // Only a node that hosts the parent's type would pass the deletion on, and there may be none any more.
-      const { children = [] } = parseRecord(stored.state).bookkeeping;
-      for (const child of children) {
-        await deleteChild(store, child.id, Date.now());
-      }
-    }
-    return "changed";
+    const append = stored && await next(stored);
+    if (!append) return "unchanged";
+    const [isAccepted] = await store.append([append]);
+    if (isAccepted) return "changed";
   }
   return "busy";
 }

@@ -53,7 +53,7 @@ export function printError(text: string): void {
   console.error(`error: ${printable(text)}`);
 }
 
-function printWarning(text: string): void {
+export function printWarning(text: string): void {
   console.error(`warning: ${printable(text)}`);
 }
 

@@ -39,6 +39,7 @@ import { INBOX_PAGE } from "../store/store_access.ts";
 import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { isDeleted } from "../format/deletion.ts";
 import { MIXED_LOG } from "../format/logs.ts";
+import { isActor } from "../format/record.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
 import { Mailbox } from "./mailbox.ts";
@@ -103,8 +104,10 @@ export class Activation {
   /** Lost races in a row, and pauses of `backing_off` since the actor last rested. */
   #conflicts = 0;
   #refusals = 0;
-  /** Calls of `tidy` since a caller came. Only callers keep an actor without work in memory. */
+  /** Calls of `tidy` since a message came. Only messages keep an actor without work in memory. */
   #idleTicks = Infinity;
+  /** The same for messages from a program, and not from the outbox of an actor. */
+  #callerTicks = Infinity;
   /** Turns that were refused after an attempt without an answer. That attempt may be stored, now or later. */
   #unanswered: Write["turn"][] | undefined;
   #afterTurn: (() => void)[] | undefined;
@@ -134,9 +137,9 @@ export class Activation {
     return this.#actor.claim.isHeld;
   }
 
-  /** Whether a caller came lately. Such actors go ahead of those that woke by themselves. */
+  /** Whether a caller came lately. Such actors go ahead of those that woke by themselves, or for other actors. */
   get isCalled(): boolean {
-    return this.#idleTicks < IDLE_TICKS;
+    return this.#callerTicks < IDLE_TICKS;
   }
 
   get hasPromise(): boolean {
@@ -189,6 +192,7 @@ export class Activation {
       return reply.reject(new TryAgain("Too many messages wait"));
     }
     const batch = new OpenBatch(given, reply);
+    if (!isActor(given.from)) this.#callerTicks = 0;
     this.#idleTicks = 0;
     this.#outdate();
     // The replica that passed these on lacks the actor's version, so it has left the inbox alone too.
@@ -224,7 +228,7 @@ export class Activation {
 
   /** Keeps it in memory as a caller would. */
   keep(): void {
-    this.#idleTicks = 0;
+    this.#idleTicks = this.#callerTicks = 0;
   }
 
   /** Calls `done` once the current turn is over or has failed; at once if there is none. */
@@ -235,6 +239,7 @@ export class Activation {
 
   /** Called every few seconds. Unloads an idle actor, and wakes one whose timer the date has overtaken. */
   tidy(hasRoom: boolean): void {
+    this.#callerTicks++;
     if (++this.#idleTicks >= IDLE_TICKS && !hasRoom) this.#idleTicks = Infinity;
     if (this.#state.type !== "resting") return;
     if (!this.#isNeeded || this.#isPast(this.#state.untilMs)) {
@@ -676,7 +681,7 @@ export class Activation {
       this.#outbox ??= new Outbox(
         this.id,
         host,
-        (n) => this.#add({ type: "confirmation", n }),
+        (item) => this.#add(item),
       );
       this.#outbox.post(loaded.outbox);
     }
@@ -713,7 +718,11 @@ export class Activation {
     this.#actor.restore();
     const [item, other] = turn.items;
     if (other) this.#mailbox.separate();
-    else if (item?.type !== "message") {
+    else if (item?.type === "delivery_error") {
+      // It is only a note, and no reason to hold up what follows.
+      this.#host.storeFailed(this.id, error);
+      this.#mailbox.finish();
+    } else if (item?.type !== "message") {
       // No repair of the store helps a machine that appends to a piped log.
       const failed = error.message.includes(MIXED_LOG) &&
         this.#actor.failure(turn.items, error);
@@ -733,17 +742,24 @@ export class Activation {
 
   /** Fails a message without a stored refusal. That is safe only if no later message and no other delivery can follow. */
   #failMessage(
-    { batch, at }: MessageItem,
+    { batch, at, message }: MessageItem,
     error: DataRefused,
     mustRepeat: boolean = batch.isRepeated,
   ): void {
     this.#mailbox.finish();
+    const outcome = failure("error", this.#host.references, error);
+    // A signal is repeated for ever. Failing its whole batch each time would also fail a `stop` behind it, and tell nobody.
+    const isSignal = message.control === "signal";
+    if (isSignal && batch.isRepeated) {
+      return batch.settle(at, { ...outcome, isRefused: true });
+    }
     const later = this.#mailbox.remove(
       "message",
       (item) => item.batch === batch,
     );
-    if (later.length > 0 || mustRepeat) batch.fail(storeFailure(error));
-    else batch.settle(at, failure("error", this.#host.references, error));
+    if (later.length > 0 || mustRepeat || isSignal) {
+      batch.fail(storeFailure(error));
+    } else batch.settle(at, outcome);
   }
 
   /** A timer, a work event or an inbox event has no caller that could get an error. It is tried later, after messages. */

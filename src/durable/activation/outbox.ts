@@ -4,41 +4,56 @@
  *
  * @module
  */
+import { reasonOf } from "../../protocol/reason.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import type { Item } from "../actor/turn.ts";
 import type { Outcome } from "../format/message.ts";
 import type { Outgoing } from "../format/record.ts";
 import type { ActivationHost } from "./activation_host.ts";
 
+/** Longest reason that is stored with an event. */
+const ERROR_CHARS_MAX = 300;
+
 export class Outbox {
   readonly #from: string;
   readonly #host: ActivationHost;
-  readonly #confirmed: (n: number) => void;
+  readonly #add: (item: Item) => void;
   /** Stops the deliveries that are under way, by their numbers. */
   readonly #cancels = new Map<number, () => void>();
   /** The children whose deletion is under way. */
   readonly #stopped = new Set<string>();
+  /** By recipient: the first event that doesn't arrive, and why. Those behind it only wait for it. */
+  readonly #errors = new Map<
+    string,
+    { readonly n: number; readonly error: string }
+  >();
   #posted = 0;
 
-  constructor(
-    from: string,
-    host: ActivationHost,
-    confirmed: (n: number) => void,
-  ) {
+  /** `add` gets what becomes of the events, for the mailbox. */
+  constructor(from: string, host: ActivationHost, add: (item: Item) => void) {
     this.#from = from;
     this.#host = host;
-    this.#confirmed = confirmed;
+    this.#add = add;
   }
 
   /** Sends those of the stored events that it hasn't sent yet. */
   post(outbox: readonly Outgoing[]): void {
     const { sender, refused } = this.#host;
     for (const outgoing of outbox) {
-      const { n, to, event, trace, signal } = outgoing;
+      const { n, to, event, trace, signal, root, life, error } = outgoing;
       if (n <= this.#posted) continue;
       this.#posted = n;
       if (signal === "stop") this.#stopped.add(to);
+      if (error !== undefined) this.#errors.set(to, { n, error });
       const content = signal
-        ? { n, control: "signal", signal, text: event } as const
-        : { n, event, isRequest: false };
+        ? {
+          n,
+          control: "signal",
+          signal,
+          text: event,
+          ...(root && { root }),
+        } as const
+        : { n, event, isRequest: false, ...(life !== undefined && { life }) };
       const cancel = sender.send({
         from: this.#from,
         to,
@@ -46,13 +61,16 @@ export class Outbox {
         timeoutMs: Infinity,
         isUrgent: signal === "stop",
         keeps: (outcome) => this.#keeps(outgoing, outcome),
+        failing: (error) => this.#note(outgoing, error),
         done: (outcome) => {
           this.#cancels.delete(n);
           // This node is stopping. Another one sends the event again.
           if (outcome === "closed") return;
           if (signal === "stop") this.#stopped.delete(to);
           else if (!this.#stopped.has(to)) refused(to, event, outcome);
-          this.#confirmed(n);
+          // The events that a stop drops all fail for the known reason.
+          if (!this.#stopped.has(to)) this.#errors.delete(to);
+          this.#add({ type: "confirmation", n });
         },
       });
       this.#cancels.set(n, cancel);
@@ -65,12 +83,33 @@ export class Outbox {
   }
 
   /** Whether something must be sent again later, although it was answered. */
-  #keeps({ to, signal }: Outgoing, outcome: Outcome): boolean {
-    const isFailure = outcome.type === "failure";
-    // What waits for a parked child must not hold up its deletion.
-    if (signal !== "stop" && this.#stopped.has(to)) return false;
-    if (!signal) return isFailure && outcome.code === "parked";
-    // A replica of an older release answers a signal with the snapshot, or can't read the actor.
-    return isFailure ? !outcome.isFinal : outcome.type !== "done";
+  #keeps(outgoing: Outgoing, outcome: Outcome): boolean {
+    const { to, signal } = outgoing, host = this.#host;
+    if (outcome.type === "done") return false;
+    // A replica of an older release answers a signal with the snapshot.
+    if (outcome.type !== "failure") {
+      if (!signal) return false;
+      this.#note(outgoing, "its node runs an older version of Rookery");
+    } else if (outcome.code === "parked") {
+      // That of a relative would only be out of date after a retry, since `waiting()` reads the relative's own row.
+      if (!signal) this.#note(outgoing, "it is parked");
+    } else {
+      if (!signal || outcome.isFinal) return false;
+      const error = decodeValue(outcome.error, host.references);
+      const isNew = this.#note(outgoing, reasonOf(error));
+      if (isNew && outcome.isRefused) host.storeFailed(to, error);
+    }
+    // What a child can't take must not hold up its deletion.
+    return signal === "stop" || !this.#stopped.has(to);
+  }
+
+  /** Has the reason stored why an event doesn't arrive. Returns whether that is news. */
+  #note({ n, to }: Outgoing, reason: string): boolean {
+    const known = this.#errors.get(to);
+    const error = reason.slice(0, ERROR_CHARS_MAX);
+    if (known && (known.n < n || known.error === error)) return false;
+    this.#errors.set(to, { n, error });
+    this.#add({ type: "delivery_error", n, error });
+    return true;
   }
 }

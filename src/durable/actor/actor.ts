@@ -10,8 +10,10 @@ import type { Receipt } from "../../ports/coordination.ts";
 import { hostError } from "../../processes/typed/request_errors.ts";
 import { tracing } from "../../protocol/tracing.ts";
 import { DUE_NOW } from "../format/codes.ts";
+import { isVoidCreation } from "../format/creations.ts";
 import { partsOf } from "../format/message.ts";
 import { repeated } from "../format/record.ts";
+import { isChildId, rootAbove } from "../format/relatives.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { Input, Run } from "../xstate/run.ts";
 import type { ActorHost } from "./actor_host.ts";
@@ -23,6 +25,7 @@ import { LoadedActor, type LoadedActorHost } from "./loaded_actor.ts";
 import { receive, refuse } from "./messages.ts";
 import { recoveryNote } from "./notes.ts";
 import { limitTime } from "./policy.ts";
+import { referencesInTree } from "./relatives.ts";
 import type { Slot } from "./replies.ts";
 import { governSteps } from "./step_policy.ts";
 import { TakenPlaces } from "./taken_places.ts";
@@ -241,11 +244,13 @@ export class Actor {
     const { loaded } = this;
     switch (item.type) {
       case "message":
-        return item.batch.parked && !isDeletion(item)
-          ? { outcome: item.batch.parked }
+        return item.batch.heldBack && !isDeletion(item)
+          ? { outcome: item.batch.heldBack }
           : receive(loaded, item.batch, item.message);
       case "inbox_event":
-        return receive(loaded, fromInbox, item.message);
+        return isVoidCreation(item.number, loaded.stored.lastVoidCreation)
+          ? { outcome: { type: "done" } }
+          : receive(loaded, fromInbox, item.message);
       case "work_event":
         loaded.receiveWorkEvent(item.event);
         if (this.#isLastResult(item.event)) loaded.forgetCrashes();
@@ -255,6 +260,9 @@ export class Actor {
         return undefined;
       case "confirmation":
         loaded.confirmed(item.n);
+        return undefined;
+      case "delivery_error":
+        loaded.undelivered(item.n, item.error);
         return undefined;
       default:
         return item satisfies never;
@@ -359,7 +367,9 @@ export class Actor {
     return {
       node: host.node,
       random: host.random,
-      references: host.references,
+      references: isChildId(id)
+        ? referencesInTree(host.references, () => rootAbove(this.loaded.stored))
+        : host.references,
       stateBytesMax: host.stateBytesMax,
       sharesStore: host.isCoordinated ? host.sharesStore : undefined,
       durableIdOf: host.durableIdOf,

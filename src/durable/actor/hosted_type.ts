@@ -8,6 +8,7 @@ import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { refuseXState6 } from "../../processes/typed/xstate_version.ts";
 import { optionProblems } from "./option_problems.ts";
+import { childWarningsOf } from "../xstate/child_warnings.ts";
 import { problemsOf } from "../xstate/machine_problems.ts";
 import { stepsMachine } from "../xstate/steps_machine.ts";
 import { versionOf } from "../xstate/machine_version.ts";
@@ -16,6 +17,8 @@ import { versionOf } from "../xstate/machine_version.ts";
 export interface HostedType extends HostOptions {
   readonly machine: AnyStateMachine;
   readonly version: string;
+  /** What is allowed, but probably a mistake. */
+  readonly warnings?: readonly string[];
   readonly input?: ((key: string) => unknown) | undefined;
 }
 
@@ -55,5 +58,6 @@ export function hostedType(
     );
   }
 
-  return { ...options, machine, version: versionOf(machine) };
+  const warnings = childWarningsOf(machine).map((text) => `${name}: ${text}`);
+  return { ...options, machine, version: versionOf(machine), warnings };
 }

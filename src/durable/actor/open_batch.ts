@@ -17,10 +17,10 @@ export class OpenBatch implements Sent {
   readonly first: number;
   readonly isRepeated: boolean;
   /**
-   * The outcome of an event from an outbox that found the actor parked. The rest of the batch must get it too, also after a
-   * retry: the outbox repeats the event, which would pass for processed if a later one was.
+   * The outcome of an event from an outbox that found the actor parked, or whose effect the database refused. The rest of the
+   * batch must get it too, except a deletion: the outbox repeats the event, which would pass for processed if a later one was.
    */
-  parked: Outcome | undefined;
+  heldBack: Outcome | undefined;
   readonly #outcomes: Outcome[] = [];
   #missing: number;
   /** Undefined once the sender has its answer. */
@@ -40,10 +40,10 @@ export class OpenBatch implements Sent {
   settle(at: number, outcome: Outcome): void {
     this.#outcomes[at] = outcome;
     if (
-      outcome.type === "failure" && outcome.code === "parked" &&
-      isActor(this.from)
+      outcome.type === "failure" &&
+      (outcome.code === "parked" || outcome.isRefused) && isActor(this.from)
     ) {
-      this.parked = outcome;
+      this.heldBack = outcome;
     }
     if (--this.#missing === 0) this.#takeReply()?.resolve(this.#outcomes);
   }

@@ -7,6 +7,7 @@ import type { Letter } from "../../ports/coordination.ts";
 import { partsOf } from "../format/message.ts";
 import { addOutgoing, type Bookkeeping } from "../format/record.ts";
 import { encodeInboxEvent, type Origin } from "../format/inbox_event.ts";
+import { isChildId, rootAbove } from "../format/relatives.ts";
 
 /** Events for inboxes in one append, and their characters. They make one transaction. */
 const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
@@ -32,14 +33,16 @@ export class Outgoings {
     event: string,
     origin: Origin,
   ): void {
-    // Through an inbox, the event could arrive after the child's result.
-    if (to === bookkeeping.parent?.id) {
-      return addOutgoing(bookkeeping, to, event, "event");
+    if (followsSignals(bookkeeping, to)) {
+      return addOutgoing(bookkeeping, to, event, { signal: "event" });
     }
+    const root = rootAbove(bookkeeping);
+    const life = root?.id === to ? root.life : undefined;
     if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
-      return addOutgoing(bookkeeping, to, event);
+      const details = life === undefined ? {} : { life };
+      return addOutgoing(bookkeeping, to, event, details);
     }
-    const body = encodeInboxEvent(origin, event);
+    const body = encodeInboxEvent(origin, event, life);
     const count = (this.#letters ??= []).push({ to, body });
     this.#length += event.length;
     if (count <= LETTERS_MAX && this.#length <= LENGTH_MAX) return;
@@ -68,4 +71,10 @@ export class Outgoings {
     bookkeeping.inboxTypes = [...bookkeeping.inboxTypes ?? [], type];
     return true;
   }
+}
+
+/** Whether an event must take the way of signals to keep its order with them: to the parent, or to a child that has ended. */
+function followsSignals({ parent, outbox }: Bookkeeping, to: string): boolean {
+  return to === parent?.id ||
+    isChildId(to) && outbox.some((sent) => sent.to === to && sent.signal);
 }

@@ -44,13 +44,15 @@ export function attemptsOf(policy: WorkPolicy | undefined): number | undefined {
 /**
  * Returns the time until the next attempt after so many `failures`, in ms; undefined if there is none.
  *
- * @throws What `retryIf` or `retryAfter` throws.
+ * @param report Gets the error of a `retryAfter` that throws. The failure then counts as one that asks for no pause.
+ * @throws What `retryIf` throws.
  */
 export function pauseAfter(
   policy: WorkPolicy,
   failures: number,
   error: unknown,
   random: Random,
+  report: (error: Error) => void,
 ): number | undefined {
   const {
     pauseMs = PAUSE_MS,
@@ -63,14 +65,25 @@ export function pauseAfter(
     throw new TypeError(message, { cause: error });
   }
   if (!isWanted) return undefined;
-  const askedMs = askedPause(policy, error);
+  const askedMs = askedPause(policy, error, report);
   if (askedMs !== undefined || policy.attempts === undefined) return askedMs;
   const fullMs = backoffMs(failures, pauseMs, pauseMsMax);
   return Math.ceil(fullMs * (1 - random.next() / 2));
 }
 
-function askedPause(policy: WorkPolicy, error: unknown): number | undefined {
-  const ms: unknown = policy.retryAfter?.(error) ?? NaN;
+function askedPause(
+  policy: WorkPolicy,
+  error: unknown,
+  report: (error: Error) => void,
+): number | undefined {
+  let ms: unknown;
+  try {
+    ms = policy.retryAfter?.(error) ?? NaN;
+  } catch (cause) {
+    // It is usually written for one kind of error, such as a response with headers, and gets all others too.
+    report(new Error("Cannot compute retryAfter", { cause }));
+    return undefined;
+  }
   if (typeof ms !== "number") {
     throw new TypeError(
       `retryAfter must return milliseconds or undefined, not ${shown(ms)}`,

@@ -5,16 +5,18 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import type { Random } from "../../ports/world.ts";
+import { ActorReference } from "../../processes/typed/actor_reference.ts";
 import { uuidOf } from "../../protocol/uuid.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
-import type { Signal } from "../format/message.ts";
+import type { Root, Signal } from "../format/message.ts";
 import {
   addOutgoing,
   type Bookkeeping,
   type Relative,
 } from "../format/record.ts";
-import { childId, endChild } from "../format/relatives.ts";
+import { childId, endChild, rootFor } from "../format/relatives.ts";
 import {
+  addUnsent,
   childTypeOf,
   type ForChild,
   takeUnsent,
@@ -22,16 +24,57 @@ import {
 import type { HeldActor } from "../xstate/held_actor.ts";
 import { isRunning } from "../xstate/xstate_internals.ts";
 
-/** Children of one parent at once. Each append of the parent writes an entry for each. */
-const CHILDREN_MAX = 500;
+/**
+ * The trees of the actors that have read these handles from their states, inputs or events. Work and custom actions send
+ * through such a handle without a step, and a deleted root must recognise those events too.
+ */
+const trees = new WeakMap<object, () => Root | undefined>();
+
+/** Returns the references for a durable child. `rootOf` returns the root of its tree. */
+export function referencesInTree(
+  references: References,
+  rootOf: () => Root | undefined,
+): References {
+  return {
+    write: (value) => references.write(value),
+    read(address): unknown {
+      const ref = references.read(address);
+      if (ref instanceof ActorReference) trees.set(ref.handle, rootOf);
+      return ref;
+    },
+  };
+}
+
+/** The `life` for the events of a handle; undefined unless a descendant of its actor has it. */
+export function lifeOf(handle: { readonly name: string }): number | undefined {
+  const root = trees.get(handle)?.();
+  return root?.id === handle.name ? root.life : undefined;
+}
+
+/**
+ * Puts an event for the actor `to` behind those that the machine has given to its stand-in, if it is a child. Returns
+ * whether it is. A child that has ended in this turn gets nothing more.
+ */
+export function sendToChild(
+  { children }: Bookkeeping,
+  held: HeldActor,
+  to: string,
+  event: unknown,
+): boolean {
+  const child = children?.find(({ id }) => id === to);
+  const standIn = child && held.members.get(child.number);
+  if (standIn && isRunning(standIn)) addUnsent(standIn, event);
+  return child !== undefined;
+}
 
 /**
  * Adds the signals that the steps so far call for to the outbox. Comparing the machine with the stored list also finds the
  * children that a `migrate` has removed.
  *
- * @throws {TypeError | RangeError} If a value can't be sent, or there are too many children.
+ * @throws {TypeError | RangeError} If a value can't be sent, or too many wait.
  */
 export function signalRelatives(
+  id: string,
   bookkeeping: Bookkeeping,
   held: HeldActor,
   { references, random }: {
@@ -41,7 +84,9 @@ export function signalRelatives(
 ): void {
   const send = (to: Relative, signal: Signal, given?: ForChild): void => {
     const text = encodeValue(given?.value, { references });
-    addOutgoing(bookkeeping, to.id, text, signal, given?.trace);
+    const root = signal === "start" && rootFor(id, bookkeeping);
+    const details = root ? { signal, root } : { signal };
+    addOutgoing(bookkeeping, to.id, text, details, given?.trace);
   };
   let unwanted = bookkeeping.children &&
     new Map(bookkeeping.children.map((child) => [child.number, child]));
@@ -62,13 +107,10 @@ export function signalRelatives(
     for (const event of events) send(child, "event", event);
     if (!isRunning(ref)) continue;
     unwanted?.delete(number);
-    if (children.push(child) <= CHILDREN_MAX) continue;
-    throw new RangeError(
-      `Cannot start a further ${type}: a parent can have ${CHILDREN_MAX} durable children at once. Let children start children of their own`,
-    );
+    children.push(child);
   }
-  for (const { id } of unwanted?.values() ?? []) {
-    addOutgoing(bookkeeping, id, "", "stop");
+  for (const child of unwanted?.values() ?? []) {
+    addOutgoing(bookkeeping, child.id, "", { signal: "stop" });
   }
   if (children.length > 0) bookkeeping.children = children;
   else if (unwanted) delete bookkeeping.children;

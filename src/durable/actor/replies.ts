@@ -87,7 +87,7 @@ export function failure(
   code: FailureCode,
   references: References,
   error: unknown = null,
-): Outcome {
+): Outcome & { readonly type: "failure" } {
   const text = encodeValue(error, { references, lenient: true });
   return { type: "failure", code, error: text };
 }

@@ -32,6 +32,7 @@ export function receiveSignal(
     // A key is never used again, so an actor with a parent has been started or stopped before.
     if (actor.exists || stored.parent) return done;
     stored.parent = { id: from, n };
+    if (message.root) stored.root = message.root;
     actor.createWith(decodeValue(text, references));
     return done;
   }
@@ -76,11 +77,16 @@ export function refuseSignal(
   } else {
     const child = stored.children?.find(({ id }) => id === from);
     if (!child || n <= child.n) return done;
-    child.n = n;
     const end = endOf(actor, from, message);
     const instead = tooLarge(end, error);
     const isFull = error instanceof RangeError && isStorageError(error);
-    actor.endChildLater(child.number, isFull ? instead : end, instead);
+    const ends = isFull ? [instead] : [end, instead];
+    if (!actor.endChildLater(child.number, ends)) {
+      // The child keeps its output, and repeats it until the parent is retried with more room.
+      actor.parkForChild(child.number, from, instead.error);
+      return failure("parked", references, stored.failures!.reason);
+    }
+    child.n = n;
   }
   actor.markChanged();
   return done;
@@ -98,7 +104,10 @@ function endOf(
 }
 
 /** What the parent gets in place of an end for which its state has no room. */
-function tooLarge(end: ChildEnd, cause: unknown): ChildEnd {
+function tooLarge(
+  end: ChildEnd,
+  cause: unknown,
+): ChildEnd & { readonly error: unknown } {
   const { child } = end, what = "output" in end ? "output" : "error";
   const error = new RangeError(
     `The ${what} of ${child} is too large for its parent: ${reasonOf(cause)}`,

@@ -149,8 +149,8 @@ export class Tickets {
    * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `books` were
    * stored.
    *
-   * @throws If the key or the priority of new work can't be determined. Stored work gets the key `null` or keeps its priority
-   * then, and is added to `setbacks`.
+   * @throws If new work has no valid key, or an invalid priority. Stored work gets the key `null` or keeps its priority then,
+   * and is added to `setbacks`. So is any work whose `priority` throws, which gets the default.
    */
   write(
     books: Bookkeeping,
@@ -241,7 +241,14 @@ export class Tickets {
     if (!policy?.priority) return undefined;
     return this.#compute(work, "priority", setbacks, (place) => {
       const { input } = work.ref._snapshot;
-      const priority = policy.priority!({ input, context });
+      let priority: number;
+      try {
+        priority = policy.priority!({ input, context });
+      } catch (cause) {
+        // Unlike a key, a priority guarantees nothing, so the work can do without one.
+        setbacks.push(notComputed(place, cause));
+        return 0;
+      }
       if (Number.isInteger(priority) && Math.abs(priority) <= PRIORITY_MAX) {
         return priority;
       }
@@ -265,9 +272,13 @@ export class Tickets {
       return call(place);
     } catch (cause) {
       if (!this.#stored.has(work)) throw cause;
-      const error = new Error(`Cannot compute ${place}`, { cause });
-      setbacks.push({ type: "action", error });
+      setbacks.push(notComputed(place, cause));
       return undefined;
     }
   }
+}
+
+function notComputed(place: string, cause: unknown): Setback {
+  const error = new Error(`Cannot compute ${place}`, { cause });
+  return { type: "action", error };
 }

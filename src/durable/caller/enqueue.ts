@@ -6,13 +6,19 @@
 import type { EnqueueOptions } from "../../api/durable.ts";
 import type { Letter } from "../../ports/coordination.ts";
 import type { DurableStore, RunStatement } from "../../ports/store.ts";
+import { waitUpTo } from "../../ports/wait_up_to.ts";
+import type { Clock } from "../../ports/world.ts";
 import { CREATIONS } from "../format/creations.ts";
+import { isDeleted } from "../format/deletion.ts";
 import { encodeInboxEvent } from "../format/inbox_event.ts";
 import { isChildId } from "../format/relatives.ts";
 import { takesCreations } from "../store/append_rows.ts";
 
 /** Characters of an event. A node reads many at once. */
 const LENGTH_MAX = 1_000_000;
+
+/** How long a transaction waits to learn whether its actor exists, in ms. A pooler may have no connection left for that. */
+const LOOK_MS = 250;
 
 /** PostgreSQL's code for a statement that needs a transaction. */
 const NO_TRANSACTION = "25P01";
@@ -47,12 +53,17 @@ export async function enqueue(
   );
 }
 
-/** @throws {TypeError | RangeError} If the store or the transaction doesn't allow it. Nothing is stored then. */
+/**
+ * With a `clock`, it stores nothing for an actor that exists: if that were deleted before the commit, it would come back.
+ *
+ * @throws {TypeError | RangeError} If the store or the transaction doesn't allow it. Nothing is stored then.
+ */
 export async function createWithin(
   store: DurableStore,
   id: string,
   input: string,
   transaction: EnqueueOptions["transaction"],
+  clock?: Clock,
 ): Promise<void> {
   if (isChildId(id)) {
     throw new TypeError(`Cannot create ${id}: only its parent can`);
@@ -63,7 +74,23 @@ export async function createWithin(
     );
   }
   const letter = await letterOf(store, CREATIONS + id, input, "store an input");
-  await addWithin(store, letter, transaction);
+  if (clock && await isKnownToExist(store, id, clock)) {
+    await requireTransaction(runnerOf(transaction));
+  } else await addWithin(store, letter, transaction);
+}
+
+/** The transaction can't ask that itself: its role may only insert, and its snapshot may be old. */
+async function isKnownToExist(
+  store: DurableStore,
+  id: string,
+  clock: Clock,
+): Promise<boolean> {
+  // The transaction has a connection of its own, and goes on. The replica's duties report a store that fails.
+  const exists = store.load(id).then(
+    (stored) => stored !== undefined && !isDeleted(stored),
+    () => false,
+  );
+  return await waitUpTo(exists, LOOK_MS, clock, LOOK_MS) && await exists;
 }
 
 async function letterOf(

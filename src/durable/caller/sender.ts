@@ -5,7 +5,8 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
-import type { Message, Outcome } from "../format/message.ts";
+import { type Message, type Outcome, partsOf } from "../format/message.ts";
+import { isActor } from "../format/record.ts";
 import { Pauses } from "./pauses.ts";
 import { ATTEMPT_MS, ATTEMPT_MS_MAX, type Router } from "./router.ts";
 import { Slots } from "./slots.ts";
@@ -13,6 +14,7 @@ import { backoffMs } from "../backoff.ts";
 import { hostError } from "../../processes/typed/request_errors.ts";
 import { isTooLarge } from "../../protocol/distribution/too_large.ts";
 import { encodeValue } from "../../wire/values/encode.ts";
+import { reasonOf } from "../../protocol/reason.ts";
 import { outsideTraces } from "../../protocol/tracing.ts";
 
 /** Messages of one sender that wait for one actor. */
@@ -24,10 +26,19 @@ const BATCH_MAX = 256;
 /** Time between two attempts, in ms. It doubles each time, up to the maximum. */
 const RETRY_MS = 10, RETRY_MS_MAX = 250, OUTBOX_MS_MAX = 1_000;
 
+/** Attempts in a row after which an outbox learns why they fail. They take more than a second. */
+const FAILURES_QUIET = 8;
+
+/**
+ * Deliveries at once: for callers, enough to fill one group of appends while another is written. Outboxes have slots of their
+ * own, so that no caller waits behind the starts of a large tree of children.
+ */
+const CALLER_SLOTS = 512, OUTBOX_SLOTS = 256;
+
 /** Time between two searches for messages that have waited too long, in ms. A time limit is up to twice as much late. */
 const SWEEP_MS = 100;
 
-/** Time until a message from an outbox is sent again that its actor could not take, in ms. */
+/** Time until a message from an outbox is sent again that its actor could not take, in ms, unless the database refused it. */
 const KEPT_MS = 30_000;
 
 /**
@@ -55,6 +66,8 @@ export interface Delivery {
   readonly keeps?: (outcome: Outcome) => boolean;
   /** Whether it ends such a pause of the messages before it. */
   readonly isUrgent?: boolean;
+  /** Receives the reason while attempts keep failing, unless another message waits before this one. */
+  readonly failing?: (reason: string) => void;
   /** Receives the outcome, once. `cause` is why the store failed in an earlier attempt. */
   readonly done: (outcome: Outcome | NoOutcome, cause?: unknown) => void;
   /** Receives how long it took, before `done`. The outcome is undefined if the sender stopped waiting. */
@@ -79,6 +92,8 @@ interface Waiting {
 /** Messages of one sender that wait for one actor. They are sent one batch after the other. */
 interface Lane {
   readonly key: string;
+  readonly from: string;
+  readonly slots: Slots;
   waiting: Waiting[];
   state: LaneState;
   /** Lower than `BATCH_MAX` after a batch or its answer was too large for a node. */
@@ -101,8 +116,8 @@ interface Attempt {
   readonly batch: readonly Waiting[];
   readonly sinceMs: number;
   readonly untilMs: number;
-  /** A slow attempt gives up its slot early. */
-  hasSlot: boolean;
+  /** Where it has a slot. A slow attempt gives that up early. */
+  slots: Slots | undefined;
 }
 
 const gathering: LaneState = { type: "gathering" };
@@ -118,7 +133,8 @@ export class Sender {
   /** By sender and recipient. */
   readonly #lanes = new Map<string, Lane>();
   readonly #pauses: Pauses;
-  readonly #slots: Slots;
+  readonly #callerSlots: Slots;
+  readonly #outboxSlots: Slots;
   /** When the latest attempt began that has been answered. */
   #answeredSinceMs = -Infinity;
   #sweeping: unknown;
@@ -128,7 +144,8 @@ export class Sender {
     this.#clock = clock;
     this.#router = router;
     this.#pauses = new Pauses(clock);
-    this.#slots = new Slots(clock);
+    this.#callerSlots = new Slots(clock, CALLER_SLOTS);
+    this.#outboxSlots = new Slots(clock, OUTBOX_SLOTS);
   }
 
   get isIdle(): boolean {
@@ -170,7 +187,7 @@ export class Sender {
     const isFull = delivery.timeoutMs < Infinity &&
       (lane
         ? lane.waiting.length >= WAITING_MAX
-        : this.#slots.waitMs > delivery.timeoutMs * WAIT_SHARE &&
+        : this.#callerSlots.waitMs > delivery.timeoutMs * WAIT_SHARE &&
           (isAwaited(delivery) || this.#lanes.size >= LANES_MAX));
     if (this.#isClosed || isFull) {
       this.#settle(waiting, this.#isClosed ? "closed" : "busy");
@@ -185,6 +202,8 @@ export class Sender {
     } else {
       const lane: Lane = {
         key,
+        from: delivery.from,
+        slots: isActor(delivery.from) ? this.#outboxSlots : this.#callerSlots,
         waiting: [waiting],
         state: gathering,
         batchMax: BATCH_MAX,
@@ -246,7 +265,7 @@ export class Sender {
       this.#expire(lane, nowMs);
       const { state } = lane;
       if (state.type === "sending") {
-        if (state.untilMs <= nowMs) this.#failed(lane, state);
+        if (state.untilMs <= nowMs) this.#failed(lane, state, "no answer");
         else if (state.sinceMs <= stuckMs) this.#freeSlot(state);
       }
       isNeeded ||= state.type === "sending" ||
@@ -286,7 +305,7 @@ export class Sender {
   }
 
   #takeSlot(lane: Lane): void {
-    const slot = this.#slots.take();
+    const slot = lane.slots.take(lane.from);
     if (!slot) return this.#attempt(lane);
     const sinceMs = this.#clock.nowMs();
     lane.state = { type: "queued", sinceMs };
@@ -309,7 +328,7 @@ export class Sender {
     this.#expire(lane, sinceMs);
     const batch = lane.waiting.slice(0, lane.batchMax), [first] = batch;
     if (!first) {
-      this.#slots.free();
+      lane.slots.free();
       return void this.#lanes.delete(lane.key);
     }
     const limitMs = backoffMs(lane.timeouts + 1, ATTEMPT_MS, ATTEMPT_MS_MAX);
@@ -317,11 +336,13 @@ export class Sender {
       sinceMs + ATTEMPT_MS,
       Math.min(sinceMs + limitMs, first.untilMs!),
     );
-    const type = "sending", hasSlot = true;
-    const attempt: Attempt = { type, batch, sinceMs, untilMs, hasSlot };
+    const type = "sending", { slots } = lane;
+    const attempt: Attempt = { type, batch, sinceMs, untilMs, slots };
     lane.state = attempt;
     const { to, from } = first.delivery, address = this.#router.entryOf(to);
-    if (address === undefined) return this.#failed(lane, attempt);
+    if (address === undefined) {
+      return this.#failed(lane, attempt, `no node hosts ${partsOf(to)[0]}`);
+    }
     const messages = batch.map(({ delivery }) => delivery.message);
     const sent = first.wasSent
       ? { to, from, messages, isRepeated: true }
@@ -346,16 +367,17 @@ export class Sender {
     lane.batchMax = Math.min(lane.batchMax + 1, BATCH_MAX);
     this.#answeredSinceMs = Math.max(this.#answeredSinceMs, attempt.sinceMs);
     const nowMs = this.#clock.nowMs();
-    let isKept = false;
+    let keptMs = 0;
     attempt.batch.forEach((waiting, at) => {
       const outcome = outcomes[at]!;
-      if (waiting.delivery.keeps?.(outcome)) isKept = true;
-      else this.#settle(waiting, outcome, nowMs);
+      if (waiting.delivery.keeps?.(outcome)) {
+        keptMs = "isRefused" in outcome ? OUTBOX_MS_MAX : KEPT_MS;
+      } else this.#settle(waiting, outcome, nowMs);
     });
     // An urgent message that has arrived meanwhile gets its attempt at once.
-    const hurries = isKept &&
+    const hurries = keptMs > 0 &&
       lane.waiting.some((each) => each.delivery.isUrgent && !each.wasSent);
-    this.#next(lane, isKept && !hurries ? KEPT_MS : 0);
+    this.#next(lane, hurries ? 0 : keptMs);
   }
 
   #rejected(lane: Lane, attempt: Attempt, error: Error): void {
@@ -374,16 +396,20 @@ export class Sender {
     if (error.cause !== undefined) {
       for (const waiting of lane.waiting) waiting.cause = error.cause;
     }
-    if (lane.state === attempt) this.#failed(lane, attempt);
+    if (lane.state === attempt) {
+      this.#failed(lane, attempt, error.cause ?? error);
+    }
   }
 
   /** The messages must be sent again. */
-  #failed(lane: Lane, attempt: Attempt): void {
+  #failed(lane: Lane, attempt: Attempt, reason: unknown): void {
     this.#freeSlot(attempt);
     if (this.#clock.nowMs() >= attempt.untilMs) lane.timeouts++;
-    const isOutbox = attempt.batch[0]!.delivery.timeoutMs === Infinity;
-    const msMax = isOutbox ? OUTBOX_MS_MAX : RETRY_MS_MAX;
-    this.#next(lane, backoffMs(++lane.failures, RETRY_MS, msMax));
+    const { timeoutMs, failing } = attempt.batch[0]!.delivery;
+    // Only now and then, since each new reason costs its sender an append.
+    if (++lane.failures % FAILURES_QUIET === 0) failing?.(reasonOf(reason));
+    const msMax = timeoutMs === Infinity ? OUTBOX_MS_MAX : RETRY_MS_MAX;
+    this.#next(lane, backoffMs(lane.failures, RETRY_MS, msMax));
   }
 
   #next(lane: Lane, pauseMs: number): void {
@@ -396,7 +422,7 @@ export class Sender {
   }
 
   #freeSlot(attempt: Attempt): void {
-    if (attempt.hasSlot) this.#slots.free();
-    attempt.hasSlot = false;
+    attempt.slots?.free();
+    attempt.slots = undefined;
   }
 }

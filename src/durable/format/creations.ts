@@ -23,3 +23,8 @@ export function actorOfRecipient(recipient: string): string {
 export function isCreation(number: number): boolean {
   return number < 0;
 }
+
+/** Whether an inbox event is a creation that was made while a former actor existed. */
+export function isVoidCreation(number: number, lastVoidCreation = 0): boolean {
+  return isCreation(number) && -number <= lastVoidCreation;
+}

@@ -1,5 +1,8 @@
 /**
- * The text of an event in an inbox: perhaps `@`, a trace and a line break, then a prefix for its origin, then the event.
+ * The text of an event in an inbox: perhaps a header, then a prefix for its origin, then the event.
+ *
+ * The header is `@`, a trace, perhaps a tab and a `life`, and a line break. Earlier releases take all of that for a trace,
+ * and ignore it if it is none.
  *
  * @module
  */
@@ -13,6 +16,8 @@ export interface InboxEvent {
   /** Text written by `encodeValue`. */
   readonly event: string;
   readonly trace: string | undefined;
+  /** As in an `EventMessage`. */
+  readonly life: number | undefined;
 }
 
 const prefixes: Readonly<Record<Origin, string>> = {
@@ -22,9 +27,14 @@ const prefixes: Readonly<Record<Origin, string>> = {
 };
 
 /** Includes the active trace, if there is one. */
-export function encodeInboxEvent(origin: Origin, event: string): string {
+export function encodeInboxEvent(
+  origin: Origin,
+  event: string,
+  life?: number,
+): string {
   const trace = tracing.tracer?.current();
   const text = prefixes[origin] + event;
+  if (life !== undefined) return `@${trace ?? ""}\t${life}\n${text}`;
   return trace === undefined ? text : `@${trace}\n${text}`;
 }
 
@@ -35,9 +45,11 @@ export function decodeInboxEvent(body: string): InboxEvent {
     : body[start] === prefixes.schedule
     ? "schedule"
     : "actor";
+  const [trace, life] = start > 0 ? body.slice(1, start - 1).split("\t") : [];
   return {
     origin,
     event: body.slice(start + prefixes[origin].length),
-    trace: start > 0 ? body.slice(1, start - 1) : undefined,
+    trace: trace || undefined,
+    life: life === undefined ? undefined : Number(life),
   };
 }

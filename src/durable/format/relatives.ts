@@ -8,7 +8,7 @@
  */
 import { encodeValue } from "../../wire/values/encode.ts";
 import { ActorError } from "../../api/actor_error.ts";
-import { partsOf } from "./message.ts";
+import { partsOf, type Root } from "./message.ts";
 import { addOutgoing, type Bookkeeping } from "./record.ts";
 
 /** Starts the key of each child, which only its parent can create. */
@@ -22,6 +22,30 @@ export function isChildId(id: string): boolean {
   return partsOf(id)[1].startsWith(CHILD_KEY);
 }
 
+/** The `life` of a root whose child was started by 0.2.0, which doesn't pass it on. */
+export const ANY_LIFE = -1;
+
+/** The root of the tree that a child belongs to; undefined for other actors, and if it isn't known. */
+export function rootAbove({ root, parent }: Bookkeeping): Root | undefined {
+  if (root || !parent || isChildId(parent.id)) return root;
+  return { id: parent.id, life: ANY_LIFE };
+}
+
+/** The root that the actor `id` passes on to its children. */
+export function rootFor(
+  id: string,
+  bookkeeping: Bookkeeping,
+): Root | undefined {
+  return isChildId(id)
+    ? rootAbove(bookkeeping)
+    : { id, life: bookkeeping.deletions ?? 0 };
+}
+
+/** Whether an event for this `life` of a root is for the actor that exists now. */
+export function isLife({ deletions = 0 }: Bookkeeping, life: number): boolean {
+  return life === deletions || life === ANY_LIFE;
+}
+
 /** Tells the parent how its child has ended, unless it knows. `text` is the output or the error. */
 export function endChild(
   bookkeeping: Bookkeeping,
@@ -30,14 +54,16 @@ export function endChild(
 ): void {
   const { parent } = bookkeeping;
   if (!parent || parent.hasEnded) return;
-  addOutgoing(bookkeeping, parent.id, text(), signal);
+  addOutgoing(bookkeeping, parent.id, text(), { signal });
   bookkeeping.parent = { ...parent, hasEnded: true };
 }
 
 /** Returns the bookkeeping of the deleted actor `id`, with the signals that delete its children and tell its parent. */
 export function withFarewells(id: string, before: Bookkeeping): Bookkeeping {
   const { children = [], ...bookkeeping } = before;
-  for (const child of children) addOutgoing(bookkeeping, child.id, "", "stop");
+  for (const child of children) {
+    addOutgoing(bookkeeping, child.id, "", { signal: "stop" });
+  }
   endChild(
     bookkeeping,
     "error",

@@ -24,6 +24,7 @@ import { nextAttemptMs, TRYING } from "../format/failures.ts";
 import {
   type Bookkeeping,
   decodeRecord,
+  type Outgoing,
   parseRecord,
   type StoredRecord,
 } from "../format/record.ts";
@@ -62,7 +63,7 @@ export function waitingOf(
   }, wallMs);
 }
 
-function reasonIn(
+export function reasonIn(
   id: string,
   stored: StoredActor | undefined,
   record: StoredRecord | undefined,
@@ -70,12 +71,12 @@ function reasonIn(
   hosting: Hosting | undefined,
 ): WaitingReason {
   if (!stored || !record?.machine) return { for: "nothing", exists: false };
-  const books = record.bookkeeping, { version, outbox: [unconfirmed] } = books;
+  const books = record.bookkeeping, { version, outbox } = books;
   const machine = record.machine.running
     ? upgraded(id, record.machine)
     : record.machine;
-  const sending = unconfirmed &&
-    { for: "recipient", to: unconfirmed.to } as const;
+  const unconfirmed = outbox.find(({ error }) => error) ?? outbox[0];
+  const sending = unconfirmed && recipientOf(unconfirmed);
   if (machine.snapshot.status !== "active") {
     return sending ?? { for: "nothing", exists: true };
   }
@@ -94,6 +95,10 @@ function reasonIn(
   return failureIn(machine, books) ?? limitIn(books) ??
     workIn(machine, books, stored, wallMs, events) ?? sending ??
     timerIn(machine, books, events) ?? { for: "event", events };
+}
+
+export function recipientOf({ to, error }: Outgoing): WaitingReason {
+  return { for: "recipient", to, ...(error !== undefined && { error }) };
 }
 
 /** @throws If the state doesn't fit. */

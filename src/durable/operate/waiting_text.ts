@@ -12,10 +12,11 @@ const EVENTS_MAX = 5;
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000]] as const;
 
 export function withText(
-  reason: WaitingReason & Pick<Waiting, "children" | "parent" | "step">,
+  reason: WaitingReason & Omit<Waiting, "for" | "text">,
   wallMs: number,
 ): Waiting {
-  const { children: [child, ...others] = [], parent } = reason;
+  const { children: [child, ...others] = [], parent, stuck, unchecked } =
+    reason;
   let text = textOf(reason, wallMs);
   if (child !== undefined) {
     const children = others.length === 0
@@ -28,11 +29,15 @@ export function withText(
   if (reason.step) {
     text += `. ${stepText(reason.step, text, wallMs, lengthText)}`;
   }
+  if (stuck) {
+    text += `. Stuck at ${stuck.path.join(" > ")}: ${stuck.text}`;
+  }
+  if (unchecked) text += `. At least ${unchecked} descendants were not checked`;
   if (parent !== undefined) text += `. It belongs to ${parent}`;
   return { ...reason, text };
 }
 
-function textOf(reason: WaitingReason, wallMs: number): string {
+export function textOf(reason: WaitingReason, wallMs: number): string {
   const when = (atMs: number): string =>
     atMs > wallMs ? `in ${lengthText(atMs - wallMs)}` : "now";
   const ago = (atMs: number): string => `${lengthText(wallMs - atMs)} ago`;
@@ -83,7 +88,9 @@ function textOf(reason: WaitingReason, wallMs: number): string {
           ago(reason.atMs)
         }`;
     case "recipient":
-      return `Waits for ${reason.to} to take its event`;
+      return `Waits for ${reason.to} to take its event${
+        reason.error === undefined ? "" : `, which fails: ${reason.error}`
+      }`;
     case "nothing":
       return `Waits for nothing, since it ${
         reason.exists ? "is done" : "doesn't exist"

@@ -37,6 +37,9 @@ interface Unsent {
   readonly events: ForChild[];
 }
 
+/** Children of one parent at once. Each append of the parent writes an entry for each. */
+const CHILDREN_MAX = 500;
+
 const types = perProcess("childTypes", new WeakMap<object, string>());
 const unsent = perProcess("unsent", new WeakMap<object, Unsent>());
 
@@ -84,13 +87,27 @@ export function fromDurable<Child extends AnyActorLogic = AnyActorLogic>(
 }
 
 /** The type of the durable child for which an actor stands; undefined for other actors. */
-export function childTypeOf({ logic }: Ref): string | undefined {
+export function childTypeOf({ logic }: Pick<Ref, "logic">): string | undefined {
   return types.get(logic);
 }
 
 /** Whether a deployment has put other logic in the place of a running durable child, or the other way round. */
 export function isSwapped(logic: object, stored: object): boolean {
   return types.has(logic) !== ("isDurable" in stored);
+}
+
+/** @throws {RangeError} If a parent can't have so many children, the last of which has this type. */
+export function checkChildCount(count: number, type: string): void {
+  if (count <= CHILDREN_MAX) return;
+  throw new RangeError(
+    `Cannot start a further ${type}: a parent can have ${CHILDREN_MAX} durable children at once. Let children start children of their own`,
+  );
+}
+
+/** Adds an event for the child that `standIn` stands for. */
+export function addUnsent(standIn: Ref, event: unknown): void {
+  if (!unsent.has(standIn)) unsent.set(standIn, { events: [] });
+  unsent.get(standIn)!.events.push(traced(event));
 }
 
 export function takeUnsent(ref: Ref): Unsent | undefined {
@@ -111,8 +128,7 @@ function transition(
     case "rookery.child.error":
       return { status: "error", error: event.error };
   }
-  if (!unsent.has(self)) unsent.set(self, { events: [] });
-  unsent.get(self)!.events.push(traced(given));
+  addUnsent(self, given);
   return snapshot;
 }
 

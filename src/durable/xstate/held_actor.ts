@@ -17,6 +17,7 @@ import { perProcess } from "../../otp/copies.ts";
 import { refuseStop } from "../../otp/own_system.ts";
 import type { AbortCause } from "./abortable.ts";
 import { Audience } from "./audience.ts";
+import { checkChildCount, childTypeOf } from "./durable_child.ts";
 import { effectIds } from "./effect_id.ts";
 import { Family, numberOf, placeOf } from "./family.ts";
 import { type Create, restoreFamily, storeFamily } from "./family_storage.ts";
@@ -110,6 +111,8 @@ export class HeldActor {
   #phase: "restoring" | "stepping" | "idle" = "restoring";
   /** Whether an actor has ended in this step. */
   #hasEnded = false;
+  /** The durable children that this step has started. */
+  #childCount = 0;
   /** Why this step fails as a whole, even if a parent would handle the error. */
   #refusal: { readonly error: unknown } | undefined;
 
@@ -325,6 +328,30 @@ export class HeldActor {
     if (this.#refusal) throw this.#refusal.error;
     const { status, error } = this.#family.root._snapshot;
     if (status === "error") throw error;
+    if (this.#childCount > 0) this.#countChildren();
+  }
+
+  /**
+   * Ends a step that starts too many durable children, since each further one costs XState more than the one before. Only
+   * new ones count here: XState stops a child at the end of the step, so the others may be on their way out.
+   */
+  #countChild(type: string): void {
+    try {
+      checkChildCount(++this.#childCount, type);
+    } catch (error) {
+      this.#refusal ??= { error };
+      throw error;
+    }
+  }
+
+  /** @throws {RangeError} If too many durable children run after a step. */
+  #countChildren(): void {
+    this.#childCount = 0;
+    let count = 0;
+    for (const ref of this.#family.members.values()) {
+      const type = childTypeOf(ref);
+      if (type !== undefined && isRunning(ref)) checkChildCount(++count, type);
+    }
   }
 
   /** Removes what ended actors have left behind. */
@@ -387,6 +414,8 @@ export class HeldActor {
   }
 
   #hookActor(ref: Ref, stored: StoredChild | undefined): void {
+    const childType = this.#phase === "stepping" && childTypeOf(ref);
+    if (childType) this.#countChild(childType);
     this.#family.add(ref, stored?.number);
     if (!ref._parent) {
       this.#hookSystem(ref.system);

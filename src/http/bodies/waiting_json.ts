@@ -8,11 +8,12 @@ import type { Waiting } from "../../api/durable_waiting.ts";
 export function waitingJson(
   waiting: Waiting,
 ): Readonly<Record<string, unknown>> {
-  const { step, steps } = waiting;
+  const { step, steps, stuck } = waiting;
   return renamed({
     ...waiting,
     ...(step && { step: renamed(step) }),
     ...(steps && { steps: steps.map(renamed) }),
+    ...(stuck && { stuck: renamed(stuck) }),
   });
 }
 
