@@ -7,7 +7,7 @@ import type { AnyStateMachine } from "xstate";
 import type { HostOptions } from "../../api/durable.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { refuseXState6 } from "../../processes/typed/xstate_version.ts";
-import { optionProblems } from "./option_problems.ts";
+import { optionProblems, optionWarnings } from "./option_problems.ts";
 import { childWarningsOf } from "../xstate/child_warnings.ts";
 import { problemsOf } from "../xstate/machine_problems.ts";
 import { stepsMachine } from "../xstate/steps_machine.ts";
@@ -58,6 +58,7 @@ export function hostedType(
     );
   }
 
-  const warnings = childWarningsOf(machine).map((text) => `${name}: ${text}`);
+  const warnings = [...optionWarnings(options), ...childWarningsOf(machine)]
+    .map((text) => `${name}: ${text}`);
   return { ...options, machine, version: versionOf(machine), warnings };
 }
