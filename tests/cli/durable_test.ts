@@ -169,12 +169,11 @@ Deno.test("durable why and delete reach the descendants without a node, and dele
     /Stuck at middle\/\S+ No node hosts middle$/,
   );
   const database = new DatabaseSync(store.file);
-  database.exec(`CREATE TRIGGER busy BEFORE UPDATE ON durable_actor
-    WHEN old.type = 'cart' BEGIN SELECT RAISE(IGNORE); END`);
+  database.exec("UPDATE durable_actor SET id = id || '!' WHERE type = 'cart'");
   const failed = await store.run("delete", "top/1");
   assert.deepEqual([failed.code, failed.out], [1, ["0 of 1 actors"]]);
-  assert.match(failed.err, /its descendant cart\/\S+ is too busy. Try again/);
-  database.exec("DROP TRIGGER busy");
+  assert.match(failed.err, /its descendant cart\/\S+ is not in this store/);
+  database.exec("UPDATE durable_actor SET id = rtrim(id, '!')");
   database.close();
   assert.deepEqual((await store.run("delete", "top/1")).out, ["1 of 1 actors"]);
   assert.equal(await counts(), 0);

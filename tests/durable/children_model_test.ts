@@ -8,7 +8,7 @@ import { intercepted } from "./world.ts";
 scenario(
   "durable children get their events in order, end once, and go with their parents",
   async (seed) => assert.deepEqual(await childViolationsOf(seed), []),
-  { count: 24 },
+  { known: [3225552264], count: 24 },
 );
 
 /** Changes each append on its way to the store. */

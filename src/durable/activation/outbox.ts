@@ -18,10 +18,13 @@ export class Outbox {
   readonly #from: string;
   readonly #host: ActivationHost;
   readonly #add: (item: Item) => void;
-  /** Stops the deliveries that are under way, by their numbers. */
-  readonly #cancels = new Map<number, () => void>();
-  /** The children whose deletion is under way. */
-  readonly #stopped = new Set<string>();
+  /** The deliveries that are under way, by their numbers. */
+  readonly #deliveries = new Map<
+    number,
+    { readonly outgoing: Outgoing; readonly cancel: () => void }
+  >();
+  /** The children whose deletion is under way, each with the numbers of the events that it won't get. */
+  readonly #stopped = new Map<string, number[]>();
   /** By recipient: the first event that doesn't arrive, and why. Those behind it only wait for it. */
   readonly #errors = new Map<
     string,
@@ -43,7 +46,7 @@ export class Outbox {
       const { n, to, event, trace, signal, root, life, error } = outgoing;
       if (n <= this.#posted) continue;
       this.#posted = n;
-      if (signal === "stop") this.#stopped.add(to);
+      if (signal === "stop") this.#stopped.set(to, []);
       if (error !== undefined) this.#errors.set(to, { n, error });
       const content = signal
         ? {
@@ -63,23 +66,25 @@ export class Outbox {
         keeps: (outcome) => this.#keeps(outgoing, outcome),
         failing: (error) => this.#note(outgoing, error),
         done: (outcome) => {
-          this.#cancels.delete(n);
+          this.#deliveries.delete(n);
           // This node is stopping. Another one sends the event again.
           if (outcome === "closed") return;
+          const skipped = signal === "stop" ? this.#stopped.get(to)! : [];
           if (signal === "stop") this.#stopped.delete(to);
           else if (!this.#stopped.has(to)) refused(to, event, outcome);
-          // The events that a stop drops all fail for the known reason.
-          if (!this.#stopped.has(to)) this.#errors.delete(to);
-          this.#add({ type: "confirmation", n });
+          this.#errors.delete(to);
+          for (const each of [...skipped, n]) {
+            this.#add({ type: "confirmation", n: each });
+          }
         },
       });
-      this.#cancels.set(n, cancel);
+      this.#deliveries.set(n, { outgoing, cancel });
     }
   }
 
   /** Leaves the rest to the next holder. */
   cancel(): void {
-    this.#cancels.forEach((cancel) => cancel());
+    this.#deliveries.forEach(({ cancel }) => cancel());
   }
 
   /** Whether something must be sent again later, although it was answered. */
@@ -99,8 +104,23 @@ export class Outbox {
       const isNew = this.#note(outgoing, reasonOf(error));
       if (isNew && outcome.isRefused) host.storeFailed(to, error);
     }
-    // What a child can't take must not hold up its deletion.
-    return signal === "stop" || !this.#stopped.has(to);
+    if (signal === "stop" || !this.#stopped.has(to)) return true;
+    if (this.#deliveries.has(outgoing.n)) this.#skipToStop(to);
+    return false;
+  }
+
+  /**
+   * What a child can't take must not hold up its deletion. All events before the stop are skipped, and stay stored until that
+   * has arrived. Otherwise the child could get a later event without an earlier one.
+   */
+  #skipToStop(child: string): void {
+    for (const [n, { outgoing, cancel }] of this.#deliveries) {
+      if (outgoing.to !== child) continue;
+      if (outgoing.signal === "stop") return;
+      cancel();
+      this.#deliveries.delete(n);
+      this.#stopped.get(child)!.push(n);
+    }
   }
 
   /** Has the reason stored why an event doesn't arrive. Returns whether that is news. */
