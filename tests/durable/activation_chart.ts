@@ -14,10 +14,14 @@ const drawn = new Set(
   ),
 );
 
-/** Fails the running test. An activation would catch an error that is thrown at once. */
 export function checkTransition(from: string, to: string): void {
   if (drawn.has(`${from} → ${to}`)) return;
+  failTest(new Error(`The activation's chart lacks ${from} → ${to}`));
+}
+
+/** Fails the running test. An activation would catch an error that is thrown at once. */
+export function failTest(error: Error): void {
   queueMicrotask(() => {
-    throw new Error(`The activation's chart lacks ${from} → ${to}`);
+    throw error;
   });
 }

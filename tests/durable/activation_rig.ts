@@ -20,7 +20,7 @@ import {
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import type { Head } from "../../src/ports/coordination.ts";
 import { SeededRandom, VirtualClock } from "../../src/sim/mod.ts";
-import { checkTransition } from "./activation_chart.ts";
+import { checkTransition, failTest } from "./activation_chart.ts";
 
 export const accepted: Input = { type: "accepted" };
 export const rejected: Input = { type: "rejected", wasUnanswered: false };
@@ -131,6 +131,7 @@ export class Rig {
       sent: () => {},
       storeFailed: () => log.push("warning"),
       transitioned: checkTransition,
+      invariantBroken: failTest,
     } satisfies ActivationHost;
     this.activation = new Activation("m/1", this.host, () => {});
   }

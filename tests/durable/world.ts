@@ -31,7 +31,7 @@ import {
   type References,
 } from "../../src/wire/values/encode.ts";
 import type { SentEvent } from "../../src/durable/format/message.ts";
-import { checkTransition } from "./activation_chart.ts";
+import { checkTransition, failTest } from "./activation_chart.ts";
 
 export interface Event {
   readonly type: string;
@@ -143,6 +143,7 @@ export class TestNode {
           target instanceof Ref ? target.durableId : undefined,
         refused: () => {},
         transitioned: checkTransition,
+        invariantBroken: failTest,
         report: (id, { type, error }) => report?.(`${type} ${id}: ${error}`),
       },
     });

@@ -42,6 +42,7 @@ import { MIXED_LOG } from "../format/logs.ts";
 import { isActor } from "../format/record.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
+import { BrokenInvariant, checkInput, checkState } from "./invariants.ts";
 import { Mailbox } from "./mailbox.ts";
 import { Outbox } from "./outbox.ts";
 import { whyRejected } from "./rejection.ts";
@@ -68,7 +69,14 @@ export class Elsewhere extends TryAgain {
   }
 }
 
-/** How far the row in memory can be trusted. A write checks that anyway; this decides about turns that write nothing. */
+/**
+ * How far the row in memory can be trusted. A write checks that anyway; this decides about turns that write nothing.
+ *
+ * The race: replica A has read the row at `seq` 1. Replica B stores `seq` 2, and answers its caller, who then asks A for the
+ * snapshot. If A answered from memory, that caller would see its own write undone. A row is new enough for an item only if
+ * its read began after the item had arrived. So the trust is `fresh` from the start of a read of the row until anything else
+ * arrives or is read, or a turn has used it. Any other answer waits in `verifying` until the store has confirmed the `seq`.
+ */
 type Trust =
   /** It was read after all waiting items had arrived, so it is new enough for them. */
   | "fresh"
@@ -91,15 +99,26 @@ export class Activation {
   #outbox: Outbox | undefined;
   #state: State = { type: "starting" };
   #trust: Trust = "known";
-  /** Whether the inbox in the store may have events. */
+  /**
+   * Whether the inbox in the store may have events that the mailbox lacks.
+   *
+   * The race: an event is stored while the inbox is being read, and its wake-up comes before the result, which lacks it. So
+   * the flag is cleared when the read begins, and not when it ends, and that wake-up sets it again.
+   *
+   * It is also set where no wake-up would come soon: after a full page, when inbox events are dropped from the mailbox, and
+   * when the actor stops being parked or comes from a replica that lacks its version, since polls skip a postponed inbox.
+   */
   #hasInbox = false;
   /** Whether the latest turn was for timers. Timers and items take turns, so that neither starves the other. */
   #wasDue = false;
-  /** Whether its type has a new machine that hasn't taken over yet. */
+  /** Whether its type has a new machine that hasn't taken over yet. A turn that is under way must end with the old one. */
   #isReplaced = false;
-  /** Set after a wrong guess, until the turn is done. */
+  /** Set after a wrong guess, until the turn is done. The same guess would be rejected again and again. */
   #mustRead = false;
-  /** Set once the lease is lost or the replica closes. The activation ends after the call that is under way. */
+  /**
+   * Set once the lease is lost or the replica closes. The activation ends only after the call that is under way: if that
+   * stores a turn, nobody else would run its custom actions. But no work starts, since another replica may run it by then.
+   */
   #isAbandoned = false;
   /** Lost races in a row, and pauses of `backing_off` since the actor last rested. */
   #conflicts = 0;
@@ -108,7 +127,10 @@ export class Activation {
   #idleTicks = Infinity;
   /** The same for messages from a program, and not from the outbox of an actor. */
   #callerTicks = Infinity;
-  /** Turns that were refused after an attempt without an answer. That attempt may be stored, now or later. */
+  /**
+   * Turns that were refused after an attempt without an answer. That attempt may be stored, now or later, while their items
+   * wait for another turn. If a row then has the stamp of one, its work events are dropped, or they would count twice.
+   */
   #unanswered: Write["turn"][] | undefined;
   #afterTurn: (() => void)[] | undefined;
   #afterHandOver: (() => void) | undefined;
@@ -268,12 +290,14 @@ export class Activation {
     try {
       this.#handle(input);
     } catch (error) {
+      if (error instanceof BrokenInvariant) this.#host.invariantBroken?.(error);
       this.#giveUp(error);
     }
   }
 
   #handle(input: Input): void {
     const state = this.#state;
+    checkInput(state, input);
     switch (state.type) {
       case "starting":
         return this.#start();
@@ -920,6 +944,7 @@ export class Activation {
   }
 
   #enter(state: State): void {
+    checkState(state, this.#actor, this.#mailbox);
     this.#host.transitioned?.(this.#state.type, state.type);
     this.#state = state;
     this.#entered(state);

@@ -32,11 +32,15 @@ export interface NodeServices extends
   refused(to: string, event: string, outcome: Outcome | NoOutcome): void;
   /** Lets tests check each transition of an activation against its chart. */
   transitioned?(from: State["type"], to: State["type"]): void;
+  /** Lets tests fail. The activation itself only gives its actor up, which the next one may get over. */
+  invariantBroken?(error: Error): void;
 }
 
 /** Has no access to the store: the driver makes all calls that an activation waits for. */
 export interface ActivationHost
-  extends ActorHost, Pick<NodeServices, "refused" | "transitioned"> {
+  extends
+    ActorHost,
+    Pick<NodeServices, "refused" | "transitioned" | "invariantBroken"> {
   readonly phase: "running" | "draining" | "closed";
   readonly sender: Pick<Sender, "send">;
   readonly watchers: Pick<Watchers, "stored" | "check">;
