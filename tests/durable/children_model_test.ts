@@ -42,7 +42,7 @@ const mutations: [string, Mutation, RegExp][] = [
   ],
   [
     "forgets which root a child belongs to",
-    replacing(/"life":\d+/g, '"life":-1'),
+    replacing(/"incarnation":\d+/g, '"incarnation":-1'),
     /deleted tree has reached/,
   ],
   [

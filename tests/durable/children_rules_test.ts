@@ -227,9 +227,9 @@ Deno.test("0.2.0 finds the event behind the mark of a descendant", () => {
     origin: "actor",
     event: "{}",
     trace: undefined,
-    life: 3,
+    incarnation: 3,
   });
-  assert.equal(decodeInboxEvent("@trace\n!{}").life, undefined);
+  assert.equal(decodeInboxEvent("@trace\n!{}").incarnation, undefined);
 });
 
 const transaction = () => Promise.resolve();

@@ -43,7 +43,8 @@ export class Outbox {
   post(outbox: readonly Outgoing[]): void {
     const { sender, refused } = this.#host;
     for (const outgoing of outbox) {
-      const { n, to, event, trace, signal, root, life, error } = outgoing;
+      const { n, to, event, trace, signal, root, incarnation, error } =
+        outgoing;
       if (n <= this.#posted) continue;
       this.#posted = n;
       if (signal === "stop") this.#stopped.set(to, []);
@@ -56,7 +57,12 @@ export class Outbox {
           text: event,
           ...(root && { root }),
         } as const
-        : { n, event, isRequest: false, ...(life !== undefined && { life }) };
+        : {
+          n,
+          event,
+          isRequest: false,
+          ...(incarnation !== undefined && { incarnation }),
+        };
       const cancel = sender.send({
         from: this.#from,
         to,

@@ -37,12 +37,12 @@ export class Outgoings {
       return addOutgoing(bookkeeping, to, event, { signal: "event" });
     }
     const root = rootAbove(bookkeeping);
-    const life = root?.id === to ? root.life : undefined;
+    const incarnation = root?.id === to ? root.incarnation : undefined;
     if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
-      const details = life === undefined ? {} : { life };
+      const details = incarnation === undefined ? {} : { incarnation };
       return addOutgoing(bookkeeping, to, event, details);
     }
-    const body = encodeInboxEvent(origin, event, life);
+    const body = encodeInboxEvent(origin, event, incarnation);
     const count = (this.#letters ??= []).push({ to, body });
     this.#length += event.length;
     if (count <= LETTERS_MAX && this.#length <= LENGTH_MAX) return;

@@ -45,10 +45,12 @@ export function referencesInTree(
   };
 }
 
-/** The `life` for the events of a handle; undefined unless a descendant of its actor has it. */
-export function lifeOf(handle: { readonly name: string }): number | undefined {
+/** The `incarnation` for the events of a handle; undefined unless a descendant of its actor has it. */
+export function incarnationOf(
+  handle: { readonly name: string },
+): number | undefined {
   const root = trees.get(handle)?.();
-  return root?.id === handle.name ? root.life : undefined;
+  return root?.id === handle.name ? root.incarnation : undefined;
 }
 
 /**

@@ -1,7 +1,7 @@
 /**
  * The text of an event in an inbox: perhaps a header, then a prefix for its origin, then the event.
  *
- * The header is `@`, a trace, perhaps a tab and a `life`, and a line break. Earlier releases take all of that for a trace,
+ * The header is `@`, a trace, perhaps a tab and an `incarnation`, and a line break. Earlier releases take all of that for a trace,
  * and ignore it if it is none.
  *
  * @module
@@ -17,7 +17,7 @@ export interface InboxEvent {
   readonly event: string;
   readonly trace: string | undefined;
   /** As in an `EventMessage`. */
-  readonly life: number | undefined;
+  readonly incarnation: number | undefined;
 }
 
 const prefixes: Readonly<Record<Origin, string>> = {
@@ -30,11 +30,13 @@ const prefixes: Readonly<Record<Origin, string>> = {
 export function encodeInboxEvent(
   origin: Origin,
   event: string,
-  life?: number,
+  incarnation?: number,
 ): string {
   const trace = tracing.tracer?.current();
   const text = prefixes[origin] + event;
-  if (life !== undefined) return `@${trace ?? ""}\t${life}\n${text}`;
+  if (incarnation !== undefined) {
+    return `@${trace ?? ""}\t${incarnation}\n${text}`;
+  }
   return trace === undefined ? text : `@${trace}\n${text}`;
 }
 
@@ -45,11 +47,13 @@ export function decodeInboxEvent(body: string): InboxEvent {
     : body[start] === prefixes.schedule
     ? "schedule"
     : "actor";
-  const [trace, life] = start > 0 ? body.slice(1, start - 1).split("\t") : [];
+  const [trace, incarnation] = start > 0
+    ? body.slice(1, start - 1).split("\t")
+    : [];
   return {
     origin,
     event: body.slice(start + prefixes[origin].length),
     trace: trace || undefined,
-    life: life === undefined ? undefined : Number(life),
+    incarnation: incarnation === undefined ? undefined : Number(incarnation),
   };
 }

@@ -22,13 +22,13 @@ export function isChildId(id: string): boolean {
   return partsOf(id)[1].startsWith(CHILD_KEY);
 }
 
-/** The `life` of a root whose child was started by 0.2.0, which doesn't pass it on. */
-export const ANY_LIFE = -1;
+/** The `incarnation` of a root whose child was started by 0.2.0, which doesn't pass it on. */
+export const ANY_INCARNATION = -1;
 
 /** The root of the tree that a child belongs to; undefined for other actors, and if it isn't known. */
 export function rootAbove({ root, parent }: Bookkeeping): Root | undefined {
   if (root || !parent || isChildId(parent.id)) return root;
-  return { id: parent.id, life: ANY_LIFE };
+  return { id: parent.id, incarnation: ANY_INCARNATION };
 }
 
 /** The root that the actor `id` passes on to its children. */
@@ -38,12 +38,15 @@ export function rootFor(
 ): Root | undefined {
   return isChildId(id)
     ? rootAbove(bookkeeping)
-    : { id, life: bookkeeping.deletions ?? 0 };
+    : { id, incarnation: bookkeeping.deletions ?? 0 };
 }
 
-/** Whether an event for this `life` of a root is for the actor that exists now. */
-export function isLife({ deletions = 0 }: Bookkeeping, life: number): boolean {
-  return life === deletions || life === ANY_LIFE;
+/** Whether an event for this `incarnation` of a root is for the actor that exists now. */
+export function isIncarnation(
+  { deletions = 0 }: Bookkeeping,
+  incarnation: number,
+): boolean {
+  return incarnation === deletions || incarnation === ANY_INCARNATION;
 }
 
 /** Tells the parent how its child has ended, unless it knows. `text` is the output or the error. */
