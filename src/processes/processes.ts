@@ -127,6 +127,12 @@ export class NodeProcesses {
     const { access } = this.#actors;
     access.directory.onAmbiguous = (name, nodes) =>
       publish({ type: "name_ambiguous", name, nodes });
+    access.handles.warn = (message) =>
+      publish({
+        type: "distribution_warning",
+        reason: "unknown_option",
+        message,
+      });
     const mesh = new Mesh({
       access,
       clock: this.#parts.world.clock,

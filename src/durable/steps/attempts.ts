@@ -87,7 +87,8 @@ export class Attempts {
       if (!result.hasFailed) return result;
       let pauseMs: number | undefined;
       try {
-        pauseMs = pauseAfter(policy, attempt, result.value, host.random);
+        const { random, report } = host;
+        pauseMs = pauseAfter(policy, attempt, result.value, random, report);
       } catch (value) {
         return { ...result, value };
       }

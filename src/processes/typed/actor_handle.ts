@@ -26,7 +26,7 @@ import { isSendableType } from "../../protocol/messaging/recipient.ts";
 import { encodeValue, type References } from "../../wire/values/encode.ts";
 import type { ActorReference } from "./actor_reference.ts";
 import { Ended, errorOf } from "./request_errors.ts";
-import { refuseTransaction } from "./no_transaction.ts";
+import { checkOptions, type OptionWarnings } from "../call_options.ts";
 import {
   type Answered,
   type Interest,
@@ -43,7 +43,7 @@ export const ASK_MS = 5_000;
 const WATCH_MS = 30_000;
 
 /** Shared by all handles of a node. */
-export interface Handles {
+export interface Handles extends OptionWarnings {
   readonly messaging: Messaging;
   readonly references: References;
   readonly nowMs: () => number;
@@ -86,7 +86,7 @@ export class ActorHandle extends ObservableHandle<Target>
   }
 
   send(event: EventObject, options?: unknown): boolean {
-    refuseTransaction(options);
+    checkOptions(options, this.#handles);
     const { messaging } = this.#handles;
     const text = eventText(event, this.#handles.references);
     return messaging.send(
@@ -273,7 +273,7 @@ export class ActorHandle extends ObservableHandle<Target>
     resolve: (outcome: Success, node?: string) => void,
     reject: (error: unknown) => void,
   ): void {
-    refuseTransaction(options);
+    checkOptions(options, this.#handles);
     const { timeoutMs = ASK_MS, signal } = options;
     if (!(timeoutMs >= 0)) {
       throw new RangeError(`Cannot wait ${timeoutMs} ms`);

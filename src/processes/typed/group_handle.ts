@@ -18,7 +18,7 @@ import {
   type Handles,
   traced,
 } from "./actor_handle.ts";
-import { refuseTransaction } from "./no_transaction.ts";
+import { checkOptions } from "../call_options.ts";
 import { waitForCount } from "./wait_for_count.ts";
 
 /** A member has one handle while it is in the directory, so that programs can compare lists of members. */
@@ -75,7 +75,7 @@ export class GroupHandle implements Group<any, any> {
   }
 
   send(event: EventObject, options?: unknown): boolean {
-    refuseTransaction(options);
+    checkOptions(options, this.#handles);
     return this.#anyMember().send(event);
   }
 
@@ -83,7 +83,7 @@ export class GroupHandle implements Group<any, any> {
     event: EventObject,
     given: AskOptions & { readonly retries?: number } = {},
   ): Promise<any> {
-    refuseTransaction(given);
+    checkOptions(given, this.#handles, ["retries"]);
     const { timeoutMs = ASK_MS, retries = 0, signal } = given;
     const { nowMs } = this.#handles;
     const endMs = nowMs() + timeoutMs;
@@ -102,7 +102,7 @@ export class GroupHandle implements Group<any, any> {
   }
 
   broadcast(event: EventObject, options?: unknown): boolean {
-    refuseTransaction(options);
+    checkOptions(options, this.#handles);
     return this.#broadcast(event).isFree;
   }
 

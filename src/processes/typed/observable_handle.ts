@@ -12,7 +12,7 @@ import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import type { PresentId } from "../../protocol/messaging/presence.ts";
 import { ActorReference, type DurableTarget } from "./actor_reference.ts";
 import type { Cursor, Observation } from "./observation.ts";
-import { refuseTransaction } from "./no_transaction.ts";
+import { checkOptions, type OptionWarnings } from "../call_options.ts";
 import { noPresence, notCreated } from "./request_errors.ts";
 
 /** What an observer wants: snapshots, also emitted events, or only the last snapshot of this incarnation. */
@@ -30,7 +30,7 @@ export interface ReportOptions extends AskOptions {
   readonly node?: string | undefined;
 }
 
-interface Parts {
+interface Parts extends OptionWarnings {
   readonly nowMs: () => number;
   /** Receives errors thrown by observers. */
   readonly listenerFailed: (error: unknown) => void;
@@ -210,7 +210,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     options: AskOptions,
     check?: (seen: Observation) => void,
   ): Promise<any> {
-    refuseTransaction(options);
+    checkOptions(options, this.#parts);
     const { timeoutMs = this.#askMs, signal } = options;
     const endMs = this.#parts.nowMs() + timeoutMs;
     for await (const seen of this.observations("snapshots", endMs, signal)) {
