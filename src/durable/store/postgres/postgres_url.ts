@@ -40,6 +40,11 @@ export function parseUrl(given: string): PostgresUrl {
       /([?&])sslrootcert=system(?=&|$)/,
       "$1sslmode=verify-full",
     );
+  if (hasSeveralHosts(text)) {
+    throw new TypeError(
+      "The URL of PostgreSQL has several hosts, but the driver takes only one. Use one name that always leads to the primary, such as your provider's endpoint for writers, a proxy or a virtual address",
+    );
+  }
   // The driver also takes the path of a socket, and a user without a host.
   const url = URL.parse(text.startsWith("/") ? "socket:/" : text) ??
     URL.parse(text.replace("@/", "@%2F/"));
@@ -67,4 +72,14 @@ export function parseUrl(given: string): PostgresUrl {
       [hostname, pathname, ...parameters.keys()].join(),
     ),
   };
+}
+
+/** libpq takes lists, before the database or in parameters. A comma before the last @ belongs to the password. */
+function hasSeveralHosts(text: string): boolean {
+  const [, hosts = "", rest = ""] =
+    /^\w+:\/\/(?:[^?]*@)?([^/?]*)(.*)$/s.exec(text) ?? [];
+  const parameters = new URLSearchParams(rest.split("?")[1]);
+  return !rest.replace(/=[^&]*/g, "").includes("@") &&
+    [hosts, ...["host", "hostaddr"].map((name) => parameters.getAll(name))]
+      .some((list) => /,|%2c/i.test(String(list)));
 }
