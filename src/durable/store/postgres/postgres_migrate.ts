@@ -115,20 +115,24 @@ async function fill(
 
 /**
  * Runs statements that lock tables. While a lock is awaited, all other queries of the table wait behind it. So the wait is
- * short, and a pause follows, in which the advisory lock keeps other starting nodes away. The weaker lock on `tables` blocks no
- * query, and makes autovacuum yield.
+ * short, and a pause follows, in which the advisory lock keeps other starting nodes away.
+ *
+ * Autovacuum yields only to a lock that has waited for `deadlock_timeout`. So all tables get a weaker lock first, which blocks
+ * no query.
  */
-function locking(tables: string, statements: string): string {
+function locking(statements: string): string {
   return `
   BEGIN
-    SET LOCAL lock_timeout = '3s';
-    LOCK ${tables} IN SHARE UPDATE EXCLUSIVE MODE;
+    PERFORM set_config('lock_timeout', (setting::bigint + 2000)::text, true) FROM pg_settings WHERE name = 'deadlock_timeout';
+    FOR added IN SELECT * FROM ${objects} WHERE kind = 'TABLE' ORDER BY name LOOP
+      EXECUTE format('LOCK %s IN SHARE UPDATE EXCLUSIVE MODE', added.name);
+    END LOOP;
     SET LOCAL lock_timeout = '250ms';
     ${statements}
   EXCEPTION WHEN lock_not_available THEN
     PERFORM pg_sleep(1);
     RAISE lock_not_available USING MESSAGE =
-      'the tables must be migrated, but a long transaction such as a backup uses them. Try again when it has ended';
+      'the tables must be migrated, but a long transaction such as a backup, or a vacuum that does not yield, uses them. Try again when it has ended';
   END;`;
 }
 
@@ -168,12 +172,11 @@ function migrateText(schema: string, missing: readonly Addition[]): string {
     );
     return `
     IF NOT EXISTS (SELECT FROM durable_addition WHERE name = '${name}') THEN
-      ${locking("durable_actor, durable_inbox", postgres)}
+      ${locking(postgres)}
       IF version_before = 0 THEN ${indexes.join("")} END IF;
       INSERT INTO durable_addition VALUES ('${name}');
     END IF;`;
   });
-  const oldTables = "durable_actor, durable_history";
   // The records have no keys, so that a restore of data alone can add its own.
   return `
     SET LOCAL statement_timeout = 0;
@@ -193,7 +196,7 @@ function migrateText(schema: string, missing: readonly Addition[]): string {
       known = ARRAY(SELECT name FROM ${objects});
       CREATE TABLE IF NOT EXISTS durable_addition (name text NOT NULL);
       IF version_before BETWEEN 1 AND ${migrations.length - 1} THEN ${
-    locking(oldTables, `LOCK ${oldTables};`)
+    locking("LOCK durable_actor, durable_history;")
   } END IF;
       ${steps.join("")}
       ${added.join("")}
