@@ -18,6 +18,11 @@ export type StoreNotification =
   }
   /** The store works, but a setting is risky, or something failed that no caller waits for. */
   | { readonly type: "store_warning"; readonly message: string }
+  /**
+   * The database has lost writes that it had acknowledged, as after a restore or the promotion of a standby that was behind.
+   * This node has stopped its work, and continues from what is stored.
+   */
+  | { readonly type: "store_rewound" }
   /** This node was blocked or without its store for too long. It has stopped its work, which runs again. */
   | { readonly type: "lease_lost"; readonly leaseMs: number }
   /** This node has revoked the lease of another one, whose work runs again. */
@@ -27,3 +32,7 @@ export type StoreNotification =
 export function lostLease({ leaseMs }: { readonly leaseMs: number }): string {
   return `this node was blocked or without its store for more than ${leaseMs} ms, so its work runs again. If the program must block for so long, raise durable.lease_ms`;
 }
+
+/** The text of `store_rewound`. */
+export const rewoundStore =
+  "the database has gone back in time, and its latest writes are lost. This node continues from what is stored, so work may run again. Compare your records with those of the services that your work calls";

@@ -8,7 +8,7 @@ import { adviceFor, dropCauseOf, messageOf } from "../protocol/advice.ts";
 import { printable } from "../protocol/reason.ts";
 import type { NodeSettings } from "../protocol/settings/node.ts";
 import type { World } from "../ports/world.ts";
-import { lostLease } from "./durable_events.ts";
+import { lostLease, rewoundStore } from "./durable_events.ts";
 import type { NodeEvent } from "./events.ts";
 
 /** Lines per minute. Other hosts can announce any number of nodes that don't exist. */
@@ -118,6 +118,8 @@ function stateOf(event: NodeEvent): State | undefined {
       return ["store", "works again", true];
     case "store_warning":
       return ["durable actors", event.message];
+    case "store_rewound":
+      return ["database", rewoundStore];
     case "lease_lost":
       return ["lease", lostLease(event)];
     case "global_name_taken":

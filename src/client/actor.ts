@@ -46,6 +46,8 @@ export class RemoteActor implements Topic {
   #version: Position | undefined;
   /** The start of a spawned actor that the stream can't be behind. */
   #streamEpoch: string | undefined;
+  /** The version when the stream was requested, until its first update. */
+  #beforeStream: Position | undefined;
   /** Whether the user may have changed, and with it the view of the same version. */
   #isDoubted = false;
   /** Whether something has arrived since the first watcher came. */
@@ -167,10 +169,12 @@ export class RemoteActor implements Topic {
 
   wanted(): Wanted {
     this.#streamEpoch = this.#version?.[0];
+    this.#beforeStream = this.#version;
     return {
       ...this.#target,
       listens: this.#listeners > 0,
       cursor: this.#cursor,
+      known: this.#isDurable(this.#version) ? this.#version[1] : undefined,
     };
   }
 
@@ -185,7 +189,9 @@ export class RemoteActor implements Topic {
     if (isInOrder) this.#streamEpoch = epoch;
     // The stream and an answer have each brought another start. A new stream tells which is the later.
     else if (epoch !== this.#streamEpoch) this.#connection.renew();
-    if (isInOrder) this.#take(update as Shown);
+    const before = update.isRewound && (this.#beforeStream ?? this.#version);
+    this.#beforeStream = undefined;
+    if (isInOrder) this.#take(update as Shown, before);
     const isLast = snapshot !== undefined && snapshot.status !== "active";
     // The server has ended this subscription, so the stream can stay for the others.
     if (isLast) connection.topics.delete(this);
@@ -233,7 +239,7 @@ export class RemoteActor implements Topic {
   ): Promise<Result> {
     const isDurable = this.#target.key !== undefined;
     const after = this.#queue;
-    const { login } = this.#transport, epoch = this.#version?.[0];
+    const { login } = this.#transport, before = this.#version;
     const call = this.#transport.call({
       operation,
       body: { ...this.#target, ...fields },
@@ -253,7 +259,7 @@ export class RemoteActor implements Topic {
     }
     if (
       login !== this.#transport.login ||
-      !this.#isInOrder(result.version[0], epoch)
+      !this.#isInOrder(result.version[0], before?.[0])
     ) {
       // It may be another user's, or older than what subscribers have, so only the caller gets it.
       return {
@@ -261,7 +267,7 @@ export class RemoteActor implements Topic {
         snapshot: result.snapshot && snapshotOf(result.snapshot),
       };
     }
-    this.#take(result as Shown);
+    this.#take(result as Shown, before);
     this.#publish();
     return { ...result, snapshot: this.#snapshot };
   }
@@ -276,10 +282,16 @@ export class RemoteActor implements Topic {
     return current === epoch || current === knownBefore;
   }
 
-  /** Keeps a snapshot unless a newer one is known. Returns false in that case. */
-  #take({ version, snapshot }: Shown): boolean {
+  /**
+   * Keeps a snapshot unless a newer one is known. Returns false in that case.
+   *
+   * A durable actor that was read after the version `before` had arrived is no older than that. If its number says otherwise,
+   * the store has gone back in time.
+   */
+  #take({ version, snapshot }: Shown, before: Position | undefined): boolean {
+    const isLater = this.#isDurable(version) && before === this.#version;
     const [epoch, number] = version,
-      [knownEpoch, known = -1] = this.#version ?? [];
+      [knownEpoch, known = -1] = !isLater && this.#version || [];
     if (
       epoch === knownEpoch && number < known
     ) return false;
@@ -297,6 +309,11 @@ export class RemoteActor implements Topic {
         : new ClientError("noproc", "The actor doesn't exist"),
     );
     return true;
+  }
+
+  /** Actors in memory have epochs. */
+  #isDurable(version: Position | undefined): version is Position {
+    return version?.[0] === "" && this.#target.key !== undefined;
   }
 
   #setError(error: ClientError | undefined): void {

@@ -24,6 +24,7 @@ import { partsOf } from "./format/message.ts";
 import { MissedEvents } from "./xstate/missed_events.ts";
 import { checksUnseen } from "./store/append_rows.ts";
 import { storeReason, type Use } from "./store/health.ts";
+import { hasLives } from "./store/rewinds.ts";
 import { StoreAccess } from "./store/store_access.ts";
 import { Dispatcher } from "./host/dispatcher.ts";
 
@@ -122,6 +123,13 @@ export class Replica implements Local {
         this.host.abandon();
         publish({ type: "lease_lost", leaseMs });
       },
+      rewound: () => {
+        this.host.abandon();
+        watchers.wentBack();
+        this.#indexer.restart();
+        services.counters?.rewinds.add([]);
+        publish({ type: "store_rewound" });
+      },
       revoked: (node) => publish({ type: "lease_revoked", node }),
       changed: () => this.#review(),
       hurry: renew,
@@ -149,6 +157,7 @@ export class Replica implements Local {
       links,
       router,
       renew,
+      wentBack: () => lease.startOver(),
       dispatch,
       queues: {
         takePlace: (queue) =>
@@ -224,6 +233,8 @@ export class Replica implements Local {
         failed: (error) => this.#warn("Cannot delete old data", error),
       }),
     };
+    // An alert on its increase needs a sample from before.
+    services.counters?.rewinds.add([], 0);
     access.health.listen(() => this.#healthChanged());
   }
 
@@ -331,6 +342,12 @@ export class Replica implements Local {
         this.lease.noteWriter();
         this.#offer();
       }, this.#closed.signal);
+      if (hasLives(store)) {
+        await store.watchLives((life, isRewound) => {
+          this.access.life = life;
+          if (isRewound) this.lease.startOver();
+        }, this.#closed.signal);
+      }
       this.#isOpen = true;
       for (const message of store.openWarnings ?? []) {
         publish({ type: "store_warning", message });

@@ -47,6 +47,11 @@ export class DurableCounters {
       "Times that a durable actor had to repeat work or a timer, after a failure or a recovery.",
     labels: ["type", "cause"],
   });
+  readonly rewinds: Counter = new Counter({
+    name: "rookery_store_rewinds_total",
+    help: "Times that the database has gone back in time, and has lost writes.",
+    labels: [],
+  });
   readonly #asks = new Histogram({
     name: "rookery_ask_seconds",
     help: "Duration of requests to durable actors, as their callers see it.",
@@ -139,6 +144,7 @@ export class DurableCounters {
       ...this.histograms,
       this.#storeErrors,
       this.repeats,
+      this.rewinds,
       gauge(
         "rookery_store_up",
         "Whether the store works for this node.",

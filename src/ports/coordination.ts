@@ -39,6 +39,12 @@ export interface Commit {
   readonly lease: string;
   /** Unique, so that the writer recognises the append if its answer got lost. */
   readonly stamp: string;
+  /**
+   * The stamp of the row on which the append is based, and the life of the database in which that row was read. By one of
+   * them, the stores of `rookery/durable` reject an append that rests on a past which a restore has undone.
+   */
+  readonly basis?: string | undefined;
+  readonly life?: number | undefined;
   /** Whether `lease` is the holder afterwards. Otherwise there is none. */
   readonly claims: boolean;
   /** Whether the state is the same as before, so that the store need not write it. */

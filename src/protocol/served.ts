@@ -62,6 +62,8 @@ export interface Wanted {
   readonly listens?: boolean | undefined;
   /** The last of those that the client has. */
   readonly cursor?: Position | undefined;
+  /** The version of a durable actor that the client has. If the store has no higher one, the first update `isRewound`. */
+  readonly known?: number | undefined;
   /** Asks for this log instead of snapshots. Servers from before logs ignore it. */
   readonly log?: WantedLog | undefined;
 }
@@ -85,6 +87,8 @@ export interface Update extends Partial<Shown> {
   readonly isSame?: true;
   /** The actor has finished, which ends the subscription, and starts again. */
   readonly willRestart?: true;
+  /** The snapshot counts although its version is no higher, since the store may have gone back in time. */
+  readonly isRewound?: true;
   readonly events?: readonly { readonly type: string }[];
   readonly cursor?: Position;
   readonly hasGap?: boolean;

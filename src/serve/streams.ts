@@ -28,6 +28,7 @@ const streamBody = v.object({
       key: v.optional(v.string()),
       listens: v.optional(v.boolean()),
       cursor: v.optional(v.tuple([v.string(), count])),
+      known: v.optional(v.number()),
       log: v.optional(v.object({
         name: v.string(),
         after: v.optional(count),

@@ -4,7 +4,10 @@
  *
  * @module
  */
-import type { Observation } from "../processes/typed/observation.ts";
+import {
+  lostCursor,
+  type Observation,
+} from "../processes/typed/observation.ts";
 import type { PresentId } from "../protocol/messaging/presence.ts";
 import type { Position, Update, Wanted } from "../protocol/served.ts";
 import { digestOf } from "../wire/digest.ts";
@@ -47,6 +50,8 @@ export class Subscription implements Follower {
   #digest: string | undefined;
   /** The one state for which the permission holds, if `authorize` has read it. */
   #allowed: Observation | "all" | "none" = "none";
+  /** Whether the store may have lost what the client got last. */
+  #isRewound = false;
   #isExpired = false;
   #isAuthorizing = false;
   #isStopped = false;
@@ -86,6 +91,7 @@ export class Subscription implements Follower {
       const interest = this.#listens ? "events" : "snapshots";
       const first =
         await (read && !this.#listens ? read : feeds.read(handle, interest));
+      this.#isRewound = first.version <= (wanted.known ?? -1);
       this.#bePresent();
       this.next(first);
       if (!this.#isStopped && !first.isLast) {
@@ -97,7 +103,11 @@ export class Subscription implements Follower {
   }
 
   next(seen: Observation): void {
-    if (!seen.isAfter(this.#latest)) return;
+    // What the feed has had before this subscription follows it is no news.
+    if (seen.isRewound && this.#unfollow) {
+      this.#isRewound = true;
+      this.#cursor &&= lostCursor;
+    } else if (!seen.isAfter(this.#latest)) return;
     this.#latest = seen;
     this.#visit?.saw(seen);
     this.flush();
@@ -174,11 +184,14 @@ export class Subscription implements Follower {
       const { version, snapshot } = this.#access.shown(seen);
       const text = snapshot && jsonText(snapshot);
       const isSame = this.#isRepeated(text);
+      const isRewound = this.#isRewound && seen === this.#latest;
+      if (isRewound) this.#isRewound = false;
       this.#outlet.write({
         at: this.#at,
         version,
         ...(isSame && { isSame }),
         ...(seen.willRestart && { willRestart: true }),
+        ...(isRewound && { isRewound }),
         ...(this.#listens && this.#news(seen)),
       }, isSame ? undefined : text);
       if (seen.isLast) this.stop();

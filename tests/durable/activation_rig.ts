@@ -124,6 +124,7 @@ export class Rig {
       report: (_id, { type }) => log.push(`problem ${type}`),
       refused: (_to, event) => log.push(`dropped ${event}`),
       doubtLease: () => log.push("renew"),
+      wentBack: () => log.push("start over"),
       dispatch: () => {},
       ticketsStored: () => {},
       takePlace: () => undefined,

@@ -103,7 +103,8 @@ export async function rowCounts(
   }
   const counts: Record<string, number> = {};
   for (const { name } of await all(tables)) {
-    if (name === "durable_change") continue;
+    // These have only the latest writes.
+    if (name === "durable_change" || name === "durable_mark") continue;
     const [row] = await all(`SELECT count(*) AS n FROM ${name}`);
     counts[String(name)] = Number(row!.n);
   }

@@ -7,10 +7,11 @@
 import type { AnyStateMachine } from "xstate";
 import type { Batch, Outcome } from "../../src/durable/format/message.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
-import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
+import type { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
 import type { Clock } from "../../src/ports/world.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
+import { RewindingStore, Rewound } from "./rewinding_store.ts";
 import {
   intercepted,
   mortalClock,
@@ -22,7 +23,7 @@ import {
 
 /** Breaks a safety rule in the store that a node sees, to check that the model notices. */
 export interface Mutation {
-  (store: MemoryStore): DurableStore;
+  (store: MemoryStore, past?: RewindingStore): DurableStore;
   /** Changes the store once more, between its failures and the node. */
   readonly afterFailures?: (store: MemoryStore) => DurableStore;
 }
@@ -48,7 +49,7 @@ const LEASE_MS = 5_000;
 
 export class ModelCluster {
   readonly clock = new VirtualClock();
-  readonly store = new MemoryStore();
+  readonly past = new RewindingStore();
   readonly accepted: Append[] = [];
   readonly endedLeases = new Set<string>();
   /** Those of them whose process had the time to finish its work. */
@@ -88,6 +89,16 @@ export class ModelCluster {
     this.#start("a");
     this.#start("b");
     void this.wait(this.below(10_000)).then(() => this.#start("c"));
+  }
+
+  get store(): MemoryStore {
+    return this.past.present;
+  }
+
+  /** The fault "the store goes back": it loses its latest writes. The nodes must use a `connection` of `past`. */
+  goBack(writes: number): void {
+    this.past.goBack(writes);
+    this.accepted.splice(0, Infinity, ...this.past.accepted);
   }
 
   get nodes(): readonly TestNode[] {
@@ -271,7 +282,7 @@ export class ModelCluster {
 
   #flakyStore(process: Process): DurableStore {
     return intercepted(
-      this.#mutation(this.store),
+      this.#mutation(this.store, this.past),
       async (call, method, given) => {
         const perform = async () => {
           if (method === "append") this.#checkConstraint(given[0] as Append[]);
@@ -288,7 +299,9 @@ export class ModelCluster {
         if (isCut() || this.#fails(risk)) throw new Error("Not stored");
         if (this.#fails(risk)) {
           void this.wait(this.below(1_000)).then(perform).catch((error) => {
-            if (!(error instanceof DataRefused)) throw error;
+            if (!(error instanceof DataRefused || error instanceof Rewound)) {
+              throw error;
+            }
           });
           throw new Error("Timed out, and stored later");
         }

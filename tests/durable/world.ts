@@ -95,6 +95,8 @@ export class TestNode {
   readonly replica: Replica;
   readonly name: string;
   readonly process: string;
+  /** The types of its events. */
+  readonly published: string[] = [];
   #n = 0;
 
   constructor(given: NodeOptions) {
@@ -132,7 +134,7 @@ export class TestNode {
       router,
       sender: this.sender,
       open: () => Promise.resolve(),
-      publish: () => {},
+      publish: ({ type }) => void this.published.push(type),
       services: {
         node,
         clock,

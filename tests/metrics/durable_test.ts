@@ -36,6 +36,14 @@ async function badDay(): Promise<readonly [before: string, after: string]> {
   );
   await node.meter.refresh();
   const before = node.meter.text();
+  // The store goes back: a lease shows none of its renewals.
+  const { renewLease } = store;
+  store.renewLease = async (...given) => {
+    store.renewLease = renewLease;
+    const leases = await store.renewLease(...given);
+    return leases.map((lease) => ({ ...lease, renewals: 0 }));
+  };
+  await sim.advanceAsync(60_000);
   await ask(1, "pay");
   await sim.advanceAsync(2 * 3_600_000);
   await ask(2, "pay");
@@ -83,6 +91,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
     'durable_failing{type="order"} 1',
     'durable_parked{type="order"} 1',
     "store_up 0",
+    "store_rewinds_total 1",
   );
   assert.match(text, /store_errors_total\{operation="append"\} [1-9]/);
   assert.match(text, /store_seconds_count\{operation="load"\} [1-9]/);
@@ -92,7 +101,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
 
 Deno.test({
   name:
-    "promtool accepts the metrics, and the guide's five alerts fire on a bad day only",
+    "promtool accepts the metrics, and the guide's six alerts fire on a bad day only",
   ignore: needs("promtool"),
   fn: async () => {
     await using stack = new AsyncDisposableStack();
@@ -114,7 +123,7 @@ Deno.test({
       `${cwd}/rules.yml`,
       /```yaml\n(groups:.*?)```/s.exec(guide)![1]!,
     );
-    assert.match(promtool("check rules rules.yml"), /5 rules found/);
+    assert.match(promtool("check rules rules.yml"), /6 rules found/);
     const days = await badDay();
     promtool("check metrics", days[1]);
     const tests = days.map((text, isBad) => ({
@@ -132,7 +141,7 @@ Deno.test({
       promql_expr_test: [{
         expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))',
         eval_time: "30m",
-        exp_samples: isBad ? [{ labels: "{}", value: 5 }] : [],
+        exp_samples: isBad ? [{ labels: "{}", value: 6 }] : [],
       }],
     }));
     await Deno.writeTextFile(

@@ -111,13 +111,13 @@ export class PostgresServer implements AsyncDisposable {
   }
 
   /** Starts PgBouncer in transaction mode. It erases the session after each transaction. */
-  async pooler(): Promise<Pooler> {
+  async pooler(serverPort: number = this.port): Promise<Pooler> {
     const port = freePort(), file = `${this.folder}/pgbouncer${port}.ini`;
     await Deno.writeTextFile(
       file,
       [
         "[databases]",
-        `* = host=127.0.0.1 port=${this.port} user=test`,
+        `* = host=127.0.0.1 port=${serverPort} user=test`,
         "[pgbouncer]",
         "listen_addr = 127.0.0.1",
         `listen_port = ${port}`,

@@ -44,8 +44,13 @@ export class TcpLink implements AsyncDisposable {
     for (const socket of this.#sockets) socket.unpipe();
   }
 
-  async [Symbol.asyncDispose](): Promise<void> {
+  /** Ends the connections. */
+  reset(): void {
     for (const socket of this.#sockets) socket.destroy();
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    this.reset();
     await once(this.#server.close(), "close");
   }
 }

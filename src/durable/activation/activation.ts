@@ -35,6 +35,7 @@ import {
   TryAgain,
 } from "../format/message.ts";
 import type { DataRefused } from "../store/append_rows.ts";
+import { contradicts } from "../store/rewinds.ts";
 import { INBOX_PAGE } from "../store/store_access.ts";
 import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { isDeleted } from "../format/deletion.ts";
@@ -113,6 +114,8 @@ export class Activation {
   #wasDue = false;
   /** Whether its type has a new machine that hasn't taken over yet. A turn that is under way must end with the old one. */
   #isReplaced = false;
+  /** The life of the database when the latest read of the row began. */
+  #lifeOfRead: number | undefined;
   /** Set after a wrong guess, until the turn is done. The same guess would be rejected again and again. */
   #mustRead = false;
   /**
@@ -312,7 +315,9 @@ export class Activation {
         return this.#compare(state, input.row);
       case "verifying":
         if (input.type !== "head") return this.#readFailed(state, input);
-        if (input.seq === this.#actor.seq) return this.#answer(state.turn);
+        if (input.seq === this.#actor.seq && !this.#isContradictedBy(input)) {
+          return this.#answer(state.turn);
+        }
         return this.#reload();
       case "doubting":
         return this.#release(state.turn);
@@ -392,6 +397,8 @@ export class Activation {
   /** Continues from a row that was read from the store. */
   #adopt(row: Row | undefined): void {
     const actor = this.#actor, { lease, isCoordinated, mayClaim } = this.#host;
+    if (this.#endIfRewound(row)) return;
+    actor.life = this.#lifeOfRead;
     const holder = row?.head.holder ?? undefined;
     // Our work belongs to a state that someone else has replaced. Without coordination, every other write means that.
     if (this.isHeld && (holder !== actor.claim.lease || !isCoordinated)) {
@@ -418,6 +425,24 @@ export class Activation {
     // The command-line tool has retried a parked actor. Polls still leave its inbox out, since that was postponed.
     if (actor.loaded.isRetried) this.#hasInbox = true;
     this.#release(undefined);
+  }
+
+  /** Ends if this row shows that the store has gone back in time. Returns whether it has. */
+  #endIfRewound(row: Row | undefined): boolean {
+    if (!row || !this.#isContradictedBy(row.head)) return false;
+    // An abandoned activation may be left over from a rewind that the replica has handled.
+    if (!this.#isAbandoned) this.#host.wentBack();
+    this.#unload();
+    return true;
+  }
+
+  /** A store without coordination keeps no stamps. */
+  #isContradictedBy(
+    found: { readonly seq: number; readonly stamp?: string },
+  ): boolean {
+    const known = this.#actor.row?.head;
+    return this.#host.isCoordinated && known !== undefined &&
+      contradicts({ seq: found.seq, stamp: found.stamp ?? known.stamp }, known);
   }
 
   /** Answers from the row of an actor that another replica holds, if nothing else waits. That saves the way there. */
@@ -545,6 +570,8 @@ export class Activation {
   }
 
   #step({ isDue = false, isGuess = false, unseen }: StepOptions): void {
+    // The row or the inbox events may be from a past that a promotion has lost.
+    if (this.#actor.life !== this.#host.life) return this.#reload();
     const items = this.#mailbox.taken, trust = this.#trust;
     this.#trust = "known";
     const wasParked = this.#actor.loaded.isParked;
@@ -643,6 +670,7 @@ export class Activation {
         : turn.items,
     );
     void this.#host.watchers.check(this.id);
+    if (this.#endIfRewound(row)) return;
     if (basis === "guess") {
       // A wrong guess explains the rejection, and is no race.
       this.#distrustGuess();
@@ -835,7 +863,8 @@ export class Activation {
   #call(call: Call): void {
     if (call.type === "loading" && call.read.type === "row") {
       this.#trust = "fresh";
-    }
+      this.#lifeOfRead = this.#host.life;
+    } else if (call.type === "comparing") this.#lifeOfRead = this.#host.life;
     this.#enter(call);
   }
 

@@ -51,6 +51,8 @@ export interface ActivationHost
   readonly takesCreations: boolean;
   /** Asks for a renewal at once, since the lease may have been revoked. */
   doubtLease(): void;
+  /** The store has a row that can't have followed from the known one. Abandons all activations. */
+  wentBack(): void;
   /** Work has left a place under a limit. */
   dispatch(): void;
   /** An append of this actor has changed its tickets. */

@@ -11,6 +11,7 @@ import {
   type AsyncContext,
   currentContext,
 } from "../../ports/async_context.ts";
+import type { Head } from "../../ports/coordination.ts";
 import type { Clock } from "../../ports/world.ts";
 import { outsideTraces } from "../../protocol/tracing.ts";
 import type { Committed } from "../actor/turn.ts";
@@ -297,7 +298,9 @@ export class Driver {
 }
 
 function headInput(
-  head: { readonly seq: number } | undefined,
+  head: Head | undefined,
 ): Input & { readonly type: "head" } {
-  return { type: "head", seq: head?.seq ?? 0 };
+  return head
+    ? { type: "head", seq: head.seq, stamp: head.stamp }
+    : { type: "head", seq: 0 };
 }

@@ -95,7 +95,7 @@ export type Input =
   | { readonly type: "inbox"; readonly entries: readonly InboxEntry[] }
   | { readonly type: "receipts"; readonly found: readonly Receipt[] }
   /** The `seq` that the row has now; 0 without a row. */
-  | { readonly type: "head"; readonly seq: number }
+  | { readonly type: "head"; readonly seq: number; readonly stamp?: string }
   | WriteResult;
 
 export type WriteResult =

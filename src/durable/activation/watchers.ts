@@ -88,6 +88,13 @@ export class Watchers {
     }
   }
 
+  /** Makes all subscribers read again, since the same `seq` may now be another state. */
+  wentBack(): void {
+    for (const all of this.#waiting.values()) {
+      for (const { settle } of all) settle({ type: "done", isRewound: true });
+    }
+  }
+
   /** Ends all requests, so that they are made again at the right node. */
   release(): void {
     for (const all of this.#waiting.values()) {

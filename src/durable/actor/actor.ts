@@ -54,6 +54,8 @@ export class Actor {
   /** Only if its type has policies. */
   places: TakenPlaces | undefined;
   readonly spans: ActorSpans | undefined;
+  /** The life of the database in which the row was read. */
+  life: number | undefined;
   readonly #id: string;
   readonly #host: ActorHost;
   readonly #post: (event: Input) => boolean;
@@ -71,6 +73,7 @@ export class Actor {
     this.#host = host;
     this.#post = post;
     this.claim = new Claim(host);
+    this.life = host.life;
     this.spans = tracing.tracer &&
       new ActorSpans(tracing.tracer, id, host.node);
   }
@@ -209,14 +212,15 @@ export class Actor {
     this.#receipts = new KnownReceipts(receipts);
     this.claim.set(holder);
     this.places?.stored();
-    this.loaded.accepted();
+    this.loaded.accepted(stamp);
   }
 
   /** Returns an append that gives up the claim and changes nothing else; undefined if this object made no claim. */
   handOver(): Committed | undefined {
     if (!this.claim.isHeld || !this.#written) return undefined;
-    const { lease } = this.#host;
-    const commit = { lease, stamp: this.#host.stamp(), claims: false };
+    const { lease, life } = this.#host, basis = this.#row!.head.stamp;
+    const stamp = this.#host.stamp();
+    const commit = { lease, stamp, basis, life, claims: false };
     return { ...this.#written, seq: this.seq, steps: [], commit };
   }
 
@@ -318,6 +322,8 @@ export class Actor {
     const append = loaded.toAppend(this.#row?.state, {
       lease: host.lease,
       stamp: host.stamp(),
+      basis: this.#row?.head.stamp,
+      life: this.life,
       claims,
       consumed,
       unseen,

@@ -23,6 +23,8 @@ export interface ActorHost {
   readonly lease: string;
   /** The number above which an actor without a row counts. See `store/forgetting.ts`. */
   readonly floor?: number | undefined;
+  /** The life of the database. See `store/rewinds.ts`. */
+  readonly life?: number | undefined;
   /** Whether the replica has a lease, and isn't stopping. */
   readonly mayClaim: boolean;
   /** Whether the replica's own clock proves that nobody can have revoked its lease. */

@@ -51,6 +51,12 @@ export class Indexer {
     } else this.#types.delete(type);
   }
 
+  /** Goes through all actors again, since the store has lost writes. */
+  restart(): void {
+    this.#filled.clear();
+    for (const own of this.#types.values()) own.pass = newPass();
+  }
+
   /** The fields of this process, each after its type and a slash. */
   get declared(): readonly string[] {
     return [...this.#types].flatMap(([type, { fields }]) =>

@@ -62,6 +62,8 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     // Spreading `commit` takes several times as long.
     lease: commit?.lease,
     stamp: commit?.stamp,
+    basis: commit?.basis,
+    life: commit?.life,
     claims: commit?.claims,
     unseen: commit?.unseen,
     unqueued: commit?.unqueued,

@@ -13,6 +13,7 @@ const unmeasured: ReadonlySet<string> = new Set([
   "sealText",
   "unsealText",
   "watchWriters",
+  "watchLives",
   "addLetterWithin",
 ]);
 

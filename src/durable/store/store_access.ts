@@ -43,6 +43,8 @@ export class StoreAccess {
   onWrite: (() => void) | undefined;
   /** The store's floor as it was last read. Undefined if the store forgets no actors. */
   floor: number | undefined;
+  /** The life of the database; see `rewinds.ts`. Undefined if the store has only one. */
+  life: number | undefined;
   readonly #adapter: ByConnections | undefined;
   readonly #receipt: (
     key: readonly [string, string],

@@ -11,7 +11,7 @@ import type { DurableAskOptions } from "../../api/durable.ts";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import type { PresentId } from "../../protocol/messaging/presence.ts";
 import { ActorReference, type DurableTarget } from "./actor_reference.ts";
-import type { Cursor, Observation } from "./observation.ts";
+import { type Cursor, lostCursor, type Observation } from "./observation.ts";
 import { checkOptions, type OptionWarnings } from "../call_options.ts";
 import { noPresence, notCreated } from "./request_errors.ts";
 
@@ -110,13 +110,17 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
     const notify = this.#notifier(stop.signal);
     const follow = async () => {
       const interest = onlyEnd ? "end" : "snapshots";
+      const before = this.#latest;
       let last: Observation | undefined;
       for await (
         const seen of this.observations(interest, Infinity, stop.signal)
       ) {
         if (seen.repeats(last)) continue;
         last = seen;
-        if (!onlyEnd && seen.isAfter(this.#latest)) this.#latest = seen;
+        // What was known before the read can't be newer, whatever its version.
+        const isLatest = this.#latest === before ||
+          seen.isAfter(this.#latest) || seen.isRewound;
+        if (!onlyEnd && isLatest) this.#latest = seen;
         const snapshot = this.#snapshotIn(seen);
         notify(() => next?.(snapshot));
       }
@@ -149,7 +153,7 @@ export abstract class ObservableHandle<To extends Target | DurableTarget>
       for await (
         const seen of this.observations("events", Infinity, stop.signal)
       ) {
-        const news = seen.newsAfter(cursor);
+        const news = seen.newsAfter(seen.isRewound ? lostCursor : cursor);
         if (!news) {
           throw new TypeError(
             `Cannot listen to ${this.name}: its node runs an older version of Rookery`,

@@ -243,6 +243,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
     if (commit) {
       const { lease, stamp, claims, unseen, floor, logs } = commit;
       if ((before.holder ?? lease) !== lease) return false;
+      if ((commit.basis ?? before.stamp) !== before.stamp) return false;
       if (claims && !this.#processes.has(lease)) return false;
       const exists = (key: string): boolean | undefined =>
         key === UNSEEN_CREATION

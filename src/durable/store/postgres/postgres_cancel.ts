@@ -1,17 +1,22 @@
 /**
- * Ends statements on the server when the store gives them up. Closing the connection doesn't: a backend that waits for a lock
- * goes on waiting, and new connections would pile up beside it until the server has none left.
+ * Ends reads on the server when the store gives them up. Closing the connection doesn't: a backend that waits for a lock goes
+ * on waiting, and new connections would pile up beside it until the server has none left.
+ *
+ * A write is never cancelled. If its commit waits for a standby by then, PostgreSQL reports success with a mere warning, and
+ * shows the rows to all readers, although a promotion would lose them. `postgres_guard.ts` limits writes instead.
  *
  * @module
  */
 import type { Row } from "../sql/sql.ts";
 
-/** How long the server gets to cancel a statement, in ms. After that, `pg` gives up the connection. */
+/** How long the server gets to end a statement after its limit, in ms. After that, `pg` gives up the connection. */
 export const CANCEL_MS = 1_000;
 
 export interface Limit {
   readonly ms: number;
-  /** Set while the server has the statement. Asks it to cancel that, and resolves within `waitMs`. */
+  /** Whether the statement may commit something. */
+  readonly isWrite?: boolean;
+  /** Set while the server has a read. Asks it to cancel that, and resolves within `waitMs`. */
   cancel?: ((waitMs: number) => Promise<void>) | undefined;
 }
 
@@ -42,14 +47,17 @@ interface Connection {
   on(event: "connect" | "error" | "end", listener: () => void): void;
 }
 
-/** Runs a statement, and cancels it after the limit. A pool that hides its clients can only give up the connection. */
+/** Runs a statement, and cancels a read after the limit. A pool that hides its clients can only give up the connection. */
 export async function queryWithin(
   pool: Queryable,
   given: { readonly text: string },
   limit: Limit,
 ): Promise<readonly Row[]> {
   const timed = (query_timeout: number) => ({ ...given, query_timeout });
-  if (!lendsClients(pool)) return (await pool.query(timed(limit.ms))).rows;
+  const graceMs = limit.isWrite ? CANCEL_MS : 0;
+  if (!lendsClients(pool)) {
+    return (await pool.query(timed(limit.ms + graceMs))).rows;
+  }
   // The query rejects with the same error. Without a listener, the process would end.
   const ignore = (): void => {};
   // The error may be in the packet that makes the client ready, so the listener can't wait for a promise.
@@ -61,11 +69,12 @@ export async function queryWithin(
     })
   );
   let isAsked = false, isBroken = true;
-  const cancel = limit.cancel = (waitMs): Promise<void> => {
+  const cancel = (waitMs: number): Promise<void> => {
     isAsked = true;
     return requestCancel(client, waitMs);
   };
-  const timer = setTimeout(cancel, limit.ms, CANCEL_MS);
+  if (!limit.isWrite) limit.cancel = cancel;
+  const timer = limit.cancel && setTimeout(cancel, limit.ms, CANCEL_MS);
   try {
     const { rows } = await client.query(timed(limit.ms + CANCEL_MS));
     // A request that comes too late would cancel the next statement on this connection.

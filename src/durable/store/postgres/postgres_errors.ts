@@ -4,6 +4,7 @@
  * @module
  */
 import { DataRefused } from "../append_rows.ts";
+import { MARK_GONE, OTHER_LIFE } from "./postgres_guard.ts";
 
 /** An error of `pg`. One about several addresses has only a code. */
 export interface DriverError extends Error {
@@ -12,12 +13,17 @@ export interface DriverError extends Error {
   readonly hint?: string;
 }
 
-/** Their detail quotes the whole row. States don't belong in logs. */
-const rowCodes: readonly string[] = ["23502", "23514"];
+/** The detail of the first two quotes the whole row, and states don't belong in logs. That of the others isn't for people. */
+const hiddenCodes: readonly string[] = [
+  "23502",
+  "23514",
+  MARK_GONE,
+  OTHER_LIFE,
+];
 
 export function explained(cause: DriverError): Error {
   const { message, code = "", detail, hint } = cause;
-  const reason = [message || code, !rowCodes.includes(code) && detail, hint]
+  const reason = [message || code, !hiddenCodes.includes(code) && detail, hint]
     .filter((part) => typeof part === "string").map((part) =>
       part.replace(/\.$/, "")
     ).join(". ");

@@ -97,10 +97,15 @@ export class OwnPool {
     }
   }
 
-  /** Closes all connections, also those that wait for the server. */
-  async end(): Promise<void> {
+  /** Opens new connections from now on, since the present ones may lead to a former primary. */
+  renew(): void {
     if (this.#current?.running === 0) void this.#current.pool.end();
     this.#current = undefined;
+  }
+
+  /** Closes all connections, also those that wait for the server. */
+  async end(): Promise<void> {
+    this.renew();
     await Promise.all(
       [...this.#clients].map((client) =>
         new Promise<void>((resolve) => client.end(resolve))

@@ -5,44 +5,61 @@
  * @module
  */
 import type { Row } from "../sql/sql.ts";
+import type { AbandonedWrites, Query } from "./postgres_abandoned.ts";
 import { CANCEL_MS, type Limit } from "./postgres_cancel.ts";
 import type { Statement } from "./postgres_pool.ts";
 
-/** How long statements may still take when the store closes, and how long it then takes to cancel them, in ms. */
+/** How long statements may still take when the store closes, and how long it then takes to cancel the reads, in ms. */
 const CLOSE_MS = 500, CLOSE_CANCEL_MS = 200;
 
 /** Longest time limit, in ms. Their sum must fit a timer. */
 export const LIMIT_MS_MAX = 2 ** 29;
 
-type Query = (statement: Statement, limit: Limit) => Promise<readonly Row[]>;
-
 interface Call extends Limit {
   readonly statement: Statement;
   readonly done: PromiseWithResolvers<readonly Row[]>;
   timer?: ReturnType<typeof setTimeout>;
+  isSent?: boolean;
 }
 
 export class StatementQueue {
   readonly #query: Query;
   readonly #width: number;
   readonly #connectMs: number;
+  readonly #abandoned: AbandonedWrites;
   readonly #waiting = new Set<Call>();
   readonly #running = new Set<Call>();
 
-  constructor(query: Query, width: number, connectMs: number) {
+  constructor(
+    query: Query,
+    width: number,
+    connectMs: number,
+    abandoned: AbandonedWrites,
+  ) {
+    this.#abandoned = abandoned;
     this.#query = query;
     this.#width = width;
     this.#connectMs = connectMs;
   }
 
-  async run(statement: Statement, limitMs: number): Promise<readonly Row[]> {
+  async run(
+    statement: Statement,
+    limitMs: number,
+    isWrite: boolean,
+  ): Promise<readonly Row[]> {
     const ms = Math.min(limitMs, LIMIT_MS_MAX);
-    const call: Call = { statement, ms, done: Promise.withResolvers() };
+    const done: Call["done"] = Promise.withResolvers();
+    const call: Call = { statement, ms, isWrite, done };
     this.#waiting.add(call);
     void this.#runNext();
     if (this.#waiting.has(call)) this.#giveUpLater(call);
     try {
-      return await call.done.promise;
+      return await done.promise;
+    } catch (error) {
+      // Only the server's own errors have a severity, and show that the statement has ended there.
+      const hasEnded = (error as { severity?: string }).severity !== undefined;
+      if (isWrite && call.isSent && !hasEnded) this.#abandoned.add();
+      throw error;
     } finally {
       clearTimeout(call.timer);
       this.#waiting.delete(call);
@@ -51,11 +68,12 @@ export class StatementQueue {
     }
   }
 
-  /** Waits briefly for the statements that it has, and cancels the rest. */
+  /** Waits briefly for the statements that it has, and then gives them up. */
   async close(): Promise<void> {
     const calls = [...this.#running, ...this.#waiting];
     const timer = setTimeout(async () => {
       this.#waiting.clear();
+      this.#running.clear();
       await Promise.all(calls.map(({ cancel }) => cancel?.(CLOSE_CANCEL_MS)));
       for (const { done } of calls) {
         done.reject(new Error("the store is closed"));
@@ -83,6 +101,12 @@ export class StatementQueue {
     // With the time from its wait, its place could be freed while it still has a connection.
     this.#giveUpLater(call);
     try {
+      if (call.isWrite && this.#abandoned.mayExist) {
+        await this.#abandoned.check(this.#query, call.ms);
+        if (!this.#running.has(call)) return;
+        this.#giveUpLater(call);
+      }
+      call.isSent = true;
       call.done.resolve(await this.#query(call.statement, call));
     } catch (error) {
       // The server has no further connection, so the statement waits for one that is in use.

@@ -23,6 +23,7 @@ import type {
 import { type AppendRow, CHECKS_UNSEEN, rowOf } from "../append_rows.ts";
 import { isCreation } from "../../format/creations.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
+import type { LifeListener } from "../rewinds.ts";
 import { sealWarnings } from "../seal_warning.ts";
 import {
   type Dialect,
@@ -38,11 +39,15 @@ import {
   typeOf,
   withShortened,
 } from "./long_values.ts";
+import { AbandonedWrites } from "./postgres_abandoned.ts";
 import { batchArguments, requireWellFormed } from "./postgres_batch.ts";
 import { type Limit, queryWithin } from "./postgres_cancel.ts";
 import { type DriverError, explained } from "./postgres_errors.ts";
+import { parameters } from "./postgres_guard.ts";
+import { forgetMarks, Marks } from "./postgres_marks.ts";
 import { migrate } from "./postgres_migrate.ts";
 import {
+  type Execute,
   ignoreLostConnection,
   OwnPool,
   type PostgresPool,
@@ -53,6 +58,7 @@ import { migrations } from "./postgres_schema.ts";
 import { SingleAppends } from "./postgres_single.ts";
 import { findTables, grantWarnings, type Tables } from "./postgres_tables.ts";
 import { parseUrl, type PostgresUrl, urlAdvice } from "./postgres_url.ts";
+import { GuardedWrites, LifeEnded } from "./postgres_writes.ts";
 
 const dialect: Dialect = {
   overlaps: true,
@@ -61,14 +67,18 @@ const dialect: Dialect = {
   now: "floor(extract(epoch FROM clock_timestamp()) * 1000)",
   forEach: (table, rest) =>
     `CROSS JOIN LATERAL (SELECT * FROM ${table} ${rest}) AS hit`,
-  among: "= ANY (ARRAY(SELECT json_array_elements_text(?)))",
-  pairs: "json_array_elements(?) AS given",
+  among: "= ANY (ARRAY(SELECT json_array_elements_text(?::json)))",
+  pairs: "json_array_elements(?::json) AS given",
   inboxes:
     `SELECT recipient, number, body FROM json_array_elements_text(?) AS given, LATERAL (
     SELECT * FROM durable_inbox WHERE recipient = given.value ORDER BY number LIMIT ?) AS first`,
   forgetChanges:
     "DELETE FROM durable_change WHERE at < now() - interval '1 minute'",
 };
+
+/** Statements that only read, and so may be cancelled. Whatever it doesn't match counts as a write. */
+const reads =
+  /^\s*(SELECT|WITH)\b(?![^]*\b(INSERT|UPDATE|DELETE)\b)|^CALL [^(]*\.durable_read_/;
 
 /** Attempts of a statement that PostgreSQL rolls back in favour of another one. */
 const ATTEMPTS_MAX = 8;
@@ -105,6 +115,8 @@ interface Connection {
   readonly main: StatementQueue;
   readonly lease: StatementQueue;
   readonly queryMs: number;
+  /** Leaves the connections that it has, if they are its own. */
+  renew?(): void;
   release(): unknown;
 }
 
@@ -121,6 +133,9 @@ export class PostgresStore extends SqlStore implements DurableStore {
   #schema = "";
   /** Whether the tables have the additions. Commands also use those that don't. */
   #hasAdditions = false;
+  readonly #marks = new Marks();
+  /** Both need the additions. */
+  #writes: GuardedWrites | undefined;
   #singles: SingleAppends | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
   #earlier: number | undefined;
@@ -142,6 +157,7 @@ export class PostgresStore extends SqlStore implements DurableStore {
       throw new TypeError("Invalid schema: use a name of 1 to 63 bytes");
     }
     this.#source = source;
+    this.#marks.watch(() => this.#connection?.renew?.());
     this.#namedSchema = schema;
     this.#history = history > 0 ? Math.min(Math.ceil(history), 2 ** 31 - 1) : 0;
   }
@@ -169,10 +185,14 @@ export class PostgresStore extends SqlStore implements DurableStore {
       if (migrates) await migrate(execute, tables);
       this.#schema = tables.schema;
       this.#hasAdditions = migrates || tables.missing.length === 0;
-      // The procedure chooses its isolation. A statement can't, and would often have to be repeated at a stricter one.
-      this.#singles = tables.isReadCommitted
-        ? new SingleAppends(execute, tables.schema, this.#history)
+      const { queryMs = QUERY_MS } = this.#connection ?? {};
+      const writes = this.#hasAdditions
+        ? new GuardedWrites(execute, this.#marks, tables.schema, queryMs)
         : undefined;
+      await writes?.open(migrates);
+      this.#writes = writes;
+      this.#singles = writes &&
+        new SingleAppends(writes, tables.schema, this.#history);
       this.openWarnings = [
         ...tables.warnings,
         ...migrates ? await grantWarnings(execute, tables.schema) : [],
@@ -188,6 +208,7 @@ export class PostgresStore extends SqlStore implements DurableStore {
 
   async #connect(): Promise<void> {
     const source = this.#source, closings = this.#closings;
+    const abandoned = new AbandonedWrites();
     if (typeof source === "string") {
       const url = this.#url = parseUrl(source);
       const { text, queryMs = QUERY_MS } = url;
@@ -197,13 +218,20 @@ export class PostgresStore extends SqlStore implements DurableStore {
       const lease = await OwnPool.create(text, connectMs);
       if (closings !== this.#closings) return;
       this.#connection ??= {
-        main: new StatementQueue(main.query.bind(main), WIDTH, connectMs),
+        main: new StatementQueue(
+          main.query.bind(main),
+          WIDTH,
+          connectMs,
+          abandoned,
+        ),
         lease: new StatementQueue(
           lease.query.bind(lease),
           LEASE_WIDTH,
           connectMs,
+          abandoned,
         ),
         queryMs,
+        renew: () => [main, lease].forEach((pool) => pool.renew()),
         release: () => Promise.all([main.end(), lease.end()]),
       };
     } else if (typeof source?.query === "function") {
@@ -223,8 +251,9 @@ export class PostgresStore extends SqlStore implements DurableStore {
           query,
           Math.min(max - 1, WIDTH) || 1,
           connectMs,
+          abandoned,
         ),
-        lease: new StatementQueue(query, LEASE_WIDTH, connectMs),
+        lease: new StatementQueue(query, LEASE_WIDTH, connectMs, abandoned),
         queryMs: Number(query_timeout) || QUERY_MS,
         release: () => source.removeListener("error", ignoreLostConnection),
       };
@@ -248,20 +277,28 @@ export class PostgresStore extends SqlStore implements DurableStore {
         batch,
       );
     }
-    const rows = batch.map((each) => rowOf(each, this.takenLeases));
+    const { life } = this.#marks;
+    const rows = batch.map((each) => rowOf(each, this.takenLeases))
+      .filter((row) => (row.life ?? life) === life);
     rows.forEach(requireWellFormed);
-    if (rows.length === 1 && !hasLongValue(rows[0]!)) {
-      const isAccepted = await this.#singles?.append(rows[0]!);
-      if (isAccepted !== undefined) return [isAccepted];
+    let ids: readonly string[];
+    try {
+      if (batch.length === 1 && rows[0] && !hasLongValue(rows[0])) {
+        const isAccepted = await this.#singles?.append(rows[0], life);
+        if (isAccepted !== undefined) return [isAccepted];
+      }
+      ids = await this.#appendAll(rows, life);
+    } catch (error) {
+      if (!(error instanceof LifeEnded)) throw error;
+      return await PostgresStore.prototype.append.call(this, batch);
     }
-    const ids = await this.#appendAll(rows);
     if (ids.length === batch.length) return batch.map(() => true);
     const accepted = new Set(ids);
     return batch.map(({ id }) => accepted.has(id));
   }
 
   /** Returns the ids of the accepted rows. */
-  #appendAll(rows: AppendRow[]): Promise<readonly string[]> {
+  #appendAll(rows: AppendRow[], life: number): Promise<readonly string[]> {
     // All stores lock rows in the same order, so their appends can't deadlock.
     rows.sort((a, b) => a.id < b.id ? -1 : 1);
     const leases = new Set<string | undefined>();
@@ -291,15 +328,17 @@ export class PostgresStore extends SqlStore implements DurableStore {
       trimmedAtOnce(this.#history),
     ];
     if (!isExtended) {
-      return this.#call("durable_append", given);
+      return this.#call("durable_append", given, life);
     }
     given.push(
       JSON.stringify(unseen),
       longValues ? JSON.stringify(longValues) : null,
     );
-    if (logs.length === 0) return this.#call("durable_append_extended", given);
+    if (logs.length === 0) {
+      return this.#call("durable_append_extended", given, life);
+    }
     const byId = JSON.stringify(Object.fromEntries(logs));
-    return this.#call("durable_append_logged", [...given, byId]);
+    return this.#call("durable_append_logged", [...given, byId], life);
   }
 
   /** @internal */
@@ -375,6 +414,16 @@ export class PostgresStore extends SqlStore implements DurableStore {
     );
   }
 
+  /** @internal */
+  watchLives(listener: LifeListener, signal: AbortSignal): Promise<void> {
+    return Promise.resolve(this.#marks.watch(listener, signal));
+  }
+
+  override async removeExpired(wallMs: number): Promise<void> {
+    if (this.#writes) await this.#run({ text: forgetMarks, values: [] });
+    await super.removeExpired(wallMs);
+  }
+
   endLease(id: string, renewals?: number): Promise<boolean> {
     return this.#call("durable_end_lease", [id, renewals ?? null]);
   }
@@ -424,28 +473,30 @@ export class PostgresStore extends SqlStore implements DurableStore {
   async #call<Result>(
     procedure: string,
     given: readonly unknown[],
+    life?: number,
   ): Promise<Result> {
     const values = [this.#schema, ...given];
-    const parameters = values.map((_, at) => `$${at + 1}`);
-    const text = `CALL ${this.#schema}.${procedure}(${parameters}, NULL)`;
-    const [row] = await this.#query({ text, values });
+    const text = `CALL ${this.#schema}.${procedure}(${
+      parameters(1, values.length + 1)
+    }, NULL)`;
+    const [row] = this.#writes && !procedure.startsWith("durable_read_")
+      ? await this.#writes.call(procedure, values, { life })
+      : await this.#query({ text, values });
     return JSON.parse(String(row?.result));
   }
 
-  #run({ text, values }: Query, queue?: "lease"): Promise<readonly Row[]> {
+  #run(query: Query, queue?: "lease"): Promise<readonly Row[]> {
+    const writes = reads.test(query.text) ? undefined : this.#writes;
+    const values = query.values as unknown[];
     let number = 0;
-    return this.#query(
-      {
-        text: text.replace(
-          /\?|\bdurable_/g,
-          (found) =>
-            found === "?" ? `$${++number}` : `${this.#schema}.${found}`,
-        ),
-        values: values as unknown[],
-      },
-      undefined,
-      queue,
-    );
+    const text = query.text.replace(/\?|\bdurable_/g, (found) => {
+      if (found !== "?") return `${this.#schema}.${found}`;
+      const isCast = writes && typeof values[number] === "number";
+      return `$${++number}${isCast ? "::bigint" : ""}`;
+    });
+    const execute: Execute = (statement) =>
+      this.#query(statement, undefined, queue);
+    return writes?.run(text, values, { execute }) ?? execute({ text, values });
   }
 
   async #query(
@@ -457,7 +508,12 @@ export class PostgresStore extends SqlStore implements DurableStore {
       const open = this.#connection;
       if (!open) throw new Error("Cannot use PostgreSQL: the store is closed");
       try {
-        return await open[queue].run(statement, limitMs ?? open.queryMs);
+        const isWrite = !reads.test(statement.text);
+        return await open[queue].run(
+          statement,
+          limitMs ?? open.queryMs,
+          isWrite,
+        );
       } catch (error) {
         const { code = "" } = error as DriverError;
         if (/^40(001|P01)$/.test(code) && attempt < ATTEMPTS_MAX) continue;

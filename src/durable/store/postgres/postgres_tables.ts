@@ -14,7 +14,6 @@ export interface Tables {
   readonly version: number;
   /** The additions that they lack. */
   readonly missing: readonly Addition[];
-  readonly isReadCommitted: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -29,8 +28,7 @@ export async function findTables(
       `SELECT quote_ident($1) AS named, quote_ident(current_schema()) AS current,
       (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('durable_schema')) AS on_path,
       to_regclass(concat(quote_ident($1) || '.', 'durable_schema'))::text AS existing,
-      current_setting('synchronous_commit') AS commits, getdatabaseencoding() AS encoding,
-      current_setting('transaction_isolation') AS isolation`,
+      current_setting('synchronous_commit') AS commits, getdatabaseencoding() AS encoding`,
     values: [named ?? null],
   });
   const schema = found.named ?? found.on_path ?? found.current;
@@ -66,8 +64,7 @@ export async function findTables(
   const missing = wanted.filter(({ name }) =>
     !made.some((row) => row.name === name)
   );
-  const isReadCommitted = found.isolation === "read committed";
-  return { schema, version, missing, isReadCommitted, warnings };
+  return { schema, version, missing, warnings };
 }
 
 /** Names other roles that default privileges have let into the tables. Some hosts do that for the role of anonymous requests. */

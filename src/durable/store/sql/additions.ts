@@ -4,7 +4,8 @@
  * Nodes that don't know an addition keep running beside those that do, so an upgrade needs no pause and can be rolled back.
  * Hence an entry only adds:
  *
- * - Tables and routines. Their names start with `durable_`, and they get the grants of `durable_actor`.
+ * - Tables and routines. Their names start with `durable_`, and they get the grants of `durable_actor`. A logged table needs
+ *   a primary key or `REPLICA IDENTITY FULL`, or a publication of all tables makes PostgreSQL refuse to change its rows.
  * - Columns, only to `durable_actor` and `durable_inbox`: older nodes fill other tables by position. A column is optional or
  *   has a default, and must not rewrite the table. No parameter or variable of a released procedure may have its name.
  * - Indexes, and triggers that keep added tables and columns right whichever node writes.
@@ -13,8 +14,10 @@
  *
  * @module
  */
+import { guardedWrites } from "../postgres/postgres_guard.ts";
 import { postgresLogGaps, postgresLogs } from "../postgres/postgres_logs.ts";
 import * as procedures from "../postgres/postgres_procedures.ts";
+import { singleAppend } from "../postgres/postgres_single.ts";
 import { sqliteLogs } from "../sqlite/sqlite_logs.ts";
 import { floor, times } from "./times.ts";
 
@@ -59,5 +62,12 @@ export const additions: readonly Addition[] = [
   { name: "logs", postgres: postgresLogs, sqlite: sqliteLogs },
   times,
   floor,
+  { name: "guarded_writes", postgres: guardedWrites + singleAppend },
+  {
+    name: "replica_identities",
+    postgres: ["floor", "schema", "addition"].map((name) =>
+      `ALTER TABLE durable_${name} REPLICA IDENTITY FULL;`
+    ).join(""),
+  },
   { name: "log_gaps", postgres: postgresLogGaps },
 ];

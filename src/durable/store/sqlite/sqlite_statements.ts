@@ -61,10 +61,12 @@ export function appendAll(
 function append(run: Run, row: AppendRow, history: number): boolean {
   const { id, seq, lease, status, count, floor } = row;
   const [known] = run(
-    "SELECT rowid, seq, status, value, due, changed, steps, holder FROM durable_actor WHERE id = ?",
+    "SELECT rowid, seq, status, value, due, changed, steps, holder, stamp FROM durable_actor WHERE id = ?",
     id,
   );
   if (seq !== (known?.seq ?? 0)) return false;
+  const stamp = known?.stamp ?? "";
+  if ((row.basis ?? stamp) !== stamp) return false;
   const before = known?.holder as string | null ?? null;
   if (lease !== undefined && (before ?? lease) !== lease) return false;
   const isSeen = (key: string): boolean =>
