@@ -71,3 +71,8 @@ export const additions: readonly Addition[] = [
   },
   { name: "log_gaps", postgres: postgresLogGaps },
 ];
+
+/** Whether 0.2.0 has made it. With all of these, a command stores times and long values although later additions are missing. */
+export function isBasic(addition: Addition): boolean {
+  return additions.slice(0, additions.indexOf(floor) + 1).includes(addition);
+}
