@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import pg from "pg";
 import { type NodeEvent, startNode } from "rookery";
-import type { Append, PostgresStore } from "rookery/durable";
+import { type Append, PostgresStore } from "rookery/durable";
 import { assign, createMachine } from "xstate";
 import { openStore } from "../../src/durable/store/open_store.ts";
 import { parseUrl } from "../../src/durable/store/postgres/postgres_url.ts";
@@ -243,6 +243,23 @@ test(
       await vacuum.query("COMMIT");
       await (await opened)[Symbol.asyncDispose]();
     }
+  },
+);
+
+test(
+  "a command stores long values and times in tables that lack the latest additions",
+  async (url, stack) => {
+    await open(stack, url);
+    await sql(
+      url,
+      "DROP PROCEDURE durable_write; DELETE FROM durable_addition WHERE name = 'guarded_writes'",
+    );
+    const store = stack.use(new PostgresStore(url));
+    await store.openExisting();
+    const value = crypto.randomUUID().repeat(200);
+    await store.append([appendOf("a/1", { value, sinceUs: 7 })]);
+    const [listed] = await store.list({ type: "a", order: "newest", limit: 1 });
+    assert.deepEqual([listed!.value, listed!.sinceUs], [value, 7]);
   },
 );
 

@@ -31,6 +31,7 @@ import {
   type Row,
   trimmedAtOnce,
 } from "../sql/sql.ts";
+import { isBasic } from "../sql/additions.ts";
 import { SqlStore } from "../sql/sql_store.ts";
 import {
   hasLongValue,
@@ -131,10 +132,10 @@ export class PostgresStore extends SqlStore implements DurableStore {
   #closings = 0;
   /** The quoted name of the schema that has the tables. */
   #schema = "";
-  /** Whether the tables have the additions. Commands also use those that don't. */
+  /** Whether the tables have the basic additions. Commands also use those that don't. */
   #hasAdditions = false;
   readonly #marks = new Marks();
-  /** Both need the additions. */
+  /** Both need all additions. */
   #writes: GuardedWrites | undefined;
   #singles: SingleAppends | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
@@ -184,9 +185,9 @@ export class PostgresStore extends SqlStore implements DurableStore {
       const tables = await findTables(execute, this.#namedSchema);
       if (migrates) await migrate(execute, tables);
       this.#schema = tables.schema;
-      this.#hasAdditions = migrates || tables.missing.length === 0;
+      this.#hasAdditions = migrates || !tables.missing.some(isBasic);
       const { queryMs = QUERY_MS } = this.#connection ?? {};
-      const writes = this.#hasAdditions
+      const writes = migrates || tables.missing.length === 0
         ? new GuardedWrites(execute, this.#marks, tables.schema, queryMs)
         : undefined;
       await writes?.open(migrates);

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Addition, additions } from "../sql/additions.ts";
+import { type Addition, additions, isBasic } from "../sql/additions.ts";
 import type { Row } from "../sql/sql.ts";
 
 /** The part of a database of `node:sqlite` that migrations use. */
@@ -84,14 +84,14 @@ export function versionOf(database: Database): number {
   );
 }
 
-/** Whether the tables have all additions. */
+/** Whether the tables have the basic additions. */
 export function hasAdditions(database: Database): boolean {
   const all = (text: string): readonly Row[] => database.prepare(text).all();
   const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_addition'";
   const made = all(tables).flatMap(() =>
     all("SELECT name FROM durable_addition")
   );
-  return additions.every(({ name, sqlite }) =>
+  return additions.filter(isBasic).every(({ name, sqlite }) =>
     sqlite === undefined || made.some((row) => row.name === name)
   );
 }
