@@ -1,6 +1,7 @@
 /**
  * A small cluster to explore, in one process and only on the loopback interface: three nodes that find each
- * other with Gossip, an overlay in which they publish events, some actors, one of which crashes now and then, and durable orders, one of which is stuck.
+ * other with Gossip, an overlay in which they publish events, some actors, one of which crashes now and then, durable orders, one of which is stuck,
+ * and rooms that move between the nodes.
  *
  * It uses free ports, so that several demos can run at once.
  *
@@ -16,7 +17,9 @@ import { discoverEachOther } from "./discovery.ts";
 import type { DistributionSettings } from "../protocol/distribution/settings.ts";
 import { joinOverlay } from "./overlay.ts";
 import { MemoryStore } from "../durable/store/memory/memory_store.ts";
+import { Guest, guestMachine } from "./guest.ts";
 import { openOrders } from "./orders.ts";
+import { hostRooms, openRooms } from "./rooms.ts";
 
 interface DemoParts {
   readonly world: World;
@@ -29,6 +32,8 @@ interface DemoParts {
   readonly signal: AbortSignal;
   /** The first of the ports to try for EPMD. Default: Erlang's own. */
   readonly epmdPort?: number;
+  /** Whether a fourth node comes and goes. Its own events aren't reported. */
+  readonly hasGuest?: boolean;
 }
 
 export interface Demo extends AsyncDisposable {
@@ -43,6 +48,8 @@ export interface Demo extends AsyncDisposable {
 }
 
 const address = "127.0.0.1";
+
+export const guestName = `east@${address}`;
 
 const nodeNames: readonly [string, string, string] = [
   `north@${address}`,
@@ -69,8 +76,16 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
   for (let epmdPort = first; epmdPort <= last; epmdPort++) {
     const nodes = await registeredAt(epmdPort, parts);
     if (!nodes) continue;
+    const guest = new Guest(nodes[0], () =>
+      startNode({
+        name: guestName,
+        topologies: {},
+        distribution: distributionOf(parts.cookie, epmdPort),
+      }, parts.world));
     const stop = async () => {
       await Promise.all(nodes.map((node) => node.stop()));
+      // Last, because the first node could start it again.
+      await guest.leave();
     };
     let withoutGossip: string | undefined;
     try {
@@ -78,6 +93,9 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
       await joinOverlay(nodes, parts.cookie);
       spawnActors(nodes, () => parts.world.random.next());
       await openOrders(nodes[0]);
+      nodes.forEach(hostRooms);
+      openRooms(nodes[0]);
+      if (parts.hasGuest) nodes[0].spawn("guest", guestMachine(guest));
     } catch (error) {
       await stop();
       throw error;

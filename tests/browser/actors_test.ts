@@ -23,10 +23,10 @@ Deno.test({
     await using shown = await startInspectedDemo();
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
-    // A durable type has a view of its own, which durable_test.ts checks.
+    // A type has a view of its own, which durable_test.ts and keyed_test.ts check.
     const paths = [...shown.node.tree()].map(({ path }) => path).filter((
       path,
-    ) => path !== "actors/order");
+    ) => path !== "actors/order" && path !== "actors/room");
     assert(paths.length > 30, "a node has many kinds of actors");
     let machines = 0;
     for (const path of paths) {

@@ -85,7 +85,8 @@ Deno.test({
     durable: { store: new MemoryStore() },
   });
   const resting = { initial: "idle", states: { idle: {} } };
-  shown.node.host("helper", createMachine(resting));
+  const failing = { src: fromPromise(() => Promise.reject(new Error("no"))) };
+  shown.node.host("helper", createMachine({ ...resting, invoke: failing }));
   shown.node.host(
     "boss",
     createMachine({ ...resting, invoke: { src: fromDurable("helper") } }),
@@ -99,7 +100,14 @@ Deno.test({
   await openOnly(page, /^boss/);
   const link = (name: string) =>
     page.getByRole("navigation", { name }).getByRole("button");
-  await link("Children").click();
+  await page.locator(".durable-waiting.stuck").getByText(
+    /Stuck at helper\/\w{8}: /,
+  ).waitFor();
+  assert.equal(
+    await link("Held up by").textContent(),
+    await link("Children").textContent(),
+  );
+  await link("Held up by").click();
   await page.getByRole("heading", { name: /^helper of boss\/7 \w{8}$/ })
     .waitFor();
   assert.equal(await link("Parent").textContent(), "boss/7");

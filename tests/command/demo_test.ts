@@ -25,7 +25,8 @@ Deno.test({
   await seesTheOthers(host, demo);
   const actors = await actorsOf(host, demo);
   const up = actors.filter(({ path, state }) =>
-    path.startsWith("distribution/connections/pool/") && state === "up.ready"
+    path.startsWith("distribution/connections/pool/") && state === "up.ready" &&
+    !isGuest(path)
   );
   assert.equal(up.length, 2);
   assert.match(demo.text, /^Three nodes have found each other with Gossip/);
@@ -163,8 +164,17 @@ Deno.test({
   assert(actors.some(({ path }) => path === "overlays/town/unicast"));
   assert.match(demo.text, /^Multicast doesn't work .*\n.* connected directly/);
   assert(!actors.some(({ path }) => path.startsWith("topologies/")));
-  assert.equal(actors.filter(({ state }) => state === "up.ready").length, 2);
+  assert.equal(
+    actors.filter(({ path, state }) => state === "up.ready" && !isGuest(path))
+      .length,
+    2,
+  );
 });
+
+/** A slow test may last until the fourth node comes. */
+function isGuest(path: string): boolean {
+  return path.endsWith("/east@127.0.0.1");
+}
 
 interface Started {
   readonly process: RunningProcess;

@@ -1,5 +1,9 @@
 import assert from "node:assert/strict";
+import type { AnyMachineSnapshot } from "xstate";
 import { startDemo } from "../../src/demo/demo.ts";
+import { guestMs } from "../../src/demo/guest.ts";
+import { roomKeys } from "../../src/demo/rooms.ts";
+import type { RunningNode } from "../../src/node.ts";
 import { httpPorts } from "../../src/protocol/settings/http.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
@@ -20,4 +24,39 @@ Deno.test("the demo starts when no port is free for HTTP", async () => {
   });
   await using demo = await settled(sim, starting);
   assert.equal(demo.nodes[0].nodes().length, 2);
+});
+
+Deno.test("rooms move to the demo's fourth node and back, and keep their rounds", async () => {
+  const sim = simulation({ seed: 1 }), lost: unknown[] = [];
+  const demo = await settled(
+    sim,
+    startDemo({
+      world: { ...sim.host("10.0.0.1"), http: new HttpPorts() },
+      cookie: "monster",
+      http: {},
+      onEvent: (event) =>
+        void (event.type === "state_lost" && lost.push(event)),
+      signal: new AbortController().signal,
+      hasGuest: true,
+    }),
+  );
+  const rounds = () =>
+    demo.nodes.flatMap((node) => {
+      const keyed = (node as RunningNode).keyed!;
+      return [...keyed.keys("room")].map((key) =>
+        (keyed.actor("room", key)!.getSnapshot() as AnyMachineSnapshot).context
+          .round
+      );
+    });
+  await sim.advanceAsync(guestMs / 2);
+  assert.equal(rounds().length, roomKeys.length);
+  await sim.advanceAsync(guestMs);
+  assert(rounds().length <= roomKeys.length - 2, "east has some");
+  await sim.advanceAsync(guestMs);
+  assert.equal(rounds().length, roomKeys.length);
+  assert(rounds().every((round) => round >= 5), `${rounds()}`);
+  await sim.advanceAsync(guestMs);
+  assert.deepEqual(lost, []);
+  await settled(sim, Promise.resolve(demo[Symbol.asyncDispose]()));
+  assert.deepEqual(sim.network.openSockets(), [], "east stops with the demo");
 });

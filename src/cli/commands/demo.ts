@@ -4,7 +4,8 @@
  * @module
  */
 import { readingType } from "../../demo/cast.ts";
-import { type Demo, startDemo } from "../../demo/demo.ts";
+import { type Demo, guestName, startDemo } from "../../demo/demo.ts";
+import { guestMs } from "../../demo/guest.ts";
 import { overlayName } from "../../demo/overlay.ts";
 import type { HttpListening } from "../../api/http.ts";
 import type { NodeEvent } from "../../api/events.ts";
@@ -44,6 +45,8 @@ export async function demo(): Promise<number> {
   const onEvent = (event: NodeEvent, node: string) => {
     if (event.type === "http_listening") listening = event;
     if (!isStarted || signal.aborted || !printedEvents.has(event.type)) return;
+    // It comes and goes all the time, and would push the hints out of view.
+    if ("node" in event && event.node === guestName) return;
     out.line(`${tidyLine(event)}  on ${node}`);
   };
   try {
@@ -53,6 +56,7 @@ export async function demo(): Promise<number> {
       cookie,
       onEvent,
       signal,
+      hasGuest: true,
     });
     for (const line of hints({ running, listening, cookie, http })) {
       out.line(line);
@@ -91,6 +95,9 @@ function* hints(
   }  durable orders (order 17 is stuck)`;
   yield `  ${south.name}  ping (plays ball with pong), station`;
   yield `  ${west.name}   pong, station`;
+  yield `  ${guestName}   starts or stops every ${
+    guestMs / 1_000
+  } s, and rooms move between all nodes`;
   yield "";
   if (listening) {
     yield "From another terminal:";

@@ -42,6 +42,9 @@ import type { Waiting } from "../../api/durable_waiting.ts";
 /** Steps shown of an actor. */
 const stepsMax = 200;
 
+/** Descendants that are read for each actor of a list, to find one that holds it up. */
+const listedDescendantsMax = 10;
+
 /** How long the rest waits for the context, in ms. */
 const contextMs = 3_000;
 
@@ -51,7 +54,7 @@ export interface DurableNode {
   /** The types that it hosts. */
   readonly types: ReadonlyMap<string, HostedType>;
   readonly references: References;
-  waiting(id: string): Promise<Waiting>;
+  waiting(id: string, descendantsMax?: number): Promise<Waiting>;
   logs(id: string): Promise<readonly DurableLog[]>;
   actor(type: string, key: string): {
     log(name: string): Log;
@@ -96,6 +99,9 @@ async function answer(
         ...chartIn(machine, chartOf),
         counts: await countsOf(store, name),
       })));
+    case "keys":
+    case "key":
+      return null;
     case "oldest":
       return await findOldest(store, request.type);
     case "list": {
@@ -112,7 +118,10 @@ async function answer(
       if (pages.length > 1) listed.sort((a, b) => a.id < b.id ? -1 : 1);
       return await Promise.all(
         listed.slice(0, durablePage).map(async (actor) =>
-          shownOf(actor, briefOf(await waitingOf(node, actor.id)))
+          shownOf(
+            actor,
+            briefOf(await waitingOf(node, actor.id, listedDescendantsMax)),
+          )
         ),
       );
     }
@@ -202,8 +211,11 @@ async function countsOf(
 function waitingOf(
   node: DurableNode,
   id: string,
+  descendantsMax?: number,
 ): Promise<Waiting> | undefined {
-  return node.types.has(partsOf(id)[0]) ? node.waiting(id) : undefined;
+  return node.types.has(partsOf(id)[0])
+    ? node.waiting(id, descendantsMax)
+    : undefined;
 }
 
 /** A page of a list would have up to 10,000 steps. */

@@ -15,6 +15,8 @@ import { RemoteSource } from "./remote_source.ts";
 import type { ActionOutcome, InspectorSource } from "../watch/source.ts";
 import { durableAnswers, type DurableNode } from "./durable_answers.ts";
 import { nodeFacts, PacedFacts } from "./facts.ts";
+import { KeyWatches } from "./key_watches.ts";
+import { type KeyedNode, withKeyedAnswers } from "./keyed_answers.ts";
 import type { Node } from "../../api/node.ts";
 import type { StandardSchema } from "../../api/actors.ts";
 import { eventSchema } from "./event_schema.ts";
@@ -24,6 +26,8 @@ import { isLoopback } from "../../protocol/overlay/addresses.ts";
 import type { ResolvedSettings } from "../../protocol/settings/node.ts";
 import type { CrossingCounts } from "../../protocol/overlay/crossings.ts";
 import type { Term } from "../../wire/etf/mod.ts";
+import { partsOf } from "../../durable/format/message.ts";
+import type { KeyedView } from "../../keyed/view.ts";
 import type { Crashes } from "../watch/crashes.ts";
 
 /** Length of the ids of viewers from other nodes, in bytes. */
@@ -46,7 +50,7 @@ interface InspectorAllows {
 }
 
 export interface NodeInspectorParts {
-  readonly node: Node;
+  readonly node: Node & { readonly keyed?: KeyedView | undefined };
   readonly root: AnyRef;
   readonly world: Pick<World, "clock" | "random">;
   readonly settings: Pick<ResolvedSettings, "allow_chaos" | "http">;
@@ -66,6 +70,7 @@ export class NodeInspector {
   readonly #parts: NodeInspectorParts;
   readonly #crashes: Crashes;
   readonly #allows: InspectorAllows;
+  readonly #watches: KeyWatches;
   #hub: Hub | undefined;
 
   constructor(parts: NodeInspectorParts, crashes: Crashes) {
@@ -76,10 +81,12 @@ export class NodeInspector {
     const send = crash || !http || isLoopback(http.address);
     this.#allows = { crash, send };
     const { clock, random } = parts.world;
+    const newId = (): string => hexOf(random.bytes(idBytes));
+    this.#watches = new KeyWatches(clock, newId);
     this.remoteViewers = new RemoteViewers({
       source: () => this.own,
       nowMs: () => clock.nowMs(),
-      newId: () => hexOf(random.bytes(idBytes)),
+      newId,
     });
   }
 
@@ -115,14 +122,13 @@ export class NodeInspector {
   /** The actors of a node; undefined if it is not connected. */
   sourceOf(name: string): InspectorSource | undefined {
     if (name === this.#parts.node.name) return this.own;
-    if (!this.#isConnected(name)) return undefined;
-    const call = (request: Term) => this.#call(name, request);
-    return new RemoteSource({ node: name, call });
+    return this.#isConnected(name) ? this.#remote(name) : undefined;
   }
 
   /** Disconnects all viewers. */
   end(): void {
     this.remoteViewers.end();
+    this.#watches.close();
     this.#hub?.close();
   }
 
@@ -147,17 +153,43 @@ export class NodeInspector {
       schemaOf: (ref) => eventSchema(this.#parts.acceptsOf(ref)),
       ownPath: inspectorPath,
       crashes: this.#crashes,
-      durable: durableAnswers(this.#parts.durable),
+      durable: withKeyedAnswers(
+        () => this.#keyed(),
+        durableAnswers(this.#parts.durable),
+      ),
       facts: () => facts.now(),
     });
   }
 
-  /** Leaves out the actors that only pass messages on to durable ones. */
+  #keyed(): KeyedNode | undefined {
+    const { node, world: { clock } } = this.#parts;
+    return node.keyed && {
+      name: node.name,
+      view: node.keyed,
+      clock,
+      watches: this.#watches,
+      ask: (name, request) => this.#remote(name).durable(request),
+      send: (id, event) =>
+        (node.actor(...partsOf(id)) as unknown as ReturnType<
+          DurableNode["actor"]
+        >).answer(event),
+    };
+  }
+
+  #remote(name: string): RemoteSource {
+    const call = (request: Term) => this.#call(name, request);
+    return new RemoteSource({ node: name, call });
+  }
+
+  /** Leaves out the actors that only pass messages on to those with keys. */
   #spawned(): readonly AnyRef[] {
     const supervisor = childOf(this.#parts.root, program);
-    const types = this.#parts.durable()?.types;
+    const types = new Set([
+      ...this.#parts.durable()?.types.keys() ?? [],
+      ...this.#parts.node.keyed?.types() ?? [],
+    ]);
     if (!supervisor) return [];
-    return familyOf(supervisor).filter(({ id }) => !types?.has(id));
+    return familyOf(supervisor).filter(({ id }) => !types.has(id));
   }
 
   #debug(path: string): ActionOutcome {

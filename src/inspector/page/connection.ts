@@ -147,6 +147,10 @@ function showWaiting(): void {
     frames.forEach((frame, at) => record(frame, texts[at]!.length));
   });
   selectFirst();
+  // A node that comes or goes shouldn't take until the next update.
+  const others = frames.at(-1)!.facts?.connections.length;
+  if (others === undefined || node.peek() !== undefined) return;
+  if (others + 1 !== about.peek()?.nodes.length) refreshAbout();
 }
 
 /** Selects an actor when the page opens, and after a switch to a node that doesn't have the selected one. */

@@ -53,7 +53,7 @@ const noRates: ReadonlyMap<string, number> = new Map();
 const pinned: Signal<string | undefined> = signal(undefined);
 const pinnedPath: Signal<string | undefined> = signal(undefined);
 
-/** An actor in the store of durable actors. */
+/** An actor by key, which no frame has: a durable one, or one in the memory of some node. */
 interface StoredActor {
   readonly row: ActorRow;
   /** Undefined if it can't be loaded. */
@@ -250,7 +250,8 @@ export function countRates(): void {
   if (actors.size > 0) liveRates.value = counts.sample(actors, Date.now());
 }
 
-function light(transitions: readonly string[]): void {
+/** Marks transitions as taken just now. */
+export function light(transitions: readonly string[]): void {
   liveFired.value = transitions;
   clearTimeout(flash);
   flash = setTimeout(() => liveFired.value = [], litMs);

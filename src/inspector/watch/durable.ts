@@ -5,10 +5,12 @@
  */
 import type { Logic } from "../../otp/mod.ts";
 import type { ActorTimer, Json, SentEvent } from "./frame.ts";
+import type { KeyedRequest } from "./keyed.ts";
 
 export type DurableRequest =
-  /** All types that the node hosts. Returns {@linkcode DurableType}s. */
-  | { readonly what: "types" }
+  | KeyedRequest
+  /** The durable types that the node hosts, and with `withKeyed` also those without a store. Returns {@linkcode DurableType}s. */
+  | { readonly what: "types"; readonly withKeyed?: boolean | undefined }
   /** Returns {@linkcode DurableOldest}. */
   | { readonly what: "oldest"; readonly type: string }
   /** Actors of a type, ordered by key. Returns {@linkcode DurableActor}s. */
@@ -43,6 +45,8 @@ export type DurableRequest =
     readonly what: "preview" | "send";
     readonly id: string;
     readonly event: SentEvent;
+    /** For a key without a store: asks no other host. */
+    readonly isLocal?: boolean | undefined;
   }
   /** Lets a failing or parked actor continue, or repeats one of its steps. Returns null, or `{ reason }` if it has no such step. */
   | {
@@ -61,6 +65,8 @@ export interface DurableType {
   readonly chart?: string;
   /** It is a function of `fromSteps`, whose chart says nothing. */
   readonly isFunction?: true;
+  /** Only for a type without a store, which has no `counts`: its keys on all nodes. */
+  readonly keyCount?: number;
   readonly counts: readonly {
     readonly status: DurableStatus;
     /** State value, such as `open.paying`. */

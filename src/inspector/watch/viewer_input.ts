@@ -39,8 +39,24 @@ const action = v.variant("action", [
 
 const preview = v.object({ id, event });
 
+const flag = v.optional(v.boolean());
+
 const durableRequest = v.variant("what", [
-  v.object({ what: v.literal("types") }),
+  v.object({ what: v.literal("types"), withKeyed: flag }),
+  v.object({
+    what: v.literal("keys"),
+    type: id,
+    keyPrefix: v.optional(id),
+    isCount: flag,
+    isLocal: flag,
+  }),
+  v.object({
+    what: v.literal("key"),
+    id: durableId,
+    node: v.optional(id),
+    cursor: v.optional(id),
+    isLocal: flag,
+  }),
   v.object({ what: v.literal("oldest"), type: id }),
   v.object({
     what: v.literal("list"),
@@ -57,9 +73,14 @@ const durableRequest = v.variant("what", [
     id: durableId,
     name: id,
     before: v.optional(v.pipe(v.number(), v.safeInteger(), v.minValue(0))),
-    asText: v.optional(v.boolean()),
+    asText: flag,
   }),
-  v.object({ what: v.picklist(["preview", "send"]), id: durableId, event }),
+  v.object({
+    what: v.picklist(["preview", "send"]),
+    id: durableId,
+    event,
+    isLocal: flag,
+  }),
   v.object({
     what: v.literal("retry"),
     id: durableId,

@@ -44,7 +44,7 @@ export class WatchedActor {
   /** The state value in that row. */
   #value: StateValue | undefined;
 
-  constructor(ref: AnyRef, charts: Charts) {
+  constructor(ref: AnyRef, charts: Pick<Charts, "keyOf">) {
     this.ref = ref;
     this.id = sessionIdOf(ref);
     const parent = parentOf(ref);

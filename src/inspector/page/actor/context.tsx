@@ -50,7 +50,7 @@ export function Context({ row }: { readonly row: ActorRow }): JSX.Element {
 function missingText(): string {
   if (stored.value) {
     return past.value
-      ? "The store has only the latest context."
+      ? "An actor by key has only the latest context."
       : "It could not be loaded.";
   }
   return past.value

@@ -1,13 +1,16 @@
 /**
- * The selected durable actor, or the list of a type.
+ * The selected actor by key, or the list of a type.
  *
  * @module
  */
 import type { JSX } from "preact";
 import { useEffect } from "preact/hooks";
+import { KeyView } from "../keyed/key_view.tsx";
+import { KeysView } from "../keyed/keys_view.tsx";
 import { durableId, node, stored } from "../model.ts";
 import { goLive } from "../timeline/playhead.ts";
 import { ActorView } from "./actor_view.tsx";
+import { keyedTypes } from "./type_state.ts";
 import { TypeView } from "./type_view.tsx";
 
 export function DurableView(): JSX.Element {
@@ -21,6 +24,12 @@ export function DurableView(): JSX.Element {
       stored.value = undefined;
     };
   }, [place]);
+  const keyed = keyedTypes.value.find(({ name }) => name === id.split("/")[0]);
+  if (keyed) {
+    return id.includes("/")
+      ? <KeyView key={place} id={id} type={keyed} />
+      : <KeysView key={place} type={id} />;
+  }
   return id.includes("/")
     ? <ActorView key={place} id={id} />
     : <TypeView key={place} name={id} />;

@@ -1,5 +1,5 @@
 /**
- * The types of durable actors that the shown node hosts.
+ * The types of actors by key that the shown node hosts, with and without a store.
  *
  * @module
  */
@@ -14,16 +14,25 @@ const latest = signal<
   { readonly node: string | undefined; readonly types: readonly DurableType[] }
 >();
 
-/** The types that the shown node hosts; undefined until they are loaded. */
+const hostedTypes = computed(() => {
+  if (link.value === "file") return [];
+  return latest.value?.node === node.value ? latest.value?.types : undefined;
+});
+
+/** The durable types that the shown node hosts; undefined until they are loaded. */
 export const durableTypes: ReadonlySignal<readonly DurableType[] | undefined> =
-  computed(() => {
-    if (link.value === "file") return [];
-    return latest.value?.node === node.value ? latest.value?.types : undefined;
-  });
+  computed(() =>
+    hostedTypes.value?.filter(({ keyCount }) => keyCount === undefined)
+  );
+
+/** Those without a store. */
+export const keyedTypes: ReadonlySignal<readonly DurableType[]> = computed(() =>
+  hostedTypes.value?.filter(({ keyCount }) => keyCount !== undefined) ?? []
+);
 
 /** Ids of the actors that receive messages for a type. The page shows the type instead. */
 export const typeActors: ReadonlySignal<ReadonlySet<string>> = computed(() => {
-  const names = new Set(durableTypes.value?.map(({ name }) => name));
+  const names = new Set(hostedTypes.value?.map(({ name }) => name));
   const { actors, children } = moment.value;
   const own = children.get(ownSupervisor(moment.value)) ?? [];
   return new Set(own.filter((id) => names.has(actors.get(id)!.name)));
@@ -31,16 +40,19 @@ export const typeActors: ReadonlySignal<ReadonlySet<string>> = computed(() => {
 
 export async function loadTypes(): Promise<void> {
   const asked = node.peek();
-  const found = await askForDurable<DurableType[]>(asked, { what: "types" });
+  const found = await askForDurable<DurableType[]>(asked, {
+    what: "types",
+    withKeyed: true,
+  });
   if ("answer" in found) latest.value = { node: asked, types: found.answer };
 }
 
 /** The number of actors, and of those that are failing or parked. */
 export function totalsOf(
-  { counts }: DurableType,
+  { counts, keyCount = 0 }: DurableType,
 ): { readonly all: number; readonly stuck: number } {
   return {
-    all: counts.reduce((sum, { count }) => sum + count, 0),
+    all: counts.reduce((sum, { count }) => sum + count, keyCount),
     stuck: counts.reduce((sum, group) => sum + stuckIn(group), 0),
   };
 }

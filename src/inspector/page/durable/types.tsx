@@ -1,5 +1,5 @@
 /**
- * The types of durable actors that the node hosts, in the left column.
+ * The types of actors by key that the node hosts, in the left column.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { redirect } from "../shell/fragment.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
 import { countText } from "../words/durations.ts";
-import { durableTypes, loadTypes, totalsOf, typeActors } from "./type_state.ts";
+import { loadTypes, totalsOf, typeActors } from "./type_state.ts";
 import { useUpdates } from "./updates.ts";
 
 /** Keeps the types up to date, and shows a type in place of the actor that receives its messages. */
@@ -26,10 +26,14 @@ export function useDurableTypes(): void {
   });
 }
 
-export function DurableTypes(): JSX.Element {
-  const types = durableTypes.value ?? [];
+export function Types(
+  { label, types }: {
+    readonly label: string;
+    readonly types: readonly DurableType[];
+  },
+): JSX.Element {
   return (
-    <section class="side-list" aria-label="Durable">
+    <section class="side-list" aria-label={label}>
       {types.map((type) => <Type key={type.name} type={type} />)}
     </section>
   );
@@ -53,7 +57,7 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
         part.value = "chart";
       }}
     >
-      <Icon name="durable" />
+      <Icon name={type.keyCount === undefined ? "durable" : "cluster"} />
       <span class="tree-name">{type.name}</span>
       <span class="tree-state">
         {countText(all)} <span class="unseen">actors</span>

@@ -6,8 +6,8 @@
 import { useEffect, useRef } from "preact/hooks";
 import { link, node } from "../model.ts";
 
-/** Time from an answer to the next request, in ms. */
-const pauseMs = 4_000;
+/** Time from an answer to the next request, in ms, unless the caller has another. */
+const usualPauseMs = 4_000;
 
 /**
  * A large store needs time to count its actors. Pauses are at least this many times as long as the quicker of the last
@@ -22,6 +22,7 @@ const pauseFactor = 10;
 export function useUpdates(
   update: () => Promise<void>,
   key?: unknown,
+  pauseMs: number = usualPauseMs,
 ): () => void {
   const latest = useRef(update);
   latest.current = update;
@@ -31,6 +32,8 @@ export function useUpdates(
     if (!isLive) return;
     let timer: ReturnType<typeof setTimeout> | undefined;
     let round = 0, tookBeforeMs = 0;
+    // Those who ask for a short pause wait for nodes, and put no load on a store.
+    const factor = pauseMs < usualPauseMs ? 1 : pauseFactor;
     const run = async () => {
       clearTimeout(timer);
       const own = ++round;
@@ -40,7 +43,7 @@ export function useUpdates(
       if (own !== round) return;
       const usualMs = Math.min(tookMs, tookBeforeMs);
       tookBeforeMs = tookMs;
-      timer = setTimeout(run, Math.max(pauseMs, pauseFactor * usualMs));
+      timer = setTimeout(run, Math.max(pauseMs, factor * usualMs));
     };
     again.current = run;
     run();

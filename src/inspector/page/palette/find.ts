@@ -6,7 +6,7 @@
 import type { DurableActor, DurableType } from "../../watch/durable.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import { callers } from "../cluster/callers.ts";
-import { durableTypes, totalsOf } from "../durable/type_state.ts";
+import { durableTypes, keyedTypes, totalsOf } from "../durable/type_state.ts";
 import { about, look, moment, node, select, selectDurable } from "../model.ts";
 import { ownActors } from "../own_actors.ts";
 import { askForDurable } from "../requests.ts";
@@ -68,6 +68,10 @@ export function sectionsNow(): readonly PaletteSection[] {
       entries: [...actors(own), ...named(remoteItems())],
     },
     { title: "Commands", entries: named(commands().map(commandItem)) },
+    {
+      title: "By key",
+      entries: named(keyedTypes.peek().map(typeItem)),
+    },
     {
       title: "Durable",
       entries: named((durableTypes.peek() ?? []).map(typeItem)),

@@ -5,8 +5,8 @@
  */
 import { Fragment, type JSX } from "preact";
 import { useRef } from "preact/hooks";
-import { durableTypes } from "../durable/type_state.ts";
-import { DurableTypes, useDurableTypes } from "../durable/types.tsx";
+import { durableTypes, keyedTypes } from "../durable/type_state.ts";
+import { Types, useDurableTypes } from "../durable/types.tsx";
 import { rowPx } from "../list/row_height.ts";
 import { type Claim, sharesOf } from "../list/shares.ts";
 import { link, moment } from "../model.ts";
@@ -62,8 +62,8 @@ export function SideLists(): JSX.Element {
 
 function listsNow(): readonly List[] {
   const own = ownLines.value.length, remote = remoteRows.value;
-  const durable = durableTypes.value?.length ?? 0;
-  const isEmpty = own + remote + durable === 0;
+  const durable = durableTypes.value ?? [], keyed = keyedTypes.value;
+  const isEmpty = own + remote + keyed.length + durable.length === 0;
   const isOpen = infrastructure.value && isInfrastructureOpen.value;
   return [{
     key: "own",
@@ -78,11 +78,17 @@ function listsNow(): readonly List[] {
     weight: 1,
     content: <RemoteActors />,
   }, {
+    key: "keyed",
+    heading: "By key",
+    rows: keyed.length,
+    weight: 1,
+    content: <Types label="By key" types={keyed} />,
+  }, {
     key: "durable",
     heading: "Durable",
-    rows: durable,
+    rows: durable.length,
     weight: 1,
-    content: <DurableTypes />,
+    content: <Types label="Durable" types={durable} />,
   }, {
     key: "infrastructure",
     heading: "Infrastructure",

@@ -1,0 +1,217 @@
+/**
+ * Answers what viewers ask about actors by key without a store, from this node and the other hosts of their type.
+ *
+ * @module
+ */
+import { partsOf } from "../../durable/format/message.ts";
+import type { KeyedView } from "../../keyed/view.ts";
+import { type AnyRef, logicOf } from "../../otp/mod.ts";
+import type { Clock } from "../../ports/world.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import type {
+  DurableAnswers,
+  DurableRequest,
+  DurableType,
+} from "../watch/durable.ts";
+import type { ActorRow, Json, SentEvent } from "../watch/frame.ts";
+import { jsonOf } from "../watch/json_value.ts";
+import { type KeyHost, keysPage, type LiveKey } from "../watch/keyed.ts";
+import { previewOf } from "../watch/preview.ts";
+import { WatchedActor } from "../watch/watched_actor.ts";
+import { eventSchema } from "./event_schema.ts";
+import type { KeyWatches } from "./key_watches.ts";
+
+/** A host that takes longer is shown without its keys, in ms. Until a death is noticed, each answer waits so long. */
+export const hostMs = 2_000;
+
+export interface KeyedNode {
+  /** The name of this node. */
+  readonly name: string;
+  readonly view: KeyedView;
+  readonly clock: Clock;
+  readonly watches: KeyWatches;
+  /** Passes a request on to the inspector of another node. */
+  ask(node: string, request: DurableRequest): Promise<Json>;
+  /** Sends an event as any caller does. */
+  send(
+    id: string,
+    event: SentEvent,
+  ): Promise<{ readonly value: unknown; readonly isReply: boolean }>;
+}
+
+type ChartOf = Parameters<DurableAnswers>[1];
+
+type Request<What> = DurableRequest & { readonly what: What };
+
+/** @param durable Answers all other requests. */
+export function withKeyedAnswers(
+  keyed: () => KeyedNode | undefined,
+  durable: DurableAnswers,
+): DurableAnswers {
+  return async (request, chartOf) => {
+    const node = keyed();
+    if (node && request.what === "types" && request.withKeyed) {
+      const types = await Promise.all([
+        durable(request, chartOf),
+        typesOf(node, chartOf),
+      ]);
+      return types.flat() as Json;
+    }
+    const answer = node && answerOf(node, request, chartOf);
+    return await (answer ?? durable(request, chartOf)) as Json;
+  };
+}
+
+/** Undefined if the request isn't about keys without a store. */
+function answerOf(
+  node: KeyedNode,
+  request: DurableRequest,
+  chartOf: ChartOf,
+): Promise<unknown> | undefined {
+  if (request.what === "keys") return hostsOf(node, request, chartOf);
+  if (request.what === "key") return liveKey(node, request, chartOf);
+  if (!("event" in request)) return undefined;
+  const { what, id, event } = request, [type] = partsOf(id);
+  if (!node.view.types().includes(type)) return undefined;
+  if (what === "send") {
+    return node.send(id, event).then(
+      ({ value, isReply }) => isReply ? { reply: jsonOf(value) } : null,
+      (error) => ({ reason: reasonOf(error) }),
+    );
+  }
+  const schema = eventSchema(node.view.acceptsOf(type));
+  return fromHolder(
+    node,
+    request,
+    (ref) => previewOf(logicOf(ref), ref.getSnapshot(), event, schema),
+  ).then((preview) =>
+    preview ?? (request.isLocal ? null : { reason: `${id} doesn't run now` })
+  );
+}
+
+function typesOf(node: KeyedNode, chartOf: ChartOf): Promise<DurableType[]> {
+  return Promise.all(
+    node.view.types().map(async (name) => {
+      const chart = chartOf(node.view.machineOf(name)!);
+      const counting = { what: "keys", type: name, isCount: true } as const;
+      const hosts = await hostsOf(node, counting, chartOf);
+      const keyCount = hosts.reduce((sum, { count }) => sum + count, 0);
+      return {
+        name,
+        ...chart !== undefined && { chart },
+        keyCount,
+        counts: [],
+      };
+    }),
+  );
+}
+
+async function hostsOf(
+  node: KeyedNode,
+  request: Request<"keys">,
+  chartOf: ChartOf,
+): Promise<readonly KeyHost[]> {
+  if (request.isLocal) return [ownKeys(node, request, chartOf)];
+  // A host that is stopping may no longer be listed, and still have keys.
+  const own = node.view.count(request.type) > 0 ? [node.name] : [];
+  const hosts = new Set([...node.view.hostsOf(request.type), ...own]);
+  return await Promise.all(
+    [...hosts].sort().map(async (host) => {
+      if (host === node.name) return ownKeys(node, request, chartOf);
+      try {
+        const [keys] = await askHost(node, host, request) as KeyHost[];
+        return keys ?? { node: host, count: 0, keys: [] };
+      } catch (error) {
+        return { node: host, count: 0, keys: [], problem: reasonOf(error) };
+      }
+    }),
+  );
+}
+
+function ownKeys(
+  { name: node, view }: KeyedNode,
+  { type, keyPrefix = "", isCount }: Request<"keys">,
+  chartOf: ChartOf,
+): KeyHost {
+  const count = view.count(type);
+  if (isCount) return { node, count, keys: [] };
+  // Otherwise a search for `4` might list 40 to 499, but not that key itself.
+  const found = new Set(view.actor(type, keyPrefix) ? [keyPrefix] : []);
+  for (const key of view.keys(type)) {
+    if (key.startsWith(keyPrefix)) found.add(key);
+    if (found.size > keysPage) break;
+  }
+  const keys = [...found].slice(0, keysPage).flatMap((key) => {
+    const ref = view.actor(type, key);
+    return ref
+      ? [{ key, row: rowOf(new WatchedActor(ref, { keyOf: chartOf })) }]
+      : [];
+  });
+  return { node, count, keys, ...found.size > keysPage && { hasMore: true } };
+}
+
+async function liveKey(
+  node: KeyedNode,
+  request: Request<"key">,
+  chartOf: ChartOf,
+): Promise<LiveKey | null> {
+  const found = await fromHolder(node, request, (ref): LiveKey => {
+    const actor = new WatchedActor(ref, { keyOf: chartOf });
+    return {
+      node: node.name,
+      atMs: node.clock.wallMs(),
+      row: rowOf(actor),
+      detail: actor.detail(),
+      ...node.watches.stepsAfter(ref, request.cursor),
+    };
+  });
+  return found ?? null;
+}
+
+function rowOf(actor: WatchedActor): ActorRow {
+  actor.write(() => ({ restarts: 0 }));
+  return JSON.parse(actor.text);
+}
+
+/** The answer of the host that runs the key. The one that ran it before is asked first, so that watching a key costs one call. */
+async function fromHolder<Answer>(
+  node: KeyedNode,
+  request: Request<"key" | "preview" | "send">,
+  answer: (ref: AnyRef) => Answer,
+): Promise<Answer | undefined> {
+  const [type, key] = partsOf(request.id);
+  const ref = node.view.actor(type, key);
+  if (ref) return answer(ref);
+  if (request.isLocal) return undefined;
+  const before = request.what === "key" ? request.node : undefined;
+  const others = node.view.hostsOf(type).filter((host) => host !== node.name);
+  for (const isFirst of [true, false]) {
+    const asked = others.filter((host) => (host === before) === isFirst);
+    // The list of keys says which hosts don't answer, and why.
+    const answers = await Promise.allSettled(
+      asked.map((host) => askHost(node, host, request)),
+    );
+    for (const one of answers) {
+      // Hosts without the key answer null.
+      if (one.status === "fulfilled" && one.value) return one.value as Answer;
+    }
+  }
+}
+
+async function askHost(
+  node: KeyedNode,
+  host: string,
+  request: Request<"keys" | "key" | "preview" | "send">,
+): Promise<unknown> {
+  const late = Promise.withResolvers<never>();
+  const timer = node.clock.setTimeout(
+    () => late.reject(new Error(`${host} doesn't answer`)),
+    hostMs,
+  );
+  try {
+    const asked = node.ask(host, { ...request, isLocal: true });
+    return await Promise.race([asked, late.promise]);
+  } finally {
+    node.clock.clearTimeout(timer);
+  }
+}

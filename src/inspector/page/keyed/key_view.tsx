@@ -1,0 +1,143 @@
+/**
+ * One key without a store, live. The view follows it from node to node, and keeps its events meanwhile.
+ *
+ * @module
+ */
+import { batch, useSignal } from "@preact/signals";
+import type { JSX } from "preact";
+import { useMemo } from "preact/hooks";
+import type { DurableType } from "../../watch/durable.ts";
+import type { ActorRow } from "../../watch/frame.ts";
+import type { LiveKey } from "../../watch/keyed.ts";
+import { ChartView } from "../chart/chart_view.tsx";
+import { useUpdates } from "../durable/updates.ts";
+import { durableId, light, node, selectDurable, stored } from "../model.ts";
+import { askForDurable } from "../requests.ts";
+import { sentToStored } from "../send/send_state.ts";
+import { nowSlow } from "../shell/ticks.ts";
+import { HistoryReader } from "../timeline/actor_history.ts";
+import { record, recording } from "../timeline/playhead.ts";
+import { valueShown } from "../timeline/steps.ts";
+import { agoText } from "../words/durations.ts";
+import { stateOf } from "../words/state_text.ts";
+import { toneOf } from "../words/tone.ts";
+
+/** Time from an answer to the next request, in ms. */
+const pauseMs = 250;
+
+interface Whereabouts extends Pick<LiveKey, "node" | "cursor"> {
+  readonly from?: { readonly node: string; readonly atMs: number } | undefined;
+}
+
+export function KeyView(
+  { id, type }: { readonly id: string; readonly type: DurableType },
+): JSX.Element {
+  const place = useSignal<Whereabouts | undefined>(undefined);
+  const problem = useSignal<string | undefined>(undefined);
+  const reader = useMemo(() => new HistoryReader(id, []), []);
+  useUpdates(
+    async () => {
+      const asked = node.peek(), before = place.peek();
+      const found = await askForDurable<LiveKey | null>(asked, {
+        what: "key",
+        id,
+        node: before?.node,
+        cursor: before?.cursor,
+      });
+      if (durableId.peek() !== id || node.peek() !== asked) return;
+      if (!("answer" in found) || !found.answer) {
+        problem.value = "reason" in found
+          ? found.reason
+          : "No node says that it runs this key. The next call starts it.";
+        return;
+      }
+      const live = found.answer;
+      const from = before && before.node !== live.node
+        ? { node: before.node, atMs: live.atMs }
+        : before?.from;
+      batch(() => {
+        problem.value = undefined;
+        place.value = { node: live.node, cursor: live.cursor, from };
+        show(id, type, live, reader);
+      });
+    },
+    sentToStored.value,
+    pauseMs,
+  );
+  const row = stored.value?.row, value = valueShown.value;
+  const { node: host, from } = place.value ?? {};
+  return (
+    <section class="chart-pane" aria-label="Statechart">
+      <header class="actor-head">
+        <div>
+          <h2>
+            <span class="actor-above">
+              <button
+                type="button"
+                class="link"
+                onClick={() => selectDurable(type.name)}
+              >
+                {type.name}
+              </button>
+              {" / "}
+            </span>
+            {id.slice(type.name.length + 1)}
+          </h2>
+          {row && (
+            <p>
+              <span class={`actor-state state-${toneOf(row)}`}>
+                {stateOf(value === undefined ? row : { ...row, value })}
+              </span>
+              <span>{problem.value ? "last seen on" : "on"} {host}</span>
+              {from && (
+                <span>
+                  moved from {from.node}, {agoText(nowSlow.value - from.atMs)}
+                </span>
+              )}
+            </p>
+          )}
+        </div>
+      </header>
+      {row && problem.value && <p class="durable-waiting">{problem.value}</p>}
+      {row
+        ? <ChartView />
+        : <div class="empty">{problem.value ?? "Loading…"}</div>}
+    </section>
+  );
+}
+
+function show(
+  id: string,
+  { chart }: DurableType,
+  live: LiveKey,
+  reader: HistoryReader,
+): void {
+  const { atMs } = live;
+  // The page loads charts from the shown node, and each node has its own keys for them.
+  const { chart: _, ...own } = live.row;
+  const row: ActorRow = {
+    ...own,
+    id,
+    name: id,
+    ...chart !== undefined && { chart },
+  };
+  const steps = live.steps.map(({ from, ...step }) => ({
+    ...step,
+    ...from !== undefined && from !== step.to && { from },
+    to: id,
+  }));
+  reader.add({ atMs, all: [row], steps });
+  stored.value = {
+    row,
+    detail: { ...live.detail, id },
+    history: reader.history,
+    logs: [],
+  };
+  const taken = steps.flatMap(({ fired = [] }) => fired);
+  if (taken.length > 0) light(taken);
+  // Only what happened before the last frame counts as the past.
+  const lastMs = steps.at(-1)?.atMs ?? 0;
+  if (lastMs >= (recording.peek().toMs ?? Infinity)) {
+    record({ atMs: lastMs + 1 });
+  }
+}

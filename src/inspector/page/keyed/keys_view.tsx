@@ -1,0 +1,144 @@
+/**
+ * The keys of a type without a store, on the nodes that run them.
+ *
+ * @module
+ */
+import { useSignal } from "@preact/signals";
+import type { JSX } from "preact";
+import type { KeyHost, ListedKey } from "../../watch/keyed.ts";
+import { useUpdates } from "../durable/updates.ts";
+import { node, selectDurable } from "../model.ts";
+import { askForDurable } from "../requests.ts";
+import { Icon, ToneMark } from "../shell/icons.tsx";
+import { shortName } from "../shell/node_menu.tsx";
+import { shortState } from "../tree/tree_row.tsx";
+import { countOf, countText } from "../words/durations.ts";
+import { toneOf } from "../words/tone.ts";
+import { type Place, placesAfter } from "./moves.ts";
+
+/** Short enough to see keys move, in ms. */
+const pauseMs = 1_000;
+
+const byKey = new Intl.Collator("en", { numeric: true });
+
+export function KeysView({ type }: { readonly type: string }): JSX.Element {
+  const typed = useSignal("");
+  const hosts = useSignal<readonly KeyHost[] | undefined>(undefined);
+  const places = useSignal<ReadonlyMap<string, Place>>(new Map());
+  const problem = useSignal<string | undefined>(undefined);
+  useUpdates(
+    async () => {
+      const keyPrefix = typed.peek();
+      const found = await askForDurable<KeyHost[] | null>(node.peek(), {
+        what: "keys",
+        type,
+        keyPrefix,
+      });
+      if (keyPrefix !== typed.peek()) return;
+      problem.value = "answer" in found ? undefined : found.reason;
+      if (!("answer" in found)) return;
+      hosts.value = found.answer ?? [];
+      places.value = placesAfter(places.peek(), hosts.value, performance.now());
+    },
+    typed.value,
+    pauseMs,
+  );
+  const all = hosts.value?.reduce((sum, { count }) => sum + count, 0) ?? 0;
+  return (
+    <section class="durable" aria-label={`Actors by key: ${type}`}>
+      <header class="actor-head">
+        <div>
+          <h2>{type}</h2>
+          <p>
+            {hosts.value
+              ? `${countOf(all, "key")} in the memory of ${
+                countOf(hosts.value.length, "node")
+              }`
+              : "Loading…"}
+          </p>
+        </div>
+      </header>
+      <label class="durable-search">
+        <Icon name="search" />
+        <input
+          type="search"
+          aria-label="Search by key"
+          placeholder="Beginning of a key"
+          autocomplete="off"
+          spellcheck={false}
+          value={typed.value}
+          onInput={({ currentTarget }) => typed.value = currentTarget.value}
+        />
+      </label>
+      {problem.value && (
+        <p class="durable-problem" role="status">{problem.value}</p>
+      )}
+      <div class="key-hosts">
+        {hosts.value?.map((host) => (
+          <Host key={host.node} type={type} host={host} places={places.value} />
+        ))}
+      </div>
+    </section>
+  );
+}
+
+function Host(
+  { type, host: { node, count, keys, hasMore, problem }, places }: {
+    readonly type: string;
+    readonly host: KeyHost;
+    readonly places: ReadonlyMap<string, Place>;
+  },
+): JSX.Element {
+  return (
+    <section class="key-host" aria-label={node}>
+      <h3>
+        <span class="mono">{node}</span>
+        {problem === undefined && (
+          <span class="subject-count">{countText(count)}</span>
+        )}
+      </h3>
+      {problem !== undefined
+        ? <p class="durable-reason">{problem}</p>
+        : keys.length === 0 && (
+          <p class="hint">{count === 0 ? "No keys" : "No key matches."}</p>
+        )}
+      {keys.toSorted((a, b) => byKey.compare(a.key, b.key)).map((one) => {
+        const place = places.get(one.key);
+        return (
+          <Key
+            key={one.key}
+            type={type}
+            listed={one}
+            from={place?.node === node ? place.from?.node : undefined}
+          />
+        );
+      })}
+      {hasMore && <p class="hint">There are more. Search to find them.</p>}
+    </section>
+  );
+}
+
+function Key(
+  { type, listed: { key, row }, from }: {
+    readonly type: string;
+    readonly listed: ListedKey;
+    /** The node that it has just come from. */
+    readonly from: string | undefined;
+  },
+): JSX.Element {
+  return (
+    <button
+      type="button"
+      class={from === undefined ? "quiet" : "quiet moved"}
+      title={key}
+      onClick={() => selectDurable(`${type}/${key}`)}
+    >
+      <ToneMark tone={toneOf(row)} />
+      <span class="tree-name mono">{key}</span>
+      {from !== undefined && (
+        <span class="key-from">from {shortName(from)}</span>
+      )}
+      <span class="tree-state">{shortState(row)}</span>
+    </button>
+  );
+}

@@ -1,0 +1,58 @@
+/**
+ * What viewers can ask about actors by key that have no store. Nothing records where they run, so the node that is
+ * asked asks all hosts of the type. No request starts a key, or keeps it from going idle.
+ *
+ * @module
+ */
+import type { ActorDetail, ActorRow, Step } from "./frame.ts";
+
+export type KeyedRequest =
+  /** Returns a {@linkcode KeyHost} for each host of the type. */
+  | {
+    readonly what: "keys";
+    readonly type: string;
+    readonly keyPrefix?: string | undefined;
+    /** Leaves the keys out, and only counts them. */
+    readonly isCount?: boolean | undefined;
+    readonly isLocal?: boolean | undefined;
+  }
+  /** Returns {@linkcode LiveKey}, or null if no host says that it runs the key. */
+  | {
+    readonly what: "key";
+    readonly id: string;
+    /** Those of the answer before. */
+    readonly node?: string | undefined;
+    readonly cursor?: string | undefined;
+    readonly isLocal?: boolean | undefined;
+  };
+
+export interface KeyHost {
+  readonly node: string;
+  /** All keys of the type on this node. */
+  readonly count: number;
+  /** Those that match, at most {@linkcode keysPage}. */
+  readonly keys: readonly ListedKey[];
+  /** Whether more of them match. */
+  readonly hasMore?: true;
+  /** Why its keys are unknown. */
+  readonly problem?: string;
+}
+
+export interface ListedKey {
+  readonly key: string;
+  readonly row: ActorRow;
+}
+
+export interface LiveKey {
+  readonly node: string;
+  /** On the clock of that node, in ms since the Unix epoch. */
+  readonly atMs: number;
+  readonly row: ActorRow;
+  readonly detail: ActorDetail;
+  /** Those after the cursor of the request, oldest first. They are recorded only while somebody asks. */
+  readonly steps: readonly Step[];
+  readonly cursor: string;
+}
+
+/** Keys listed for each node. */
+export const keysPage = 50;
