@@ -8,6 +8,7 @@ import type { EventStream } from "../api/event_stream.ts";
 import type { NodeEvent } from "../api/events.ts";
 import type { Node } from "../api/node.ts";
 import { realClock } from "../ports/clock.ts";
+import { noPresence } from "../processes/typed/request_errors.ts";
 import type { Service } from "./access.ts";
 import { Feeds } from "./feeds.ts";
 import { Handler } from "./handler.ts";
@@ -69,6 +70,7 @@ export function serve<
     clock,
     report: reporter(events, node.closed, clock, options.onError),
   };
+  refuseDurablePresence(service);
   const streams = new Streams(service);
   const handler = new Handler(service, streams, options);
   const respond: Respond = (arrival) => handler.respond(arrival);
@@ -87,4 +89,13 @@ export function serve<
       responseOf(await respond({ request, context })),
     { listener: listenerOf(respond, service), close },
   );
+}
+
+/** A type whose hosts come later fails at its first subscription instead. */
+function refuseDurablePresence({ node, specs }: Service): void {
+  for (const [type, { presence, spawned }] of specs) {
+    if (!presence || spawned) continue;
+    const { isInMemory } = node.actor(type, "any") as { isInMemory?: boolean };
+    if (isInMemory === false) throw noPresence(type);
+  }
 }

@@ -1,10 +1,12 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import * as v from "valibot";
-import { assign, createMachine } from "xstate";
+import { assign, createMachine, emit } from "xstate";
+import type { Node } from "rookery";
+import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { observedCluster } from "../support/observed_cluster.ts";
-import { follow, served } from "./world.ts";
+import { served } from "./world.ts";
 
 function room(lists: unknown[][]) {
   return createMachine({
@@ -131,12 +133,95 @@ Deno.test("an id that is no short text or number fails the subscription, and the
 });
 
 Deno.test("presence for a durable type is an error that says what to do", async () => {
-  await using world = await served({}, { presence: ({ caller }) => caller });
-  const seen = follow(world.client().actor("account", "1"));
-  await world.pass();
-  assert(seen.includes("internal"));
-  assert.match(
-    String(world.errors[0]),
-    /Cannot serve account\/1 with presence: it is durable.*store: false/,
+  await using world = await served();
+  const { all, nodes: [node] } = world, errors: unknown[] = [];
+  const spec = {
+    events: [],
+    authorize: () => true,
+    view: () => ({}),
+    presence: () => "ann",
+  };
+  assert.throws(
+    () => serve(node, { account: spec }),
+    /Cannot serve account with presence: it is durable.*store: false/,
   );
+  const { clock } = all.sim.host("10.0.0.9");
+  const api = serve(node as Node<any>, { later: spec } as never, {
+    clock,
+    onError: (error) => errors.push(error),
+  });
+  (node as Node<any>).host("later", room([]));
+  const client: any = connect("http://localhost/api", {
+    clock,
+    fetch: (url, init) => api(new Request(url, init)),
+  });
+  const codes: string[] = [];
+  client.actor("later", "1").subscribe({
+    error: ({ code }: any) => codes.push(code),
+  });
+  await world.pass();
+  client.close();
+  assert.equal(codes[0], "internal");
+  assert.match(String(errors[0]), /Cannot serve later\/1 with presence/);
+});
+
+Deno.test("a move changes nothing for a page, even if the actor takes no messages for longer than a report holds", async () => {
+  const lists: unknown[][] = [];
+  const machine = createMachine({
+    context: { n: 0 },
+    on: {
+      "rookery.presence": {
+        actions: ({ event }: any) => lists.push(event.present),
+      },
+      // An open request delays the move.
+      wait: { actions: ({ event }: any) => event.reply },
+      say: {
+        actions: [
+          assign({ n: ({ context }) => context.n + 1 }),
+          emit(({ context }) => ({ type: "said", n: context.n })),
+        ],
+      },
+    },
+  });
+  await using world = await observedCluster(1, 3, {
+    room: {
+      events: ["say"],
+      authorize: () => true,
+      view: {
+        snapshot: ({ context }: any) => context,
+        emitted: { said: ({ n }: any) => ({ n }) },
+      },
+      presence: ({ caller }: any) => caller,
+    },
+  }, { drain_ms: 20_000 });
+  const { servers: [first, second, web], pass, sim } = world;
+  const host = ({ node }: any) => node.host("room", machine, { store: false });
+  host(first);
+  await pass(7_000);
+  const actor = world.page("ann", () => web!).client.actor("room", "1");
+  const own = web!.node.actor("room", "1"), got: unknown[] = [];
+  const note = (kind: string) => (value: any) =>
+    got.push(`${kind} ${(value.context ?? value).n ?? value.code}`);
+  actor.subscribe({ error: note("error") });
+  own.subscribe(note("snapshot"));
+  actor.on("said", note("said"), { onMissed: () => got.push("missed") });
+  await pass(100);
+  await sim.settle(actor.send({ type: "say" }));
+  own.ask({ type: "wait" }, { timeoutMs: 60_000 }).catch(() => {});
+  await pass(100);
+  host(second);
+  await pass(7_000);
+  const startMs = world.nowMs();
+  await sim.settle(first!.node.stop());
+  assert(world.nowMs() - startMs > 15_000);
+  await sim.settle(actor.send({ type: "say" }));
+  await pass(30_000);
+  assert.deepEqual(lists, [["ann"]]);
+  assert.deepEqual(got.sort(), [
+    "said 1",
+    "said 2",
+    "snapshot 0",
+    "snapshot 1",
+    "snapshot 2",
+  ]);
 });

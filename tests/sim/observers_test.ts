@@ -1,5 +1,5 @@
 /**
- * Subscribers and listeners, on nodes and in pages, while actors with one name come and go and the network splits:
+ * Subscribers and listeners, on nodes and in pages, while actors with one name come and go, keys move and the network splits:
  *
  * - Nothing arrives twice, out of order, from before the observer began, or after its end.
  * - A listener is told of each gap.
@@ -21,6 +21,7 @@ interface Step {
 function rooms() {
   const latest: number[] = [];
   const machine = createMachine({
+    types: {} as { context: Step },
     context: () => ({ copy: latest.push(0) - 1, n: 0 }),
     initial: "open",
     states: { open: { on: { close: "closed" } }, closed: { type: "final" } },
@@ -118,7 +119,6 @@ class Observer {
 }
 
 const exposed = {
-  spawned: true,
   events: ["say"],
   authorize: () => true,
   view: {
@@ -131,7 +131,9 @@ scenario(
   "observers keep their contract through splits, heals, duplicates and restarts",
   async (seed) => {
     const { latest, machine } = rooms();
-    await using world = await observedCluster(seed, 3, { room: exposed });
+    await using world = await observedCluster(seed, 3, {
+      room: { ...exposed, spawned: true },
+    });
     const { servers, below, pick, pass } = world;
     const pages = [world.page(), world.page()];
     const faults: string[] = [];
@@ -237,4 +239,64 @@ scenario(
     assert.deepEqual(faults, []);
   },
   { count: 8 },
+);
+
+scenario(
+  "observers of a key keep their contract through moves, splits, heals and deaths",
+  async (seed) => {
+    const { latest, machine } = rooms();
+    await using world = await observedCluster(seed, 3, { room: exposed }, {
+      prepare: (node) => node.host("room", machine, { store: false }),
+    });
+    const { servers, below, pick, pass } = world;
+    const pages = [world.page(), world.page()], faults: string[] = [];
+    const observers: Observer[] = [];
+    const room = ({ node }: Server) => node.actor("room", "1");
+    const observe = (server?: Server) =>
+      observers.push(
+        new Observer(
+          pick(["listener", "subscriber"]),
+          server ? room(server) : pick(pages).client.actor("room", "1"),
+          server,
+          [...latest],
+          faults,
+        ),
+      );
+    const steps: (readonly [weight: number, () => unknown])[] = [
+      [30, () => room(pick(servers)).send({ type: "say" })],
+      [5, () => observe(pick(servers))],
+      [5, () => observe()],
+      [1, () => room(pick(servers)).send({ type: "crash" })],
+      [1, () => world.split()],
+      [4, () => world.sim.network.heal()],
+      [2, () => pick(pages).cut()],
+      [3, () => world.restart(below(servers.length), below(4) === 0)],
+    ];
+    const weighted = steps.flatMap(([weight, step]) =>
+      Array(weight).fill(step)
+    );
+    for (let round = 0; round < 150; round++) {
+      await pick(weighted)();
+      await pass(pick([0, 0, 1, 2, 50, 300, 2_000]));
+      assert.deepEqual(faults, []);
+    }
+    await world.heal();
+    await pass(30_000);
+    const { context } = await world.sim.settle<any>(
+      room(servers[0]!).ask({ type: "say" }),
+    );
+    await pass(100);
+    assert.deepEqual(faults, []);
+    for (const each of observers) {
+      // Only the stop of its own node ends an observer.
+      assert.equal(
+        each.hasEnded,
+        !!each.server && !servers.includes(each.server),
+      );
+      if (!each.hasEnded) {
+        assert.deepEqual(each.last, context, `${each} is stuck`);
+      }
+    }
+  },
+  { count: 4 },
 );

@@ -20,7 +20,10 @@ export async function observedCluster(
   seed: number,
   count: number,
   exposed: object,
-  prepare: (node: Node) => void = () => {},
+  { prepare, ...settings }: {
+    readonly prepare?: (node: Node) => void;
+    readonly drain_ms?: number;
+  } = {},
 ) {
   const sim = simulation({ seed }), random = sim.random.fork("test");
   const { clock } = sim.host("10.0.0.99");
@@ -39,12 +42,13 @@ export async function observedCluster(
       {
         name: `n@${address}`,
         topologies: {},
+        ...settings,
         distribution: { cookie: "monster", connect },
       },
       sim.host(address),
       (event) => void events.push(event),
     ));
-    prepare(node);
+    prepare?.(node);
     const api = serve(node, exposed as never, {
       clock,
       identify: (request: Request) => request.headers.get("user"),
@@ -94,7 +98,8 @@ export async function observedCluster(
     /** A page whose requests go to the server that `choose` returns. */
     page(user = "ann", choose = () => pick(servers)) {
       let cut = new AbortController();
-      const page = {
+      // deno-lint-ignore no-explicit-any
+      const page: any = {
         isOffline: false,
         /** The server of its latest stream. */
         server: undefined as Server | undefined,
@@ -103,10 +108,9 @@ export async function observedCluster(
           cut.abort();
           cut = new AbortController();
         },
-        // deno-lint-ignore no-explicit-any
-        client: connect<any>("http://localhost/api", {
+        client: connect("http://localhost/api", {
           clock,
-          headers: () => ({ user: page.user }),
+          headers: () => ({ user }),
           async fetch(url, init) {
             if (page.isOffline) throw new TypeError("offline");
             const server = choose();
@@ -118,9 +122,7 @@ export async function observedCluster(
               response,
             );
           },
-          // deno-lint-ignore no-explicit-any
-        }) as any,
-        user,
+        }),
       };
       clients.push(page.client);
       return page;
