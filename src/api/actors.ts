@@ -164,9 +164,14 @@ export interface Group<Event extends EventObject, State = unknown> {
     event: Written<Event, Type>,
     options?: AskOptions & { readonly retries?: number },
   ): Promise<Answer<Event, Type, State>>;
-  /** Sends an event to every member; returns whether you may send more at once. `node.publish` counts them instead. */
+  /**
+   * Sends an event to every member; returns whether you may send more at once.
+   *
+   * @throws {ActorError} With `mandatory`, if it reaches nobody: `noproc` for an empty group, or why it was dropped.
+   */
   broadcast<Type extends StatementType<Event>>(
     event: Written<Event, Type>,
+    options?: { readonly mandatory?: boolean },
   ): boolean;
   /** The members at this moment. */
   readonly members: readonly Member<Event, State>[];

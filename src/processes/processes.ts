@@ -35,6 +35,7 @@ import { ClusterActors } from "./typed/typed_actors.ts";
 import { type Counted, waitForCount } from "./typed/wait_for_count.ts";
 import { RunningDistribution } from "./cluster/distribution.ts";
 import { GlobalNames, globalNamesPort } from "./erlang/global_names.ts";
+import { checkOptions } from "./call_options.ts";
 import { drain } from "./drain.ts";
 import { Mesh } from "./cluster/mesh.ts";
 
@@ -208,8 +209,9 @@ export class NodeProcesses {
   }
 
   /** Resolves once the cluster has that many nodes, with this one and without hidden ones. */
-  waitForNodes(count: number, options: AskOptions = {}): Promise<void> {
+  waitForNodes(count: number, options: AskOptions): Promise<void> {
     const { access } = this.#actors, watchers = this.#nodeWatchers;
+    checkOptions(options, access.handles);
     const visible = (): number =>
       this.#distribution?.nodes().filter(({ hidden }) => !hidden).length ?? 0;
     const nodes: Counted = {

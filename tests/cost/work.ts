@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { fromCallback, fromTransition } from "xstate";
 import type { ActorEvent, LocalActor } from "../../src/api/erlang.ts";
-import { type Node, type Reply, startNode } from "../../mod.ts";
+import { type Node, type Reply, startNode, waitForMembers } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import {
@@ -118,6 +118,19 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     await settled(sim, Promise.all(replies));
     for (const actor of actors) actor.stop();
     await sim.advanceAsync(1_000);
+  },
+
+  async "members that get a broadcast"(n) {
+    await using joined = await connectedNodes();
+    const { sim, a, b } = joined;
+    let got = 0;
+    const counting = fromTransition(() => ++got, 0);
+    times(n, (i) => b.spawn(`actor${i}`, counting, { groups: ["all"] }));
+    const all = a.group("all");
+    assert.equal((await settled(sim, waitForMembers(all, n))).length, n);
+    all.broadcast({ type: "hello" });
+    await sim.advanceAsync(1_000);
+    assert.equal(got, n);
   },
 
   async "pending calls"(n) {

@@ -8,7 +8,6 @@ import type { EventObject } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type { AskOptions, Group, Member } from "../../api/actors.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
-import type { Broadcast } from "../../protocol/messaging/messaging.ts";
 import { tracing } from "../../protocol/tracing.ts";
 import { format, type Pid } from "../../wire/etf/mod.ts";
 import {
@@ -19,6 +18,7 @@ import {
   traced,
 } from "./actor_handle.ts";
 import { checkOptions } from "../call_options.ts";
+import { errorOf } from "./request_errors.ts";
 import { waitForCount } from "./wait_for_count.ts";
 
 /** A member has one handle while it is in the directory, so that programs can compare lists of members. */
@@ -47,10 +47,12 @@ export class GroupHandle implements Group<any, any> {
     });
   }
 
+  /** For the function with this name. */
   async waitForMembers(
-    count = 1,
-    options: AskOptions = {},
+    count: number,
+    options: AskOptions,
   ): Promise<readonly Member<any, any>[]> {
+    checkOptions(options, this.#handles);
     const { name } = this, directory = this.#directory;
     let members: readonly Member<any, any>[] = [];
     await waitForCount(
@@ -101,23 +103,29 @@ export class GroupHandle implements Group<any, any> {
     }
   }
 
-  broadcast(event: EventObject, options?: unknown): boolean {
-    checkOptions(options, this.#handles);
-    return this.#broadcast(event).isFree;
-  }
-
-  /** Returns the number of members to which the event is on its way. */
-  publish(event: EventObject): number {
-    return this.#broadcast(event).members;
-  }
-
-  #broadcast(event: EventObject): Broadcast {
-    const { messaging, references } = this.#handles;
+  broadcast(
+    event: EventObject,
+    options?: { readonly mandatory?: boolean },
+  ): boolean {
+    checkOptions(options, this.#handles, ["mandatory"]);
+    const { name } = this, { messaging, references } = this.#handles;
     const text = traced(
       eventText(event, references),
       tracing.tracer?.current(),
     );
-    return messaging.broadcast(this.name, event.type, text);
+    const { isFree, failure } = messaging.broadcast(name, event.type, text);
+    if (!failure || !options?.mandatory) return isFree;
+    if (failure === "noproc") {
+      throw new ActorError(`The group ${name} has no members`, failure);
+    }
+    throw errorOf({ ok: false, code: failure }, {
+      name: `group ${name}`,
+      isGroup: true,
+      node: undefined,
+      subject: event.type,
+      timeoutMs: 0,
+      unreachable: () => [],
+    });
   }
 
   changes(): AsyncIterableIterator<readonly Member<any, any>[]> {

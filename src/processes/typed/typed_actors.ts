@@ -8,6 +8,7 @@ import type { AnyActorLogic } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type {
   Actor,
+  Group,
   SpawnedActor,
   SpawnOptions,
   SupervisorOptions,
@@ -155,7 +156,7 @@ export class ClusterActors implements
     offerFunctions({ registry: access.registry, due }, modules);
   }
 
-  group(name: string): GroupHandle {
+  group(name: string): Group<any, any> {
     const { directory, handles } = this.#running.access;
     return new GroupHandle(name, directory, handles);
   }

@@ -1,8 +1,6 @@
 import assert from "node:assert/strict";
 import { fromTransition } from "xstate";
-import { type Node, startNode } from "rookery";
-import { Flag } from "../../../src/wire/distribution/flags.ts";
-import type { RunningActors } from "../../../src/processes/actors.ts";
+import { type Node, startNode, waitForMembers, waitForNodes } from "rookery";
 import { freePort } from "../../support/free_port.ts";
 import { eventsOf } from "../../support/sim_distribution.ts";
 import { pair } from "../../support/typed_pair.ts";
@@ -20,6 +18,8 @@ function members(node: Node, names: readonly string[], got: string[] = []) {
   );
   return { got, handles };
 }
+
+const mandatory = true;
 
 const numbered = (count: number) =>
   Array.from({ length: count }, (_, at) => `m${at}`);
@@ -51,7 +51,7 @@ Deno.test("a broadcast reaches the members that its sender knew, also on a node 
   const { a, b, pass, cluster } = nodes;
   const { got, handles } = members(a, ["gone", "old", "older"]);
   await pass(100);
-  assert.equal(b.publish("room", { type: "say", list: [1] }), 3);
+  assert(b.group("room").broadcast({ type: "say", list: [1] }, { mandatory }));
   handles[0]!.stop();
   members(a, ["new"], got);
   await pass(100);
@@ -61,26 +61,15 @@ Deno.test("a broadcast reaches the members that its sender knew, also on a node 
       .map(({ to, event, reason, count }) => [to, event, reason, count]),
     [["group room", "say", "noproc", 1]],
   );
-  assert.equal(b.publish("room", { type: "say", list: [2] }), 3);
+  assert(b.group("room").broadcast({ type: "say", list: [2] }, { mandatory }));
   await nodes.settle(a.stop());
   assert.deepEqual(got, ["old:2", "older:2", "new:2"]);
   await pass(100);
-  assert.equal(b.publish("room", { type: "say" }), 0);
+  assert.throws(
+    () => b.group("room").broadcast({ type: "say" }, { mandatory }),
+    { code: "noproc", message: "The group room has no members" },
+  );
   assert.equal(b.group("room").broadcast({ type: "say" }), true);
-});
-
-Deno.test("a node of an earlier release gets a copy for each member", async () => {
-  await using nodes = await pair();
-  const { a, b, pass } = nodes;
-  const { got } = members(a, numbered(3));
-  await pass(100);
-  const { messaging } = (b.erlang as RunningActors).access;
-  messaging.connected(a.name, Flag.ROOKERY);
-  const before = bytesOut(b), text = "x".repeat(1_000);
-  assert.equal(b.publish("room", { type: "say", list: [1], text }), 3);
-  await pass(100);
-  assert.deepEqual(got, ["m0:1", "m1:1", "m2:1"]);
-  assert(bytesOut(b) - before > 3_000);
 });
 
 /** Broadcasts in one go until some are dropped. Returns how many came before the first pause, and before the first loss. */
@@ -89,7 +78,11 @@ function flood(node: Node): [number, number] {
   let free = 0;
   while (free < 5_000 && node.group("room").broadcast(event)) free++;
   let sent = free + 1;
-  while (sent < 5_000 && node.publish("room", event) === 2) sent++;
+  assert.throws(() => {
+    for (; sent < 5_000; sent++) {
+      node.group("room").broadcast(event, { mandatory });
+    }
+  }, { code: "busy" });
   assert.equal(node.group("room").broadcast(event), false);
   return [free, sent];
 }
@@ -119,18 +112,21 @@ Deno.test("the simulation asks for a pause and drops broadcasts where real socke
   await using b = await start("b", port);
   members(a, numbered(2));
   await b.connect(a.name);
-  await b.waitForMembers("room", 2, { timeoutMs: 30_000 });
+  await waitForMembers(b.group("room"), 2, { timeoutMs: 30_000 });
   assert.deepEqual(flood(b), simulated);
 });
 
 Deno.test("a program waits for members and for nodes, until a time, a signal or the node's stop", async () => {
   await using nodes = await pair();
   const { a, b, settle, failure, pass } = nodes;
-  const one = b.waitForMembers("room"), two = b.waitForMembers("room", 2);
+  const one = waitForMembers(b.group("room")),
+    two = waitForMembers(b.group("room"), 2);
   await pass(60_000);
   members(a, ["ann"]);
   assert.deepEqual((await settle(one)).map(({ name }) => name), ["ann"]);
-  const late = await failure(b.waitForMembers("room", 2, { timeoutMs: 300 }));
+  const late = await failure(
+    waitForMembers(b.group("room"), 2, { timeoutMs: 300 }),
+  );
   assert.deepEqual([late.code, late.message], [
     "timeout",
     "Waited 300 ms for 2 members in the group room, and found 1",
@@ -138,29 +134,37 @@ Deno.test("a program waits for members and for nodes, until a time, a signal or 
   members(b, ["bob"]);
   assert.deepEqual((await settle(two)).map(({ name }) => name), ["ann", "bob"]);
 
-  await b.waitForNodes(2);
+  await waitForNodes(b, 2);
   await b.disconnect(a.name);
   assert.equal(b.nodes().length, 0);
-  await settle(b.waitForNodes(2));
+  await settle(waitForNodes(b, 2));
   assert.equal(b.nodes().length, 1);
   const stop = new AbortController();
-  const aborted = b.waitForNodes(3, { signal: stop.signal });
+  const aborted = waitForNodes(b, 3, { signal: stop.signal });
   stop.abort(new Error("enough"));
   await assert.rejects(aborted, /enough/);
-  await assert.rejects(b.waitForNodes(3, { signal: stop.signal }), /enough/);
+  await assert.rejects(waitForNodes(b, 3, { signal: stop.signal }), /enough/);
   for (const count of [-1, 1.5, NaN]) {
-    await assert.rejects(b.waitForNodes(count), RangeError);
+    await assert.rejects(waitForNodes(b, count), RangeError);
   }
-  await assert.rejects(b.waitForNodes(3, { timeoutMs: NaN }), RangeError);
+  await assert.rejects(waitForNodes(b, 3, { timeoutMs: NaN }), RangeError);
 
   const open = [
-    b.waitForNodes(3),
-    b.waitForNodes(3, { timeoutMs: 60_000 }),
-    b.waitForMembers("room", 9),
+    waitForNodes(b, 3),
+    waitForNodes(b, 3, { timeoutMs: 60_000 }),
+    waitForMembers(b.group("room"), 9),
   ].map((wait) => assert.rejects(wait, { code: "stopped" }));
   await settle(b.stop());
   await Promise.all(open);
-  await assert.rejects(b.waitForNodes(1), { code: "stopped" });
+  await assert.rejects(waitForNodes(b, 1), { code: "stopped" });
+  assert.throws(
+    () => b.group("none").broadcast({ type: "say" }, { mandatory }),
+    { code: "stopped" },
+  );
+  await assert.rejects(
+    waitForMembers({ members: [] }),
+    /must be the result of node.group/,
+  );
 });
 
 for (

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { assign, createMachine, emit, fromTransition, toPromise } from "xstate";
-import { actorOf } from "rookery";
+import { actorOf, waitForMembers, waitForNodes } from "rookery";
 import { serve } from "rookery/serve";
 import { eventsOf } from "../../support/sim_distribution.ts";
 import { pair } from "../../support/typed_pair.ts";
@@ -122,7 +122,7 @@ Deno.test("a member has the name of its actor, and one handle while it runs", as
   assert.deepEqual(before.filter((m) => !members.includes(m)), [before[0]]);
   assert.equal(before[0]!.name, "ann");
   await b.disconnect(a.name);
-  const [bob] = await nodes.settle(b.waitForMembers("online"));
+  const [bob] = await nodes.settle(waitForMembers(b.group("online")));
   assert.equal(bob!.name, "bob");
 });
 
@@ -212,8 +212,9 @@ Deno.test("what is closed leaves no memory behind in its node", async () => {
     missing: (held) => ending(b.actor("missing").subscribe(held)),
     waitFor: (held) =>
       aborting((o) => b.actor("counter").waitFor(held, o), held),
-    members: (held) => aborting((o) => b.waitForMembers("g", 1, o), held),
-    nodes: (held) => aborting((o) => b.waitForNodes(9, o), held),
+    members: (held) =>
+      aborting((o) => waitForMembers(b.group("g"), 1, o), held),
+    nodes: (held) => aborting((o) => waitForNodes(b, 9, o), held),
     events: (held) => b.events.subscribe(held),
     pubsub: (held) => b.pubsub("Shop.PubSub").subscribe("t", held),
     groups: (held) => b.erlang.groups().watch(held),

@@ -1,0 +1,48 @@
+/**
+ * Waits for members and nodes. They are functions, since programs implement `Node` and `Group`, which so can't grow.
+ *
+ * @module
+ */
+import type { AskOptions } from "../../api/actors.ts";
+import type { NodeView } from "../../api/node.ts";
+
+/**
+ * Resolves to the members of a group once it has at least `count`. Without `timeoutMs`, it has no time limit.
+ *
+ * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
+ */
+export async function waitForMembers<Member>(
+  group: { readonly members: readonly Member[] },
+  count: number = 1,
+  options: AskOptions = {},
+): Promise<readonly Member[]> {
+  const wait = waitOf(group, "waitForMembers", "the result of node.group()");
+  return await wait(count, options) as readonly Member[];
+}
+
+/**
+ * Resolves once the cluster has at least `count` nodes, with this one and without hidden ones. Without `timeoutMs`, it has no
+ * time limit.
+ *
+ * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
+ */
+export async function waitForNodes(
+  node: { nodes(): readonly NodeView[] },
+  count: number,
+  options: AskOptions = {},
+): Promise<void> {
+  await waitOf(node, "waitForNodes", "the result of startNode()")(
+    count,
+    options,
+  );
+}
+
+function waitOf(
+  owner: object,
+  name: string,
+  expected: string,
+): (count: number, options: AskOptions) => Promise<unknown> {
+  const wait: unknown = Reflect.get(Object(owner), name);
+  if (typeof wait === "function") return wait.bind(owner);
+  throw new TypeError(`The first argument of ${name} must be ${expected}`);
+}
