@@ -73,6 +73,7 @@ export type { ByKey, EventOf, StateOf } from "./src/api/actor_types.ts";
 export { reply } from "./src/api/reply.ts";
 export { ActorError } from "./src/api/actor_error.ts";
 export { actorOf } from "./src/processes/typed/own_handles.ts";
+export { waitForMembers, waitForNodes } from "./src/processes/typed/waits.ts";
 export type { Events, NodeEvent, NodeNotification } from "./src/api/events.ts";
 export {
   type DurableSettings,

@@ -305,7 +305,10 @@ export class RunningNode implements Node {
     return this.#processes.distribution?.nodes() ?? [];
   }
 
-  waitForNodes(...given: Parameters<Node["waitForNodes"]>): Promise<void> {
+  /** For the function with this name. */
+  waitForNodes(
+    ...given: Parameters<NodeProcesses["waitForNodes"]>
+  ): Promise<void> {
     return this.#processes.waitForNodes(...given);
   }
 
@@ -368,12 +371,6 @@ export class RunningNode implements Node {
   group(name: string): ReturnType<Node["group"]> {
     return this.#processes.typed.group(name);
   }
-
-  readonly publish: Node["publish"] = (group, event) =>
-    this.#processes.typed.group(group).publish(event);
-
-  readonly waitForMembers: Node["waitForMembers"] = (group, ...given) =>
-    this.#processes.typed.group(group).waitForMembers(...given);
 
   pubsub(
     ...given: Parameters<ClusterActors["pubsub"]>

@@ -8,9 +8,7 @@ import type { AnyActorLogic, AnyStateMachine, OutputFrom } from "xstate";
 import type {
   Actor,
   AnyActors,
-  AskOptions,
   Group,
-  Member,
   SpawnArguments,
   SpawnedActor,
   SupervisorOptions,
@@ -23,9 +21,7 @@ import type {
   InputOf,
   LogsOf,
   PlainEntries,
-  StatementType,
   StateOf,
-  Written,
 } from "./actor_types.ts";
 import type { DurableActor, HostArguments } from "./durable.ts";
 import type { ActorFilter, ActorPage, ListOptions } from "./durable_lists.ts";
@@ -144,21 +140,6 @@ export interface Node<Actors extends object = AnyActors>
   group<N extends keyof Actors & string>(
     name: N,
   ): Group<EventOf<Actors[N]>, StateOf<Actors[N]>>;
-  /** Like `broadcast` of that group, but returns the number of members to which the event is on its way: 0 for nobody. */
-  publish<
-    N extends keyof Actors & string,
-    Type extends StatementType<EventOf<Actors[N]>>,
-  >(group: N, event: Written<EventOf<Actors[N]>, Type>): number;
-  /**
-   * Resolves to the members of a group once it has at least `count`, or one. Without `timeoutMs`, it has no time limit.
-   *
-   * @throws {ActorError} `timeout`, or `stopped` if this node stops before.
-   */
-  waitForMembers<N extends keyof Actors & string>(
-    group: N,
-    count?: number,
-    options?: AskOptions,
-  ): Promise<readonly Member<EventOf<Actors[N]>, StateOf<Actors[N]>>[]>;
   /**
    * An Erlang or Elixir process, which takes tuples as events:
    * `node.process("Elixir.Shop.Stock@shop@10.0.0.1", { left: { article: t.text, reply: t.int } })`, with `t` from
@@ -207,13 +188,6 @@ export interface Node<Actors extends object = AnyActors>
   peers(): readonly PeerView[];
   /** Connected nodes, including hidden ones. Empty without a distribution. */
   nodes(): readonly NodeView[];
-  /**
-   * Resolves once the cluster has at least `count` nodes, with this one and without hidden ones. Without `timeoutMs`, it has
-   * no time limit.
-   *
-   * @throws {ActorError} `timeout`, or `stopped` if this node stops before.
-   */
-  waitForNodes(count: number, options?: AskOptions): Promise<void>;
   /**
    * Connects to the node `name@host` at once, even if an attempt failed recently.
    *
