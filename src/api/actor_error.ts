@@ -4,6 +4,7 @@
  * @module
  */
 import type { Term } from "../wire/etf/mod.ts";
+import type { RunErrorCode } from "../protocol/log_runs.ts";
 import { acceptCopies } from "../otp/copies.ts";
 
 /** Why something could not be done with an actor. */
@@ -29,7 +30,9 @@ export type ActorErrorCode =
   /** A remote function failed. */
   | "badrpc"
   /** The node was stopped. */
-  | "stopped";
+  | "stopped"
+  /** A loop with `untilEnd` can't reach the end of work that has succeeded. */
+  | RunErrorCode;
 
 /** Something could not be done with an actor. */
 export class ActorError extends Error {

@@ -30,6 +30,11 @@ export interface LogRange extends AskOptions {
 export interface FollowOptions extends Pick<LogRange, "after" | "last"> {
   /** Ends the iteration, which then throws the signal's reason. */
   readonly signal?: AbortSignal | undefined;
+  /**
+   * For a log with `pipedBy`: follows the run of that work which is the latest when the loop begins, and returns after its
+   * last entry if it has succeeded. Otherwise it throws an `ActorError` whose code says why.
+   */
+  readonly untilEnd?: boolean | undefined;
 }
 
 /** A log of an actor. Reading it neither creates nor loads the actor, and a log that was never written is empty. */
@@ -61,4 +66,9 @@ export interface WithLogs<Logs> {
 export interface LogPolicy {
   /** How many of the newest entries stay; all by default. */
   readonly keep?: number;
+  /**
+   * The name of the work that pipes to the log. The step that asks for that work empties the log, and the step that ends it
+   * records how, for `untilEnd`. Upgrade all replicas before you set it.
+   */
+  readonly pipedBy?: string;
 }

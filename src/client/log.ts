@@ -3,7 +3,9 @@
  *
  * @module
  */
+import { markOf } from "../protocol/log_mark.ts";
 import type {
+  Result,
   ShownEntry,
   Update,
   Wanted,
@@ -11,6 +13,7 @@ import type {
 } from "../protocol/served.ts";
 import { type Connection, observerOf, type Topic } from "./connection.ts";
 import { type ClientError, mayPass } from "./error.ts";
+import { LogLoop } from "./log_loop.ts";
 import type { Transport } from "./transport.ts";
 import type { ClientLog, ClientObserver } from "./types.ts";
 
@@ -63,17 +66,44 @@ export class RemoteLog implements Topic, ClientLog<unknown> {
     return { unsubscribe };
   };
 
+  /** The server answers in parts if the entries are large. */
   readonly read: ClientLog<unknown>["read"] = async (options = {}) => {
-    const { after, before, limit, last } = options;
-    const log = { name: this.#log.name, after, before, limit, last };
-    const { entries } = await this.#transport.call({
-      operation: "log",
-      body: { ...this.#target, log },
-      id: undefined,
-      repeats: true,
-      after: Promise.resolve(),
-    }, options);
-    return entries as ShownEntry[];
+    const { after, before, limit, last } = options, { name } = this.#log;
+    let all: ShownEntry[] = [];
+    for (let range: Result["rest"] = { after, before, limit, last }; range;) {
+      const { entries = [], first = 0, rest }: Result = await this.#transport
+        .call({
+          operation: "log",
+          body: { ...this.#target, log: { name, ...range, inParts: true } },
+          id: undefined,
+          repeats: true,
+          after: Promise.resolve(),
+        }, options);
+      const kept = all.filter(({ n }) => n >= first);
+      // A new pipe has replaced the parts so far, so as many other entries are due.
+      const more: number = all.length - kept.length;
+      all = range.last ? [...entries, ...kept] : [...kept, ...entries];
+      range = rest?.limit ? { ...rest, limit: rest.limit + more } : rest;
+    }
+    return all;
+  };
+
+  readonly follow = (
+    { after, untilEnd, signal }: Pick<WantedLog, "after" | "untilEnd"> & {
+      readonly signal?: AbortSignal;
+    } = {},
+  ): AsyncGenerator<ShownEntry, void, void> => {
+    // The server would refuse the whole stream, with all other subscriptions.
+    if (after !== undefined && !(Number.isSafeInteger(after) && after >= 0)) {
+      throw new RangeError(`Cannot follow a log after ${after}`);
+    }
+    if (untilEnd !== undefined && typeof untilEnd !== "boolean") {
+      throw new TypeError(
+        "Cannot follow a log: untilEnd must be true or false",
+      );
+    }
+    return new LogLoop(this.#target, { ...this.#log, after, untilEnd })
+      .entries(this.#connection, signal);
   };
 
   /** The user may be another one now, with another view of the same entries. */
@@ -85,11 +115,15 @@ export class RemoteLog implements Topic, ClientLog<unknown> {
 
   wanted(): Wanted {
     this.#parts = "";
-    return { ...this.#target, log: { ...this.#log, after: this.#after } };
+    const mark = markOf(this.#entries);
+    const log = { ...this.#log, after: this.#after, mark };
+    return { ...this.#target, log };
   }
 
-  update({ part, first, upTo = this.#after ?? 0, entries }: Update): void {
-    if (part) return void (this.#parts += part);
+  update(update: Update): void {
+    if (update.part) return void (this.#parts += update.part);
+    if (update.isAnew) this.#after = undefined;
+    const { first, upTo = this.#after ?? 0, entries } = update;
     const added: Entries = entries ?? JSON.parse(this.#parts);
     const from = Math.max(first!, upTo + 1 - (this.#log.last ?? Infinity));
     const next = (this.#after === undefined ? [] : this.#entries)

@@ -3,7 +3,10 @@
  *
  * @module
  */
+import { ENDLESS } from "../durable/format/logs.ts";
+import type { LogNews, LogReader } from "../durable/logs/reader.ts";
 import type { Observation } from "../processes/typed/observation.ts";
+import { markOf } from "../protocol/log_mark.ts";
 import type { ShownEntry, Update, Wanted } from "../protocol/served.ts";
 import { Access } from "./access.ts";
 import { jsonText } from "./json.ts";
@@ -13,6 +16,11 @@ import type { Outlet } from "./subscription.ts";
 
 /** Longer entries travel in parts, since they can be larger than a line of the stream. Escaping can double a part. */
 const PART_CHARS = 400_000;
+
+/** Characters that are read to check a mark. If hidden entries make it cover more, the subscription starts again. */
+const CHECKED_CHARS = 2 ** 20;
+
+type View = ReturnType<Access["logView"]>;
 
 export class LogSubscription {
   readonly #outlet: Outlet;
@@ -35,37 +43,29 @@ export class LogSubscription {
 
   async start(): Promise<void> {
     const { service, session } = this.#outlet, { signal } = this.#stop;
-    const { name, ...range } = this.#wanted.log!;
+    const { name, mark, after, ...range } = this.#wanted.log!;
     try {
       this.#access = new Access(service, session, this.#wanted);
       const view = this.#access.logView(name);
       if (!await this.#authorize()) throw new Refusal("forbidden");
-      const pages = this.#access.handle.log(name).pages({ ...range, signal });
-      for await (const { first, entries } of pages) {
-        // The step that has appended an entry may also have taken the permission away.
-        const seen = this.#allowed && await this.#read();
-        if (seen?.isAfter(this.#allowed)) await this.#reauthorize(seen);
-        if (signal.aborted) return;
-        const shown: ShownEntry[] = [], texts: string[] = [];
-        let upTo: number | undefined;
-        try {
-          for (const entry of entries) {
-            const viewed = view([entry]);
-            texts.push(...viewed.map(jsonText));
-            shown.push(...viewed);
-            upTo = entry.n;
+      const log = this.#access.handle.log(name);
+      let isAnew = await this.#isLost(log, view);
+      subscription: while (true) {
+        const from = isAnew ? undefined : after;
+        for await (const news of log.pages({ ...range, after: from, signal })) {
+          range.run = news.run?.id;
+          if (news.hasGoneBack && mark !== undefined) {
+            isAnew = true;
+            continue subscription;
           }
-        } finally {
-          // If the view throws, the entries before still leave, and the client continues after them.
-          if (upTo !== undefined || entries.length === 0) {
-            const head = { at: this.#at, first, upTo };
-            const updates = updatesOf(head, shown, `[${texts.join()}]`);
-            await new Promise<void>((sent) => {
-              this.#unsent = { updates, sent };
-              this.flush();
-            });
-          }
+          // The step that has appended an entry may also have taken the permission away.
+          const seen = this.#allowed && await this.#read();
+          if (seen?.isAfter(this.#allowed)) await this.#reauthorize(seen);
+          if (signal.aborted) return;
+          await this.#send(news, view, isAnew);
+          isAnew = false;
         }
+        return;
       }
     } catch (error) {
       this.#fail(error);
@@ -87,6 +87,54 @@ export class LogSubscription {
   stop(): void {
     this.#stop.abort();
     this.#release();
+  }
+
+  /** Whether the store lacks the latest entries of the client, or has others with their numbers, as after a restore. */
+  async #isLost(log: LogReader, view: View): Promise<boolean> {
+    const { after, mark: [from, hash] = [] } = this.#wanted.log!;
+    if (!after || !Number.isSafeInteger(from) || from! < 1) return false;
+    const { signal } = this.#stop, before = Math.min(after + 1, ENDLESS);
+    const { first, last, entries } = await log.part(
+      { after: from! - 1, before, signal, timeoutMs: Infinity },
+      CHECKED_CHARS,
+    );
+    if (last < after || first > after) return last < after;
+    return markOf(JSON.parse(jsonText(view(entries))))[1] !== hash;
+  }
+
+  /** Resolves once the client has been sent the entries. */
+  async #send(
+    { first, entries, run }: LogNews<unknown>,
+    view: View,
+    isAnew: boolean,
+  ): Promise<void> {
+    const shown: ShownEntry[] = [], texts: string[] = [];
+    let upTo: number | undefined;
+    try {
+      for (const entry of entries) {
+        const viewed = view([entry]);
+        texts.push(...viewed.map(jsonText));
+        shown.push(...viewed);
+        upTo = entry.n;
+      }
+    } finally {
+      // If the view throws, the entries before still leave, and the client continues after them.
+      if (upTo !== undefined || entries.length === 0) {
+        const isWhole = upTo === entries.at(-1)?.n;
+        const head = {
+          at: this.#at,
+          first,
+          upTo,
+          run: run && !isWhole ? { ...run, end: undefined } : run,
+          isAnew: isAnew || undefined,
+        };
+        const updates = updatesOf(head, shown, `[${texts.join()}]`);
+        await new Promise<void>((sent) => {
+          this.#unsent = { updates, sent };
+          this.flush();
+        });
+      }
+    }
   }
 
   #release(): void {

@@ -64,6 +64,16 @@ async function read(store: Store, more?: object) {
   return page!.bodies.map((body, at) => `${page!.from + at}=${body}`).join(" ");
 }
 
+function running(change: object) {
+  return { writes: [], runs: [{ name: "log", ...change }] };
+}
+
+/** The latest run, without undefined fields. */
+async function runOf(store: Store) {
+  const [page] = await store.readLogs([queryOf({ withRun: true })]);
+  return JSON.parse(JSON.stringify(page!.run));
+}
+
 export const logTests: Record<
   string,
   (one: Store, other: Store) => Promise<void>
@@ -195,6 +205,98 @@ export const logTests: Record<
     assert.equal(await pipe(one, ["x"], { offset: 1, after: 1 }), "outdated");
     await step(one, { writes: [], steps: [] });
     assert.equal(await pipe(one, ["x"], { ...results, after: 1 }), "outdated");
+  },
+
+  async "a late batch doesn't reach an actor that was deleted and created again"(
+    one,
+  ) {
+    await step(one);
+    await pipe(one, []);
+    await remove(one);
+    await step(one);
+    assert.equal(await pipe(one, ["late"], { after: 0 }), "gap");
+    assert.equal(await read(one), "");
+  },
+
+  async "a run empties its log, and only its pipes are taken until it ends"(
+    one,
+    other,
+  ) {
+    assert.equal(await runOf(other), null);
+    await step(one);
+    await pipe(one, ["old"]);
+    await step(one, running({ begun: { id: "A" } }));
+    assert.deepEqual(await runOf(other), { id: "A", seq: 2 });
+    assert.equal(await read(other), "");
+    assert.equal(await pipe(one, ["x"], { generation: 2 }), "replaced");
+    const ofA = { run: "A", generation: 3 };
+    await pipe(one, ["a", "b"], ofA);
+    await step(one, running({ ended: "done" }));
+    assert.equal(
+      await pipe(one, ["x"], { ...ofA, offset: 2, after: 3 }),
+      "outdated",
+    );
+    assert.equal(await pipe(one, [], { ...ofA, generation: 4 }), "outdated");
+    assert.deepEqual(await runOf(other), { id: "A", outcome: "done", seq: 3 });
+    assert.equal(await read(other), "2=a 3=b");
+
+    await step(one, running({ begun: { id: "B" } }));
+    const prior = { id: "A", outcome: "done", start: 2, last: 3 };
+    assert.deepEqual(await runOf(other), { id: "B", seq: 4, prior });
+    assert.equal(await pipe(one, [], ofA), "outdated");
+    await step(one, running({ begun: { id: "C" } }));
+    assert.equal((await runOf(other)).prior.outcome, "replaced");
+    assert.equal(await pipe(one, [], { run: "B", generation: 5 }), "replaced");
+    await step(
+      one,
+      running({ ended: "failed", begun: { id: "D", outcome: "cancelled" } }),
+    );
+    assert.deepEqual(await runOf(other), {
+      id: "D",
+      outcome: "cancelled",
+      seq: 6,
+      prior: { id: "C", outcome: "failed", start: 4, last: 3 },
+    });
+    assert.equal(
+      await step(one, running({ begun: { id: "E" } }), { seq: 1 }),
+      false,
+    );
+    assert.equal((await runOf(other)).id, "D");
+  },
+
+  async "a log takes any pipe again once its run is unrecorded or deleted"(
+    one,
+    other,
+  ) {
+    await step(one, running({ ended: "unrecorded" }));
+    assert.equal(await runOf(one), null);
+    await step(one, running({ begun: { id: "A" } }));
+    await pipe(one, ["a"], { run: "A" });
+    await step(one, running({ ended: "unrecorded" }));
+    await pipe(one, ["b"], { run: "A", offset: 1, after: 1 });
+    assert.equal(await read(one), "1=a 2=b");
+    await pipe(one, ["c"], { run: "other", generation: 2 });
+    assert.equal(await read(one), "3=c");
+    assert.equal((await runOf(one)).outcome, "unrecorded");
+
+    await step(one, running({ begun: { id: "B" } }));
+    await remove(other);
+    await step(one, running({ ended: "done" }));
+    await step(one, running({ ended: "unrecorded" }));
+    await pipe(one, ["d"], { run: "other", generation: 3 });
+    assert.equal(await read(one), "4=d");
+    await step(one, running({ begun: { id: "C" } }));
+    assert.equal((await runOf(one)).prior.outcome, "deleted");
+  },
+
+  async "a run and appended entries refuse each other, with a code"(one) {
+    await step(one, adding(["a"]));
+    const mixed = { code: "mixed_log" };
+    await assert.rejects(step(one, running({ begun: { id: "A" } })), mixed);
+    assert.equal(await read(one), "1=a");
+    await step(one, running({ name: "piped", begun: { id: "A" } }));
+    await assert.rejects(step(one, adding(["x"], "piped")), mixed);
+    assert.equal((await one.load(id))!.seq, 2);
   },
 
   async "only the holder of an actor can pipe"(one, other) {

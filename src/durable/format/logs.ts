@@ -25,6 +25,9 @@ const NAME_CHARS_MAX = 128;
 /** Starts the name of the log that has the results of `fromSteps`. The effect id follows. */
 export const STEPS_PREFIX = "rookery.steps/";
 
+/** In place of the lease in the head of a log with `pipedBy`, until its run pipes, and once that has ended. */
+export const NO_PIPE = "no pipe";
+
 export const LACKS_LOGS =
   "this store doesn't support logs. Use SQLite, PostgreSQL or MemoryStore";
 
@@ -45,12 +48,64 @@ export interface LogQuery {
   readonly tail: number;
   /** At most `PAGE_ENTRIES`. */
   readonly limit: number;
+  /** Also asks for the latest run of the log. */
+  readonly withRun?: boolean | undefined;
+  /** The run that the follower has begun with. Stores ignore it. */
+  readonly run?: string | undefined;
 }
 
 export interface LogPage extends LogBounds {
   /** Number of the first body. The others follow without gaps. */
   readonly from: number;
   readonly bodies: readonly string[];
+  /** Null if the log has none. Missing without `withRun`, and in the answer of a node from before `pipedBy`. */
+  readonly run?: PageRun | null;
+}
+
+/** How work has ended. */
+export type RunOutcome = "done" | "failed" | "cancelled";
+
+/** What a store keeps of the latest run of a log with `pipedBy`. */
+export interface RunRecord {
+  /** The effect id of the work. */
+  readonly id: string;
+  /** Missing until it has ended. */
+  readonly outcome?: RunOutcome | "deleted" | "unrecorded" | undefined;
+  /** The run before, so that its followers learn how it has ended although this one began before they looked. */
+  readonly prior?: PriorRun | undefined;
+}
+
+export interface PriorRun extends Pick<LogBounds, "start" | "last"> {
+  readonly id: string;
+  readonly outcome: NonNullable<RunRecord["outcome"]> | "replaced";
+}
+
+export interface PageRun extends Omit<RunRecord, "outcome"> {
+  /** No store says `parked`; see `RunCheck`. */
+  readonly outcome?: RunRecord["outcome"] | "parked";
+  /** That of the actor. */
+  readonly seq: number;
+}
+
+/** What the state of an actor keeps of the latest run of a log. */
+export interface StoredRun {
+  readonly log: string;
+  /** The name of the work, its effect id, and its number among the actor's children. */
+  readonly work: string;
+  readonly id: string;
+  readonly number: number;
+  readonly hasEnded?: true;
+}
+
+/** What an append changes in the `RunRecord` of a log. */
+export interface RunChange {
+  readonly name: string;
+  /** Ends the latest run. After `unrecorded`, the log takes any pipe again. */
+  readonly ended?: RunOutcome | "unrecorded" | undefined;
+  /** Then empties the log for a new run, which may have ended already. */
+  readonly begun?:
+    | { readonly id: string; readonly outcome?: RunOutcome | undefined }
+    | undefined;
 }
 
 /** New entries of a log. */
@@ -71,18 +126,26 @@ export interface PipeBatch extends LogWrite {
   readonly generation: number;
   /** Entries of this pipe before the batch. The store recognises a repeated batch by it. */
   readonly offset: number;
-  /** The number of the last entry of the log, as the store gave it for the batch before. */
+  /** The last number of the log, as the store gave it for the batch before. Only a batch without it takes a log over. */
   readonly after?: number | undefined;
   /** For the results of steps: the log must exist, and isn't emptied. */
   readonly continues: boolean;
+  /** The effect id of the work. A log with a `RunRecord` takes only the pipes of that run, until it ends. */
+  readonly run?: string | undefined;
 }
 
 /**
- * - `outdated`: the actor has another holder, or the log a later pipe.
+ * - `outdated`: the actor has another holder, or the log a later pipe, or the run has ended.
+ * - `replaced`: the run goes on, but a later one has the log.
  * - `appended`: the log has entries from `append`.
  * - `gap`: the store has lost earlier batches of this pipe, so it has gone back in time.
  */
-export type PipeResult = LogBounds | "outdated" | "appended" | "gap";
+export type PipeResult =
+  | LogBounds
+  | "outdated"
+  | "replaced"
+  | "appended"
+  | "gap";
 
 /** What an append changes in the logs of its actor. */
 export interface LogChanges {
@@ -90,6 +153,8 @@ export interface LogChanges {
   readonly writes: readonly LogWrite[];
   /** The logs for results of steps that exist from now on. All others are removed. */
   readonly steps?: readonly string[] | undefined;
+  /** At most one for each log. The store refuses the append if a run begins in a log with appended entries. */
+  readonly runs?: readonly RunChange[] | undefined;
 }
 
 /** `Commit` is public, and only Rookery's own stores have logs. */
@@ -121,11 +186,8 @@ export function checkLogName(name: unknown): void {
   if (problem) throw new TypeError(problem);
 }
 
-/** Starts `mixedLogMessage`. A database passes on only the text of its refusal. */
-export const MIXED_LOG = "Cannot both pipe and append to the log";
-
 export function mixedLogMessage(name: string): string {
-  return `${MIXED_LOG} "${name}", since a pipe empties it. Use two logs`;
+  return `Cannot both pipe and append to the log "${name}", since a pipe empties it. Use two logs`;
 }
 
 /** @throws {TypeError | RangeError} If the value can't be stored. The message starts with `place`. */

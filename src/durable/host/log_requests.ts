@@ -24,7 +24,11 @@ export async function answerLogRequest(
     }
     let page: LogPage | undefined;
     for await (page of logs.pages(query, end.signal)) {
-      if (page.bodies.length > 0 || page.first !== wait?.first) break;
+      const hasEnded = query.withRun &&
+        (page.run?.id !== query.run || page.run?.outcome);
+      if (page.bodies.length > 0 || page.first !== wait?.first || hasEnded) {
+        break;
+      }
     }
     return { type: "reply", value: JSON.stringify(page) };
   } catch (error) {

@@ -3,22 +3,25 @@
  *
  * @module
  */
-import type { LogPolicy } from "../../api/durable_logs.ts";
 import type { References } from "../../wire/values/encode.ts";
 import {
   ENDLESS,
   LACKS_LOGS,
   type LogChanges,
   mixedLogMessage,
+  type PipeBatch,
   STEPS_PREFIX,
 } from "../format/logs.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import type { LogAccess } from "../store/log_access.ts";
 import type { Work } from "../xstate/held_actor.ts";
+import { endOf, runs } from "../xstate/run.ts";
+import type { Ref } from "../xstate/xstate_internals.ts";
 import { perProcess } from "../../otp/copies.ts";
 import type { Timers } from "./waits.ts";
 import { Pipe } from "./pipe.ts";
 import { LogReader, type Readers } from "./reader.ts";
+import { type LogPolicies, RunRecords, workNames } from "./run_records.ts";
 
 /** Characters of the entries of one append. Beyond them, the messages of a turn are processed one by one. */
 const APPENDED_CHARS_MAX = 64 * 2 ** 20;
@@ -47,9 +50,10 @@ export const actorLogs: WeakMap<object, ActorLogs> = perProcess(
 const pipes = new WeakMap<object, Map<string, Pipe>>();
 
 export class ActorLogs {
+  readonly runs: RunRecords;
   readonly #id: string;
   readonly #services: LogServices | undefined;
-  readonly #policies: Readonly<Record<string, LogPolicy | undefined>>;
+  readonly #policies: LogPolicies;
   readonly #running: object;
   /** The entries since the latest append, by the name of their log. */
   #appended: Map<string, string[]> | undefined;
@@ -59,12 +63,13 @@ export class ActorLogs {
     id: string,
     services: LogServices | undefined,
     running: object,
-    policies: Readonly<Record<string, LogPolicy | undefined>> = {},
+    policies: LogPolicies = {},
   ) {
     this.#id = id;
     this.#services = services;
     this.#running = running;
     this.#policies = policies;
+    this.runs = new RunRecords(policies);
   }
 
   /** @throws {TypeError} If the store has no logs. */
@@ -93,12 +98,12 @@ export class ActorLogs {
 
   /** Only the store knows of the pipes before this actor was loaded. */
   checkAppend(name: string): void {
-    if (pipes.get(this.#running)?.has(name)) {
+    if (this.runs.pipedBy.has(name) || pipes.get(this.#running)?.has(name)) {
       throw new TypeError(mixedLogMessage(name));
     }
   }
 
-  /** Returns what the next append changes in the logs, and notes in the bookkeeping which work has steps. */
+  /** Returns what the next append changes in the logs, and notes in the bookkeeping which work has steps or a run. */
   take(
     bookkeeping: Bookkeeping,
     work: ReadonlyMap<string, Work>,
@@ -108,7 +113,9 @@ export class ActorLogs {
     const known = bookkeeping.steps ?? [];
     const isSame = ids.length === known.length &&
       ids.every((id, at) => id === known[at]);
-    if (!this.#services || isSame && !this.#appended) return undefined;
+    if (!this.#services) return undefined;
+    const runs = this.runs.take(bookkeeping, work);
+    if (isSame && !this.#appended && !runs) return undefined;
     if (ids.length > 0) bookkeeping.steps = ids;
     else if (bookkeeping.steps) delete bookkeeping.steps;
     const writes = [...this.#appended ?? []].map(([name, bodies]) => (
@@ -117,25 +124,37 @@ export class ActorLogs {
     this.#appended = undefined;
     this.#chars = 0;
     const steps = isSame ? undefined : ids.map((id) => STEPS_PREFIX + id);
-    return { writes, steps };
+    return { writes, steps, runs };
   }
 
   /** Resolves once the log is empty. Close the pipe afterwards. */
-  async openPipe(name: string, ended: AbortSignal): Promise<Pipe> {
+  async openPipe(name: string, self: Ref): Promise<Pipe> {
+    const ended = endOf(self), run = runs.get(self)?.effectId;
     ended.throwIfAborted();
+    const pipedBy = this.runs.pipedBy.get(name);
+    if (pipedBy !== undefined && workNames.get(self) !== pipedBy) {
+      throw new TypeError(
+        `Cannot pipe to the log "${name}" of ${this.#id}: only the work "${pipedBy}" can, because of pipedBy`,
+      );
+    }
+    // Between two runs that overlap, the store decides.
+    const key = pipedBy === undefined ? name : `${name}\0${run}`;
     const all = pipes.get(this.#running) ?? new Map<string, Pipe>();
-    if (all.get(name)?.refused.aborted === false) {
+    if (all.get(key)?.refused.aborted === false) {
       throw new TypeError(
         `Cannot pipe to the log "${name}" of ${this.#id}: another pipe is writing to it. Use a log for each`,
       );
     }
-    const pipe = this.#newPipe(name, false, ended);
-    pipes.set(this.#running, all.set(name, pipe));
+    const pipe = this.#newPipe({ name, continues: false, run }, ended);
+    pipes.set(this.#running, all.set(key, pipe));
+    if (key !== name) {
+      pipe.refused.addEventListener("abort", () => all.delete(key));
+    }
     try {
       await pipe.write();
     } catch (error) {
       // The log may belong to `append`.
-      if (all.get(name) === pipe) all.delete(name);
+      if (all.get(key) === pipe) all.delete(key);
       throw error;
     }
     return pipe;
@@ -143,15 +162,18 @@ export class ActorLogs {
 
   /** Returns a pipe that adds to the results of steps. */
   continuePipe(name: string, ended: AbortSignal): Pipe {
-    return this.#newPipe(name, true, ended);
+    return this.#newPipe({ name, continues: true }, ended);
   }
 
-  #newPipe(name: string, continues: boolean, ended: AbortSignal): Pipe {
+  #newPipe(
+    target: Pick<PipeBatch, "name" | "continues" | "run">,
+    ended: AbortSignal,
+  ): Pipe {
     const id = this.#id;
     const { access, clock, lease, doubt, storeFailed, wentBack = storeFailed } =
       this.services;
     return new Pipe(
-      { id, name, continues, lease: lease(), keep: this.#keepOf(name) },
+      { ...target, id, lease: lease(), keep: this.#keepOf(target.name) },
       {
         access,
         clock,

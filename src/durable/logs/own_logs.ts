@@ -14,7 +14,6 @@ import { SimulatedClock } from "xstate";
 import type { OwnLog } from "../../api/durable_logs.ts";
 import { checkLogName, encodeEntry } from "../format/logs.ts";
 import { customAction } from "../xstate/held_actor.ts";
-import { endOf } from "../xstate/run.ts";
 import { isWork, type Ref, type Scope } from "../xstate/xstate_internals.ts";
 import { sleep, untilAborted } from "./waits.ts";
 import { type ActorLogs, actorLogs } from "./actor_logs.ts";
@@ -151,7 +150,7 @@ async function pipe(
   };
   let pipe: Pipe | undefined;
   try {
-    pipe = await logs.openPipe(name, endOf(self));
+    pipe = await logs.openPipe(name, self);
     await untilAborted(copy(pipe), pipe.refused);
   } catch (error) {
     // The source may never answer. As with `for await`, the first error wins over one from ending the source.

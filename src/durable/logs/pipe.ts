@@ -40,8 +40,8 @@ export class Pipe {
   /** The first one is being written. */
   readonly #batches: Batch[] = [];
   #offset = 0;
-  /** The number of the last entry that the store has confirmed. */
-  #after = 0;
+  /** The last number of the log after the latest batch that the store has confirmed. */
+  #after: number | undefined;
 
   constructor(target: Target, parts: PipeParts) {
     const { access, ended } = this.#parts = parts;
@@ -102,6 +102,7 @@ export class Pipe {
    */
   async #send(): Promise<void> {
     const { access, clock, doubt, storeFailed } = this.#parts;
+    const { id, name } = this.#target;
     for (let failures = 0; this.#batches.length > 0;) {
       const { bodies, resolve } = this.#batches[0]!;
       const offset = this.#offset, after = this.#after;
@@ -114,12 +115,16 @@ export class Pipe {
         });
       if (this.refused.aborted) return;
       if (result === "appended") {
-        throw new TypeError(mixedLogMessage(this.#target.name));
+        throw new TypeError(mixedLogMessage(name));
+      }
+      if (result === "replaced") {
+        throw new Error(
+          `Cannot pipe to the log "${name}" of ${id}: a later run of its work has taken the log over`,
+        );
       }
       if (result === "gap") {
-        const { id, name } = this.#target;
         const error = new Error(
-          `Cannot write to the log "${name}" of ${id}: the database has gone back in time, and has lost entry ${after}`,
+          `Cannot write to the log "${name}" of ${id}: the database has gone back in time, and has lost earlier entries`,
         );
         this.#parts.wentBack(error);
         throw error;

@@ -19,6 +19,7 @@ export class PlainLogs extends ActorLogs {
   constructor(self: Ref) {
     const { system } = self, { id } = rootOf(self), logs = new MemoryLogs();
     const access = new LogAccess({
+      load: () => Promise.resolve(undefined),
       readLogs: (queries) =>
         Promise.resolve(readPages(() => logs.of(id), queries)),
       writeLogs: (batches) =>

@@ -10,11 +10,17 @@ import type {
   LogEntry,
   LogRange,
 } from "../../api/durable_logs.ts";
+import {
+  type FollowedRun,
+  runMessage,
+  runProblem,
+} from "../../protocol/log_runs.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { backoffMs } from "../backoff.ts";
 import {
+  charsOf,
   ENDLESS,
   type LogPage,
   type LogQuery,
@@ -23,6 +29,8 @@ import {
 import { TryAgain } from "../format/message.ts";
 import { shown } from "../format/term.ts";
 import { type LogAccess, queryAfter } from "../store/log_access.ts";
+import { followedRun } from "./followed_run.ts";
+import { Trail } from "./trail.ts";
 import { sleep, type Timers, untilAborted } from "./waits.ts";
 
 /** Default time limit of a read, in ms. */
@@ -43,6 +51,22 @@ export interface ReaderParts {
 export interface LogNews<Value> {
   readonly first: number;
   readonly entries: readonly LogEntry<Value>[];
+  /** Only with `untilEnd`. */
+  readonly run?: FollowedRun;
+  /** The store has lost entries that the follower had got, so numbers may come again. */
+  readonly hasGoneBack?: true;
+}
+
+/** Entries, and the bounds that their log had then. */
+export interface LogPart<Value> {
+  readonly first: number;
+  readonly last: number;
+  readonly entries: LogEntry<Value>[];
+}
+
+export interface PagesOptions extends FollowOptions {
+  /** With `untilEnd`: goes on with this run, instead of the latest. */
+  readonly run?: string | undefined;
 }
 
 /** The reads that are under way on a node, which end with it. */
@@ -83,6 +107,14 @@ export class LogReader<Value = unknown> implements Log<Value> {
   }
 
   async read(range: LogRange = {}): Promise<LogEntry<Value>[]> {
+    return (await this.part(range, Infinity)).entries;
+  }
+
+  /**
+   * Like `read`, but stops with the page that reaches `charsMax`. A range that counts from the end then keeps its newest
+   * entries, and any other its oldest.
+   */
+  async part(range: LogRange, charsMax: number): Promise<LogPart<Value>> {
     const { clock, readers } = this.#parts, { timeoutMs = READ_MS } = range;
     if (!(timeoutMs >= 0)) throw new RangeError(`Cannot wait ${timeoutMs} ms`);
     const limit = wholeNumber(range, "limit", ENDLESS);
@@ -90,7 +122,8 @@ export class LogReader<Value = unknown> implements Log<Value> {
     if (range.before !== undefined && range.after === undefined) {
       query = { ...query, tail: Math.min(query.tail, limit) };
     }
-    const whole = query, end = readers.add(range.signal), { signal } = end;
+    let whole = query;
+    const end = readers.add(range.signal), { signal } = end;
     const timer = clock.setTimeout(() => {
       const message =
         `Cannot read the log "${this.#name}" of ${this.#id} within ${timeoutMs} ms${
@@ -101,7 +134,7 @@ export class LogReader<Value = unknown> implements Log<Value> {
     const readPage = (): Promise<LogPage> =>
       this.#parts.source(this.#id).read(query);
     try {
-      let entries: LogEntry<Value>[] = [];
+      let entries: LogEntry<Value>[] = [], chars = 0;
       for (let failures = 0;;) {
         const left = Math.min(limit - entries.length, PAGE_ENTRIES);
         query = { ...query, limit: left };
@@ -118,7 +151,7 @@ export class LogReader<Value = unknown> implements Log<Value> {
         if (entries[0] && entries[0].n < page.first) {
           entries = entries.filter(({ n }) => n >= page.first);
           if (entries.length === 0) {
-            query = whole;
+            [query, chars] = [whole, 0];
             continue;
           }
         }
@@ -126,8 +159,15 @@ export class LogReader<Value = unknown> implements Log<Value> {
         // Entries that arrive during the read are left out, so that it ends.
         const before = Math.min(query.before, page.last + 1);
         query = { ...queryAfter(query, page), before };
-        if (entries.length >= limit || query.after + 1 >= before) {
-          return entries;
+        const isFull = (chars += charsOf(page.bodies)) >= charsMax;
+        const isWhole = entries.length >= limit || query.after + 1 >= before;
+        if (isWhole || isFull && whole.tail === ENDLESS) {
+          return { first: page.first, last: page.last, entries };
+        }
+        if (isFull) {
+          // A store reads from the oldest entry on, so only another attempt finds how many of the newest fit.
+          query = whole = { ...whole, tail: Math.ceil(entries.length / 2) };
+          [entries, chars] = [[], 0];
         }
       }
     } finally {
@@ -139,40 +179,83 @@ export class LogReader<Value = unknown> implements Log<Value> {
   async *follow(
     options: FollowOptions = {},
   ): AsyncGenerator<LogEntry<Value>, void, void> {
-    for await (const { entries } of this.pages(options)) {
+    let yielded: number | undefined;
+    for await (const { entries, run, hasGoneBack } of this.pages(options)) {
+      if (hasGoneBack) yielded &&= 0;
       for (const entry of entries) {
         options.signal?.throwIfAborted();
+        yielded = entry.n;
         yield entry;
+      }
+      const code = run && runProblem(run, yielded);
+      if (code) {
+        throw new ActorError(runMessage(code, this.#name, this.#id), code);
       }
     }
   }
 
-  /** Yields what is stored, even if that is nothing, and then whenever the log gets entries or loses some. */
+  /** Yields what is stored, even if that is nothing, and then whenever the log gets entries or loses some, or its run ends. */
   async *pages(
-    options: FollowOptions = {},
+    options: PagesOptions = {},
   ): AsyncGenerator<LogNews<Value>, void, void> {
     const { clock, readers } = this.#parts;
+    const { untilEnd = false, run } = options;
+    if (typeof untilEnd !== "boolean") {
+      throw new TypeError(
+        `Cannot follow a log: untilEnd must be true or false, but is ${
+          shown(untilEnd)
+        }`,
+      );
+    }
     let query = this.#queryOf(options), first = 0;
+    if (untilEnd) query = { ...query, before: ENDLESS, withRun: true, run };
     const end = readers.add(options.signal), { signal } = end;
+    const trail = new Trail(query);
+    let isDoubted = false, hasGoneBack = false;
     try {
       for (let failures = 1;; failures++) {
         try {
-          const pages = this.#parts.source(this.#id).pages(query, signal);
+          const source = this.#parts.source(this.#id);
+          if (isDoubted) {
+            const checked = trail.check(query, (each) => source.read(each));
+            const earlier = await untilAborted(checked, signal);
+            if (earlier) [query, first, hasGoneBack] = [earlier, 0, true];
+            isDoubted = false;
+          }
+          const pages = source.pages(query, signal);
           while (true) {
             const { value: page } = await untilAborted(pages.next(), signal);
             if (!page) break;
+            if (!trail.add(page)) {
+              isDoubted = true;
+              await pages.return();
+              break;
+            }
             failures = 1;
             // `keep` may have removed the first entry of a new pipe. The follower must still drop what it has.
             const isNewPipe = query.after > 0 && query.after < page.start &&
               page.from === page.first;
             const start = isNewPipe ? page.from : page.start;
+            const [run, isOwn] = untilEnd
+              ? followedRun(query, page)
+              : [undefined, true];
             query = queryAfter(query, page);
-            if (page.bodies.length === 0 && page.first <= first) continue;
+            const isNews = page.bodies.length > 0 || page.first > first;
+            if (!isNews && !run?.end) continue;
             first = Math.max(first, page.first);
-            yield { first, entries: this.#entriesOf(page, start) };
+            const entries = isOwn ? this.#entriesOf(page, start) : [];
+            yield {
+              first,
+              entries,
+              ...run && { run },
+              ...hasGoneBack && { hasGoneBack },
+            };
+            hasGoneBack = false;
+            if (run?.end) return;
           }
         } catch (error) {
           if (!(error instanceof TryAgain)) throw error;
+          isDoubted = true;
         }
         await pause(clock, failures, signal);
       }

@@ -17,6 +17,7 @@ import {
 import { TryAgain } from "../format/message.ts";
 import { DataRefused } from "./append_rows.ts";
 import { groupReads, LEFT_OUT } from "./grouped_reads.ts";
+import { RunCheck } from "./log_run_check.ts";
 import type { LogStore } from "./log_store.ts";
 
 /** Logs that are remembered as unreadable. Beyond them, each is reported again. */
@@ -27,17 +28,19 @@ interface Follower {
   readonly name: string;
   /** What this process has just written, if nothing else has happened. That saves a read. */
   news: LogPage | "unknown" | undefined;
+  isInterrupted?: true;
   wake(): void;
 }
 
 type Store =
   & LogStore
-  & Pick<DurableStore, "appendsOverlap" | "sealText" | "unsealText">;
+  & Pick<DurableStore, "load" | "appendsOverlap" | "sealText" | "unsealText">;
 
 export class LogAccess {
   readonly #store: Store;
   readonly #read: (query: LogQuery) => Promise<LogPage>;
   readonly #write: (batch: PipeBatch) => Promise<PipeResult>;
+  readonly #runs: RunCheck;
   /** By the id of the actor. */
   readonly #followers = new Map<string, Set<Follower>>();
   /** The logs whose latest page couldn't be unsealed, by the id of the actor and their name. */
@@ -48,6 +51,7 @@ export class LogAccess {
 
   constructor(store: Store) {
     this.#store = store;
+    this.#runs = new RunCheck((id) => store.load(id));
     const overlaps = store.appendsOverlap === true;
     this.#read = groupReads((queries) => this.#readAll(queries), overlaps);
     this.#write = groupReads(
@@ -68,8 +72,14 @@ export class LogAccess {
 
   /** @throws {TryAgain} If the store fails. */
   async read(query: LogQuery): Promise<LogPage> {
-    const page = await this.#read(query).catch(storeFailed),
-      store = this.#store;
+    const store = this.#store;
+    let page: LogPage | undefined;
+    do {
+      page = await this.#read(query).catch(storeFailed);
+      if (page.run) {
+        page = await this.#runs.checked(query, page).catch(storeFailed);
+      }
+    } while (!page);
     if (!store.unsealText || page.bodies.length === 0) return page;
     const log = `${query.id}\0${query.name}`, unreadable = this.#unreadable;
     try {
@@ -98,10 +108,11 @@ export class LogAccess {
     if (typeof result === "string") return result;
     const { id, name, offset, bodies } = batch;
     const from = result.start + offset;
+    const run = batch.run === undefined ? null : { id: batch.run, seq: 0 };
     for (const follower of this.#followers.get(id) ?? []) {
       if (follower.name !== name) continue;
       const isWhole = !follower.news && from >= result.first;
-      follower.news = isWhole ? { ...result, from, bodies } : "unknown";
+      follower.news = isWhole ? { ...result, from, bodies, run } : "unknown";
       follower.wake();
     }
     return result;
@@ -122,6 +133,17 @@ export class LogAccess {
     }
   }
 
+  /** The store has gone back in time. Followers get `TryAgain`, after which they compare what they have with the store. */
+  wentBack(): void {
+    this.#runs.forgetAll();
+    for (const all of this.#followers.values()) {
+      for (const follower of all) {
+        follower.isInterrupted = true;
+        follower.wake();
+      }
+    }
+  }
+
   /**
    * Yields the page for `query`, and then the next one whenever the log may have changed, until `signal` aborts. Nothing is
    * read or kept for a caller that doesn't ask for the next page.
@@ -136,21 +158,28 @@ export class LogAccess {
     const follower: Follower = { name, news: "unknown", wake: () => {} };
     const all = this.#followers.get(id) ?? new Set();
     const leave = (): void => {
-      if (all.delete(follower) && all.size === 0) this.#followers.delete(id);
+      if (all.delete(follower) && all.size === 0) {
+        this.#followers.delete(id);
+        this.#runs.forget(id);
+      }
       follower.wake();
     };
     this.#followers.set(id, all.add(follower));
     signal.addEventListener("abort", leave);
     try {
       while (!signal.aborted) {
-        const { news } = follower;
+        const { news, isInterrupted } = follower;
+        if (isInterrupted) {
+          throw new TryAgain("The store has gone back in time");
+        }
         if (!news) {
           await new Promise<void>((resolve) => follower.wake = resolve);
           continue;
         }
         follower.news = undefined;
         const isNext = news !== "unknown" && news.from === query.after + 1 &&
-          query.tail === ENDLESS;
+          query.tail === ENDLESS &&
+          (!query.withRun || news.run?.id === query.run);
         const page = isNext ? news : await this.read(query);
         query = queryAfter(query, page);
         if (query.after < page.last) follower.news = "unknown";
@@ -182,5 +211,6 @@ function storeFailed(cause: unknown): never {
 /** The query for what follows a page. */
 export function queryAfter(query: LogQuery, page: LogPage): LogQuery {
   const after = page.from + page.bodies.length - 1;
-  return { ...query, after, tail: ENDLESS };
+  const run = query.withRun ? query.run ?? page.run?.id : undefined;
+  return { ...query, after, tail: ENDLESS, run };
 }

@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { type ListedLog, PAGE_ENTRIES } from "../../format/logs.ts";
+import {
+  type ListedLog,
+  PAGE_ENTRIES,
+  type RunRecord,
+} from "../../format/logs.ts";
 import {
   emptyHead,
   isStepLog,
@@ -15,6 +19,7 @@ interface MemoryLog {
   readonly head: LogHead;
   /** By number. */
   readonly bodies: Map<number, string>;
+  readonly run?: RunRecord | undefined;
 }
 
 export class MemoryLogs {
@@ -22,20 +27,23 @@ export class MemoryLogs {
   readonly #logs = new Map<string, Map<string, MemoryLog>>();
   #floor = 0;
 
-  of(id: string): LogTables {
+  of(id: string, seq = 0): LogTables {
     const logs = this.#logs.get(id) ?? new Map<string, MemoryLog>();
     return {
       floor: () => this.#floor,
+      seq: () => seq,
       head: (name) => logs.get(name)?.head,
+      run: (name) => logs.get(name)?.run,
+      writeRun: (name, run) => void logs.set(name, { ...logs.get(name)!, run }),
       stepLogs: () => [...logs.keys().filter(isStepLog)],
       remove: (name) => void logs.delete(name),
       write: (name, head, added) => {
-        const { head: before = head, bodies = new Map<number, string>() } =
+        const { head: before = head, bodies = new Map<number, string>(), run } =
           logs.get(name) ?? {};
         for (let n = before.first; n < head.first; n++) bodies.delete(n);
         const from = head.last - added.length + 1;
         added.forEach((body, at) => bodies.set(from + at, body));
-        this.#logs.set(id, logs.set(name, { head, bodies }));
+        this.#logs.set(id, logs.set(name, { head, bodies, run }));
       },
       *bodies(name, from, to): Generator<string> {
         for (let n = from; n <= to; n++) yield logs.get(name)!.bodies.get(n)!;
@@ -55,9 +63,13 @@ export class MemoryLogs {
   /** The actor was deleted. */
   empty(id: string): void {
     const logs = this.#logs.get(id);
-    logs?.forEach(({ head }, name) => {
-      if (isStepLog(name)) logs.delete(name);
-      else logs.set(name, { head: emptyHead(head.last), bodies: new Map() });
+    logs?.forEach(({ head, run }, name) => {
+      if (isStepLog(name)) return void logs.delete(name);
+      logs.set(name, {
+        head: emptyHead(head.last),
+        bodies: new Map(),
+        run: run && { ...run, outcome: "deleted" },
+      });
     });
   }
 

@@ -1,5 +1,5 @@
 /**
- * Logs in PostgreSQL, by the rules of `log_rules.ts`.
+ * The tables of logs in PostgreSQL, and the procedures that replicas of 0.2.0 call. `postgres_log_runs.ts` has today's.
  *
  * Every write to a log locks the row of its actor, so appends, pipes, deletions and the end of a lease take turns.
  * A token of a pipe then costs that lock, a new version of the small head, and its own row.
@@ -30,11 +30,11 @@ const tables = `
   CREATE TRIGGER durable_forget_logs AFTER DELETE ON durable_actor FOR EACH ROW EXECUTE FUNCTION durable_end_logs();`;
 
 // No variable can have the type of a table, since types are looked up before the procedure sets its search path.
-const variables =
+export const variables: string =
   "w record; head record; is_new boolean; oldest bigint; newest bigint;";
 
 /** Reads the `head` of the log that the write `w` is for. */
-const readHead = `
+export const readHead: string = `
   SELECT * INTO head FROM durable_log WHERE id = w.id AND name = w.name;
   is_new = NOT FOUND;
   IF is_new THEN
@@ -44,7 +44,7 @@ const readHead = `
   oldest = head.first;`;
 
 /** Adds the bodies of `w`, and stores `head`. With both bounds, the deletion skips the rows that earlier ones have left. */
-const addEntries = `
+export const addEntries: string = `
   newest = head.last;
   head.last = newest + cardinality(w.bodies);
   head.first = greatest(head.first, head.last - w.keep + 1);
@@ -147,44 +147,4 @@ const read = `
     result = '[' || array_to_string(pages, ',') || ']';
   END $body$;`;
 
-/** As released. Replicas of 0.2.0 call these procedures. */
 export const postgresLogs: string = tables + append + pipe + read;
-
-/** Replaces `durable_pipe`, which takes a batch beyond the end of its log for a repeated one. */
-export const postgresLogGaps: string = `
-  CREATE PROCEDURE durable_pipe_checked(place text, ids text[], author text, batches json, INOUT result text)
-  LANGUAGE plpgsql AS $body$
-  DECLARE actor text; holders text[] = '{}'; results json[] = '{}'; refusal text; ${variables}
-  BEGIN ${prelude}
-    FOREACH actor IN ARRAY ids LOOP
-      holders = array_append(holders, (SELECT holder FROM durable_actor WHERE id = actor FOR NO KEY UPDATE));
-    END LOOP;
-    FOR w IN SELECT * FROM json_to_recordset(batches) AS given (id text, name text, bodies text[], keep bigint, lease text,
-      generation bigint, "offset" bigint, after bigint, continues boolean)
-    LOOP
-      ${readHead}
-      refusal = NULL;
-      IF holders[array_position(ids, w.id)] IS DISTINCT FROM w.lease THEN
-        refusal = 'outdated';
-      ELSIF head.lease IS DISTINCT FROM w.lease OR head.generation <> w.generation THEN
-        IF w."offset" > 0 AND (is_new AND NOT w.continues OR NOT is_new AND head.last < w.after) THEN
-          refusal = 'gap';
-        ELSIF head.lease = w.lease AND head.generation > w.generation OR w."offset" > 0 OR w.continues AND is_new THEN
-          refusal = 'outdated';
-        ELSIF head.lease IS NULL AND head.first <= head.last THEN
-          refusal = 'appended';
-        END IF;
-        head.start = head.last + 1;
-        IF NOT w.continues THEN head.first = head.start; END IF;
-        head.lease = w.lease;
-        head.generation = w.generation;
-      ELSIF head.last - head.start + 1 < w."offset" THEN
-        refusal = 'gap';
-      END IF;
-      IF refusal IS NULL AND head.last - head.start + 1 = w."offset" THEN ${addEntries} END IF;
-      results = array_append(results,
-        coalesce(to_json(refusal), json_build_object('first', head.first, 'last', head.last, 'start', head.start)));
-    END LOOP;
-    INSERT INTO durable_change (lease, ids) VALUES (author, ids);
-    result = to_json(results);
-  END $body$;`;

@@ -35,6 +35,11 @@ export const forgetLogs: string = `
   DELETE FROM durable_entry WHERE id = OLD.id;
   DELETE FROM durable_log WHERE id = OLD.id;`;
 
+/** The same for the runs of `pipedBy`. Their rows outlast a deletion, so that followers learn of it. */
+export const deleteRuns: string =
+  "UPDATE durable_run SET outcome = 'deleted' WHERE id = OLD.id;";
+export const forgetRuns: string = "DELETE FROM durable_run WHERE id = OLD.id;";
+
 export async function listLogs(
   run: Run,
   id: string,

@@ -3,10 +3,17 @@
  *
  * @module
  */
-import type { PipeBatch, PipeResult } from "../../format/logs.ts";
+import type { PipeBatch, PipeResult, RunRecord } from "../../format/logs.ts";
 import { type LogHead, type LogTables, writeBatch } from "../log_rules.ts";
 import type { Row, SqlValue } from "../sql/sql.ts";
-import { emptyLogs, floor, forgetLogs, isStepLog } from "../sql/sql_logs.ts";
+import {
+  deleteRuns,
+  emptyLogs,
+  floor,
+  forgetLogs,
+  forgetRuns,
+  isStepLog,
+} from "../sql/sql_logs.ts";
 
 type Run = (text: string, ...values: readonly SqlValue[]) => readonly Row[];
 
@@ -22,6 +29,12 @@ export const sqliteLogs: string = `
     WHEN NEW.status = 'deleted' AND OLD.status <> 'deleted' BEGIN ${emptyLogs} END;
   CREATE TRIGGER durable_forget_logs AFTER DELETE ON durable_actor BEGIN ${forgetLogs} END;`;
 
+export const sqliteLogRuns: string = `
+  CREATE TABLE durable_run (id TEXT, name TEXT, run TEXT NOT NULL, outcome TEXT, prior TEXT, PRIMARY KEY (id, name)) WITHOUT ROWID;
+  CREATE TRIGGER durable_delete_runs AFTER UPDATE OF status ON durable_actor
+    WHEN NEW.status = 'deleted' AND OLD.status <> 'deleted' BEGIN ${deleteRuns} END;
+  CREATE TRIGGER durable_forget_runs AFTER DELETE ON durable_actor BEGIN ${forgetRuns} END;`;
+
 export function logsOf(run: Run, id: string): LogTables {
   const log = "id = ? AND name = ?";
   return {
@@ -30,6 +43,26 @@ export function logsOf(run: Run, id: string): LogTables {
       run(`SELECT * FROM durable_log WHERE ${log}`, id, name)[0] as unknown as
         | LogHead
         | undefined,
+    seq: () =>
+      Number(run("SELECT seq FROM durable_actor WHERE id = ?", id)[0]?.seq),
+    run(name): RunRecord | undefined {
+      const [row] = run(`SELECT * FROM durable_run WHERE ${log}`, id, name);
+      return row && {
+        id: String(row.run),
+        outcome: row.outcome as RunRecord["outcome"] ?? undefined,
+        prior: JSON.parse(String(row.prior)) ?? undefined,
+      };
+    },
+    writeRun(name, { id: own, outcome = null, prior }): void {
+      const row = [
+        id,
+        name,
+        own,
+        outcome,
+        prior ? JSON.stringify(prior) : null,
+      ];
+      run("REPLACE INTO durable_run VALUES (?, ?, ?, ?, ?)", ...row);
+    },
     stepLogs: () =>
       run(`SELECT name FROM durable_log WHERE id = ? AND ${isStepLog}`, id)
         .map(({ name }) => String(name)),

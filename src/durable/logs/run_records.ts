@@ -1,0 +1,104 @@
+/**
+ * Decides what an append records about the runs of logs with `pipedBy`.
+ *
+ * A _run_ is one invocation of work, with all of its attempts. The append that asks for it makes it the latest run of its
+ * logs, and the append that ends it records how.
+ *
+ * @module
+ */
+import type { LogPolicy } from "../../api/durable_logs.ts";
+import { Attached } from "../../otp/attached.ts";
+import type { RunChange, RunOutcome, StoredRun } from "../format/logs.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import { numberOf } from "../xstate/family.ts";
+import type { Work } from "../xstate/held_actor.ts";
+
+export type LogPolicies = Readonly<Record<string, LogPolicy | undefined>>;
+
+interface Asked {
+  readonly id: string;
+  readonly work: Work;
+  /** Whether a step since the latest append has asked for it. */
+  isNew: boolean;
+}
+
+/** The names of work by its `self`, in actors that have a log with `pipedBy`. */
+export const workNames: Attached<string> = new Attached("workName");
+
+export class RunRecords {
+  /** The name of the work, by the name of its log. */
+  readonly pipedBy: ReadonlyMap<string, string>;
+  /** The work of those logs that the state has called for since the latest append, in that order. */
+  #asked: Asked[] = [];
+
+  constructor(policies: LogPolicies) {
+    this.pipedBy = new Map(
+      Object.entries(policies).flatMap(([name, policy]) =>
+        policy?.pipedBy === undefined ? [] : [[name, policy.pipedBy]]
+      ),
+    );
+  }
+
+  /** A step has asked for work, or else the stored state has it. */
+  add(id: string, work: Work, isNew: boolean): void {
+    if (!this.pipedBy.values().some((name) => name === work.name)) return;
+    workNames.set(work.ref, work.name);
+    this.#asked.push({ id, work, isNew });
+  }
+
+  /** Returns the changes for the next append, and notes them in the bookkeeping. `live` is the work that hasn't ended. */
+  take(
+    bookkeeping: Bookkeeping,
+    live: ReadonlyMap<string, Work>,
+  ): readonly RunChange[] | undefined {
+    if (this.#asked.length === 0 && !bookkeeping.runs) return undefined;
+    const outcomeOf = ({ id, work }: Asked): RunOutcome | undefined =>
+      live.has(id) ? undefined : outcomes[work.ref._snapshot.status] ??
+        "cancelled";
+    const changes: RunChange[] = [], runs: StoredRun[] = [];
+    const stored = new Map(bookkeeping.runs?.map((run) => [run.log, run]));
+    for (const log of new Set([...stored.keys(), ...this.pipedBy.keys()])) {
+      const name = this.pipedBy.get(log);
+      const asked = this.#asked.filter(({ work }) => work.name === name);
+      let run = stored.get(log), ended: RunChange["ended"];
+      const own = asked.find(({ id }) => id === run?.id);
+      if (run && isOutdated(run, name, asked)) {
+        [run, ended] = [undefined, "unrecorded"];
+      } else if (run && own && (ended = outcomeOf(own))) {
+        run = { ...run, hasEnded: true };
+      }
+      const latest = asked.findLast(({ isNew }) => isNew);
+      const begun = latest && { id: latest.id, outcome: outcomeOf(latest) };
+      if (latest) {
+        const number = numberOf(latest.work.ref);
+        run = { log, work: name!, id: latest.id, number };
+        if (begun!.outcome) run = { ...run, hasEnded: true };
+      }
+      if (ended || begun) changes.push({ name: log, ended, begun });
+      if (run) runs.push(run);
+    }
+    this.#asked = this.#asked.filter(({ id }) => live.has(id));
+    for (const each of this.#asked) each.isNew = false;
+    if (changes.length === 0) return undefined;
+    if (runs.length > 0) bookkeeping.runs = runs;
+    else delete bookkeeping.runs;
+    return changes;
+  }
+}
+
+/** By the status of work that has ended by itself. */
+const outcomes: Readonly<Record<string, RunOutcome>> = {
+  done: "done",
+  error: "failed",
+};
+
+/** Whether `pipedBy` has changed, or a replica without it has ended the run or begun another one. */
+function isOutdated(
+  run: StoredRun,
+  name: string | undefined,
+  asked: readonly Asked[],
+): boolean {
+  return run.work !== name ||
+    !run.hasEnded && !asked.some(({ id }) => id === run.id) ||
+    asked.some(({ work, isNew }) => !isNew && numberOf(work.ref) > run.number);
+}

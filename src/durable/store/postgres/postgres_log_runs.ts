@@ -1,0 +1,182 @@
+/**
+ * The procedures for logs that this release calls, by the rules of `log_rules.ts`. Unlike those of `postgres_logs.ts`, they
+ * know the runs of `pipedBy`, report gaps, and give their refusal a code.
+ *
+ * @module
+ */
+import { mixedLogMessage, NO_PIPE, PAGE_CHARS } from "../../format/logs.ts";
+import { GROUP_CHARS } from "../grouped_reads.ts";
+import { deleteRuns, forgetRuns, isStepLog } from "../sql/sql_logs.ts";
+import { addEntries, readHead, variables } from "./postgres_logs.ts";
+import { prelude } from "./postgres_procedures.ts";
+
+/** The SQLSTATE of `MixedLog`. Its class is that of PL/pgSQL. */
+export const MIXED_LOG_STATE = "P0L01";
+
+const refuseMixed = `RAISE '${
+  mixedLogMessage("%")
+}', w.name USING ERRCODE = '${MIXED_LOG_STATE}';`;
+
+const tables = `
+  CREATE TABLE durable_run (
+    id text COLLATE "C", name text COLLATE "C", run text COLLATE "C" NOT NULL, outcome text COLLATE "C", prior text,
+    PRIMARY KEY (id, name)) WITH (fillfactor = 70);
+  CREATE FUNCTION durable_end_runs() RETURNS trigger LANGUAGE plpgsql SET search_path = '' SET enable_seqscan = off SET jit = off AS $body$
+  BEGIN
+    PERFORM set_config('search_path', quote_ident(TG_TABLE_SCHEMA), true);
+    IF NOT EXISTS (SELECT FROM durable_run WHERE id = OLD.id) THEN RETURN NULL; END IF;
+    IF TG_OP = 'DELETE' THEN ${forgetRuns} ELSE ${deleteRuns} END IF;
+    RETURN NULL;
+  END $body$;
+  CREATE TRIGGER durable_delete_runs AFTER UPDATE OF status ON durable_actor FOR EACH ROW
+    WHEN (NEW.status = 'deleted' AND OLD.status <> 'deleted') EXECUTE FUNCTION durable_end_runs();
+  CREATE TRIGGER durable_forget_runs AFTER DELETE ON durable_actor FOR EACH ROW EXECUTE FUNCTION durable_end_runs();`;
+
+/** As `outcomeOf` in `log_rules.ts`. */
+const outcomeOf = (run: string, head: string): string =>
+  `CASE WHEN ${run}.outcome = 'done' AND ${head}.lease IS DISTINCT FROM '${NO_PIPE}' THEN 'unrecorded' ELSE ${run}.outcome END`;
+
+/** Applies the `RunChange` in `w`. */
+const changeRun = `
+  ${readHead}
+  SELECT * INTO latest FROM durable_run WHERE id = w.id AND name = w.name;
+  IF w.ended = 'unrecorded' THEN
+    IF latest.outcome IS DISTINCT FROM 'deleted' THEN latest.outcome = w.ended; END IF;
+  ELSIF w.ended IS NOT NULL AND latest.run IS NOT NULL AND latest.outcome IS NULL THEN
+    latest.outcome = w.ended;
+    head.lease = '${NO_PIPE}';
+    head.generation = 0;
+  END IF;
+  IF w.begun IS NOT NULL THEN
+    IF head.lease IS NULL AND head.first <= head.last THEN ${refuseMixed} END IF;
+    IF latest.run IS NOT NULL THEN
+      latest.prior = json_build_object('id', latest.run, 'outcome', coalesce(${
+  outcomeOf("latest", "head")
+}, 'replaced'),
+        'start', head.start, 'last', head.last);
+    END IF;
+    latest.run = w.begun ->> 'id';
+    latest.outcome = w.begun ->> 'outcome';
+    head.first = head.last + 1;
+    head.start = head.first;
+    head.lease = '${NO_PIPE}';
+    head.generation = 0;
+  END IF;
+  CONTINUE WHEN latest.run IS NULL;
+  ${addEntries}
+  INSERT INTO durable_run VALUES (w.id, w.name, latest.run, latest.outcome, latest.prior) ON CONFLICT (id, name)
+    DO UPDATE SET run = excluded.run, outcome = excluded.outcome, prior = excluded.prior;`;
+
+/** `durable_append_extended`, and then the `LogChanges` of the accepted appends. `logs` has them by id. */
+const append = `
+  CREATE PROCEDURE durable_append_runs(place text, added text, changed_rows text, separator text, nothing text,
+    others json, leases text[], author text, history bigint, at_once bigint, unseen json, long_values json, logs json,
+    INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE a record; latest record; ${variables}
+  BEGIN ${prelude}
+    CALL durable_append_extended(place, added, changed_rows, separator, nothing, others, leases, author, history, at_once,
+      unseen, long_values, result);
+    FOR a IN SELECT key AS id, changes.* FROM json_each(logs),
+      json_to_record(value) AS changes (writes json, steps text[], runs json)
+      WHERE key IN (SELECT json_array_elements_text(result::json)) IS TRUE
+    LOOP
+      FOR w IN SELECT a.id, * FROM json_to_recordset(a.writes) AS given (name text, bodies text[], keep bigint) LOOP
+        ${readHead}
+        IF head.lease IS NOT NULL THEN ${refuseMixed} END IF;
+        ${addEntries}
+      END LOOP;
+      FOR w IN SELECT a.id, *, '{}'::text[] AS bodies, NULL::bigint AS keep
+        FROM json_to_recordset(a.runs) AS given (name text, ended text, begun json)
+      LOOP ${changeRun} END LOOP;
+      CONTINUE WHEN a.steps IS NULL;
+      FOR w IN DELETE FROM durable_log WHERE id = a.id AND ${isStepLog} AND name <> ALL (a.steps) RETURNING name LOOP
+        DELETE FROM durable_entry WHERE id = a.id AND name = w.name;
+      END LOOP;
+      INSERT INTO durable_log SELECT a.id, unnest(a.steps), 1, 0, 0, NULL, 0 ON CONFLICT DO NOTHING;
+    END LOOP;
+  END $body$;`;
+
+/** Takes `PipeBatch`es, and returns their `PipeResult`s. `ids` are sorted as appends sort them, so that neither deadlocks. */
+const pipe = `
+  CREATE PROCEDURE durable_pipe_checked(place text, ids text[], author text, batches json, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE actor text; holders text[] = '{}'; results json[] = '{}'; refusal text; latest record; ${variables}
+  BEGIN ${prelude}
+    FOREACH actor IN ARRAY ids LOOP
+      holders = array_append(holders, (SELECT holder FROM durable_actor WHERE id = actor FOR NO KEY UPDATE));
+    END LOOP;
+    FOR w IN SELECT * FROM json_to_recordset(batches) AS given (id text, name text, bodies text[], keep bigint, lease text,
+      generation bigint, "offset" bigint, after bigint, continues boolean, run text)
+    LOOP
+      ${readHead}
+      refusal = NULL;
+      IF holders[array_position(ids, w.id)] IS DISTINCT FROM w.lease THEN
+        refusal = 'outdated';
+      ELSIF head.lease IS DISTINCT FROM w.lease OR head.generation <> w.generation THEN
+        SELECT run, outcome, prior::json INTO latest FROM durable_run WHERE id = w.id AND name = w.name
+          AND coalesce(outcome, '') NOT IN ('unrecorded', 'deleted');
+        IF NOT is_new AND head.last < w.after THEN
+          refusal = 'gap';
+        ELSIF latest.run = w.run AND latest.outcome IS NOT NULL
+          OR latest.prior ->> 'id' = w.run AND latest.prior ->> 'outcome' <> 'replaced' THEN
+          refusal = 'outdated';
+        ELSIF latest.run <> coalesce(w.run, '') THEN
+          refusal = 'replaced';
+        ELSIF head.lease = w.lease AND head.generation > w.generation OR w.continues AND is_new THEN
+          refusal = 'outdated';
+        ELSIF w.after IS NOT NULL THEN
+          refusal = 'gap';
+        ELSIF w."offset" > 0 THEN
+          refusal = 'outdated';
+        ELSIF head.lease IS NULL AND head.first <= head.last THEN
+          refusal = 'appended';
+        END IF;
+        head.start = head.last + 1;
+        IF NOT w.continues THEN head.first = head.start; END IF;
+        head.lease = w.lease;
+        head.generation = w.generation;
+      ELSIF head.last - head.start + 1 < w."offset" THEN
+        refusal = 'gap';
+      END IF;
+      IF refusal IS NULL AND head.last - head.start + 1 = w."offset" THEN ${addEntries} END IF;
+      results = array_append(results,
+        coalesce(to_json(refusal), json_build_object('first', head.first, 'last', head.last, 'start', head.start)));
+    END LOOP;
+    INSERT INTO durable_change (lease, ids) VALUES (author, ids);
+    result = to_json(results);
+  END $body$;`;
+
+/** Takes `LogQuery`s, and returns their `LogPage`s. One statement reads a page and its run, so both show one moment. */
+const read = `
+  CREATE PROCEDURE durable_read_runs(place text, queries json, INOUT result text)
+  LANGUAGE plpgsql AS $body$
+  DECLARE q record; page text; its_run text; pages text[] = '{}'; bytes bigint = 0;
+  BEGIN ${prelude}
+    FOR q IN SELECT * FROM json_to_recordset(queries) AS given (id text, name text, after bigint, before bigint, tail bigint,
+      "limit" bigint, "withRun" boolean)
+    LOOP
+      SELECT json_build_object('first', first, 'last', last, 'start', start, 'from', low, 'bodies', ARRAY(
+          SELECT body FROM (
+            SELECT n, body, sum(octet_length(body)) OVER (ORDER BY n) - octet_length(body) AS earlier FROM durable_entry
+              WHERE id = q.id AND name = q.name AND n BETWEEN low AND least(high, low + q."limit" - 1)
+          ) AS entries WHERE earlier < ${PAGE_CHARS} ORDER BY n)),
+        CASE WHEN q."withRun" THEN coalesce((
+          SELECT json_strip_nulls(json_build_object('id', run, 'outcome', ${
+  outcomeOf("durable_run", "head")
+}, 'prior', prior::json,
+            'seq', (SELECT seq FROM durable_actor WHERE id = q.id)))
+          FROM durable_run WHERE id = q.id AND name = q.name), 'null') END
+        INTO page, its_run
+        FROM (SELECT coalesce(max(first), q.after + 1) AS first, coalesce(max(last), q.after) AS last,
+            coalesce(max(start), 0) AS start, max(lease) AS lease FROM durable_log WHERE id = q.id AND name = q.name) AS head,
+          least(last, q.before - 1) AS high, greatest(first, q.after + 1, high - q.tail + 1) AS low;
+      IF its_run IS NOT NULL THEN page = left(page, -1) || ', "run": ' || its_run || '}'; END IF;
+      pages = array_append(pages, page);
+      bytes = bytes + octet_length(page);
+      EXIT WHEN bytes >= ${GROUP_CHARS};
+    END LOOP;
+    result = '[' || array_to_string(pages, ',') || ']';
+  END $body$;`;
+
+export const postgresLogRuns: string = tables + append + pipe + read;

@@ -1,0 +1,37 @@
+/**
+ * Marks, by which a server checks that the store still has the latest entries of a client. After a restore, other entries
+ * have their numbers.
+ *
+ * @module
+ */
+
+/** The number of the first entry that it covers, and a hash. It is empty if the client has nothing to check. */
+export type LogMark = readonly number[];
+
+interface Entry {
+  readonly n: number;
+  readonly value: unknown;
+}
+
+/** A mark covers so many entries, unless fewer reach these characters. */
+export const MARKED_ENTRIES = 16;
+const MARKED_CHARS = 65_536;
+
+/** Takes entries after their view and their way through JSON, so a mark says nothing of what a view hides. */
+export function markOf(entries: readonly Entry[]): LogMark {
+  let text = "", from: number | undefined;
+  for (const { n, value } of entries.slice(-MARKED_ENTRIES).reverse()) {
+    from = n;
+    if ((text += JSON.stringify([n, value])).length >= MARKED_CHARS) break;
+  }
+  return from === undefined ? [] : [from, hashOf(text)];
+}
+
+/** FNV-1a, which is cheap enough for each entry of each follower. */
+export function hashOf(text: string): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < text.length; at++) {
+    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  }
+  return hash;
+}

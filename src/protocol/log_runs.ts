@@ -1,0 +1,63 @@
+/**
+ * How a loop with `untilEnd` ends, on a node and in a client.
+ *
+ * @module
+ */
+
+/** Why a loop with `untilEnd` has thrown. docs/reference/durable.md explains each. */
+export type RunErrorCode =
+  | "failed"
+  | "cancelled"
+  | "parked"
+  | "deleted"
+  | "replaced"
+  | "unrecorded"
+  | "norun";
+
+export type RunEnd = "done" | RunErrorCode;
+
+/** The run that a follower follows, after the entries that it has got so far. */
+export interface FollowedRun {
+  /** Missing if the log has no run. */
+  readonly id?: string | undefined;
+  /** The number of the first entry of its latest attempt. */
+  readonly start: number;
+  /** Set once no further entries will come. */
+  readonly end?: RunEnd | undefined;
+}
+
+const reasons: Readonly<Record<RunErrorCode, string>> = {
+  failed: "its work has failed for good",
+  cancelled: "its work was stopped",
+  parked: "the actor is parked",
+  deleted: "the actor was deleted",
+  replaced: "its entries were replaced before they were read",
+  unrecorded:
+    "the end wasn't recorded. All replicas need Rookery 0.3 or later, and the option pipedBy for this log",
+  norun:
+    "it has no run. untilEnd needs the option pipedBy for this log, and a step that has asked for that work",
+};
+
+/**
+ * Returns why a loop must throw at the end of its run, or undefined if it has all entries.
+ *
+ * @param yielded The number of the last entry that the loop has yielded.
+ */
+export function runProblem(
+  { start, end }: FollowedRun,
+  yielded: number | undefined,
+): RunErrorCode | undefined {
+  if (end !== "done") return end;
+  // An attempt without entries has no `isFirst`, so the loop would keep those of the attempt before.
+  return yielded !== undefined && yielded < start ? "replaced" : undefined;
+}
+
+export function runMessage(
+  code: RunErrorCode,
+  log: string,
+  actor: string,
+): string {
+  return `Cannot follow the log "${log}" of ${actor} to its end: ${
+    reasons[code]
+  }`;
+}
