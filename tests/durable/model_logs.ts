@@ -13,6 +13,7 @@ import {
   type Process,
   type Weather,
 } from "./model_cluster.ts";
+import { type Question, RunWatch } from "./model_logs_runs.ts";
 import type { TestNode } from "./world.ts";
 
 interface Context {
@@ -21,11 +22,13 @@ interface Context {
   /** The run whose answer was accepted last. */
   readonly answer?: string;
   readonly shipped: readonly (readonly string[])[];
+  readonly questions: readonly Question[];
 }
 
 const ROUNDS = 50, TOKENS = 6;
 const ids = ["m/0", "m/1"], steps = ["a", "b", "c", "d"];
 const types = ["SAY", "SAY", "SAY", "BAD", "THINK", "THINK", "SHIP", "SHIP"];
+const askTypes = ["ASK", "ASK", "ASK", "ASK", "STOP", "FORK"];
 
 /** Returns what went wrong in the run of a seed. */
 export function logViolationsOf(
@@ -42,6 +45,7 @@ class Run {
   readonly #followed = new Map<string, LogEntry<string>[]>();
   /** The outcome that a function has got from a step, by the event that started the function and the name of the step. */
   readonly #outcomes = new Map<string, string>();
+  readonly #watch: RunWatch;
   #runs = 0;
 
   constructor(seed: number, mutation: Mutation, weather: Weather) {
@@ -51,9 +55,18 @@ class Run {
       mutation,
       (process) => this.#newMachine(process),
       () => ({
-        work: { think: { attempts: 99, timeoutMs: 2_000, pauseMs: 9 } },
+        work: {
+          think: { attempts: 99, timeoutMs: 2_000, pauseMs: 9 },
+          reply: {
+            attempts: 2,
+            pauseMs: 9,
+            ...seed % 3 === 0 && { concurrency: 1 },
+          },
+        },
+        logs: { reply: { pipedBy: "reply" } },
       }),
     );
+    this.#watch = new RunWatch(this.#cluster);
   }
 
   async violations(): Promise<readonly string[]> {
@@ -77,6 +90,15 @@ class Run {
           ? node?.delete(id)
           : node?.ask(id, { type, id: `${round}.${left}` }))?.catch(() => {});
       }
+      if (cluster.happens(0.5)) {
+        const id = ids[cluster.below(ids.length)]!;
+        const type = askTypes[cluster.below(askTypes.length)]!;
+        cluster.anyNode()?.ask(id, { type, id: `q${round}` })
+          .then(() => this.#watch.follow(id), () => {});
+      }
+      if (cluster.happens(0.2)) {
+        this.#watch.follow(ids[cluster.below(ids.length)]!);
+      }
       await cluster.clock.advanceAsync(cluster.below(600));
     }
     this.#expect(await cluster.calmDown(), "the nodes are never idle");
@@ -88,6 +110,9 @@ class Run {
       ),
       cluster.clock.advanceAsync(2_000),
     ]);
+    for (const id of ids) this.#watch.follow(id);
+    await cluster.clock.advanceAsync(2_000);
+    this.#watch.check();
     readers.close();
     cluster.crashAll();
     for (const id of ids) await this.#check(id);
@@ -224,9 +249,36 @@ class Run {
         context: {} as Context,
         events: {} as { type: string; id: string },
       },
-      actors: { think, ship },
+      actors: {
+        think,
+        ship,
+        reply: fromPromise(({ self, input }) =>
+          this.#watch.reply(self, input as string)
+        ),
+      },
       actions: {
         say: append("messages", ({ event }) => event.id),
+        asked: assign({
+          questions: (
+            { context, event },
+          ) => [...context.questions, { id: event.id }],
+        }),
+        ended: assign({
+          questions: ({ context: { questions }, event }) => {
+            const last = questions.at(-1);
+            if (!last || last.end) return questions;
+            const end = event.type === "STOP"
+              ? "cancelled"
+              : "output" in event
+              ? "done"
+              : "failed";
+            return questions.with(-1, {
+              ...last,
+              end,
+              ...Object(Object(event).output),
+            });
+          },
+        }),
         note: assign({
           said: ({ context, event }) => [...context.said, event.id],
         }),
@@ -234,7 +286,7 @@ class Run {
     }).createMachine({
       id: "m",
       type: "parallel",
-      context: { said: [], shipped: [] },
+      context: { said: [], shipped: [], questions: [] },
       on: {
         SAY: { actions: ["say", "note"] },
         BAD: {
@@ -260,6 +312,41 @@ class Run {
                   actions: assign({ answer: ({ event }) => event.output }),
                 },
               },
+            },
+          },
+        },
+        reply: {
+          initial: "idle",
+          on: {
+            ASK: { target: ".replying", actions: "asked" },
+            STOP: { target: ".idle", actions: "ended" },
+            FORK: { target: ".forked", actions: "asked" },
+          },
+          states: {
+            idle: {},
+            replying: {
+              invoke: {
+                src: "reply",
+                input: ({ event }) => event.id,
+                onDone: { target: "idle", actions: "ended" },
+                onError: { target: "idle", actions: "ended" },
+              },
+            },
+            // Two runs overlap. The second is the latest, and the first may fail for that reason.
+            forked: {
+              invoke: [
+                {
+                  src: "reply",
+                  input: ({ event }) => `early ${event.id}`,
+                  onError: {},
+                },
+                {
+                  src: "reply",
+                  input: ({ event }) => event.id,
+                  onDone: { target: "idle", actions: "ended" },
+                  onError: { target: "idle", actions: "ended" },
+                },
+              ],
             },
           },
         },

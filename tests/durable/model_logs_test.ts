@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { PipeBatch } from "../../src/durable/format/logs.ts";
+import type { Append } from "../../src/ports/store.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import type { Mutation } from "./model_cluster.ts";
 import { logViolationsOf } from "./model_logs.ts";
@@ -25,6 +26,18 @@ const mutations: Record<string, Mutation> = {
   "all pipes of a lease have one generation": changing<PipeBatch>(
     "writeLogs",
     (batch) => ({ ...batch, generation: 1 }),
+  ),
+  "a failure is recorded as a success": changing<Append>(
+    "append",
+    (append) =>
+      JSON.parse(
+        JSON.stringify(append).replace('"ended":"failed"', '"ended":"done"'),
+      ),
+  ),
+  "a question leaves the previous answer": changing<Append>(
+    "append",
+    (append) =>
+      JSON.parse(JSON.stringify(append).replace('"begun":', '"ignored":')),
   ),
   "a new run loses the results of earlier ones": changing<{ name: string }>(
     "readLogs",

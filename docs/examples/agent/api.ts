@@ -7,12 +7,12 @@ import process from "node:process";
 import { type ByKey, startNode } from "rookery";
 import { serve } from "rookery/serve";
 import { z } from "zod";
-import { chat, type Token } from "./chat.ts";
+import { chat } from "./chat.ts";
 import { type Message, model } from "./model.ts";
 import { researcher } from "./researcher.ts";
 
 interface Actors {
-  chat: ByKey<typeof chat, unknown, { messages: Message; answer: Token }>;
+  chat: ByKey<typeof chat, unknown, { messages: Message; answer: string }>;
   researcher: ByKey<typeof researcher>;
 }
 
@@ -23,7 +23,10 @@ export const node = await startNode<Actors>({
   durable: { store: process.env.DATABASE_URL ?? "agent.db" },
   drain_ms: policy.timeoutMs, // a deployment lets answers finish
 });
-node.host("chat", chat, { work: { think: policy } });
+node.host("chat", chat, {
+  work: { think: policy },
+  logs: { answer: { pipedBy: "think" } },
+});
 node.host("researcher", researcher, {
   requireCreate: true,
   work: { read: policy },

@@ -9,28 +9,17 @@ import { assign, fromPromise, setup } from "xstate";
 import { type Call, type Message, type Reply, reply } from "./model.ts";
 import type { researcher } from "./researcher.ts";
 
-/** A piece of the answer that follows the message with the number `after`. */
-export interface Token {
-  after: number;
-  text: string;
-}
-
 const think = fromPromise<Reply>(async ({ self, signal }) => {
   const recent = await logOf<Message>(self, "messages").read({ last: 40 });
-  const after = recent.at(-1)!.n;
   const { pieces, result } = reply(recent.map(({ value }) => value), signal);
-  await logOf<Token>(self, "answer").pipe(async function* () {
-    for await (const text of pieces) yield { after, text };
-  }());
+  await logOf(self, "answer").pipe(pieces);
   return await result();
 });
 
 /** Returns what the user has seen of an answer that was stopped. */
 const recall = fromPromise<string>(async ({ self }) => {
-  const [last] = await logOf(self, "messages").read({ last: 1 });
-  const tokens = await logOf<Token>(self, "answer").read();
-  return tokens.map(({ value }) => value.after === last!.n ? value.text : "")
-    .join("");
+  const tokens = await logOf<string>(self, "answer").read();
+  return tokens.map(({ value }) => value).join("");
 });
 
 const refund = fromPromise<void, Call>(({ input, self }) => {

@@ -43,6 +43,9 @@ function App(): ReactNode {
   const send: Send = (event) => attempt(chat.ask(event));
   const { entries, loadEarlier } = useTranscript();
   const state = snapshot?.value, call = snapshot?.call;
+  // The step that stores a question, or the result of a tool, also asks for the answer.
+  const last = entries.at(-1);
+  const isAsking = last?.value.role === "user" || last?.value.role === "tool";
   return (
     <>
       <header>
@@ -66,7 +69,7 @@ function App(): ReactNode {
           )}
           {entries.length === 0 && state === "idle" && <Welcome send={send} />}
           {entries.map(({ n, value }) => <Said key={n} message={value} />)}
-          <Draft last={entries.at(-1)} isThinking={state === "thinking"} />
+          {isAsking && <Draft key={last.n} isThinking={state === "thinking"} />}
           {state === "researching" && call && (
             <Card call={call}>
               <p className="busy">A sub-agent is looking into it</p>
@@ -120,18 +123,23 @@ function joined(older: Entries, newer: Entries): Entries {
   return [...older.slice(0, end), ...newer];
 }
 
-/** The answer while it is written. Once it is in the transcript, its tokens no longer follow the last message. */
-function Draft(
-  { last, isThinking }: { last?: LogEntry<Message>; isThinking: boolean },
-): ReactNode {
-  const text = useSelector(
-    answer,
-    (tokens) =>
-      tokens.map(({ value }) => value.after === last?.n ? value.text : "")
-        .join(""),
-  );
-  const isDue = isThinking && last && last.value.role !== "assistant";
-  if (!text && !isDue) return null;
+/** The answer while it is written. It stays until the transcript has the next message. */
+function Draft({ isThinking }: { isThinking: boolean }): ReactNode {
+  const [text, setText] = useState("");
+  useEffect(() => {
+    const stop = new AbortController(), { signal } = stop;
+    (async () => {
+      const tokens = answer.follow({ untilEnd: true, signal });
+      for await (const { value, isFirst } of tokens) {
+        setText((text) => isFirst ? value : text + value);
+      }
+    })().catch((error) => {
+      // The transcript tells the user if an answer has failed or was stopped.
+      if (!signal.aborted) console.info(error);
+    });
+    return () => stop.abort();
+  }, []);
+  if (!text && !isThinking) return null;
   return <p className="assistant busy" aria-busy>{text}</p>;
 }
 
