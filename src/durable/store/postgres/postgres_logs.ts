@@ -1,5 +1,6 @@
 /**
- * The tables of logs in PostgreSQL, and the procedures that replicas of 0.2.0 call. `postgres_log_runs.ts` has today's.
+ * The tables of logs in PostgreSQL, and the procedures that replicas of 0.2.0 call. Of these, only the one that reads is still in use:
+ * `postgres_log_runs.ts` has the later ones.
  *
  * Every write to a log locks the row of its actor, so appends, pipes, deletions and the end of a lease take turns.
  * A token of a pipe then costs that lock, a new version of the small head, and its own row.
