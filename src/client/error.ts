@@ -3,10 +3,11 @@
  *
  * @module
  */
+import type { RunErrorCode } from "../protocol/log_runs.ts";
 import type { ServedErrorCode } from "../protocol/served.ts";
 
 /** Why a call or a subscription failed. */
-export type ClientErrorCode = ServedErrorCode | "closed";
+export type ClientErrorCode = ServedErrorCode | RunErrorCode | "closed";
 
 /** A call or a subscription failed. */
 export class ClientError extends Error {

@@ -169,6 +169,21 @@ export interface ClientLog<Value>
   ): Promise<ShownEntry<Value>[]>;
 }
 
+/** What the logs of a client have in addition to `ClientLog`, which programs implement. */
+interface Followed<Value> {
+  /**
+   * Yields the stored entries and then each new one. With `untilEnd`, it follows the latest run of a log with `pipedBy`, and
+   * returns after its last entry if the work has succeeded. Otherwise it throws a `ClientError` whose code says why.
+   */
+  follow(
+    options?: {
+      readonly after?: number;
+      readonly untilEnd?: boolean;
+      readonly signal?: AbortSignal;
+    },
+  ): AsyncGenerator<ShownEntry<Value>, void, void>;
+}
+
 /** Programs implement `ClientActor`, so only actors whose logs are served have the method. */
 type WithLogs<Of> = Of extends { logs?: infer Logs }
   ? [keyof Logs] extends [never] ? unknown
@@ -177,7 +192,9 @@ type WithLogs<Of> = Of extends { logs?: infer Logs }
     log<Name extends keyof Logs & string>(
       name: Name,
       options?: { readonly last?: number },
-    ): ClientLog<Json<Exclude<Logs[Name], undefined>>>;
+    ):
+      & ClientLog<Json<Exclude<Logs[Name], undefined>>>
+      & Followed<Json<Exclude<Logs[Name], undefined>>>;
   }
   : unknown;
 

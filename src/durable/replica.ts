@@ -126,6 +126,7 @@ export class Replica implements Local {
       rewound: () => {
         this.host.abandon();
         watchers.wentBack();
+        access.logs?.wentBack();
         this.#indexer.restart();
         services.counters?.rewinds.add([]);
         publish({ type: "store_rewound" });

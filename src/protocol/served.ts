@@ -4,6 +4,8 @@
  *
  * @module
  */
+import type { LogMark } from "./log_mark.ts";
+import type { FollowedRun } from "./log_runs.ts";
 
 /** Why a call or a subscription failed. docs/reference/serve.md explains each. */
 export type ServedErrorCode =
@@ -52,6 +54,11 @@ export interface Result extends Partial<Shown> {
   readonly reply?: unknown;
   readonly existed?: boolean;
   readonly entries?: readonly ShownEntry[];
+  /** Only for a call with `inParts`: the range that has the remaining entries, and the number before which all are gone. */
+  readonly rest?: Partial<
+    Record<"after" | "before" | "limit" | "last", number | undefined>
+  >;
+  readonly first?: number;
 }
 
 /** An element of `subscriptions` in the request for a stream. */
@@ -73,6 +80,11 @@ export interface WantedLog {
   readonly name: string;
   readonly after?: number | undefined;
   readonly last?: number | undefined;
+  /** Of the entries up to `after`. A client that sends one understands `isAnew`. */
+  readonly mark?: LogMark | undefined;
+  readonly untilEnd?: boolean | undefined;
+  /** The run that an earlier stream has followed. */
+  readonly run?: string | undefined;
 }
 
 /** An event of a stream. */
@@ -98,6 +110,10 @@ export interface Update extends Partial<Shown> {
   readonly upTo?: number | undefined;
   /** Missing if the updates before have brought them as parts. */
   readonly entries?: readonly ShownEntry[];
+  /** The store has lost entries that the client has, so the subscription starts again. */
+  readonly isAnew?: true | undefined;
+  /** Only for `untilEnd`. */
+  readonly run?: FollowedRun | undefined;
   /** A piece of the JSON of entries that are too long for one update. */
   readonly part?: string;
 }

@@ -16,11 +16,7 @@ import {
   isMachineError,
   NotCreated,
 } from "../processes/typed/request_errors.ts";
-import {
-  CALL_MS_MAX,
-  type Result,
-  type ShownEntry,
-} from "../protocol/served.ts";
+import { CALL_MS_MAX, type Result } from "../protocol/served.ts";
 import {
   Access,
   idOf,
@@ -30,6 +26,7 @@ import {
   type Session,
 } from "./access.ts";
 import { count, parsed, parsedLater } from "./json.ts";
+import { readLogPage } from "./log_page.ts";
 import { Refusal } from "./refusal.ts";
 
 const ID_CHARS_MAX = 255;
@@ -48,6 +45,7 @@ const logBody = v.pipe(
     before: v.optional(count),
     limit: entryCount,
     last: entryCount,
+    inParts: v.optional(v.boolean()),
   }),
   v.check(
     ({ limit, last }) => !(limit && last),
@@ -91,33 +89,17 @@ export class Call {
 
   async log(): Promise<Result> {
     if (!this.#body.log) throw new Refusal("invalid", "log is required");
-    const { name, last, limit = last ?? 100, ...bounds } = this.#body.log;
-    const view = this.#access.logView(name);
-    const log = this.#access.handle.log(name);
-    const isBackwards = last !== undefined ||
-      (bounds.before !== undefined && bounds.after === undefined);
+    const { log: wanted, timeoutMs } = this.#body;
+    const view = this.#access.logView(wanted.name);
+    const log = this.#access.handle.log(wanted.name);
     await this.#authorize({ operation: "read" });
-    const entries: ShownEntry[] = [];
-    // A short page tells the client that the log ends there, so others take the place of hidden entries.
-    while (entries.length < limit) {
-      const page = await log.read({
-        ...bounds,
-        ...this.#options,
-        [isBackwards ? "last" : "limit"]: limit,
-      });
-      if (page.length === 0) break;
-      if (isBackwards) bounds.before = page[0]!.n;
-      else bounds.after = page.at(-1)!.n;
-      entries.splice(isBackwards ? 0 : entries.length, 0, ...view(page));
-    }
+    const page = await readLogPage(log, view, wanted, timeoutMs);
     // The step that has appended an entry may also have taken the permission away.
     if (this.#before) {
       this.#before = undefined;
       await this.#authorize({ operation: "read" });
     }
-    return {
-      entries: isBackwards ? entries.slice(-limit) : entries.slice(0, limit),
-    };
+    return page;
   }
 
   async create(): Promise<Result> {

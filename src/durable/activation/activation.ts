@@ -35,11 +35,11 @@ import {
   TryAgain,
 } from "../format/message.ts";
 import type { DataRefused } from "../store/append_rows.ts";
+import { MixedLog } from "../store/log_rules.ts";
 import { contradicts } from "../store/rewinds.ts";
-import { INBOX_PAGE } from "../store/store_access.ts";
+import { isFullPage } from "../store/store_access.ts";
 import { isCreation, UNSEEN_CREATION } from "../format/creations.ts";
 import { isDeleted } from "../format/deletion.ts";
-import { MIXED_LOG } from "../format/logs.ts";
 import { isActor } from "../format/record.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
 import type { ActivationHost } from "./activation_host.ts";
@@ -385,7 +385,7 @@ export class Activation {
       return this.#putCreationsFirst(input.entries);
     }
     if (input.type === "inbox") {
-      this.#hasInbox ||= input.entries.length >= INBOX_PAGE &&
+      this.#hasInbox ||= isFullPage(input.entries) &&
         this.#host.phase === "running";
       for (const { number, body } of input.entries) {
         this.#mailbox.add(inboxItem(number, body));
@@ -699,7 +699,7 @@ export class Activation {
       this.#isAbandoned = true;
       actor.stopWork();
     }
-    if (append.commit.logs || append.status === "deleted") {
+    if (append.commit.logs || ["deleted", "parked"].includes(append.status)) {
       host.logs?.access.changed(this.id);
     }
     if (isRecovery) {
@@ -776,7 +776,7 @@ export class Activation {
       this.#mailbox.finish();
     } else if (item?.type !== "message") {
       // No repair of the store helps a machine that appends to a piped log.
-      const failed = error.message.includes(MIXED_LOG) &&
+      const failed = error instanceof MixedLog &&
         this.#actor.failure(turn.items, error);
       if (failed && failed.append) return this.#write(failed, "refusal");
       return this.#setAside(item, error);

@@ -74,6 +74,7 @@ export function afterDeletion(
     schedules: _schedules,
     indexed: _indexed,
     steps: _steps,
+    runs: _runs,
     ...kept
   } = withFarewells(id, bookkeeping);
   return {

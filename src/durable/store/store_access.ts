@@ -11,13 +11,13 @@ import type {
   Receipt,
 } from "../../ports/coordination.ts";
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
-import type { LoggedCommit } from "../format/logs.ts";
+import { charsOf, type LoggedCommit } from "../format/logs.ts";
 import { underWay } from "./legacy/copied_appends.ts";
 import { ByConnections, type Connections } from "./legacy/by_connections.ts";
 import { CREATIONS } from "../format/creations.ts";
 import { takesCreations } from "./append_rows.ts";
 import { canForget } from "./forgetting.ts";
-import { groupReads } from "./grouped_reads.ts";
+import { GROUP_CHARS, groupReads } from "./grouped_reads.ts";
 import { StoreHealth } from "./health.ts";
 import { LogAccess } from "./log_access.ts";
 import { hasLogs } from "./log_store.ts";
@@ -27,6 +27,12 @@ export const INBOX_PAGE = 256;
 
 /** How long the inbox of an actor that can't take events is left alone, in ms. */
 const POSTPONED_MS = 30_000;
+
+/** Whether more events may wait. The budget counts stored bytes, of which a character has several, the more so if it is sealed. */
+export function isFullPage(entries: readonly InboxEntry[]): boolean {
+  return entries.length >= INBOX_PAGE ||
+    charsOf(entries.map(({ body }) => body)) >= GROUP_CHARS / 8;
+}
 
 export class StoreAccess {
   readonly store: DurableStore;
@@ -75,9 +81,12 @@ export class StoreAccess {
         ),
       overlaps,
     );
-    this.#receipt = groupReads((keys) => shared.readReceipts(keys), overlaps);
+    this.#receipt = groupReads(
+      (keys) => shared.readReceipts(keys, GROUP_CHARS),
+      overlaps,
+    );
     this.#inbox = groupReads(
-      (ids) => shared.readInboxes(ids, INBOX_PAGE),
+      (ids) => shared.readInboxes(ids, INBOX_PAGE, GROUP_CHARS),
       overlaps,
     );
     this.#relay = groupReads(

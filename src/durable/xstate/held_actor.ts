@@ -54,6 +54,8 @@ export interface HeldActorHost {
   newEffectId(): string;
   /** Gets the `self` of the machine before its first step. */
   created(self: Ref): void;
+  /** Gets the work that a step asks for, and that which the stored state has. */
+  asked?(effectId: string, work: Work, isNew: boolean): void;
   /** Gets each run of the work with this name before it starts. */
   starting?(run: Run, name: string): void;
   /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
@@ -483,6 +485,7 @@ export class HeldActor {
     ref.logic = Object.assign(Object.create(logic) as Logic, {
       start: (): void => {
         this.#work.set(id, work);
+        this.#host.asked?.(id, work, this.#phase !== "restoring");
         this.#later((mayStart) => this.#start(id, work, mayStart));
       },
       transition: (snapshot: Snapshot, event: AnyEvent): Snapshot => {

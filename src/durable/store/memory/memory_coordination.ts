@@ -175,7 +175,7 @@ export class MemoryCoordination implements Omit<Coordination, "findFree"> {
 
   readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
     return Promise.resolve(
-      readPages((id) => this.logs.of(id), queries),
+      readPages((id) => this.logs.of(id, this.#heads.get(id)?.seq), queries),
     );
   }
 

@@ -5,6 +5,8 @@
  */
 import { DataRefused } from "../append_rows.ts";
 import { MARK_GONE, OTHER_LIFE } from "./postgres_guard.ts";
+import { MixedLog } from "../log_rules.ts";
+import { MIXED_LOG_STATE } from "./postgres_log_runs.ts";
 
 /** An error of `pg`. One about several addresses has only a code. */
 export interface DriverError extends Error {
@@ -28,7 +30,8 @@ export function explained(cause: DriverError): Error {
       part.replace(/\.$/, "")
     ).join(". ");
   // Invalid data, a constraint, a limit of size, or an exception of a trigger.
-  const Kind = /^(22|23|54|P0)...$/.test(code) ? DataRefused : Error;
+  const Refusal = code === MIXED_LOG_STATE ? MixedLog : DataRefused;
+  const Kind = /^(22|23|54|P0)...$/.test(code) ? Refusal : Error;
   return new Kind(`Cannot use PostgreSQL: ${reason}${adviceFor(reason)}`, {
     cause,
   });

@@ -339,12 +339,14 @@ export class PostgresStore extends SqlStore implements DurableStore {
       return this.#call("durable_append_extended", given, life);
     }
     const byId = JSON.stringify(Object.fromEntries(logs));
-    return this.#call("durable_append_logged", [...given, byId], life);
+    return this.#call("durable_append_runs", [...given, byId], life);
   }
 
   /** @internal */
   readLogs(queries: readonly LogQuery[]): Promise<readonly LogPage[]> {
-    return this.#call("durable_read_logs", [JSON.stringify(queries)]);
+    // Commands also read from tables that lack the runs.
+    const what = queries.some(({ withRun }) => withRun) ? "runs" : "logs";
+    return this.#call(`durable_read_${what}`, [JSON.stringify(queries)]);
   }
 
   /** @internal */

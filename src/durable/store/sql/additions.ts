@@ -15,10 +15,11 @@
  * @module
  */
 import { guardedWrites } from "../postgres/postgres_guard.ts";
-import { postgresLogGaps, postgresLogs } from "../postgres/postgres_logs.ts";
+import { postgresLogRuns } from "../postgres/postgres_log_runs.ts";
+import { postgresLogs } from "../postgres/postgres_logs.ts";
 import * as procedures from "../postgres/postgres_procedures.ts";
 import { singleAppend } from "../postgres/postgres_single.ts";
-import { sqliteLogs } from "../sqlite/sqlite_logs.ts";
+import { sqliteLogRuns, sqliteLogs } from "../sqlite/sqlite_logs.ts";
 import { floor, times } from "./times.ts";
 
 export interface Addition {
@@ -69,7 +70,7 @@ export const additions: readonly Addition[] = [
       `ALTER TABLE durable_${name} REPLICA IDENTITY FULL;`
     ).join(""),
   },
-  { name: "log_gaps", postgres: postgresLogGaps },
+  { name: "log_runs", postgres: postgresLogRuns, sqlite: sqliteLogRuns },
 ];
 
 /** Whether 0.2.0 has made it. With all of these, a command stores times and long values although later additions are missing. */

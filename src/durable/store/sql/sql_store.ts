@@ -29,6 +29,7 @@ import type {
   StoredActor,
 } from "../../../ports/store.ts";
 import type { ListedLog } from "../../format/logs.ts";
+import { DataRefused } from "../append_rows.ts";
 import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
 import { groupReads } from "../grouped_reads.ts";
 import {
@@ -237,13 +238,17 @@ export class SqlStore {
 
   async readReceipts(
     keys: readonly (readonly [id: string, key: string])[],
+    bytesMax?: number,
   ): Promise<readonly (Receipt | undefined)[]> {
     const { among } = this.#dialect;
-    const rows = await this.#all(
+    const rows = await this.#within(
+      keys.length > 1 ? bytesMax : undefined,
+      "id, key, n, expires",
       `SELECT id, key, n, expires, body FROM durable_receipt WHERE id ${among} AND key ${among}`,
       JSON.stringify([...new Set(keys.map(([id]) => id))]),
       JSON.stringify([...new Set(keys.map(([, key]) => key))]),
     );
+    if (rows[0]?.is_over) throw tooMuch(bytesMax);
     const found = new Map(rows.map((row) => [`${row.id}\0${row.key}`, row]));
     return keys.map(([id, key]) => {
       const row = found.get(`${id}\0${key}`);
@@ -259,17 +264,51 @@ export class SqlStore {
   async readInboxes(
     ids: readonly string[],
     limit: number,
+    bytesMax?: number,
   ): Promise<readonly (readonly InboxEntry[])[]> {
-    const rows = await this.#all(
-      this.#dialect.inboxes,
-      JSON.stringify([...new Set(ids)]),
+    const { inboxes } = this.#dialect;
+    const given = JSON.stringify([...new Set(ids)]);
+    let rows = await this.#within(
+      bytesMax,
+      "recipient, number",
+      inboxes,
+      given,
       limit,
     );
+    if (rows[0]?.is_over) {
+      if (ids.length > 1) throw tooMuch(bytesMax);
+      let bytes = 0;
+      const { length } = rows.toSorted((a, b) =>
+        Number(a.number) - Number(b.number)
+      )
+        .filter(({ size }, at) =>
+          (bytes += Number(size)) <= bytesMax! || at === 0
+        );
+      rows = await this.#all(inboxes, given, length);
+    }
     const byId = Map.groupBy(rows, ({ recipient }) => recipient);
     return ids.map((id) =>
       (byId.get(id) ?? [])
         .map((row) => ({ number: Number(row.number), body: String(row.body) }))
         .sort((a, b) => a.number - b.number)
+    );
+  }
+
+  /** Runs a query for `columns` and `body`. If the bodies exceed the budget, each row has `is_over` and a `size` in their place. */
+  #within(
+    bytesMax: number | undefined,
+    columns: string,
+    text: string,
+    ...values: readonly (string | number)[]
+  ): Promise<readonly Row[]> {
+    if (bytesMax === undefined) return this.#all(text, ...values);
+    // `octet_length` doesn't read a large body.
+    return this.#all(
+      `SELECT * FROM (WITH page AS NOT MATERIALIZED (${text}),
+        budget AS MATERIALIZED (SELECT sum(octet_length(body)) > ? AS is_over FROM page)
+      SELECT ${columns}, is_over, octet_length(body) AS size, CASE WHEN is_over THEN NULL ELSE body END AS body FROM budget, page) AS within_budget`,
+      ...values,
+      bytesMax,
     );
   }
 
@@ -514,4 +553,9 @@ function storedOf(row: Row): StoredActor {
 
 function ledgerOf(row: Row | undefined): Ledger {
   return { version: Number(row?.n ?? 0), text: row ? String(row.body) : null };
+}
+
+/** `groupReads` then asks for half as many. */
+function tooMuch(bytesMax: number | undefined): DataRefused {
+  return new DataRefused(`Cannot read more than ${bytesMax} bytes at once`);
 }

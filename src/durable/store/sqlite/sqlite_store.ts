@@ -12,6 +12,7 @@ import type {
   PipeResult,
 } from "../../format/logs.ts";
 import { CHECKS_UNSEEN, DataRefused, rowOf } from "../append_rows.ts";
+import { MIXED_LOG, MixedLog } from "../log_rules.ts";
 import { appendToEarlier } from "../legacy/earlier_schema.ts";
 import { sealWarnings } from "../seal_warning.ts";
 import { migrations } from "./sqlite_schema.ts";
@@ -218,7 +219,8 @@ export class SqliteStore extends SqlStore implements DurableStore {
   #explain(error: SqliteError): Error {
     const advice = adviceFor(error), message = withoutPassword(error.message);
     const isRefusal = refusals.includes((error.errcode ?? 0) & 0xff);
-    return new (isRefusal ? DataRefused : Error)(
+    const Refusal = error.code === MIXED_LOG ? MixedLog : DataRefused;
+    return new (isRefusal ? Refusal : Error)(
       `Cannot use the SQLite file ${
         withoutPassword(String(this.#file))
       }: ${message}${advice === undefined ? "" : `. ${advice}`}`,

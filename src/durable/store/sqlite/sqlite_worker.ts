@@ -49,6 +49,7 @@ export interface SqliteError {
   readonly message: string;
   /** SQLite's extended result code. */
   readonly errcode?: number | undefined;
+  readonly code?: unknown;
 }
 
 /**
@@ -189,13 +190,13 @@ function call({ method, args }: SqliteRequest): SqliteResponse {
     try {
       return { result: run.apply(sqlite, [...args]) };
     } catch (error) {
-      const { name, message } = error as SqliteError;
+      const { name, message, code } = error as SqliteError;
       const errcode = error instanceof DataRefused
         ? CONSTRAINT
         : (error as SqliteError).errcode;
       const isWaiting = method !== "open" && performance.now() < untilMs &&
         message.includes("database is locked");
-      if (!isWaiting) return { error: { name, message, errcode } };
+      if (!isWaiting) return { error: { name, message, errcode, code } };
     }
   }
 }

@@ -1,0 +1,123 @@
+/**
+ * One loop over `follow` in a client. A new stream continues after the last entry that has arrived, and in the same run.
+ *
+ * @module
+ */
+import { MARKED_ENTRIES, markOf } from "../protocol/log_mark.ts";
+import {
+  type FollowedRun,
+  runMessage,
+  runProblem,
+} from "../protocol/log_runs.ts";
+import type {
+  ShownEntry,
+  Update,
+  Wanted,
+  WantedLog,
+} from "../protocol/served.ts";
+import type { Connection, Topic } from "./connection.ts";
+import { ClientError, mayPass } from "./error.ts";
+
+export class LogLoop implements Topic {
+  readonly #target: Wanted;
+  /** Where the loop has begun. */
+  readonly #after: number;
+  #log: WantedLog;
+  /** The entries that the loop has yet to yield. */
+  #waiting: ShownEntry[] = [];
+  /** The latest that have arrived. */
+  #latest: readonly ShownEntry[] = [];
+  #parts = "";
+  #end: { readonly error?: ClientError } | undefined;
+  #wake = (): void => {};
+
+  constructor(target: Wanted, log: WantedLog) {
+    this.#target = target;
+    this.#after = log.after ?? 0;
+    this.#log = log;
+  }
+
+  async *entries(
+    connection: Connection,
+    signal: AbortSignal | undefined,
+  ): AsyncGenerator<ShownEntry, void, void> {
+    const wake = (): void => this.#wake();
+    const state = connection.subscribe(wake);
+    signal?.addEventListener("abort", wake);
+    connection.topics.add(this);
+    connection.renew();
+    try {
+      while (true) {
+        signal?.throwIfAborted();
+        if (connection.getSnapshot().status === "closed") {
+          throw new ClientError("closed", "The client was closed");
+        }
+        if (this.#waiting.length > 0) {
+          for (const entry of this.#waiting.splice(0)) {
+            signal?.throwIfAborted();
+            yield entry;
+          }
+        } else if (this.#end?.error) throw this.#end.error;
+        else if (this.#end) return;
+        else await new Promise<void>((resolve) => this.#wake = resolve);
+      }
+    } finally {
+      state.unsubscribe();
+      signal?.removeEventListener("abort", wake);
+      connection.topics.delete(this);
+      connection.renew();
+    }
+  }
+
+  wanted(): Wanted {
+    this.#parts = "";
+    // With a mark, a view that differs from call to call would repeat entries. Only `isFirst` makes that harmless.
+    const mark = markOf(this.#log.untilEnd ? this.#latest : []);
+    return { ...this.#target, log: { ...this.#log, mark } };
+  }
+
+  update({ part, upTo, entries, isAnew, run }: Update): void {
+    if (this.#end) return;
+    if (part) return void (this.#parts += part);
+    const added: ShownEntry[] = [...entries ?? JSON.parse(this.#parts)];
+    this.#parts = "";
+    // A server from before `untilEnd` would never say that the run has ended.
+    if (this.#log.untilEnd && !run) {
+      return this.#finish({ start: 0, end: "unrecorded" });
+    }
+    if (isAnew) {
+      this.#log = { ...this.#log, after: undefined };
+      // What the loop has yielded counts as an earlier attempt.
+      this.#latest = this.#latest.slice(-1).map((old) => ({ ...old, n: 0 }));
+    }
+    const known = this.#latest.at(-1)?.n ?? this.#after;
+    if (run && added[0] && known < run.start) {
+      // The view may have hidden the first entry of the attempt.
+      added[0] = { ...added[0], isFirst: true };
+      this.#latest = [];
+    }
+    this.#latest = [...this.#latest, ...added].slice(-MARKED_ENTRIES);
+    this.#waiting.push(...added);
+    const after = upTo ?? this.#log.after;
+    this.#log = { ...this.#log, after, run: run?.id };
+    if (upTo) this.#log = { ...this.#log, last: undefined };
+    if (run?.end) this.#finish(run);
+    this.#wake();
+  }
+
+  fail(error: ClientError): void {
+    if (mayPass(error)) return;
+    this.#end ??= { error };
+    this.#wake();
+  }
+
+  #finish(run: FollowedRun): void {
+    const code = runProblem(run, this.#latest.at(-1)?.n);
+    const { type, key } = this.#target;
+    if (code) {
+      const message = runMessage(code, this.#log.name, `${type}/${key}`);
+      this.#end = { error: new ClientError(code, message) };
+    } else this.#end = {};
+    this.#wake();
+  }
+}

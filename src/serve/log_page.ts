@@ -1,0 +1,66 @@
+/**
+ * The entries for one `log` call, within a budget, so that a page can't exhaust the server's memory.
+ *
+ * @module
+ */
+import type { LogEntry } from "../api/durable_logs.ts";
+import type { LogReader } from "../durable/logs/reader.ts";
+import type { Result, ShownEntry } from "../protocol/served.ts";
+import { jsonText } from "./json.ts";
+import { Refusal } from "./refusal.ts";
+
+/** Characters that are read at once. A client that takes parts gets its answer once it has as many. */
+const PART_CHARS = 2 * 2 ** 20;
+
+/** Characters of the answer to any other client. Beyond them, the call is refused. */
+const WHOLE_CHARS_MAX = 16 * 2 ** 20;
+
+export interface WantedPage {
+  readonly after?: number | undefined;
+  readonly before?: number | undefined;
+  readonly limit?: number | undefined;
+  readonly last?: number | undefined;
+  readonly inParts?: boolean | undefined;
+}
+
+export async function readLogPage(
+  log: LogReader,
+  view: (entries: readonly LogEntry[]) => ShownEntry[],
+  { last, limit = last ?? 100, after, before, inParts }: WantedPage,
+  timeoutMs: number,
+): Promise<Result> {
+  const isBackwards = last !== undefined ||
+    (before !== undefined && after === undefined);
+  let entries: ShownEntry[] = [], chars = 0, first = 0;
+  // A short page tells the client that the log ends there, so others take the place of hidden entries.
+  while (entries.length < limit) {
+    const count = { [isBackwards ? "last" : "limit"]: limit };
+    if (inParts && chars >= PART_CHARS) {
+      const left = { [isBackwards ? "last" : "limit"]: limit - entries.length };
+      return { entries, first, rest: { after, before, ...left } };
+    }
+    const part = await log.part(
+      { after, before, timeoutMs, ...count },
+      PART_CHARS,
+    );
+    // Entries of an earlier pipe must not stand before those of a later one.
+    if (!isBackwards) {
+      first = part.first;
+      entries = entries.filter(({ n }) => n >= first);
+    }
+    if (part.entries.length === 0) break;
+    if (isBackwards) before = part.entries[0]!.n;
+    else after = part.entries.at(-1)!.n;
+    const viewed = view(part.entries), room = limit - entries.length;
+    const shown = isBackwards ? viewed.slice(-room) : viewed.slice(0, room);
+    entries = isBackwards ? [...shown, ...entries] : [...entries, ...shown];
+    for (const entry of shown) chars += jsonText(entry).length;
+    if (!inParts && chars > WHOLE_CHARS_MAX) {
+      throw new Refusal(
+        "invalid",
+        `These entries have more than ${WHOLE_CHARS_MAX} characters. Ask for fewer, or use a newer client, which reads them in parts`,
+      );
+    }
+  }
+  return inParts ? { entries, first } : { entries };
+}
