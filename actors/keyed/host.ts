@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { cancel, fromCallback, raise, sendTo, setup } from "xstate";
+import { fromCallback, setup } from "xstate";
 
 /** The states of the machine. */
 export type Phase =
@@ -17,34 +17,22 @@ export type Phase =
   | "leaving"
   | "left";
 
-export type HostEvent =
-  | { readonly type: `host.${Phase}` }
-  /** Replaces the time of the next round. */
-  | { readonly type: "round.planned"; readonly pauseMs: number }
-  | { readonly type: "round.due" };
+export interface HostEvent {
+  readonly type: `host.${Phase}`;
+}
 
-/** Provide `keys`, which does a round for each event that it gets, and sends the events of this machine. */
+/** Provide `rounds`, which does the work, and sends the present phase and each change. */
 export const hostMachine = setup({
   types: {
     events: {} as HostEvent,
     tags: {} as "healthy" | "waiting",
   },
-  actors: { keys: fromCallback(() => {}) },
-  actions: {
-    cancelRound: cancel("round"),
-    planRound: raise({ type: "round.due" }, {
-      id: "round",
-      delay: ({ event }) => "pauseMs" in event ? event.pauseMs : 0,
-    }),
-    runRound: sendTo("keys", { type: "round.start" }),
-  },
+  actors: { rounds: fromCallback(() => {}) },
 }).createMachine({
   id: "keyed_host",
-  invoke: { src: "keys", id: "keys" },
+  invoke: { src: "rounds", id: "rounds" },
   initial: "searching",
   on: {
-    "round.planned": { actions: ["cancelRound", "planRound"] },
-    "round.due": { actions: "runRound" },
     "host.meeting": ".meeting",
     "host.serving": ".serving",
     "host.moving": ".moving",

@@ -33,7 +33,7 @@ export interface CopiesListener {
 const causes: Readonly<Record<StateLost["reason"], string>> = {
   lost: "the node has died or is cut off",
   superseded: "an older copy has turned up",
-  stopped: "the node stopped, and no other host took over in time",
+  stopped: "the node stopped, and no other host took over",
   unfit: "it can't continue on another node",
 };
 

@@ -8,11 +8,12 @@
  */
 import type { KeyedCounters } from "../metrics/keyed_counters.ts";
 import type { Clock } from "../ports/world.ts";
-import type {
-  Hosts,
-  Listing,
-  OtherHost,
-  Status,
+import {
+  type Hosts,
+  isSameStatus,
+  type Listing,
+  type OtherHost,
+  type Status,
 } from "../protocol/keyed/hosts.ts";
 import type { Messaging } from "../protocol/messaging/messaging.ts";
 import { type RequestOutcome, Subject } from "../protocol/messaging/outcome.ts";
@@ -159,7 +160,7 @@ export class Exchange {
     const offered = other.status?.isOpen ? nextParcels(departures.packed) : [];
     const wanted = [...channel.wanted];
     const isKnown = hasListed && offered.length + wanted.length === 0 &&
-      JSON.stringify(status) === JSON.stringify(channel.told);
+      channel.told && isSameStatus(status, channel.told);
     if (isKnown) return;
     channel.wanted.clear();
     const sync: Sync = {

@@ -32,7 +32,7 @@ import type { Target } from "../protocol/messaging/messaging_host.ts";
 import type { PresentId } from "../protocol/messaging/presence.ts";
 import { decodeValue } from "../wire/values/decode.ts";
 import { ASK_MS, type KeyedRouter } from "./router.ts";
-import type { Route, Routes } from "./routes.ts";
+import { lacksStore, type Route, type Routes } from "./routes.ts";
 import type { KeyedSender } from "./sender.ts";
 
 /** Shared by all such handles of a node. */
@@ -305,10 +305,4 @@ function withLimit(options: AskOptions | undefined): AskOptions {
   return options.timeoutMs === undefined
     ? { ...options, timeoutMs: ASK_MS }
     : options;
-}
-
-export function lacksStore(what: string, type: string): TypeError {
-  return new TypeError(
-    `${what} needs a store, but ${type} is hosted with store: false`,
-  );
 }

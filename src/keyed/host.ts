@@ -1,15 +1,10 @@
 /**
- * Runs this node's share of the keys of a type without a store. Its machine, `actors/keyed/host.ts`, shows its phase and
- * starts its rounds.
+ * Runs this node's share of the keys of a type without a store. Its machine, `actors/keyed/host.ts`, shows its phase.
  *
  * @module
  */
 import { fromCallback } from "xstate";
-import {
-  type HostEvent,
-  hostMachine,
-  type Phase,
-} from "../../actors/keyed/host.ts";
+import type { Phase } from "../../actors/keyed/host.ts";
 import type { LocalActor } from "../api/erlang.ts";
 import { ErlangCalls, type KeyedEvent } from "../durable/erlang_calls.ts";
 import type { ChildSpec } from "../otp/mod.ts";
@@ -23,15 +18,12 @@ import {
   directoryTerm,
 } from "../protocol/messaging/directory.ts";
 import type { KeyedRecipient, Refusal } from "../protocol/messaging/keyed.ts";
-import { outsideTraces } from "../protocol/tracing.ts";
 import { Atom, type Pid } from "../wire/etf/mod.ts";
 import { Copies, type CopiesParts } from "./copies.ts";
 import { Exchange, RETRY_MS, type Sync } from "./exchange.ts";
 import type { KeyedType } from "./hosted_type.ts";
 import { Moves } from "./moves.ts";
-
-/** Timers of runtimes overflow after 24 days. */
-const PAUSE_MS_MAX = 86_400_000;
+import { Rounds } from "./rounds.ts";
 
 export interface HostParts extends CopiesParts {
   readonly running: RunningActors;
@@ -47,27 +39,26 @@ export class KeyedHost {
   readonly #hosts: Hosts;
   readonly #moves: Moves;
   readonly #exchange: Exchange;
+  readonly #rounds: Rounds;
   /** Gives the host a pid for the directory, and receives the messages of other hosts. */
   readonly #receiver: LocalActor;
   #stage: "taking" | "stopping" | "closed" = "taking";
   #hasOpened = false;
-  /** Its machine, while that runs. */
-  #machine: { send(event: HostEvent): void; phase: Phase } | undefined;
-  #roundAtMs = Infinity;
 
   /** @throws {ActorError} If the name of the type is invalid, or in use. */
   constructor(type: KeyedType, parts: HostParts) {
     const { access, clock, counters, drainMs, isAlone } = this.#parts = parts;
     const node = this.#node = access.registry.node, { name } = type;
+    this.#rounds = new Rounds(clock, () => this.#round());
     const copies = this.copies = new Copies(type, parts, {
       added: (copy) => {
         hosts.noteDouble(copy.id);
-        this.#wake(copies.sweepAtMs - copy.usedMs);
+        this.#rounds.wake(copies.sweepAtMs - copy.usedMs);
       },
       removed: (copy) => {
         moves.forget(copy);
-        if (copy.key === copies.type.singleton) this.#wake(0);
-        else if (this.#stage === "stopping") this.#wake(0);
+        if (copy.key === copies.type.singleton) this.#rounds.wake(0);
+        else if (this.#stage === "stopping") this.#rounds.wake(0);
       },
     });
     const hosts = this.#hosts = new Hosts(
@@ -79,7 +70,7 @@ export class KeyedHost {
     this.#exchange = new Exchange({
       ...{ node, hosts, copies, moves, clock, counters },
       messaging: access.messaging,
-      wake: (ms) => this.#wake(ms),
+      wake: (ms) => this.#rounds.wake(ms),
     });
     this.#receiver = this.#startReceiver(type);
     for (const entry of [hostsEntry(name), takersEntry(name)]) {
@@ -113,19 +104,7 @@ export class KeyedHost {
 
   /** Its place in the tree. */
   get child(): ChildSpec {
-    const keys = fromCallback(({ receive, sendBack }) => {
-      const machine = { send: sendBack, phase: "searching" } as const;
-      this.#machine = machine;
-      this.#roundAtMs = Infinity;
-      this.#show();
-      this.#wake(0);
-      receive(() => this.#round());
-      return () => {
-        if (this.#machine === machine) this.#machine = undefined;
-      };
-    });
-    const logic = hostMachine.provide({ actors: { keys } });
-    return { id: this.copies.type.name, logic };
+    return { id: this.copies.type.name, logic: this.#rounds.logic };
   }
 
   /** Finds the actor for a message, or starts it. */
@@ -153,7 +132,7 @@ export class KeyedHost {
   replace(type: KeyedType): void {
     this.copies.type = type;
     this.#moves.rescan();
-    this.#wake(0);
+    this.#rounds.wake(0);
   }
 
   /** Stops taking keys and messages, and begins to hand the keys over. */
@@ -172,7 +151,7 @@ export class KeyedHost {
 
   close(): void {
     this.#stage = "closed";
-    this.#machine = undefined;
+    this.#rounds.stop();
     for (const copy of this.copies.values()) this.copies.abandon(copy);
   }
 
@@ -226,7 +205,7 @@ export class KeyedHost {
     this.#exchange.see(ownId, pids);
     if (hosts.placement !== before) this.#moves.rescan();
     hosts.judge(clock.nowMs());
-    this.#wake(0);
+    this.#rounds.wake(0);
     for (const { node, status } of gone) {
       // One that has said nothing may have stopped cleanly just as this one came.
       if (status?.isDone === false) {
@@ -237,7 +216,6 @@ export class KeyedHost {
 
   #round(): void {
     const nowMs = this.#parts.clock.nowMs(), { copies } = this;
-    this.#roundAtMs = Infinity;
     const judgeAtMs = this.#hosts.judge(nowMs);
     const hasMore = this.#moves.round(nowMs);
     copies.sweep(nowMs);
@@ -246,7 +224,7 @@ export class KeyedHost {
     this.#show();
     const atMs = Math.min(judgeAtMs, startAtMs, copies.sweepAtMs);
     const moveMs = hasMore ? 0 : this.#moves.isEmpty ? Infinity : RETRY_MS;
-    this.#wake(Math.min(atMs - nowMs, moveMs));
+    this.#rounds.wake(Math.min(atMs - nowMs, moveMs));
   }
 
   /** Returns when it must be tried again, unless other hosts have a say. */
@@ -262,23 +240,8 @@ export class KeyedHost {
   }
 
   #show(): void {
-    const machine = this.#machine, { phase } = this;
     this.#hasOpened ||= this.#hosts.isOpen;
-    if (!machine || machine.phase === phase) return;
-    machine.phase = phase;
-    machine.send({ type: `host.${phase}` });
-  }
-
-  /** Asks for a round within this time. */
-  #wake(ms: number): void {
-    const machine = this.#machine;
-    if (ms === Infinity || !machine) return;
-    const pauseMs = Math.min(Math.max(0, ms), PAUSE_MS_MAX);
-    const atMs = this.#parts.clock.nowMs() + pauseMs;
-    // The margin keeps many starts from planning the same sweep again and again.
-    if (atMs + Math.min(pauseMs / 2, RETRY_MS) >= this.#roundAtMs) return;
-    this.#roundAtMs = atMs;
-    outsideTraces(() => machine.send({ type: "round.planned", pauseMs }));
+    this.#rounds.show(this.phase);
   }
 }
 

@@ -20,6 +20,7 @@ import {
   lifecycle,
   startChild,
   supervisor,
+  type WaitingTimer,
 } from "../otp/mod.ts";
 import type { World } from "../ports/world.ts";
 import type { RunningActors } from "../processes/actors.ts";
@@ -29,16 +30,11 @@ import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import { reasonOf } from "../protocol/reason.ts";
 import type { ResolvedSettings } from "../protocol/settings/node.ts";
 import { outsideTraces } from "../protocol/tracing.ts";
-import {
-  KeyedHandle,
-  type KeyedHandles,
-  lacksStore,
-  routedHandles,
-} from "./handle.ts";
+import { KeyedHandle, type KeyedHandles, routedHandles } from "./handle.ts";
 import { KeyedHost } from "./host.ts";
 import { keyedType, type Options } from "./hosted_type.ts";
 import { KeyedRouter } from "./router.ts";
-import { Routes } from "./routes.ts";
+import { lacksStore, Routes } from "./routes.ts";
 import { KeyedSender } from "./sender.ts";
 import type { KeyedView } from "./view.ts";
 
@@ -195,6 +191,11 @@ export class NodeKeyed implements MemoryActors, KeyedView {
 
   actor(type: string, key: string): AnyRef | undefined {
     return this.#hosts.get(type)?.copies.get(`${type}/${key}`)?.recipient?.ref;
+  }
+
+  timersOf(type: string, key: string): readonly WaitingTimer[] {
+    const state = this.#hosts.get(type)?.copies.get(`${type}/${key}`)?.state;
+    return state && "actor" in state ? state.actor.waitingTimers() : [];
   }
 
   machineOf(type: string): AnyStateMachine | undefined {

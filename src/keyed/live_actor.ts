@@ -30,9 +30,10 @@ import {
   type Scope,
   type System,
 } from "../durable/xstate/xstate_internals.ts";
-import { type AnyRef, kindOf } from "../otp/mod.ts";
+import { type AnyRef, kindOf, type WaitingTimer } from "../otp/mod.ts";
 import { useOwnSystem } from "../otp/own_system.ts";
 import { dispose, hasEnded, lateErrors } from "../otp/system.ts";
+import { delayNameOf } from "../otp/timer_steps.ts";
 import type { Clock } from "../ports/world.ts";
 
 /** Connects an actor with its node. */
@@ -132,21 +133,33 @@ export class LiveActor {
     machine: AnyStateMachine,
     keeps: (value: unknown) => boolean,
   ): StoredMachine {
-    const { clock } = this.#around, toWall = clock.wallMs() - clock.nowMs();
-    const timers = Object.values(this.#system._snapshot._scheduledEvents)
-      .map(({ target, firesAtMs, ...timer }) => ({
-        ...timer,
-        target: target.reference ?? target,
-        dueAtMs: firesAtMs + toWall,
-      }));
-    const stored = storeFamily(this.#family, timers, keeps);
+    const stored = storeFamily(this.#family, this.#timers(), keeps);
     markSettled(machine, stored);
     return stored;
   }
 
   /** Runs no exit actions, as in XState. */
   stop(): void {
-    this.#root._stop();
+    this.#stopAll([...this.#family.members.values()]);
+  }
+
+  /** The timers of the machine itself, the next one first. */
+  waitingTimers(): readonly WaitingTimer[] {
+    return this.#timers().filter(({ source }) => source === this.#root)
+      .map(({ event: { type }, dueAtMs }) => ({
+        name: delayNameOf(type) ?? type,
+        atMs: dueAtMs,
+      })).sort((a, b) => a.atMs - b.atMs);
+  }
+
+  #timers(): readonly Timer[] {
+    const { clock } = this.#around, toWall = clock.wallMs() - clock.nowMs();
+    return Object.values(this.#system._snapshot._scheduledEvents)
+      .map(({ target, firesAtMs, ...timer }) => ({
+        ...timer,
+        target: target.reference ?? target,
+        dueAtMs: firesAtMs + toWall,
+      }));
   }
 
   /** Returns the machine, such that each of its actors is prepared before its first snapshot. */
@@ -213,11 +226,20 @@ export class LiveActor {
     if (ref._parent) members.delete(numberOf(ref));
     dispose(ref as never);
     if (!isMachine(ref.logic)) return;
-    for (const child of [...members.values()].reverse()) {
-      if (child._parent !== ref) continue;
-      if (!isRunning(child)) members.delete(numberOf(child));
-      child._stop();
-    }
+    const isBelow = ({ _parent: parent }: Ref): boolean =>
+      parent === ref || parent !== undefined && isBelow(parent);
+    const orphans = [...members.values()].filter(isBelow);
+    for (const orphan of orphans) members.delete(numberOf(orphan));
+    // After an orderly end, a child that is in the middle of a step finishes that.
+    if (ref._snapshot.status === "error") this.#stopAll(orphans);
+    else for (const orphan of orphans) orphan._stop();
+  }
+
+  /** Takes actors that have started in this order. None hears the others' cleanups, and no error of those is lost. */
+  #stopAll(refs: Ref[]): void {
+    for (const ref of refs) Object.assign(ref, { _send: nothing });
+    for (const ref of refs.reverse()) dispose(ref as never);
+    for (const ref of refs) ref._stop();
   }
 
   /** Gives each timer an id, and notes when it fires. */

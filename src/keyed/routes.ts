@@ -126,3 +126,9 @@ export class Routes {
     }
   }
 }
+
+export function lacksStore(what: string, type: string): TypeError {
+  return new TypeError(
+    `${what} needs a store, but ${type} is hosted with store: false`,
+  );
+}

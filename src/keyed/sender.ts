@@ -18,7 +18,7 @@ import { Kind, labelOf } from "../protocol/messaging/keyed_address.ts";
 import { type RequestOutcome, Subject } from "../protocol/messaging/outcome.ts";
 import { encodeValue } from "../wire/values/encode.ts";
 import type { KeyedRouter } from "./router.ts";
-import type { Routes } from "./routes.ts";
+import { lacksStore, type Routes } from "./routes.ts";
 
 export interface SenderParts {
   readonly clock: Clock;
@@ -53,9 +53,11 @@ export class KeyedSender extends Sender {
     const { routes, clock } = this.#parts, { to, message } = delivery;
     const [type] = partsOf(to), isInMemory = routes.isInMemory(type);
     if (isInMemory) return this.#toMemory(delivery, delivery.timeoutMs);
-    // The handle looks after calls whose sender waits.
-    const isEvent = !message.control && !message.isRequest;
-    if (!isEvent || !this.isUnhosted(type, to)) return super.send(delivery);
+    // The handle makes these calls anew.
+    const isMadeAnew = message.control
+      ? message.control === "snapshot" || message.control === "listen"
+      : message.isRequest;
+    if (isMadeAnew || !this.isUnhosted(type, to)) return super.send(delivery);
     const endMs = clock.nowMs() + delivery.timeoutMs;
     const unpark = routes.park(type, () => {
       cancel();
@@ -79,9 +81,8 @@ export class KeyedSender extends Sender {
     const { from, to, message, timeoutMs, done } = delivery;
     const [type] = partsOf(to);
     if (message.control || message.isRequest) {
-      const text =
-        `${type} is hosted with store: false, but this call needs a store, or began while the type had one`;
-      queueMicrotask(() => done(failureOf(new TypeError(text))));
+      const error = lacksStore(message.control ?? "ask", type);
+      queueMicrotask(() => done(failureOf(error)));
       return () => {};
     }
     const isOutbox = timeoutMs === Infinity;

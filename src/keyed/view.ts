@@ -5,7 +5,7 @@
  */
 import type { AnyStateMachine } from "xstate";
 import type { StandardSchema } from "../api/actors.ts";
-import type { AnyRef } from "../otp/mod.ts";
+import type { AnyRef, WaitingTimer } from "../otp/mod.ts";
 
 export interface KeyedView {
   /** The types that this node hosts without a store. */
@@ -18,6 +18,8 @@ export interface KeyedView {
   keys(type: string): Iterable<string>;
   /** The actor of a key, if it runs on this node. After a move or a crash it is another one. */
   actor(type: string, key: string): AnyRef | undefined;
+  /** The timers of that actor, the next one first. */
+  timersOf(type: string, key: string): readonly WaitingTimer[];
   machineOf(type: string): AnyStateMachine | undefined;
   acceptsOf(type: string): StandardSchema | undefined;
 }

@@ -70,7 +70,8 @@ export function addSend(setting: ClientSetting): void {
       const { json, key } = options;
       const answer = await post(client, "send", actor, event, options);
       if (key !== undefined) {
-        const checked = answerOf(stored, answer);
+        // An actor in memory has processed the event, but has stored nothing.
+        const checked = answerOf(v.union([stored, sent]), answer);
         return json ? printJson(checked) : undefined;
       }
       const { ready } = answerOf(sent, answer);

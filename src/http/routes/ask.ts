@@ -193,11 +193,14 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
       refusals: isActor ? refusals : { 422: "The event is invalid." },
       async handle(call) {
         if (call.query.has("key")) {
-          await refusing(
-            call,
-            () => recipientOf(call).ask(eventOf(call), optionsOf(call)),
-          );
-          return { status: 200, body: { stored: true } };
+          const isInMemory = await refusing(call, async () => {
+            const recipient = recipientOf(call);
+            await recipient.ask(eventOf(call), optionsOf(call));
+            return "isInMemory" in recipient && recipient.isInMemory;
+          });
+          return isInMemory
+            ? { status: 202, body: { ready: true } }
+            : { status: 200, body: { stored: true } };
         }
         const ready = await refusing(
           call,

@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { Placement } from "./placement.ts";
+import { isSame, Placement } from "./placement.ts";
 
 /** How long a new host looks for the cluster, in ms. Nodes that can find each other connect within a second. */
 export const SEARCH_MS = 2_000;
@@ -44,6 +44,14 @@ export interface Listing {
   readonly removed: readonly string[];
 }
 
+/** Compares two statuses of this host. */
+export function isSameStatus(one: Status, other: Status): boolean {
+  return one.isListed === other.isListed && one.isSettled === other.isSettled &&
+    one.isOpen === other.isOpen && one.isDone === other.isDone &&
+    isSame(one.takers, other.takers) && isSame(one.hosts, other.hosts) &&
+    isSame(one.doubles, other.doubles);
+}
+
 /** Another host. */
 export class OtherHost {
   /** Differs for each run of its node. */
@@ -75,6 +83,10 @@ export class Hosts {
   #placement = new Placement([]);
   #isSettled = false;
   #hasMetAll = false;
+  /** The ids of the others. */
+  #ids: readonly string[] = [];
+  /** Until then, `judge` would find nothing new. */
+  #judgedUntilMs = -Infinity;
 
   /** `has` returns whether this host has a copy of a key. */
   constructor(
@@ -123,6 +135,8 @@ export class Hosts {
     }
     if (!takers.isAmong(this.#placement.nodes)) this.#placement = takers;
     for (const other of this.others.values()) this.#place(other);
+    this.#ids = Array.from(this.others.values(), ({ id }) => id);
+    this.#judgedUntilMs = -Infinity;
     return gone;
   }
 
@@ -134,6 +148,7 @@ export class Hosts {
       doubles.clear();
     } else if (!other.status) return false;
     other.status = status;
+    this.#judgedUntilMs = -Infinity;
     this.#place(other);
     for (const key of listing.removed) {
       holds.delete(key);
@@ -155,6 +170,7 @@ export class Hosts {
 
   /** Finds out whether this host knows the cluster. Returns when time alone can change that. */
   judge(nowMs: number): number {
+    if (nowMs < this.#judgedUntilMs) return this.#judgedUntilMs;
     const others = [...this.others.values()];
     const named = new Set(others.flatMap(({ status }) => status?.hosts ?? []));
     named.delete(this.#id);
@@ -170,7 +186,8 @@ export class Hosts {
       others.every(({ status }) => status !== undefined);
     this.#isSettled ||= nowMs >= this.#searchEndsMs ||
       this.#hasMetAll && others.some(({ status }) => status!.isSettled);
-    return Math.min(...waits, this.#isSettled ? Infinity : this.#searchEndsMs);
+    if (!this.#isSettled) waits.push(this.#searchEndsMs);
+    return this.#judgedUntilMs = Math.min(...waits);
   }
 
   /** Whether this host may accept a key from another one. */
@@ -202,7 +219,7 @@ export class Hosts {
     }
     return {
       takers: this.#placement.nodes,
-      hosts: Array.from(this.others.values(), ({ id }) => id),
+      hosts: this.#ids,
       isListed,
       doubles,
       isSettled: this.#isSettled,

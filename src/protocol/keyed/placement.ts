@@ -33,9 +33,16 @@ export class Placement {
 
   /** Takes sorted nodes. */
   isAmong(nodes: readonly string[]): boolean {
-    return nodes.length === this.nodes.length &&
-      nodes.every((node, at) => node === this.nodes[at]);
+    return isSame(nodes, this.nodes);
   }
+}
+
+export function isSame(
+  one: readonly string[],
+  other: readonly string[],
+): boolean {
+  return one.length === other.length &&
+    one.every((text, at) => text === other[at]);
 }
 
 /** FNV-1a over UTF-16 code units. */

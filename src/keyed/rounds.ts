@@ -1,0 +1,87 @@
+/**
+ * Connects a host with its machine in the tree: rounds run only while that does, and an error in one crashes it.
+ *
+ * @module
+ */
+import { fromCallback } from "xstate";
+import { hostMachine, type Phase } from "../../actors/keyed/host.ts";
+import { crash, type Logic } from "../otp/mod.ts";
+import type { Clock } from "../ports/world.ts";
+import { outsideTraces } from "../protocol/tracing.ts";
+
+/** Timers of runtimes overflow after 24 days. */
+const PAUSE_MS_MAX = 86_400_000;
+
+/** A round that is planned at most this much later than wanted stays as it is, in ms. Each new key asks for a sweep. */
+const SLACK_MS = 20;
+
+/** An incarnation of the machine. */
+interface Incarnation {
+  phase: Phase;
+  show(phase: Phase): void;
+  crash(error: unknown): void;
+}
+
+export class Rounds {
+  readonly #clock: Clock;
+  readonly #round: () => void;
+  #machine: Incarnation | undefined;
+  #timer: unknown;
+  #dueAtMs = Infinity;
+
+  constructor(clock: Clock, round: () => void) {
+    this.#clock = clock;
+    this.#round = round;
+  }
+
+  get logic(): Logic {
+    const rounds = fromCallback(({ self, sendBack }) => {
+      const machine: Incarnation = {
+        phase: "searching",
+        show: (phase) => sendBack({ type: `host.${phase}` }),
+        crash: (error) => void crash(self, error),
+      };
+      this.stop();
+      this.#machine = machine;
+      this.wake(0);
+      return () => {
+        if (this.#machine === machine) this.stop();
+      };
+    });
+    return hostMachine.provide({ actors: { rounds } }) as Logic;
+  }
+
+  show(phase: Phase): void {
+    const machine = this.#machine;
+    if (!machine || machine.phase === phase) return;
+    machine.phase = phase;
+    machine.show(phase);
+  }
+
+  /** Asks for a round within this time. */
+  wake(ms: number): void {
+    const machine = this.#machine, clock = this.#clock;
+    if (ms === Infinity || !machine) return;
+    const pauseMs = Math.min(Math.max(0, ms), PAUSE_MS_MAX);
+    const atMs = clock.nowMs() + pauseMs;
+    if (atMs + Math.min(pauseMs / 2, SLACK_MS) >= this.#dueAtMs) return;
+    if (this.#dueAtMs < Infinity) clock.clearTimeout(this.#timer);
+    this.#dueAtMs = atMs;
+    const run = (): void => {
+      this.#dueAtMs = Infinity;
+      try {
+        this.#round();
+      } catch (error) {
+        machine.crash(error);
+      }
+    };
+    this.#timer = outsideTraces(() => clock.setTimeout(run, pauseMs));
+  }
+
+  /** No further round starts, until the machine restarts. */
+  stop(): void {
+    if (this.#dueAtMs < Infinity) this.#clock.clearTimeout(this.#timer);
+    this.#dueAtMs = Infinity;
+    this.#machine = undefined;
+  }
+}
