@@ -62,6 +62,7 @@ const shared = [
   "cli",
   "http",
   "inspector",
+  "keyed",
   "metrics",
   "overlays",
   "processes",
