@@ -216,6 +216,26 @@ Deno.test("a retry repeats the final failures that it names, each once", async (
   await shop.sim.settle(ship.result());
 });
 
+Deno.test("a crash doesn't apply a retry with a name again", async () => {
+  let isSlow = false;
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("a", shop.work("a")).catch(() => {});
+    await step("b", shop.work("b"));
+    if (isSlow) await step("c", shop.work("c", 600_000));
+    throw new Error("Incomplete");
+  });
+  shop.failing.add("a");
+  const first = await shop.open({ attempts: 1 });
+  const ship = await shop.create(first, "ship", 1_000);
+  isSlow = true;
+  await shop.sim.settle(ship.retry({ step: "a" }));
+  await shop.sim.advanceAsync(5_000);
+  shop.kill(first);
+  await shop.open({ attempts: 1 });
+  await shop.sim.advanceAsync(60_000);
+  assert.equal(shop.ran.join(""), "abacc");
+});
+
 Deno.test("a retry refuses a step that it can't repeat, and changes nothing then", async () => {
   await using shop = batch();
   const node = await shop.open({ attempts: 1 }), ship = await shop.create(node);

@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { fromSteps, type StepPolicy } from "rookery/durable";
 import { createActor, setup, SimulatedClock, toPromise } from "xstate";
+import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { Shop } from "./steps_shop.ts";
 import { intercepted } from "./world.ts";
 
@@ -25,6 +26,46 @@ Deno.test("a plain sequence costs one write for each step, and a slow step one m
     assert.equal(counts.writeLogs, expected);
     if (ms! < 2_000) assert.equal(counts.append, 2);
   }
+});
+
+Deno.test("fromSteps refuses what is no function", () => {
+  assert.throws(() => fromSteps({} as never), /needs an async function/);
+});
+
+Deno.test("a replay may wait for long between two steps, without a warning", async () => {
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("a", shop.work("a"));
+    await shop.work("no step", 5_000)();
+    await step("b", shop.work("b"));
+    await step("c", ({ attempt }) => assert.equal(attempt, 2));
+  });
+  await shop.sim.settle((await shop.create(await shop.open())).result());
+  assert.deepEqual(shop.ran, ["a", "no step", "b", "no step"]);
+  assert.deepEqual(shop.reported("store_warning"), []);
+});
+
+Deno.test("a function never gets an outcome that the database has refused", async () => {
+  const seen: string[] = [];
+  await using shop: Shop = new Shop(async ({ step }) => {
+    seen.push(await step("a", shop.work("a")).catch(({ name }) => name));
+  });
+  const store = intercepted(
+    shop.store,
+    (call, method) =>
+      String(method) === "writeLogs"
+        ? Promise.reject(new DataRefused("too long"))
+        : call(),
+  );
+  const ship = await shop.create(
+    await shop.open({ attempts: 1 }, store),
+    "ship",
+    1_000,
+  );
+  assert.match(
+    (await shop.sim.settle(ship.waiting())).text,
+    /^Parked.*too long/,
+  );
+  assert.deepEqual(seen, ["AbortError"]);
 });
 
 Deno.test("a payment is tried once and a mail twelve times in one function, whatever its policy is", async () => {
@@ -149,6 +190,37 @@ Deno.test("running steps get 30 seconds to finish after a failure, and none if t
   }
 });
 
+Deno.test("while running steps finish after a failure, no pause goes on and no step starts", async () => {
+  await using shop: Shop = new Shop(({ step }) =>
+    Promise.all([
+      step("pausing", shop.work("pausing", 1), {
+        attempts: 2,
+        retryAfter: () => 500,
+      }),
+      step("bad", shop.work("bad")),
+      step("slow", shop.work("slow", 1_500)),
+      shop.work("no step", 100)().then(() => step("late", shop.work("late"))),
+    ])
+  );
+  shop.failing.add("pausing").add("bad");
+  const ship = await shop.create(
+    await shop.open({ attempts: 1 }),
+    "ship",
+    5_000,
+  );
+  assert.deepEqual(shop.ran, ["pausing", "bad", "slow", "no step"]);
+  const { text, steps } = await shop.sim.settle(ship.waiting());
+  assert.match(text, /^Parked.*failed: bad failed/);
+  assert.deepEqual(
+    steps!.map(({ name, status, isFinal }) => [name, status, isFinal]),
+    [["bad", "failed", undefined], ["slow", "done", undefined], [
+      "pausing",
+      "failed",
+      undefined,
+    ]],
+  );
+});
+
 Deno.test("a step that has waited for the lease starts once that is renewed", async () => {
   await using shop: Shop = new Shop(({ step }) =>
     step("a", shop.work("a"), { retryAfter: () => 20_000 })
@@ -200,6 +272,7 @@ Deno.test("a refunded trip is booked again only if a parallel error is thrown un
     // The replay has waited a second for the refund.
     await shop.sim.advanceAsync(1_000);
     assert.equal(shop.ran.join(), again);
+    assert.doesNotMatch(shop.reported("store_warning").join(), /doesn't call/);
     assert.match(shop.reported("store_warning")[0] ?? "", warning ?? /^$/);
   }
 });
