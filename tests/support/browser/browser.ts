@@ -50,10 +50,13 @@ export function openBrowser(): TestBrowser {
   return { visit: (address, look) => Visit.open(browser!, address, look) };
 }
 
-export function launchChromium(): Promise<Browser> {
-  return chromium.launch({
-    // The same engine without windows takes half the processor time.
-    executablePath: whereIs("chromium-headless-shell") ?? whereIs("chromium")!,
-    args: options,
-  });
+export function whereIsChromium(): string {
+  // The same engine without windows takes half the processor time.
+  return whereIs("chromium-headless-shell") ?? whereIs("chromium")!;
+}
+
+export function launchChromium(
+  executablePath: string = whereIsChromium(),
+): Promise<Browser> {
+  return chromium.launch({ executablePath, args: options });
 }

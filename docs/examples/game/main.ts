@@ -1,0 +1,40 @@
+/**
+ * One node of a multiplayer game. Start three, each with a port of its own, and open any of them:
+ *
+ *     PORT=3001 deno run -A docs/examples/game/main.ts
+ *
+ * @module
+ */
+import { execFileSync } from "node:child_process";
+import { readFileSync } from "node:fs";
+import process from "node:process";
+import { Hono } from "hono";
+
+// Any bundler will do. It blocks, so it runs before the node starts.
+const script = execFileSync(
+  Deno.execPath(),
+  ["bundle", "--quiet", "--minify", "--platform=browser", "page.tsx"],
+  { cwd: import.meta.dirname, encoding: "utf8" },
+);
+const page = readFileSync(new URL("index.html", import.meta.url), "utf8");
+
+const { api, node } = await import("./api.ts");
+
+const app = new Hono();
+app.get("/", (c) => c.html(page));
+app.get(
+  "/page.js",
+  (c) => c.body(script, 200, { "content-type": "text/javascript" }),
+);
+app.all("/api/*", (c) => api(c.req.raw));
+app.get("/readyz", (c) => c.body(null, node.health().isReady ? 200 : 503));
+
+const port = Number(process.env.PORT ?? 3000);
+const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
+for (const signal of ["SIGINT", "SIGTERM"]) {
+  process.on(signal, async () => {
+    void server.shutdown();
+    await node.stop();
+    process.exit();
+  });
+}
