@@ -65,6 +65,40 @@ Deno.test({
 });
 
 Deno.test({
+  name: "in the guide to actors by key, a room outlives its node",
+  ignore,
+}, async () => {
+  await using terminal = await terminals();
+  await using host = await loneHost();
+  const { text } = documents().find(({ path }) =>
+    path === "docs/guides/keyed.md"
+  )!;
+  const [, command] = /^Run it with `(.+?)`/m.exec(text)!;
+  assert.equal(await terminal.run(host, command!), "2\n");
+});
+
+Deno.test({
+  name: "the README's two terminals find each other, and connect with a cookie",
+  ignore,
+}, async () => {
+  await using terminal = await terminals();
+  await using host = await loneHost();
+  const { text } = documents().find(({ path }) => path === "README.md")!;
+  for (
+    const [command, report] of [
+      [/^\$ (deno .+)$/m, / is reachable at /],
+      [/^(deno .+ --cookie .+)$/m, / is up$/],
+    ] as const
+  ) {
+    const nodes = [1, 2].map(() =>
+      terminal.spawn(host, command.exec(text)![1]!)
+    );
+    for (const node of nodes) await node.waitFor(report);
+    for (const node of nodes) await node.stop();
+  }
+});
+
+Deno.test({
   name:
     "in the guide to discovery, programs connect and the command joins them",
   ignore,
