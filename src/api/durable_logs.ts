@@ -41,7 +41,10 @@ export interface FollowOptions extends Pick<LogRange, "after" | "last"> {
 export interface Log<Value = unknown> {
   /** Resolves to stored entries, the oldest first. */
   read(range?: LogRange): Promise<LogEntry<Value>[]>;
-  /** Yields the stored entries and then each new one, in order and once. It outlasts fail-overs and outages of the store. */
+  /**
+   * Yields the stored entries and then each new one, in order and once. It outlasts fail-overs and outages of the store. Only
+   * if the database has gone back in time, an `n` can come again: that entry replaces the earlier one and all after it.
+   */
   follow(options?: FollowOptions): AsyncGenerator<LogEntry<Value>, void, void>;
 }
 
