@@ -11,7 +11,9 @@ import type { ActivationHost } from "../../src/durable/activation/activation_hos
 import { Guesses } from "../../src/durable/activation/guesses.ts";
 import type { Input } from "../../src/durable/activation/states.ts";
 import { hostedType } from "../../src/durable/actor/hosted_type.ts";
+import type { Place } from "../../src/durable/actor/taken_places.ts";
 import type { Committed, Row } from "../../src/durable/actor/turn.ts";
+import type { Delivery } from "../../src/durable/caller/sender.ts";
 import {
   type Batch,
   type Message,
@@ -60,6 +62,8 @@ export class Rig {
   /** Sends an event from the running work, and one from the latest custom action. */
   fromWork = (_type: string) => {};
   fromAction = (_type: string) => {};
+  /** Rejects the promise of the latest action `later`. */
+  failAction = (_error: Error) => {};
   #n = 0;
 
   constructor(options = {}, lease = "a.1") {
@@ -78,6 +82,9 @@ export class Rig {
             log.push("action");
             this.fromAction = (type) => self.send({ type });
           },
+        },
+        later: {
+          actions: () => new Promise((_, reject) => this.failAction = reject),
         },
         throw: { actions: assign(() => assert.fail("thrown")) },
         remind: { actions: raise({ type: "add" }, { delay: 0 }) },
@@ -114,7 +121,7 @@ export class Rig {
       phase: "running" as ActivationHost["phase"],
       trials: { places: 0 },
       guesses: new Guesses(),
-      sender: { send: () => () => {} },
+      sender: { send: (_delivery: Delivery) => () => {} },
       watchers: { stored: () => {}, check: () => Promise.resolve() },
       typeOf: () => type,
       sharesStore: () => true,
@@ -127,7 +134,7 @@ export class Rig {
       wentBack: () => log.push("start over"),
       dispatch: () => {},
       ticketsStored: () => {},
-      takePlace: () => undefined,
+      takePlace: (): Place | undefined => undefined,
       whenClear: () => {},
       sent: () => {},
       storeFailed: () => log.push("warning"),
@@ -226,4 +233,33 @@ export class Rig {
     }
     assert.fail("it takes turns without an end");
   }
+}
+
+export const row = (row: Row | undefined): Input => ({ type: "row", row });
+export const head = (seq: number): Input => ({ type: "head", seq });
+export const inbox = (...types: string[]): Input => ({
+  type: "inbox",
+  entries: types.map((type, number) => ({
+    number,
+    body: `!{"type":"${type}"}`,
+  })),
+});
+
+/** The row after another replica has processed these events. */
+export function theirs(...types: string[]): Row {
+  const other = new Rig({}, "b.1").store(...types.slice(0, -1));
+  other.send([{ event: { type: types.at(-1) }, isRequest: true }]);
+  if (types.length === 1) other.give(row(undefined));
+  const found = rowOf(other.append);
+  return { ...found, state: found.state.replace("caller", "other") };
+}
+
+export function parked(): Row {
+  const found = theirs("add"), record = JSON.parse(found.state);
+  record.bookkeeping.failures = { count: 10, reason: "bug", retryAtMs: null };
+  return { ...found, state: JSON.stringify(record) };
+}
+
+export function expect(rig: Rig, state: string, ...log: string[]) {
+  assert.deepEqual([rig.state, ...rig.log], [state, ...log]);
 }

@@ -28,6 +28,7 @@ import {
   deletionsOf,
   descendantsOf,
 } from "../../src/durable/operate/delete.ts";
+import { withStuck } from "../../src/durable/operate/stuck.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
@@ -380,6 +381,41 @@ Deno.test("a parent says that no node hosts its child, whether that has started 
   const root = host(await fleet.start(), "root").node.actor("root", "1");
   const { stuck } = await fleet.sim.settle(root.waiting());
   assert.deepEqual([stuck?.for, stuck?.text], ["node", "No node hosts a"]);
+});
+
+Deno.test("a parent says that the database refuses the own step of its child", async () => {
+  const { node, fleet, refused, ids, waiting } = await setUp(["a"]);
+  refused.pattern = /^a\/.*"bad"/;
+  const child = node.actor("a", (await ids())[0]!.slice(2));
+  await child.enqueue({ type: "note", text: "bad" });
+  await fleet.pass(1_000);
+  assert.match((await waiting()).text, /Stuck at a\/.*the store, which fails/);
+});
+
+Deno.test("the search for a stuck descendant takes the first, and says how many it has left out", async () => {
+  const children = keysUpTo(40).map((key) => ({ id: `a/${key}` }));
+  const bookkeeping = { senders: [], outbox: [], children };
+  const stored = { state: JSON.stringify({ bookkeeping }) } as never;
+  const own = {
+    for: "event",
+    events: [],
+    text: "",
+    children: ["a/0"],
+  } as const;
+  const search = (descendantsMax: number, isHosted: boolean) =>
+    withStuck(own, stored, {
+      load: () => Promise.resolve(undefined),
+      hostingOf: () => undefined,
+      isHosted: () => isHosted,
+      isLate: () => false,
+      descendantsMax,
+      wallMs: 0,
+    });
+  assert.deepEqual((await search(40, false)).stuck?.path, ["a/0"]);
+  assert.equal((await search(40, true)).unchecked, undefined);
+  const { unchecked, text } = await search(35, true);
+  assert.equal(unchecked, 5);
+  assert.match(text, /At least 5 descendants were not checked$/);
 });
 
 Deno.test("a parent says that its child no longer fits its machine", async () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { fromSteps } from "rookery/durable";
 import { fromPromise, setup } from "xstate";
 import { Replicas } from "./replicas.ts";
 
@@ -71,4 +72,25 @@ Deno.test("a retryAfter that throws is reported, and the usual pause applies", a
   assert.deepEqual(pauses.map((ms) => ms >= 50 && ms <= 100), [true, true]);
   assert.match(JSON.stringify(all.events), /Cannot compute retryAfter: .*get/);
   assert.equal((await all.store.list({ limit: 1 }))[0]!.status, "active");
+});
+
+Deno.test("an asynchronous retryIf parks the actor, instead of passing for true", async () => {
+  await using all = new Replicas();
+  const policy = { attempts: 3, retryIf: () => Promise.resolve(false) };
+  assert.deepEqual(await pausesAfter(all, [], policy), []);
+  assert.match(JSON.stringify(all.events), /retryIf must return a boolean/);
+});
+
+Deno.test("a step goes on with the usual pause if retryAfter throws", async () => {
+  await using all = new Replicas();
+  let attempts = 0;
+  const job = fromSteps(({ step }) =>
+    step("send", () => ++attempts < 3 ? assert.fail("429") : "sent")
+  );
+  const node = await all.start();
+  const retryAfter = () => assert.fail("no headers");
+  node.host("job", job, { work: { job: { attempts: 3, retryAfter } } });
+  await all.sim.settle(node.actor("job", "1").create(undefined));
+  assert.equal(await all.sim.settle(node.actor("job", "1").result()), "sent");
+  assert.match(JSON.stringify(all.events), /Cannot compute retryAfter/);
 });

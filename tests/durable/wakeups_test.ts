@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { Wakeups } from "../../src/durable/host/wakeups.ts";
+import { WakeQueue } from "../../src/durable/host/wake_queue.ts";
+import { PAGE, Wakeups } from "../../src/durable/host/wakeups.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 
 /** Wake-ups after a search that has found nothing, and whose successor comes in 5 s. */
@@ -38,4 +39,65 @@ Deno.test("if too many actors wait for their time, the next search is asked for 
   assert.deepEqual(log, []);
   for (const id of ["m/a", "m/b"]) at(id, 1_000);
   assert.deepEqual(log, ["hurry"]);
+});
+
+/** Wake-ups whose searches find a full page of actors that are due at `inMs`, and which never finish waking. */
+function flooded(inMs: number) {
+  const clock = new VirtualClock();
+  let searches = 0;
+  const wakeups = new Wakeups({
+    clock,
+    find: () => {
+      const page = ++searches, dueAtMs = clock.wallMs() + inMs;
+      return Promise.resolve(Array.from({ length: PAGE }, (_, key) => (
+        { id: `m/${page}.${key}`, dueAtMs, isOwn: true }
+      )));
+    },
+    isWanted: () => true,
+    wake: () => new Promise(() => {}),
+    isWorking: () => false,
+    hurry: () => {},
+  });
+  const pauses = async (count: number) => {
+    const all = [];
+    while (all.length < count) all.push(await wakeups.scan(5_000));
+    return all;
+  };
+  return { pauses, searches: () => searches };
+}
+
+Deno.test("searches go on at once after a full page, until enough actors wait", async () => {
+  const due = flooded(0);
+  assert.deepEqual(await due.pauses(8), [0, 0, 0, 0, 0, 0, 100, 100]);
+  assert.equal(due.searches(), 6);
+  assert.deepEqual((await flooded(2_000).pauses(10)).slice(8), [0, 1_000]);
+});
+
+Deno.test("about 2,000 actors with long work are woken in a second", async () => {
+  const clock = new VirtualClock();
+  let woken = 0;
+  const wakeups = new Wakeups({
+    clock,
+    find: () => Promise.resolve([]),
+    isWanted: () => true,
+    wake: () => void woken++,
+    isWorking: () => true,
+    hurry: () => {},
+  });
+  for (let key = 0; key < 3_000; key++) wakeups.now(`m/${key}`, false);
+  await clock.advanceAsync(900);
+  assert.ok(woken >= 2_000 && woken <= 2_064, `${woken} actors`);
+  await clock.advanceAsync(200);
+  assert.equal(woken, 3_000);
+});
+
+Deno.test("an actor that waits to be woken counts once, and not as due once it has events", () => {
+  const queue = new WakeQueue(), counts: number[][] = [];
+  const count = (_: unknown) => counts.push([queue.size, queue.dueCount]);
+  count(queue.add("m/1", false));
+  count(queue.add("m/2", false));
+  count(queue.add("m/1", true));
+  count(queue.take());
+  count(queue.take());
+  assert.deepEqual(counts, [[1, 1], [2, 2], [2, 1], [1, 1], [0, 0]]);
 });

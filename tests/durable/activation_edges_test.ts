@@ -1,0 +1,297 @@
+/** What an activation does when it ends, is overloaded, or gets a message again. */
+import assert from "node:assert/strict";
+import { Outbox } from "../../src/durable/activation/outbox.ts";
+import type { GrantItem, Item } from "../../src/durable/actor/turn.ts";
+import type { Delivery } from "../../src/durable/caller/sender.ts";
+import { deletionOf } from "../../src/durable/format/deletion.ts";
+import type { Outcome } from "../../src/durable/format/message.ts";
+import type { Outgoing } from "../../src/durable/format/record.ts";
+import { type Tracer, tracing } from "../../src/protocol/tracing.ts";
+import {
+  accepted,
+  expect,
+  failed,
+  head,
+  parked,
+  refused,
+  rejected,
+  Rig,
+  row,
+  rowOf,
+  theirs,
+  time,
+} from "./activation_rig.ts";
+
+const add = { event: { type: "add" }, isRequest: true };
+const storeFailed = "The store failed";
+
+Deno.test("an action's late event is sent on after its actor has left the memory, and its late failure is reported", async () => {
+  const rig = Rig.after("act", "later");
+  rig.activation.abandon();
+  expect(rig, "unloaded");
+  rig.fromAction("add");
+  rig.failAction(new Error("late"));
+  await Promise.resolve();
+  expect(rig, "unloaded", "sent on add", "problem action");
+});
+
+Deno.test("an event of work is not sent on when its actor leaves the memory", () => {
+  const rig = Rig.after("work");
+  rig.fromWork("add");
+  rig.activation.abandon();
+  expect(rig, "unloaded", "stop");
+});
+
+Deno.test("a full mailbox has further messages repeated", () => {
+  const rig = Rig.after("add").send(Array(4_096).fill(add)).ask("add");
+  assert.deepEqual(rig.log, ["again: Too many messages wait"]);
+});
+
+Deno.test("a stalled activation rejects messages and grants at once", () => {
+  const rig = Rig.after("add").ask("add").give(failed).store().ask("add");
+  const reject = () => rig.log.push("no grant");
+  rig.activation.grant({ type: "grant", reject } as unknown as GrantItem);
+  expect(rig, "stalled", `again: ${storeFailed}`, "no grant");
+});
+
+Deno.test("a new machine costs no further read before the first one", () => {
+  const rig = new Rig().read();
+  rig.activation.replaceMachine();
+  expect(rig.give(row(theirs("add"))), "resting", "snapshot 1");
+});
+
+Deno.test("a failed comparison is made again, and the write isn't", () => {
+  const rig = Rig.after("add").ask("add").give(rejected, failed);
+  assert.equal(rig.state, "stalled");
+  assert.equal(rig.give(time).state, "comparing");
+});
+
+Deno.test("an abandoned activation makes no further call", () => {
+  const starting = new Rig().read();
+  starting.activation.abandon();
+  assert.equal(starting.state, "unloaded");
+  const loading = new Rig().read();
+  assert.equal(loading.state, "loading row");
+  loading.activation.abandon();
+  assert.equal(loading.give(row(theirs("work"))).state, "unloaded");
+  const stalled = Rig.after("add").ask("add").give(failed);
+  stalled.activation.abandon();
+  assert.equal(stalled.state, storeFailed);
+  const writing = Rig.after("add").ask("add");
+  assert.equal(writing.state, "writing");
+  writing.activation.abandon();
+  assert.equal(writing.give(failed).state, storeFailed);
+});
+
+Deno.test("the append that gives up a claim is repeated if it fails", () => {
+  const rig = Rig.after("work").ask("throw");
+  rig.host.typeOf = () => assert.fail("broken");
+  const { append } = rig;
+  assert.equal(rig.give(failed, time).append, append);
+});
+
+Deno.test("an error while an activation ends is reported, and doesn't end it twice", () => {
+  const rig = Rig.after("add");
+  rig.host.phase = "draining";
+  rig.activation.drain(() => {
+    if (rig.activation.state.type === "ended") assert.fail("late");
+  });
+  expect(rig, "unloaded", "problem action");
+});
+
+Deno.test("a parked actor whose row has changed loads it before it postpones its inbox again", () => {
+  const rig = new Rig().read().give(row(parked()));
+  rig.activation.wake("inbox");
+  assert.equal(rig.give(head(2)).state, "loading row");
+  assert.equal(rig.give(row(theirs("add", "add"))).state, "loading inbox");
+});
+
+/** An actor whose append asks for work in a reserved place. */
+function placed() {
+  const rig = new Rig({ work: { work: { concurrency: 2 } } });
+  const note = (what: string) => () => void rig.log.push(what);
+  const place = { stored() {}, rejected: note("alert"), free: note("free") };
+  rig.host.takePlace = () => place;
+  return rig.ask("work").give(row(undefined));
+}
+
+Deno.test("after two appends in reserved places have failed, work waits for a grant", () => {
+  const rig = placed();
+  for (const result of [rejected, refused]) {
+    assert.deepEqual(rig.append.commit.unqueued, ["m/work"]);
+    rig.give(result, row(undefined));
+  }
+  assert.equal(rig.append.commit.unqueued, undefined);
+  assert.deepEqual(rig.log, ["alert", "free", "alert", "free"]);
+});
+
+const create = { control: "create", input: "null", n: 1 };
+
+Deno.test("a create that arrives again after a deletion creates nothing", () => {
+  const rig = new Rig().send([create]).give(row(undefined));
+  const created = rowOf(rig.append);
+  const { state } = deletionOf("m/1", created, "");
+  const again = new Rig().send([create]).give(row({ ...created, state }));
+  expect(again, "unloaded", "deleted");
+});
+
+Deno.test("a create that has failed fails again, although the machine would take it now", () => {
+  const rig = new Rig().send([{ ...create, input: "{" }], { isRepeated: true });
+  const failure = rowOf(rig.give(row(undefined)).append);
+  expect(new Rig().send([create]).give(row(failure)), "unloaded", "error");
+});
+
+const set = {
+  name: "a",
+  cron: "0 0 * * *",
+  zone: "UTC",
+  event: '{"type":"add"}',
+};
+
+Deno.test("the removal of a schedule that arrives again has the same answer, and spares a later schedule", () => {
+  const remove = { control: "schedules", remove: "a", n: 3 };
+  const rig = Rig.after("add").send([{ control: "schedules", set }]);
+  rig.give(accepted).send([remove]).give(accepted);
+  rig.send([{ control: "schedules", set }], { from: "other" }).give(accepted);
+  expect(rig.store().send([remove]).give(head(4)), "resting", "reply true");
+});
+
+Deno.test("a schedule doesn't create an actor that needs create", () => {
+  const rig = new Rig({ requireCreate: true });
+  rig.send([{ control: "schedules", set }]).give(row(undefined));
+  expect(rig, "unloaded", "noproc");
+});
+
+Deno.test("an actor has at most 100 schedules", () => {
+  const rig = Rig.after("add").send(
+    Array.from({ length: 101 }, (_, name) => (
+      { control: "schedules", set: { ...set, name: `${name}` } }
+    )),
+  );
+  while (rig.state === "writing") rig.give(accepted);
+  assert.deepEqual(rig.log.slice(99), ["reply true", "error"]);
+});
+
+Deno.test("the end of an unknown child changes nothing if the database refuses its turn", () => {
+  const done = { control: "signal", signal: "done", text: "1" };
+  const rig = new Rig().send([done], { from: "m/rookery.child.1" });
+  rig.give(row({ ...theirs("add"), dueAtMs: 0 }), refused, accepted);
+  expect(rig, "resting", "done");
+});
+
+/** Runs `test` with a tracer that notes each span as its name and that of its parent. */
+function traced(hasProvider: boolean, test: (spans: string[]) => void): void {
+  const spans: string[] = [], before = tracing.tracer;
+  tracing.tracer = {
+    current: () => undefined,
+    within: (_span: unknown, run: () => unknown) => run(),
+    start(name: string, { parent }: { parent?: string }) {
+      spans.push(parent ? `${name} < ${parent}` : name);
+      return { trace: hasProvider ? name : undefined, end() {} };
+    },
+  } as unknown as Tracer;
+  try {
+    test(spans);
+  } finally {
+    tracing.tracer = before;
+  }
+}
+
+Deno.test("steps, their appends, work and timers have spans that follow their causes", () =>
+  traced(true, (spans) => {
+    const rig = Rig.after("work");
+    rig.fromWork("remind");
+    rig.give(accepted, accepted).read().give(head(3));
+    const append = "append m < process m";
+    assert.deepEqual(spans, [
+      ...["process m", append, "work work < process m"],
+      ...["process m < work work", append],
+      ...["timer m", "append m < timer m"],
+    ]);
+  }));
+
+Deno.test("interrupted work continues in the span of its recovery, if that has a trace", () => {
+  const lost = rowOf(
+    new Rig({}, "b.1").ask("work").give(row(undefined)).append,
+    {
+      holder: null,
+    },
+  );
+  for (const hasProvider of [true, false]) {
+    traced(hasProvider, (spans) => {
+      const rig = new Rig().read().give(row(lost));
+      assert.equal(rig.append.state.includes("causes"), hasProvider);
+      rig.give(accepted);
+      assert.equal(
+        spans.at(-1),
+        `work work${hasProvider ? " < recover m" : ""}`,
+      );
+    });
+  }
+});
+
+/** An outbox whose deliveries the test answers by hand. */
+function outboxOf(...events: Partial<Outgoing>[]) {
+  const rig = new Rig(), sent: Delivery[] = [], items: Item[] = [];
+  const cancelled: number[] = [];
+  rig.host.sender.send = (delivery) => {
+    sent.push(delivery);
+    return () => void cancelled.push(delivery.message.n);
+  };
+  const outbox = new Outbox("m/1", rig.host, (item) => items.push(item));
+  const all = events.map((each, at) => ({
+    n: at + 1,
+    to: "m/2",
+    event: "{}",
+    ...each,
+  }));
+  outbox.post(all);
+  outbox.post(all);
+  return { sent, items, cancelled, log: rig.log };
+}
+
+const snapshot: Outcome = { type: "snapshot", seq: 1, value: "{}" };
+const isParked: Outcome = { type: "failure", code: "parked", error: "null" };
+
+Deno.test("an event stays in the outbox if its node stops", () => {
+  const { sent, items, log } = outboxOf({});
+  sent[0]!.done("closed");
+  assert.deepEqual([sent.length, items, log], [1, [], []]);
+});
+
+Deno.test("an outbox stores why an event waits: for a parked actor, or for a replica that knows no signals", () => {
+  const { sent, items } = outboxOf({}, {}, { to: "m/3", signal: "start" });
+  const keeps = (at: number, outcome: Outcome) => sent[at]!.keeps!(outcome);
+  assert.deepEqual(
+    [
+      keeps(0, snapshot),
+      keeps(0, isParked),
+      keeps(1, isParked),
+      keeps(2, snapshot),
+    ],
+    [false, true, true, true],
+  );
+  assert.deepEqual(items.map(Object.values), [
+    ["delivery_error", 1, "it is parked"],
+    ["delivery_error", 3, "its node runs an older version of Rookery"],
+  ]);
+});
+
+Deno.test("the next holder doesn't store the same reason again", () => {
+  const { sent, items } = outboxOf({ error: "it is parked" });
+  sent[0]!.keeps!(isParked);
+  assert.deepEqual(items, []);
+});
+
+Deno.test("a stop skips the events that its child can't take, and those for no other", () => {
+  const { sent, items, cancelled } = outboxOf(
+    { signal: "event" },
+    { signal: "event", to: "m/3" },
+    { signal: "event" },
+    { signal: "stop" },
+  );
+  assert.equal(sent[0]!.keeps!(isParked), false);
+  assert.deepEqual([cancelled, items], [[1, 3], []]);
+  sent[3]!.done({ type: "done" });
+  assert.deepEqual(items.map((item) => Object(item).n), [1, 3, 4]);
+});

@@ -1,0 +1,146 @@
+/** What a replica does for all its actors: hosting types, and passing messages on. */
+import assert from "node:assert/strict";
+import { MemoryStore } from "rookery/durable";
+import { createMachine, fromCallback } from "xstate";
+import { createWithin } from "../../src/durable/caller/enqueue.ts";
+import type { Batch } from "../../src/durable/format/message.ts";
+import { counter, Fleet } from "./fleet.ts";
+import { type TestNode, World } from "./world.ts";
+
+const machine = createMachine({
+  id: "m",
+  initial: "idle",
+  on: { note: { actions: () => {} } },
+  states: {
+    idle: { on: { listen: "listening" } },
+    listening: { invoke: { src: fromCallback(() => {}) } },
+  },
+});
+
+let lastNumber = 0;
+
+function batchOf(type: string, more?: Partial<Batch>): Batch {
+  const message = { n: ++lastNumber, event: { type }, isRequest: true };
+  return { to: "m/1", from: "caller", messages: [message], ...more };
+}
+
+/** Two replicas, of which the first holds `m/1`. */
+async function setUp() {
+  const world = new World();
+  const [holder, other] = ["a", "b"].map((name) =>
+    world.start(name, [machine])
+  ) as [TestNode, TestNode];
+  await world.pass(3_000);
+  await world.settle(holder.host.receive(batchOf("listen")));
+  return { world, holder, other };
+}
+
+Deno.test("messages are passed on to the holder, but at most twice", async () => {
+  const { world, other } = await setUp();
+  const pass = (hops: number) =>
+    world.settle(other.host.receive(batchOf("note", { hops })));
+  assert.equal((await pass(1))[0]!.type, "snapshot");
+  await assert.rejects(pass(2), /Another process runs the actor/);
+});
+
+Deno.test("a draining holder has messages repeated until it has handed its actor over", async () => {
+  const { world, holder } = await setUp();
+  const drained = holder.host.drain();
+  await assert.rejects(
+    world.settle(holder.host.receive(batchOf("note"))),
+    /The actor is being handed over/,
+  );
+  await world.settle(drained);
+  await world.settle(holder.host.receive(batchOf("note")));
+  assert.deepEqual(holder.host.loaded, []);
+});
+
+Deno.test("a replica has messages repeated that are for a type it lacks, or come after it has closed", async () => {
+  const { world, other } = await setUp();
+  const receive = (to: string) =>
+    world.settle(other.host.receive(batchOf("note", { to })));
+  await assert.rejects(receive("unknown/1"), /doesn't host the type/);
+  await world.settle(other.host.close());
+  await assert.rejects(receive("m/2"), /The node is stopping/);
+  await assert.rejects(
+    world.settle(other.host.watch("m/1", 1, 1_000)),
+    /The node is stopping/,
+  );
+  await world.settle(other.host.drain());
+  await assert.rejects(receive("m/2"), /The node is stopping/);
+});
+
+Deno.test("a draining replica loads no actor for a grant", async () => {
+  const { world, other: { host } } = await setUp();
+  await world.settle(host.drain());
+  void host.prepare("m/2");
+  const granted = host.permit("m/3", "work", "lease", "queue");
+  assert.deepEqual([host.loaded, await world.settle(granted)], [[], false]);
+});
+
+Deno.test("a replica counts the work that runs, by type", async () => {
+  const { holder, other } = await setUp();
+  assert.deepEqual([holder, other].map(({ host }) => [...host.running()]), [
+    [["m", 1]],
+    [["m", 0]],
+  ]);
+});
+
+Deno.test("waiting() takes the first step of an actor that a transaction has created", async () => {
+  const store = new MemoryStore();
+  Object.assign(store, { addLetterWithin: store.addLetter });
+  const fleet = new Fleet(false, store), { node } = await fleet.start();
+  await fleet.pass(10_000);
+  await createWithin(store, "counter/1", "null", () => Promise.resolve());
+  const waiting = node.actor("counter", "1").waiting();
+  assert.equal((await fleet.sim.settle(waiting)).for, "event");
+});
+
+Deno.test("host says what is wrong with its arguments, and warns once for each type", async () => {
+  const { node, reported } = await new Fleet().start();
+  assert.throws(
+    () => node.host("m", fromCallback(() => {}) as never),
+    /only machines can be stored/,
+  );
+  assert.throws(
+    () => node.host("m", machine, { deleteDoneAfterMs: -1 }),
+    RangeError,
+  );
+  for (const replace of [false, true]) {
+    node.host("m", machine, { replace, odd: 1 } as never);
+  }
+  assert.equal(reported("store_warning").length, 1);
+  await assert.rejects(
+    node.actor("m", "1").schedule("", { cron: "0 0 * * *" }, { type: "note" }),
+    /its name must be a string that isn't empty/,
+  );
+});
+
+Deno.test("a node that doesn't host a type searches by the fields that a former one has filled in", async () => {
+  const fleet = new Fleet(), { sim } = fleet, { node } = await fleet.start();
+  node.host("m", machine, { index: { colour: () => "red" } });
+  await sim.settle(node.actor("m", "1").create());
+  await fleet.pass(1_000);
+  await sim.settle(node.stop());
+  const reader = (await fleet.start()).node;
+  const count = reader.count("m", { where: { colour: "red" } });
+  assert.equal(await sim.settle(count), 1);
+});
+
+Deno.test("an actor is woken for a timer that migrate sets, and an incomplete timer is an error", async () => {
+  const fleet = new Fleet(), { sim } = fleet, { node } = await fleet.start();
+  const actor = node.actor("counter", "1");
+  await sim.settle(actor.create());
+  const deploy = (version: string, timer: object) =>
+    node.host("counter", createMachine({ ...counter.config, version }), {
+      replace: true,
+      migrate: (state) => ({ ...state, timers: [timer as never] }),
+    });
+  deploy("2", { event: { type: "add" } });
+  await assert.rejects(sim.settle(actor.snapshot()), /timers\[0\] needs/);
+  const dueAtMs = sim.clock.wallMs() + 3_600_000;
+  deploy("3", { event: { type: "add" }, dueAtMs });
+  await sim.settle(actor.snapshot());
+  await fleet.pass(1_000);
+  assert.equal((await fleet.store.load("counter/1"))!.dueAtMs, dueAtMs);
+});
