@@ -1,7 +1,7 @@
 /** What an activation does when it ends, is overloaded, or gets a message again. */
 import assert from "node:assert/strict";
 import { Outbox } from "../../src/durable/activation/outbox.ts";
-import type { GrantItem, Item } from "../../src/durable/actor/turn.ts";
+import type { GrantItem, Item, Row } from "../../src/durable/actor/turn.ts";
 import type { Delivery } from "../../src/durable/caller/sender.ts";
 import { deletionOf } from "../../src/durable/format/deletion.ts";
 import type { Outcome } from "../../src/durable/format/message.ts";
@@ -294,4 +294,128 @@ Deno.test("a stop skips the events that its child can't take, and those for no o
   assert.deepEqual([cancelled, items], [[1, 3], []]);
   sent[3]!.done({ type: "done" });
   assert.deepEqual(items.map((item) => Object(item).n), [1, 3, 4]);
+});
+
+Deno.test("only a program's message makes an actor go ahead, and only for two ticks", () => {
+  const rig = new Rig().send([add], { from: "m/2" }), { activation } = rig;
+  const isCalled = (_: unknown) => activation.isCalled;
+  assert.deepEqual([
+    isCalled(activation.tidy(true)),
+    isCalled(rig.ask("add")),
+    isCalled(activation.tidy(true)),
+    isCalled(activation.tidy(true)),
+  ], [false, true, true, false]);
+});
+
+Deno.test("the 16th new actor in a row starts the guessing", () => {
+  const rig = new Rig(), { guesses } = rig.host;
+  for (let key = 0; key < 15; key++) guesses.learn(`m/${key}`, true);
+  rig.ask("add").give(row(undefined));
+  assert.ok(guesses.isNew("m/next"));
+});
+
+Deno.test("a drain doesn't wait for the turn of an actor without a holder", () => {
+  const rig = Rig.after("add").ask("add");
+  rig.host.phase = "draining";
+  rig.activation.drain(() => rig.log.push("drained"));
+  expect(rig, "writing", "drained");
+});
+
+Deno.test("a finished actor leaves the memory at once", () => {
+  const rig = Rig.after("add").ask("finish").give(accepted);
+  assert.equal(rig.state, "unloaded");
+});
+
+Deno.test("watchers look at the store if the answer to a write is lost", () => {
+  const rig = Rig.after("add").ask("add");
+  rig.host.watchers.check = () => Promise.resolve(void rig.log.push("check"));
+  assert.equal(rig.give(failed).log[0], "check");
+});
+
+Deno.test("a note on an undelivered event is dropped if the database refuses it, or the event has arrived", () => {
+  for (const isRefused of [true, false]) {
+    const rig = new Rig(), sent: Delivery[] = [];
+    rig.host.sender.send = (delivery) => (sent.push(delivery), () => {});
+    const found = theirs("add"),
+      outbox = '"outbox":[{"n":1,"to":"x/1","event":"{}"}]';
+    const state = found.state.replace('"outbox":[]', outbox);
+    rig.read().give(row({ ...found, state }), accepted).store();
+    if (!isRefused) {
+      sent[0]!.done({ type: "done" });
+      rig.give(accepted);
+    }
+    sent[0]!.failing!("no answer");
+    if (isRefused) expect(rig.give(refused), "resting", "warning");
+    else assert.equal(rig.state, "verifying");
+  }
+});
+
+/** A row whose work has lost its process, after so many earlier crashes. */
+function crashed(blame: number, isLost = true): Row {
+  const { append } = new Rig({}, "b.1").ask("work").give(row(undefined));
+  const record = JSON.parse(append.state);
+  if (blame > 0) {
+    record.bookkeeping.recoveries = { count: blame, blame, resumeAtMs: 0 };
+  }
+  const state = JSON.stringify(record);
+  return rowOf({ ...append, state, writer: "b@test" }, {
+    holder: null,
+    isLost,
+  });
+}
+
+const crashesIn = (rig: Rig) =>
+  JSON.parse(rig.append.state).bookkeeping.recoveries?.count;
+
+Deno.test("work that has lost its process counts as a crash and as a recovery, and its history says so", () => {
+  const rig = new Rig().read(), counted: unknown[] = [];
+  const add = (labels: unknown) => counted.push(labels);
+  Object.assign(rig.host, { counters: { repeats: { add } } });
+  assert.equal(crashesIn(rig.give(row(crashed(1)))), 2);
+  assert.match(rig.append.steps[0]!.event, /rookery.recovered.*b@test/);
+  rig.give(accepted);
+  assert.deepEqual(counted, [["m", "recovery"]]);
+  assert.equal(crashesIn(rig.ask("idle")), undefined);
+});
+
+Deno.test("work on trial takes its places once, and gives them back after 10 s", () => {
+  const rig = new Rig().read().give(row(crashed(4, false)));
+  const { trials } = rig.host;
+  rig.give(rejected, row({ ...crashed(4, false), seq: 2 }), accepted);
+  assert.equal(trials.places, 1);
+  rig.clock.advance(10_000);
+  assert.match(rig.give(time).append.state, /"hasPassed":true/);
+  assert.equal(trials.places, 0);
+});
+
+Deno.test("work on trial waits while the replica has no places for it", () => {
+  const rig = new Rig().read();
+  rig.host.trials.places = 64;
+  expect(rig.give(row(crashed(4, false))), "resting", "snapshot 1");
+  rig.host.trials.places = 0;
+  rig.clock.advance(500);
+  assert.ok(rig.give(time).append.commit.claims);
+});
+
+Deno.test("the lateness of a timer is measured", () => {
+  const rig = new Rig(), late: unknown[] = [];
+  const observe = (_labels: unknown, seconds: number) => late.push(seconds);
+  Object.assign(rig.host, { counters: { lateness: { observe } } });
+  assert.equal(rig.store("add").ask("remind").state, "writing");
+  rig.clock.advance(2_000);
+  assert.match(rig.give(accepted).append.steps[0]!.event, /add/);
+  assert.deepEqual(late, [2]);
+});
+
+Deno.test("after a failure, only the items of that turn are taken one by one", () => {
+  const rig = Rig.after("add").ask("add").ask("throw").give(accepted, accepted);
+  assert.equal(rig.ask("add").ask("add").n, 4);
+});
+
+Deno.test("a holder doesn't write its own old state over a newer row that it can't restore", () => {
+  const rig = new Rig().ask("work").give(row(undefined));
+  const newer = rowOf(rig.append, { seq: 2, stamp: "" });
+  rig.give(accepted).ask("add").give(rejected);
+  rig.host.typeOf = () => assert.fail("broken");
+  assert.equal(rig.give(row(newer)).state, "broken");
 });

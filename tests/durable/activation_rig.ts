@@ -89,9 +89,11 @@ export class Rig {
         throw: { actions: assign(() => assert.fail("thrown")) },
         remind: { actions: raise({ type: "add" }, { delay: 0 }) },
         idle: ".idle",
+        finish: ".done",
       },
       states: {
         idle: { on: { work: "working", tick: "ticking" } },
+        done: { type: "final" },
         working: { invoke: { src: "work" } },
         ticking: { after: { 0: { target: "ticking", reenter: true } } },
       },

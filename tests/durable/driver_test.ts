@@ -1,0 +1,102 @@
+/** The driver and the watchers, on a store that the test answers for. */
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { Driver } from "../../src/durable/activation/driver.ts";
+import { Watchers } from "../../src/durable/activation/watchers.ts";
+import type { Row } from "../../src/durable/actor/turn.ts";
+import type { Message } from "../../src/durable/format/message.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
+import { parked, Rig } from "./activation_rig.ts";
+
+function setUp(found?: Row) {
+  const rig = new Rig(), { clock } = rig, calls: string[] = [];
+  const health = { isFailing: false };
+  const access = {
+    store: {},
+    health,
+    load: () => Promise.resolve(found),
+    head: () => Promise.resolve(found?.head),
+    postpone: () => void calls.push("postpone"),
+    append(batch: readonly unknown[]) {
+      if (batch.length > 0) calls.push("append");
+      return health.isFailing
+        ? Promise.reject(new Error("down"))
+        : Promise.resolve(batch.map(() => true));
+    },
+  };
+  const driver = new Driver(rig.host, access as never, () => {});
+  let n = 0;
+  const send = async (content: object) => {
+    const messages = [{ n: ++n, ...content } as Message];
+    const reply = { resolve() {}, reject() {} };
+    driver.activate("m/1").receive({ to: "m/1", from: "a", messages }, reply);
+    await clock.advanceAsync(1);
+  };
+  const ask = (type: string) => send({ event: { type }, isRequest: true });
+  const state = () => driver.find("m/1")?.state.type;
+  return { rig, clock, calls, health, driver, send, ask, state };
+}
+
+Deno.test("a pause ends as soon as the store works again, and leaves no timer", async () => {
+  const { clock, calls, health, driver, ask, state } = setUp();
+  await ask("add");
+  const timers = clock.timersWaiting;
+  health.isFailing = true;
+  await ask("add");
+  health.isFailing = false;
+  assert.equal(state(), "stalled");
+  driver.resume();
+  await clock.advanceAsync(1);
+  assert.deepEqual([state(), calls.length, clock.timersWaiting], [
+    "resting",
+    3,
+    timers,
+  ]);
+  // It is no longer among those that pause.
+  const before = driver.find("m/1")!.state;
+  driver.resume();
+  await clock.advanceAsync(1);
+  assert.equal(driver.find("m/1")!.state, before);
+});
+
+Deno.test("the inbox of a parked actor is postponed", async () => {
+  const { clock, calls, driver, send } = setUp(parked());
+  await send({ control: "snapshot" });
+  driver.find("m/1")!.wake("inbox");
+  await clock.advanceAsync(1);
+  assert.deepEqual(calls, ["postpone"]);
+});
+
+Deno.test("the work of an idle actor runs in the context of the caller that starts it", async () => {
+  const { rig, ask } = setUp(), caller = new AsyncLocalStorage<string>();
+  const seen: unknown[] = [];
+  rig.log.push = () => seen.push(caller.getStore());
+  await caller.run("first", () => ask("add"));
+  await caller.run("second", () => ask("work"));
+  assert.deepEqual(seen, ["second"]);
+});
+
+Deno.test("an actor is watched only while a request waits, and only then is its row read", async () => {
+  let reads = 0;
+  const watchers = new Watchers(
+    new VirtualClock(),
+    () => Promise.resolve(++reads),
+  );
+  const first = watchers.wait("m/1", 0, Infinity);
+  const checked = watchers.check("m/1");
+  watchers.release();
+  assert.ok(watchers.isEmpty);
+  await watchers.check("m/1");
+  await Promise.all([first, checked]);
+  assert.equal(reads, 1);
+});
+
+Deno.test("the late check of an ended request doesn't remove the next one", async () => {
+  const watchers = new Watchers(new VirtualClock(), () => Promise.resolve(1));
+  void watchers.wait("m/1", 0, Infinity);
+  const checked = watchers.check("m/1");
+  watchers.release();
+  void watchers.wait("m/1", 1, Infinity);
+  await checked;
+  assert.ok(watchers.has("m/1"));
+});
