@@ -28,7 +28,8 @@ const RUNNER_NAME =
 /** Names that a node warns of. Options may come from other programs, with any number of names. */
 const WARNED_MAX = 100;
 
-const warned = new WeakMap<OptionWarnings, Set<string>>();
+/** By the function that warns. */
+const warned = new WeakMap<object, Set<string>>();
 
 /**
  * @param more The options of this call, besides `timeoutMs` and `signal`.
@@ -73,12 +74,13 @@ function refusal(option?: string): TypeError {
   );
 }
 
-function warnOnce(node: OptionWarnings, option: string): void {
-  const names = warned.get(node) ?? new Set();
+function warnOnce({ warn }: OptionWarnings, option: string): void {
+  if (!warn) return;
+  const names = warned.get(warn) ?? new Set();
   if (names.has(option) || names.size >= WARNED_MAX) return;
-  warned.set(node, names.add(option));
+  warned.set(warn, names.add(option));
   const shown = JSON.stringify(option.slice(0, 100));
-  node.warn?.(
+  warn(
     `A call to an actor got the unknown option ${shown}, which has no effect. Remove it, or correct its name`,
   );
 }

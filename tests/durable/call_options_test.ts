@@ -19,6 +19,7 @@ async function setUp() {
       method,
     ): [object, string] => [durable, method]),
     [durable, "create", undefined],
+    [Object(durable).log("any"), "read"],
     [durable, "waitFor", () => true],
     [plain, "waitFor", () => true],
     [node.group("all"), "broadcast", add],
@@ -57,6 +58,10 @@ Deno.test("every call refuses a database client, whatever its option is called",
       await assert.rejects(call, { name: "TypeError", message: /transaction/ });
     }
   }
+  await assert.rejects(
+    Object(durable).log("any").follow({ db: sqlite }).next(),
+    /the option "db"/,
+  );
   const both = { transaction: () => Promise.resolve(), db: sqlite };
   await assert.rejects(durable.create(undefined, both), /the option "db"/);
   assert.equal(await node.count("counter"), 0);
