@@ -99,7 +99,7 @@ Deno.test("waiting() takes the first step of an actor that a transaction has cre
 Deno.test("host says what is wrong with its arguments, and warns once for each type", async () => {
   const { node, reported } = await new Fleet().start();
   assert.throws(
-    () => node.host("m", fromCallback(() => {}) as never),
+    () => node.host("m", fromCallback(() => {}) as unknown as typeof machine),
     /only machines can be stored/,
   );
   assert.throws(
