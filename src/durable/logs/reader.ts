@@ -17,6 +17,10 @@ import {
 } from "../../protocol/log_runs.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
+import {
+  checkOptions,
+  type OptionWarnings,
+} from "../../processes/call_options.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { backoffMs } from "../backoff.ts";
 import {
@@ -39,7 +43,7 @@ const READ_MS = 10_000;
 /** Time between two attempts, in ms. It doubles each time, up to the maximum. */
 const RETRY_MS = 20, RETRY_MS_MAX = 1_000;
 
-export interface ReaderParts {
+export interface ReaderParts extends OptionWarnings {
   readonly clock: Timers;
   readonly references: References;
   /** Asked for each attempt. What it returns throws `TryAgain` if another attempt may succeed. */
@@ -107,6 +111,7 @@ export class LogReader<Value = unknown> implements Log<Value> {
   }
 
   async read(range: LogRange = {}): Promise<LogEntry<Value>[]> {
+    checkOptions(range, this.#parts, ["after", "before", "limit", "last"]);
     return (await this.part(range, Infinity)).entries;
   }
 
@@ -179,6 +184,7 @@ export class LogReader<Value = unknown> implements Log<Value> {
   async *follow(
     options: FollowOptions = {},
   ): AsyncGenerator<LogEntry<Value>, void, void> {
+    checkOptions(options, this.#parts, ["after", "last", "untilEnd"]);
     let yielded: number | undefined;
     for await (const { entries, run, hasGoneBack } of this.pages(options)) {
       if (hasGoneBack) yielded &&= 0;
