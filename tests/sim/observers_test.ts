@@ -200,7 +200,8 @@ scenario(
       assert.deepEqual(faults, []);
     }
 
-    await world.heal();
+    // A connection may still be about to time out.
+    await world.heal().then(() => pass(5_000)).then(world.heal);
     for (const server of servers) {
       spawned.get(server)?.stop();
       server.events.length = 0;

@@ -68,6 +68,9 @@ export async function observedCluster(
     await pass(100);
   }
   await heal();
+  // The client varies its pauses with it, and a seed must repeat a run.
+  const realRandom = Math.random, jitter = sim.random.fork("client");
+  Math.random = () => jitter.next();
   return {
     sim,
     servers,
@@ -128,6 +131,7 @@ export async function observedCluster(
       return page;
     },
     async [Symbol.asyncDispose](): Promise<void> {
+      Math.random = realRandom;
       for (const client of clients) client.close();
       await sim.settle(Promise.all(servers.map(({ node }) => node.stop())));
     },

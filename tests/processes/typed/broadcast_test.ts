@@ -10,9 +10,12 @@ function members(node: Node, names: readonly string[], got: string[] = []) {
   const handles = names.map((name) =>
     node.spawn(
       name,
-      fromTransition((_, event: { type: string; list?: unknown[] }) => {
-        if (event.list) got.push(`${name}:${event.list.pop()}`);
-      }, undefined),
+      fromTransition(
+        (_, event: { type: string; list?: unknown[] }): undefined => {
+          if (event.list) got.push(`${name}:${event.list.pop()}`);
+        },
+        undefined,
+      ),
       { groups: ["room"] },
     )
   );
@@ -185,7 +188,7 @@ for (
       a.spawn(
         name,
         // deno-lint-ignore no-explicit-any
-        fromTransition((_, { reply }: any) => {
+        fromTransition((_, { reply }: any): undefined => {
           if (!reply) return;
           taken[name] = (taken[name] ?? 0) + 1;
           if (name === "bad" && isBroken) fail(reply);

@@ -5,10 +5,13 @@ import { runInNewContext } from "node:vm";
 import { assign, createMachine, emit, fromTransition, toPromise } from "xstate";
 import { actorOf, waitForMembers, waitForNodes } from "rookery";
 import { serve } from "rookery/serve";
+import type { RunningActors } from "../../../src/processes/actors.ts";
+import { Observation } from "../../../src/processes/typed/observation.ts";
 import { eventsOf } from "../../support/sim_distribution.ts";
 import { pair } from "../../support/typed_pair.ts";
 
 const counter = createMachine({
+  types: {} as { context: { n: number } },
   context: ({ input }: any) => ({ n: input ?? 0 }),
   initial: "open",
   states: { open: { on: { close: "closed" } }, closed: { type: "final" } },
@@ -187,6 +190,32 @@ Deno.test("while two actors have a name, observers wait in line and calls fail",
   assert.deepEqual(heard, [1]);
   b.spawn("counter", counter);
   assert.equal(eventsOf(cluster.members[1], "name_ambiguous").length, 2);
+});
+
+Deno.test("a copy that may have a twin gets a new epoch, but doesn't repeat its snapshot", async () => {
+  await using nodes = await pair();
+  const { messaging } = (nodes.a.erlang as RunningActors).access;
+  const moved = (observed: any, isSure: boolean, changes = false) => {
+    let snapshot = { status: "active" };
+    const recipient: any = { snapshot: () => snapshot };
+    messaging.resume(recipient, observed, isSure);
+    if (changes) snapshot = { ...snapshot };
+    return messaging.observed(recipient)!;
+  };
+  const seen = ({ version, ...details }: any) =>
+    new Observation({ status: "active" }, version, {
+      possible: [],
+      ...details,
+    });
+  const first = { epoch: "first", version: 500 };
+  const twin = moved(first, false), later = moved(moved(twin, true), false);
+  assert.equal(new Set([first, twin, later].map((o) => o.epoch)).size, 3);
+  for (const same of [twin, later, moved(first, true)]) {
+    assert(seen(same).repeats(seen(first)));
+  }
+  for (const isSure of [true, false]) {
+    assert(!seen(moved(first, isSure, true)).repeats(seen(first)));
+  }
 });
 
 Deno.test("what is closed leaves no memory behind in its node", async () => {
