@@ -419,3 +419,13 @@ Deno.test("a holder doesn't write its own old state over a newer row that it can
   rig.host.typeOf = () => assert.fail("broken");
   assert.equal(rig.give(row(newer)).state, "broken");
 });
+
+Deno.test("a grant has no span", () =>
+  traced(true, (spans) => {
+    const rig = Rig.after("add");
+    spans.length = 0;
+    rig.activation.grant(
+      { type: "grant", resolve() {} } as unknown as GrantItem,
+    );
+    assert.deepEqual([rig.state, spans], ["verifying", []]);
+  }));

@@ -5,7 +5,13 @@
  */
 import assert from "node:assert/strict";
 import { reply } from "rookery";
-import { assign, createMachine, fromCallback, raise } from "xstate";
+import {
+  type AnyStateMachine,
+  assign,
+  createMachine,
+  fromCallback,
+  raise,
+} from "xstate";
 import { Activation } from "../../src/durable/activation/activation.ts";
 import type { ActivationHost } from "../../src/durable/activation/activation_host.ts";
 import { Guesses } from "../../src/durable/activation/guesses.ts";
@@ -66,7 +72,7 @@ export class Rig {
   failAction = (_error: Error) => {};
   #n = 0;
 
-  constructor(options = {}, lease = "a.1") {
+  constructor(options = {}, lease = "a.1", other?: AnyStateMachine) {
     const { log, clock, references } = this;
     const add = assign(({ context }) => ({ n: context.n + 1 }));
     const machine = createMachine({
@@ -106,7 +112,7 @@ export class Rig {
         }),
       },
     });
-    const type = hostedType("m", machine, options);
+    const type = hostedType("m", other ?? machine, options);
     let stamps = 0;
     this.host = {
       node: "a@test",

@@ -1,12 +1,14 @@
-/** The indexer and the forgetter, when rows change under them. */
+/** The forgetter, the indexer and the dispatcher, on stores that the tests answer for. */
 import assert from "node:assert/strict";
 import type { Append } from "rookery/durable";
 import {
   encodeTombstone,
   newBookkeeping,
 } from "../../src/durable/format/record.ts";
+import { Dispatcher } from "../../src/durable/host/dispatcher.ts";
 import { forgetDeleted } from "../../src/durable/host/forgetter.ts";
 import { Indexer } from "../../src/durable/host/indexer.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
 
 Deno.test("only rows that are still deleted, old and without an outbox are forgotten, and undated ones get a date", async () => {
   const deleted = (
@@ -74,3 +76,48 @@ for (const trouble of ["isFailing", "isLosing"] as const) {
     assert.equal(world.passes, trouble === "isFailing" ? 2 : 1);
   });
 }
+
+/** A dispatcher on a store in which nothing waits, and which has the queue `m/former`. */
+function dispatcherOf() {
+  const log: string[] = [];
+  const store = {
+    findQueues: () => (log.push("search"), ["m/former"]),
+    readQueue(name: string) {
+      log.push(name);
+      return { hasWaiting: false, nowMs: 0, leases: [], running: new Map() };
+    },
+  };
+  const dispatcher = new Dispatcher({
+    clock: new VirtualClock(),
+    store: store as never,
+    lease: { id: "a.1", others: [], isSure: true },
+    host: { isTaking: true } as never,
+    hurry: () => log.push("hurry"),
+  });
+  return { log, dispatcher };
+}
+
+Deno.test("only limited work has a queue, and a former one is searched for once and left when it is empty", async () => {
+  const { log, dispatcher } = dispatcherOf();
+  assert.ok(await dispatcher.dispatch(300) > 300);
+  dispatcher.add("m", { send: { concurrency: 1 }, other: { attempts: 2 } });
+  assert.deepEqual(dispatcher.limited, ["m/send"]);
+  for (const _ of [1, 2]) await dispatcher.dispatch(300);
+  assert.deepEqual(log, ["search", "m/send", "m/former", "m/send"]);
+});
+
+Deno.test("an append with a place isn't written while a ticket of its queue waits, or if the queue is gone", () => {
+  const { dispatcher } = dispatcherOf(), answers: boolean[] = [];
+  const ask = (queue: string) =>
+    dispatcher.whenClear([queue], (mayWrite) => answers.push(mayWrite));
+  const deploy = () => dispatcher.add("m", { send: { concurrency: 1 } });
+  deploy();
+  ask("m/send");
+  ask("m/gone");
+  const tickets = [{ queue: "m/send", lease: null }];
+  dispatcher.stored("m/1", { tickets } as never);
+  // What the replica knows of the queue outlasts a deployment.
+  deploy();
+  ask("m/send");
+  assert.deepEqual(answers, [true, false, false]);
+});

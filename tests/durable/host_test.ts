@@ -144,3 +144,75 @@ Deno.test("an actor is woken for a timer that migrate sets, and an incomplete ti
   await fleet.pass(1_000);
   assert.equal((await fleet.store.load("counter/1"))!.dueAtMs, dueAtMs);
 });
+
+Deno.test("a request for a newer snapshot ends at once if there is one, in memory or in the store", async () => {
+  const { world, holder, other } = await setUp();
+  const answers = [holder, other].map(({ host }) =>
+    host.watch("m/1", 0, 60_000)
+  );
+  const startMs = world.clock.nowMs();
+  const outcomes = await world.settle(Promise.all(answers));
+  assert.deepEqual(
+    [outcomes.map(({ type }) => type), world.clock.nowMs() - startMs],
+    [["snapshot", "done"], 0],
+  );
+});
+
+Deno.test("closing waits for the append that is under way", async () => {
+  const { world, holder } = await setUp(), log: string[] = [];
+  const append = world.store.append.bind(world.store);
+  world.store.append = async (batch) => {
+    await new Promise<void>((done) => world.clock.setTimeout(done, 100));
+    log.push("stored");
+    return await append(batch);
+  };
+  const answered = holder.host.receive(batchOf("note"));
+  await world.pass(1);
+  await world.settle(holder.host.close());
+  assert.deepEqual([log, (await answered)[0]!.type], [["stored"], "snapshot"]);
+});
+
+Deno.test("finished actors are looked for only if some can be old enough", async () => {
+  const fleet = new Fleet(), { node } = await fleet.start();
+  node.host("m", machine, { deleteDoneAfterMs: Infinity });
+  await fleet.pass(61_000);
+  assert.equal(fleet.calls.done, undefined);
+});
+
+Deno.test("while appends fail, waiting() says so, and no single actor is blamed", async () => {
+  const fleet = new Fleet(), { node, link, reported } = await fleet.start();
+  const actor = node.actor("counter", "1");
+  link.fails = (method) => method === "append";
+  actor.send({ type: "add" });
+  await fleet.pass(1_000);
+  assert.equal((await fleet.sim.settle(actor.waiting())).for, "store");
+  assert.deepEqual(reported("store_warning"), []);
+});
+
+Deno.test("an actor that doesn't fit is reported once and left alone, until a deployment brings a machine that fits", async () => {
+  const fleet = new Fleet(), { node, reported } = await fleet.start();
+  const timed = createMachine({
+    initial: "a",
+    states: { a: { after: { 60_000: "b" } }, b: {} },
+  });
+  node.host("m", timed);
+  await fleet.sim.settle(node.actor("m", "1").create());
+  await fleet.pass(40_000);
+  node.host("m", machine, { replace: true });
+  // With a second replica, searches are frequent.
+  await fleet.start({ hosts: false });
+  await fleet.pass(30_000);
+  assert.equal(reported("actor_crashed").length, 1);
+  node.host("m", timed, { replace: true });
+  await fleet.pass(3_000);
+  assert.equal(await node.count("m", { state: "b" }), 1);
+});
+
+Deno.test("an actor whose row can't be read is left alone for a moment", async () => {
+  const fleet = new Fleet(), { node, link } = await fleet.start();
+  let loads = 0;
+  link.fails = (method) => method === "load" && ++loads > 0;
+  await node.actor("counter", "1").enqueue({ type: "add" });
+  await fleet.pass(1_900);
+  assert.equal(loads, 1);
+});
