@@ -1,0 +1,178 @@
+/**
+ * The operations that the meter counts. Each checks its result.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { assign, createMachine, fromPromise, setup } from "xstate";
+import { type Node, type Reply, reply, startNode } from "../../../mod.ts";
+
+/** Runs operation number `n`. */
+export type Operation = (n: number) => Promise<void>;
+
+interface Load {
+  /** What `start` gets: the URL of an empty database, or a free port for EPMD. */
+  readonly needs: "database" | "port";
+  /** Whether the latest release lacks it. */
+  readonly isNew?: boolean;
+  /** Operations that are counted. Ten times as many precede them, while V8 compiles. */
+  readonly window: number;
+  /** The time that an operation stands for, in ms. */
+  readonly ms: number;
+  start(place: string): Promise<Operation>;
+}
+
+export const loads: Readonly<Record<string, Load>> = {
+  /** Starts a durable machine with three steps, and waits for its result. */
+  workflow: {
+    needs: "database",
+    window: 448,
+    ms: 0.5,
+    async start(store) {
+      const node = await startNode({ topologies: {}, durable: { store } });
+      node.host("flow", flow);
+      return async (n) => {
+        const actor = node.actor("flow", `w${n}`);
+        await actor.ask({ type: "start", value: n });
+        const { context } = await actor.waitFor(({ status }) =>
+          status === "done"
+        );
+        assert.equal(context.value, (n + 1) * 3 - 7);
+      };
+    },
+  },
+  /** Asks one of 1,000 durable counters. */
+  counter: {
+    needs: "database",
+    window: 2_240,
+    ms: 0.1,
+    async start(store) {
+      const node = await startNode({ topologies: {}, durable: { store } });
+      node.host("counter", counter);
+      return counting(
+        1_000,
+        (key) => node.actor("counter", `k${key}`).ask(add),
+      );
+    },
+  },
+  /** Asks one of 100 counters on another node. Both nodes are counted. */
+  named: {
+    needs: "port",
+    window: 6_400,
+    ms: 0.02,
+    async start(port) {
+      const [caller, callee] = await pair(port);
+      const actors = Array.from({ length: 100 }, (_, key) => {
+        callee.spawn(`k${key}`, counter);
+        return caller.actor(`k${key}`);
+      });
+      return counting(actors.length, (key) => actors[key]!.ask(add));
+    },
+  },
+  /** The same with keyed actors that have no store. */
+  keyed: {
+    needs: "port",
+    isNew: true,
+    window: 6_400,
+    ms: 0.02,
+    async start(port) {
+      const [caller, callee] = await pair(port);
+      callee.host("counter", counter, { store: false });
+      const actors = Array.from(
+        { length: 100 },
+        (_, key) => caller.actor("counter", `k${key}`),
+      );
+      await actors[0]!.snapshot();
+      return counting(actors.length, (key) => actors[key]!.ask(add));
+    },
+  },
+};
+
+const add = { type: "add" } as const;
+
+const counter = createMachine({
+  types: { events: {} as { type: "add"; reply: Reply<number> } },
+  context: { n: 0 },
+  on: {
+    add: {
+      actions: [
+        assign({ n: ({ context }) => context.n + 1 }),
+        reply(({ context }) => context.n),
+      ],
+    },
+  },
+});
+
+const steps: readonly ((value: number) => number)[] = [
+  (n) => n + 1,
+  (n) => n * 3,
+  (n) => n - 7,
+];
+
+const flowSetup = setup({
+  types: { context: {} as { value: number } },
+  actors: {
+    step: fromPromise<number, readonly [number, number]>((
+      { input: [index, value] },
+    ) => Promise.resolve(steps[index]!(value))),
+  },
+});
+
+function step(index: number, target: string) {
+  return flowSetup.createStateConfig({
+    invoke: {
+      src: "step",
+      input: ({ context }) => [index, context.value],
+      onDone: {
+        target,
+        actions: assign({ value: ({ event }) => event.output }),
+      },
+    },
+  });
+}
+
+const flow = flowSetup.createMachine({
+  context: { value: 0 },
+  initial: "new",
+  states: {
+    new: {
+      on: {
+        start: {
+          target: "first",
+          actions: assign({ value: ({ event }) => event.value }),
+        },
+      },
+    },
+    first: step(0, "second"),
+    second: step(1, "third"),
+    third: step(2, "done"),
+    done: { type: "final" },
+  },
+});
+
+/** No counter has two callers at once, so each reply is known. */
+function counting(
+  keys: number,
+  ask: (key: number) => Promise<unknown>,
+): Operation {
+  const counts = Array<number>(keys).fill(0);
+  const free = [...counts.keys()];
+  return async () => {
+    const key = free.shift()!;
+    assert.equal(await ask(key), ++counts[key]!);
+    free.push(key);
+  };
+}
+
+/** Two nodes that are connected over loopback. */
+async function pair(port: string): Promise<readonly [Node, Node]> {
+  const start = (name: string): Promise<Node> =>
+    startNode({
+      name: `${name}@127.0.0.1`,
+      topologies: {},
+      distribution: { cookie: "meter", epmd_port: Number(port) },
+    });
+  const nodes = [await start("caller"), await start("callee")] as const;
+  await nodes[0].connect(nodes[1].name);
+  return nodes;
+}
