@@ -5,22 +5,23 @@
  * Each round measures all of them, and the results are medians of the ratios within a round. If other programs use the
  * processors, too, the processor time per call says more than the rate.
  *
- * moleculer is installed from npm into a temporary folder. Without it, its rows are missing.
+ * moleculer is installed from npm into a temporary folder. Without it, its rows are missing. `RELEASED=1` compares with
+ * the latest release of Rookery instead of the other systems.
  *
  * @module
  */
 import { fileURLToPath } from "node:url";
+import { needsRelease, released } from "../compat/checkout.ts";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import {
+  RookeryNode,
+  type RookeryNodeOptions,
+} from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
-import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import { median, type Row } from "./table.ts";
-import { processorMs } from "./usage.ts";
-
-const rounds = 9;
-/** In these rounds, the runtimes still compile code. */
-const warmUpRounds = 4;
-const forMs = 600;
+import { type Host, loneHost } from "../support/netns.ts";
+import { releasedCopy, root } from "./released.ts";
+import { compare, type Contender, forMs } from "./rounds.ts";
+import type { Row } from "./table.ts";
 
 const beamProgram = fileURLToPath(
   new URL("../support/beam/bench.exs", import.meta.url),
@@ -32,21 +33,6 @@ const together: Load = [64, forMs, false];
 const single: Load = [64, forMs, true];
 const oneCaller: Load = [1, forMs, false];
 
-interface Contender {
-  readonly name: string;
-  /** The caller and the callee. */
-  readonly processes: readonly RunningProcess[];
-  /** Measures calls per second. */
-  readonly rate: () => Promise<number>;
-}
-
-/** The result of one round. */
-interface Sample {
-  readonly perSecond: number;
-  /** Processor time of both processes for each call, in µs. */
-  readonly costUs: number;
-}
-
 const comparisons = [
   ["typed, 64 callers", "moleculer, 64 callers"],
   ["typed machine, 64 callers", "moleculer, 64 callers"],
@@ -54,60 +40,31 @@ const comparisons = [
   ["typed, 64 single callers", "moleculer, 64 single callers"],
   ["typed, 1 caller", "moleculer, 1 caller"],
   ["typed, 1 caller", "bare echo, 1 caller"],
+  ...[
+    "typed, 64 callers",
+    "typed machine, 64 callers",
+    "typed, 64 single callers",
+    "typed, 1 caller",
+  ]
+    .map((name) => [name, `${name}, ${released}`] as const),
 ] as const;
 
 /** Returns no rows without Erlang and `ip`. */
 export async function run(): Promise<readonly Row[]> {
-  if (needs("ip", "erl", "elixir")) return [];
+  const isReleased = Boolean(Deno.env.get("RELEASED"));
+  if (
+    isReleased ? needs("ip") || needsRelease() : needs("ip", "erl", "elixir")
+  ) return [];
   await using host = await loneHost();
   await using stack = new AsyncDisposableStack();
-  const contenders = [
-    ...await erlang(host, stack),
-    ...await rookery(host, stack),
-    ...await moleculer(host, stack),
-  ];
-  const samples = new Map<string, Sample[]>();
-  for (let round = -warmUpRounds; round < rounds; round++) {
-    for (const contender of contenders) {
-      const { name } = contender;
-      const sample = await measured(contender);
-      if (round >= 0) samples.set(name, [...samples.get(name) ?? [], sample]);
-    }
-  }
-  return [
-    ...[...samples].flatMap(([name, each]) => [
-      row(name, each.map(({ perSecond }) => perSecond), "/s"),
-      row(`${name}: processor`, each.map(({ costUs }) => costUs), "µs"),
-    ]),
-    ...comparisons.flatMap(([name, base]) => {
-      const bases = samples.get(base);
-      if (!bases) return [];
-      const own = samples.get(name)!;
-      const rates = own.map(({ perSecond }, round) =>
-        perSecond / bases[round]!.perSecond
-      );
-      const costs = own.map(({ costUs }, round) =>
-        bases[round]!.costUs / costUs
-      );
-      return [
-        row(`${name}: times ${base}`, rates),
-        row(`${name}: times ${base}, by processor time`, costs),
-      ];
-    }),
-  ];
-}
-
-function row(name: string, values: readonly number[], unit = ""): Row {
-  return { name: `calls, ${name}`, value: median(values), unit };
-}
-
-async function measured({ processes, rate }: Contender): Promise<Sample> {
-  const spentMs = () =>
-    processes.map(processorMs).reduce((sum, each) => sum + each);
-  const before = spentMs();
-  const perSecond = await rate();
-  const calls = perSecond * forMs / 1_000;
-  return { perSecond, costUs: (spentMs() - before) * 1_000 / calls };
+  const contenders = isReleased
+    ? [...await rookery(host, stack), ...await release(host, stack)]
+    : [
+      ...await erlang(host, stack),
+      ...await rookery(host, stack),
+      ...await moleculer(host, stack),
+    ];
+  return await compare(contenders, comparisons);
 }
 
 async function erlang(
@@ -129,12 +86,40 @@ async function erlang(
   }));
 }
 
-async function rookery(
+async function release(
   host: Host,
   stack: AsyncDisposableStack,
 ): Promise<readonly Contender[]> {
-  const caller = stack.use(await RookeryNode.start(host, { name: "caller" }));
-  const callee = stack.use(await RookeryNode.start(host, { name: "callee" }));
+  const { folder } = stack.use(await releasedCopy("tests/support"));
+  const command = [
+    Deno.execPath(),
+    "run",
+    "--allow-net",
+    `--config=${root}${folder}/deno.json`,
+    `${root}${folder}/tests/support/beam/driver.ts`,
+  ];
+  const contenders = await rookery(host, stack, {
+    suffix: "_released",
+    command,
+  });
+  return contenders.filter(({ name }) => name.startsWith("typed"))
+    .map((each) => ({ ...each, name: `${each.name}, ${released}` }));
+}
+
+/** `suffix` ends the names of both nodes. */
+async function rookery(
+  host: Host,
+  stack: AsyncDisposableStack,
+  { suffix = "", ...options }: RookeryNodeOptions & {
+    readonly suffix?: string;
+  } = {},
+): Promise<readonly Contender[]> {
+  const start = async (name: string): Promise<RookeryNode> =>
+    stack.use(
+      await RookeryNode.start(host, { ...options, name: name + suffix }),
+    );
+  const caller = await start("caller");
+  const callee = await start("callee");
   const port = await callee.run(({ node, actors, net }) => {
     node.spawn("doubler", actors.doubler);
     node.spawn("machine", actors.doublerMachine);

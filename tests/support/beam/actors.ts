@@ -106,6 +106,24 @@ export const doublerMachine = setup({
   },
 });
 
+/** Replies to `add` with the number of such requests so far. */
+export const counterMachine = setup({
+  types: {
+    context: {} as { count: number },
+    events: {} as { type: "add"; reply: (count: number) => void },
+  },
+}).createMachine({
+  context: { count: 0 },
+  on: {
+    add: {
+      actions: [
+        assign({ count: ({ context }) => context.count + 1 }),
+        reply(({ context }) => context.count),
+      ],
+    },
+  },
+});
+
 export { t };
 
 /** Events that Elixir processes can send to `prices`. */

@@ -38,6 +38,7 @@ export interface RookeryNodeOptions {
   readonly topologies?: NodeSettings["topologies"];
   readonly overlays?: NodeSettings["overlays"];
   readonly durable?: NodeSettings["durable"];
+  readonly drain_ms?: number | undefined;
   /** Runs the driver. Default: Deno with `--allow-net`. */
   readonly command?: readonly string[];
 }
@@ -62,6 +63,7 @@ export class RookeryNode implements AsyncDisposable {
       distribution: { cookie, ...distribution },
       ...overlays && { overlays },
       ...options.durable && { durable: options.durable },
+      drain_ms: options.drain_ms,
     };
     this.process = host.spawn([...command, JSON.stringify(settings)], {
       input: true,
