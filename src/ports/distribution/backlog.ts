@@ -39,11 +39,11 @@ export class Backlog implements Disposable {
   }
 
   /** Handles a chunk, now or in later turns. Returns whether it has been handled. */
-  add(chunk: Uint8Array, nowMs: number): boolean {
+  add(chunk: Uint8Array): boolean {
     const { traffic, push, socket } = this.#parts;
     if (!traffic.isBehind) {
       push(chunk);
-      return this.work(nowMs);
+      return this.work();
     }
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
@@ -55,9 +55,9 @@ export class Backlog implements Disposable {
   }
 
   /** Handles messages for as long as the turn lasts. Returns whether none is left. */
-  work(nowMs: number): boolean {
+  work(): boolean {
     const { turns, traffic } = this.#parts;
-    traffic.isBehind = !turns.run(this.#step, this.#resume, nowMs);
+    traffic.isBehind = !turns.run(this.#step, this.#resume);
     return !traffic.isBehind;
   }
 
@@ -83,7 +83,7 @@ export class Backlog implements Disposable {
 
   readonly #resume = (): void => {
     const { clock, traffic, socket } = this.#parts;
-    if (!this.work(clock.nowMs())) return;
+    if (!this.work()) return;
     if (this.#end) return this.#end();
     if (!this.#isPaused) return;
     this.#isPaused = false;

@@ -25,7 +25,8 @@ export class DeliveryTurns {
   #timer: unknown;
 
   constructor(clock: Clock) {
-    this.#clock = clock;
+    // It is read after each message, and a pause of the process may end a turn.
+    this.#clock = clock.plain ?? clock;
   }
 
   /**
@@ -33,8 +34,8 @@ export class DeliveryTurns {
    *
    * @returns Whether `step` has returned false.
    */
-  run(step: () => boolean, resume: () => void, nowMs: number): boolean {
-    let atMs = nowMs;
+  run(step: () => boolean, resume: () => void): boolean {
+    let atMs = this.#clock.nowMs();
     while (this.#usedMs < turnMsMax) {
       if (!step()) return true;
       const beganAtMs = atMs;

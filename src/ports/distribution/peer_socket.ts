@@ -236,7 +236,7 @@ export class PeerSocket implements Disposable {
       this.#readHandshake();
       return false;
     }
-    const isHandled = this.#established.backlog.add(bytes, nowMs);
+    const isHandled = this.#established.backlog.add(bytes);
     if (nowMs - this.#traffic.sentAtMs >= answerAfterMs) this.#write(TICK);
     return isHandled && this.#reader.release();
   }
@@ -251,7 +251,7 @@ export class PeerSocket implements Disposable {
     }
     this.#isReadingHandshake = false;
     // Messages may have arrived with the last frame.
-    this.#established?.backlog.work(this.#spec.world.clock.nowMs());
+    this.#established?.backlog.work();
   }
 
   /** Handles one message. Returns false if none is complete. */
@@ -346,10 +346,9 @@ export class PeerSocket implements Disposable {
 
   #establish(peer: string, flags: bigint): void {
     const form = formOf(flags);
-    const { clock } = this.#spec.world;
     const backlog = new Backlog({
       turns: this.#turns,
-      clock,
+      clock: this.#spec.world.clock,
       socket: this.#socket,
       traffic: this.#traffic,
       push: (chunk) => {
@@ -371,7 +370,7 @@ export class PeerSocket implements Disposable {
     if (form.isRookery && !this.#isOver) {
       this.#spec.messaging.opened(peer, this.#batch);
     }
-    if (!this.#isReadingHandshake) backlog.work(clock.nowMs());
+    if (!this.#isReadingHandshake) backlog.work();
   }
 
   #send(message: OutgoingMessage): void {
