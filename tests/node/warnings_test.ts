@@ -149,3 +149,22 @@ Deno.test("a program without event listeners sees why nodes can't connect", asyn
     );
   }
 });
+
+Deno.test("the end of EPMD is a warning only if no other takes over", () => {
+  const registered: NodeNotification = { type: "epmd_registered", port: 1 };
+  const serving: NodeNotification = { type: "epmd_serving", port: 1 };
+  const closed: NodeNotification = {
+    type: "epmd_refused",
+    reason: "epmd_closed",
+    advice: "check its port",
+    retryInMs: 250,
+  };
+  assert.deepEqual(
+    written([registered, closed, registered, closed, serving]),
+    [],
+  );
+  assert.deepEqual(written([registered, closed, closed, serving]), [
+    "rookery: EPMD: other nodes can't find this one: check its port",
+    "rookery: EPMD: works again",
+  ]);
+});
