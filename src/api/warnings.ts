@@ -48,8 +48,15 @@ export function warnings(
       write("rookery: too many warnings; node.events has the rest");
     }
   };
+  let isRegistered = false;
   return (event) => {
-    const { atMs } = event;
+    const { type, atMs } = event;
+    if (type.startsWith("epmd_")) {
+      // The node that serves EPMD may stop at any time. That is a problem only if no other takes over.
+      const isHandover = isRegistered && type === "epmd_refused";
+      isRegistered = type === "epmd_registered";
+      if (isHandover) return;
+    }
     const [subject, problem, isSolved] = stateOf(event) ?? [];
     if (subject === undefined || problem === undefined) return;
     const before = problems.get(subject);
