@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
+import { writeFileSync } from "node:fs";
 import { sourceOf } from "../../src/cli/package_source.ts";
 
-Deno.test("a new project takes over a source only if other computers can reach it", () => {
-  const project = Deno.makeTempDirSync();
+Deno.test("a new project takes over a source only if other computers can reach it", async () => {
+  const project = await Deno.makeTempDir();
   function taken(rookery: string): string | undefined {
     const manifest = JSON.stringify({ dependencies: { rookery } });
-    Deno.writeTextFileSync(`${project}/package.json`, manifest);
+    writeFileSync(`${project}/package.json`, manifest);
     return sourceOf(`${project}/node_modules/rookery/dist/npm/`);
   }
   try {
@@ -30,6 +31,6 @@ Deno.test("a new project takes over a source only if other computers can reach i
     ];
     assert.deepEqual(local.filter(taken), []);
   } finally {
-    Deno.removeSync(project, { recursive: true });
+    await Deno.remove(project, { recursive: true });
   }
 });

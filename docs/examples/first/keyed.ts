@@ -2,6 +2,7 @@ import { type ByKey, startNode } from "rookery";
 import { assign, createMachine } from "xstate";
 
 const room = createMachine({
+  types: { events: {} as { type: "move" } },
   context: { moves: 0 },
   on: {
     move: { actions: assign({ moves: ({ context }) => context.moves + 1 }) },
