@@ -429,3 +429,39 @@ Deno.test("a grant has no span", () =>
     );
     assert.deepEqual([rig.state, spans], ["verifying", []]);
   }));
+
+Deno.test("a row from an earlier life of the database is read again before a turn", () => {
+  const rig = Rig.after("add");
+  Object.assign(rig.host, { life: 2 });
+  expect(rig.ask("add"), "loading row");
+});
+
+Deno.test("the row that explains a rejection belongs to the life in which it was read", () => {
+  const rig = Rig.after("add").ask("add");
+  assert.equal(rig.state, "writing");
+  Object.assign(rig.host, { life: 2 });
+  assert.equal(
+    rig.give(rejected, row(theirs("add", "add"))).append.commit.life,
+    2,
+  );
+});
+
+Deno.test("an activation ends if a read finds an older row than it knows", () => {
+  const rig = Rig.after("add", "add").read().give(head(1), row(theirs("add")));
+  assert.equal(rig.state, "unloaded");
+});
+
+Deno.test("the followers of its logs learn of an actor's deletion", () => {
+  const rig = Rig.after("add").send([{ control: "delete" }]);
+  assert.equal(rig.state, "writing");
+  const changed = (id: string) => rig.log.push(id);
+  Object.assign(rig.host, { logs: { access: { changed } } });
+  expect(rig.give(accepted), "unloaded", "m/1", "done");
+});
+
+Deno.test("an event for a deleted child is reported once its stop has arrived", () => {
+  const { sent, log } = outboxOf({ signal: "stop" }, {});
+  sent[0]!.done({ type: "done" });
+  sent[1]!.done({ type: "failure", code: "noproc", error: "null" });
+  assert.deepEqual(log, ["dropped {}"]);
+});

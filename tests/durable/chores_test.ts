@@ -41,11 +41,11 @@ Deno.test("only rows that are still deleted, old and without an outbox are forgo
 
 /** An indexer for the field `a` of one actor. */
 function setUp() {
-  const world = { isFailing: false, isLosing: false, passes: 0 };
+  const world = { isFailing: false, isLosing: false, passes: 0, reads: 0 };
   let text: string | undefined;
   const store = {
     findUnindexed: () => (world.passes++, { ids: ["m/1"] }),
-    readLedger: () => ({ text }),
+    readLedger: () => (world.reads++, { text }),
     writeLedger: (_name: string, _version: unknown, given: string) =>
       !world.isLosing && (text = given),
   };
@@ -120,4 +120,15 @@ Deno.test("an append with a place isn't written while a ticket of its queue wait
   deploy();
   ask("m/send");
   assert.deepEqual(answers, [true, false, false]);
+});
+
+Deno.test("the indexer reads the record of a filled field once, and ends with its pass", async () => {
+  const { world, indexer } = setUp();
+  await indexer.continue();
+  const { reads } = world;
+  await indexer.continue();
+  assert.deepEqual([await indexer.isFilled("m", "a"), world.reads], [
+    true,
+    reads,
+  ]);
 });

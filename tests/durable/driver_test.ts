@@ -1,12 +1,16 @@
-/** The driver and the watchers, on a store that the test answers for. */
+/** What waits for the store on behalf of actors and their readers, on stores that the tests answer for. */
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
+import { AppendGroups } from "../../src/durable/activation/append_groups.ts";
 import { Driver } from "../../src/durable/activation/driver.ts";
 import { Watchers } from "../../src/durable/activation/watchers.ts";
 import type { Row } from "../../src/durable/actor/turn.ts";
-import type { Message } from "../../src/durable/format/message.ts";
+import { type Message, TryAgain } from "../../src/durable/format/message.ts";
+import { answerLogRequest } from "../../src/durable/host/log_requests.ts";
+import { Readers } from "../../src/durable/logs/reader.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import { parked, Rig } from "./activation_rig.ts";
+import { appendOf } from "./append_of.ts";
 
 function setUp(found?: Row) {
   const rig = new Rig(), { clock } = rig, calls: string[] = [];
@@ -99,4 +103,48 @@ Deno.test("the late check of an ended request doesn't remove the next one", asyn
   void watchers.wait("m/1", 1, Infinity);
   await checked;
   assert.ok(watchers.has("m/1"));
+});
+
+Deno.test("appends wait for a slow group only so long if the store can overlap them, and leave no timer", async () => {
+  for (const overlaps of [true, false]) {
+    const clock = new VirtualClock(),
+      answers: ((all: boolean[]) => void)[] = [];
+    const groups: AppendGroups = new AppendGroups(
+      () => new Promise((answer) => answers.push(answer)),
+      { appendsMax: 9, stateLengthMax: 999, overlaps, clock },
+      () => groups.flush(),
+    );
+    const add = (id: string) => {
+      groups.add(appendOf(id), () => {});
+      groups.flush();
+    };
+    add("m/1");
+    add("m/2");
+    await clock.advanceAsync(300);
+    assert.equal(answers.length, overlaps ? 2 : 1);
+    add("m/3");
+    answers.at(-1)!([true]);
+    await clock.advanceAsync(1);
+    assert.equal(clock.timersWaiting, 0);
+  }
+});
+
+Deno.test("a request for a page of a log waits for news, and says why there is no page", async () => {
+  const clock = new VirtualClock(), { references } = new Rig();
+  const answer = (logs: object | undefined) =>
+    answerLogRequest(
+      { query: { id: "m/1" }, wait: { first: 1, ms: 1_000 } } as never,
+      { access: { logs }, clock, references } as never,
+      new Readers(),
+    );
+  const pages = () =>
+    [[], ["new"], ["later"]].map((bodies) => ({ first: 1, bodies }));
+  assert.match(JSON.stringify(await answer({ pages })), /new/);
+  assert.equal(clock.timersWaiting, 0);
+  assert.match(
+    JSON.stringify(await answer(undefined)),
+    /Cannot use the logs of m\/1/,
+  );
+  const failing = () => assert.fail(new TryAgain("The store failed"));
+  await assert.rejects(answer({ pages: failing }), TryAgain);
 });

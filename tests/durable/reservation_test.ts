@@ -64,3 +64,9 @@ Deno.test("appends that a waiting ticket holds back ask for one round, and go on
   round(false);
   assert.deepEqual([log, clock.timersWaiting], [["hurry", true, true], 0]);
 });
+
+Deno.test("a queue that can't reserve as many places as are asked for reserves none", () => {
+  const { reservation, round } = setUp();
+  for (let left = 60; left > 0; left--) reservation.take("a.1");
+  assert.deepEqual(round(true), { written: undefined, places: 0 });
+});

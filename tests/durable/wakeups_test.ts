@@ -17,7 +17,7 @@ async function setUp() {
   });
   await wakeups.scan(5_000);
   const at = (id: string, ms: number) => wakeups.at(id, startMs + ms);
-  return { clock, log, at };
+  return { clock, log, at, wakeups };
 }
 
 Deno.test("an actor is woken once, at the earliest of its times", async () => {
@@ -100,4 +100,20 @@ Deno.test("an actor that waits to be woken counts once, and not as due once it h
   count(queue.take());
   count(queue.take());
   assert.deepEqual(counts, [[1, 1], [2, 2], [2, 1], [1, 1], [0, 0]]);
+});
+
+Deno.test("a flood of events for one type stays in the store, and wake-ups leave gaps for other work", async () => {
+  const { clock, log, wakeups } = await setUp();
+  const taken = Array.from(
+    { length: 3_000 },
+    (_, key) => wakeups.now(`m/${key}`, true),
+  );
+  assert.deepEqual([taken.indexOf(false), wakeups.now("other/1", true)], [
+    2_564,
+    true,
+  ]);
+  for (let left = 100; left > 0; left--) await Promise.resolve();
+  assert.equal(log.length, 512);
+  await clock.advanceAsync(10);
+  assert.equal(log.length, 2_565);
 });
