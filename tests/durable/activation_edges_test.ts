@@ -1,7 +1,11 @@
 /** What an activation does when it ends, is overloaded, or gets a message again. */
 import assert from "node:assert/strict";
 import { Outbox } from "../../src/durable/activation/outbox.ts";
-import type { GrantItem, Item, Row } from "../../src/durable/actor/turn.ts";
+import type {
+  ActorRow,
+  GrantItem,
+  Item,
+} from "../../src/durable/actor/turn.ts";
 import type { Delivery } from "../../src/durable/caller/sender.ts";
 import { deletionOf } from "../../src/durable/format/deletion.ts";
 import type { Outcome } from "../../src/durable/format/message.ts";
@@ -351,7 +355,7 @@ Deno.test("a note on an undelivered event is dropped if the database refuses it,
 });
 
 /** A row whose work has lost its process, after so many earlier crashes. */
-function crashed(blame: number, isLost = true): Row {
+function crashed(blame: number, isLost = true): ActorRow {
   const { append } = new Rig({}, "b.1").ask("work").give(row(undefined));
   const record = JSON.parse(append.state);
   if (blame > 0) {

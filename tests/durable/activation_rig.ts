@@ -17,8 +17,8 @@ import type { ActivationHost } from "../../src/durable/activation/activation_hos
 import { Guesses } from "../../src/durable/activation/guesses.ts";
 import type { Input } from "../../src/durable/activation/states.ts";
 import { hostedType } from "../../src/durable/actor/hosted_type.ts";
-import type { Place } from "../../src/durable/actor/taken_places.ts";
-import type { Committed, Row } from "../../src/durable/actor/turn.ts";
+import type { ReservedPlace } from "../../src/durable/actor/taken_places.ts";
+import type { ActorRow, Committed } from "../../src/durable/actor/turn.ts";
 import type { Delivery } from "../../src/durable/caller/sender.ts";
 import {
   type Batch,
@@ -41,7 +41,7 @@ export const refused: Input = {
 export const time: Input = { type: "time" };
 
 /** The row that an append leads to. */
-export function rowOf(append: Committed, head: Partial<Head> = {}): Row {
+export function rowOf(append: Committed, head: Partial<Head> = {}): ActorRow {
   const { stamp, claims, lease } = append.commit;
   const { seq = append.seq + 1 } = head;
   const holder = claims ? lease : null;
@@ -137,12 +137,12 @@ export class Rig {
       nextOrder: () => 1,
       stamp: () => `${lease} ${++stamps}`,
       report: (_id, { type }) => log.push(`problem ${type}`),
-      refused: (_to, event) => log.push(`dropped ${event}`),
+      dropped: (_to, event) => log.push(`dropped ${event}`),
       doubtLease: () => log.push("renew"),
       wentBack: () => log.push("start over"),
       dispatch: () => {},
       ticketsStored: () => {},
-      takePlace: (): Place | undefined => undefined,
+      takePlace: (): ReservedPlace | undefined => undefined,
       whenClear: () => {},
       sent: () => {},
       storeFailed: () => log.push("warning"),
@@ -243,7 +243,7 @@ export class Rig {
   }
 }
 
-export const row = (row: Row | undefined): Input => ({ type: "row", row });
+export const row = (row: ActorRow | undefined): Input => ({ type: "row", row });
 export const head = (seq: number): Input => ({ type: "head", seq });
 export const inbox = (...types: string[]): Input => ({
   type: "inbox",
@@ -254,7 +254,7 @@ export const inbox = (...types: string[]): Input => ({
 });
 
 /** The row after another replica has processed these events. */
-export function theirs(...types: string[]): Row {
+export function theirs(...types: string[]): ActorRow {
   const other = new Rig({}, "b.1").store(...types.slice(0, -1));
   other.send([{ event: { type: types.at(-1) }, isRequest: true }]);
   if (types.length === 1) other.give(row(undefined));
@@ -262,7 +262,7 @@ export function theirs(...types: string[]): Row {
   return { ...found, state: found.state.replace("caller", "other") };
 }
 
-export function parked(): Row {
+export function parked(): ActorRow {
   const found = theirs("add"), record = JSON.parse(found.state);
   record.bookkeeping.failures = { count: 10, reason: "bug", retryAtMs: null };
   return { ...found, state: JSON.stringify(record) };

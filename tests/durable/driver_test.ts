@@ -4,7 +4,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { AppendGroups } from "../../src/durable/activation/append_groups.ts";
 import { Driver } from "../../src/durable/activation/driver.ts";
 import { Watchers } from "../../src/durable/activation/watchers.ts";
-import type { Row } from "../../src/durable/actor/turn.ts";
+import type { ActorRow } from "../../src/durable/actor/turn.ts";
 import { type Message, TryAgain } from "../../src/durable/format/message.ts";
 import { answerLogRequest } from "../../src/durable/host/log_requests.ts";
 import { Readers } from "../../src/durable/logs/reader.ts";
@@ -12,7 +12,7 @@ import { VirtualClock } from "../../src/sim/mod.ts";
 import { parked, Rig } from "./activation_rig.ts";
 import { appendOf } from "./append_of.ts";
 
-function setUp(found?: Row) {
+function setUp(found?: ActorRow) {
   const rig = new Rig(), { clock } = rig, calls: string[] = [];
   const health = { isFailing: false };
   const access = {

@@ -74,7 +74,7 @@ Deno.test("a draining replica loads no actor for a grant", async () => {
   const { world, other: { host } } = await setUp();
   await world.settle(host.drain());
   void host.prepare("m/2");
-  const granted = host.permit("m/3", "work", "lease", "queue");
+  const granted = host.grant("m/3", "work", "lease", "queue");
   assert.deepEqual([host.loaded, await world.settle(granted)], [[], false]);
 });
 

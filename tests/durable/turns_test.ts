@@ -1,6 +1,7 @@
 /** What one turn of an actor stores, and when it stores nothing. */
 import assert from "node:assert/strict";
 import {
+  type AnyActorRef,
   type AnyEventObject,
   assign,
   createMachine,
@@ -10,7 +11,7 @@ import {
 } from "xstate";
 import { shownName } from "../../src/durable/actor/notes.ts";
 import { keyQueue } from "../../src/durable/actor/tickets.ts";
-import type { Row } from "../../src/durable/actor/turn.ts";
+import type { ActorRow } from "../../src/durable/actor/turn.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
 import {
   accepted,
@@ -27,7 +28,7 @@ import {
 const bookkeepingOf = (rig: Rig) => parseRecord(rig.append.state).bookkeeping;
 
 /** The row of the first append for this event, without a holder, and with changes to its bookkeeping. */
-function storedAfter(rig: Rig, type: string, changes: object = {}): Row {
+function storedAfter(rig: Rig, type: string, changes: object = {}): ActorRow {
   const { append } = rig.send([{ event: { type }, isRequest: true }], {
     from: "other",
   }).give(row(undefined));
@@ -270,7 +271,7 @@ Deno.test("a child takes each signal of its parent once, none of a stranger, and
 Deno.test("events for a type keep to its inboxes, and one for an actor that isn't durable leaves after the append", () => {
   const durable = { send() {} }, plain = { send: () => rig.log.push("sent") };
   const tell = (to: object) => ({
-    actions: sendTo(to as never, { type: "hi" }),
+    actions: sendTo(to as AnyActorRef, { type: "hi" }),
   });
   const machine = createMachine(
     { on: { durable: tell(durable), plain: tell(plain) } } as never,

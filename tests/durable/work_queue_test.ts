@@ -45,7 +45,7 @@ function setUp(keys = ["a"]) {
     host: {
       isTaking: true,
       prepare: () => Promise.resolve(),
-      permit: (id) => Promise.resolve(log.push(id) > 0),
+      grant: (id) => Promise.resolve(log.push(id) > 0),
     },
     hurry() {},
   });

@@ -143,7 +143,7 @@ export class TestNode {
         stateBytesMax: 20_000,
         durableIdOf: (target) =>
           target instanceof Ref ? target.durableId : undefined,
-        refused: () => {},
+        dropped: () => {},
         transitioned: checkTransition,
         invariantBroken: failTest,
         report: (id, { type, error }) => report?.(`${type} ${id}: ${error}`),

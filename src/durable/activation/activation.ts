@@ -12,13 +12,13 @@ import { Actor, type Intake } from "../actor/actor.ts";
 import { OpenBatch } from "../actor/open_batch.ts";
 import { failure } from "../actor/replies.ts";
 import {
+  type ActorRow,
   type GrantItem,
   inboxItem,
   isDeletion,
   isRelativeEvent,
   type Item,
   type MessageItem,
-  type Row,
   staysInInbox,
   type Turn,
 } from "../actor/turn.ts";
@@ -395,7 +395,7 @@ export class Activation {
   }
 
   /** Continues from a row that was read from the store. */
-  #adopt(row: Row | undefined): void {
+  #adopt(row: ActorRow | undefined): void {
     const actor = this.#actor, { lease, isCoordinated, mayClaim } = this.#host;
     if (this.#endIfRewound(row)) return;
     actor.life = this.#lifeOfRead;
@@ -428,7 +428,7 @@ export class Activation {
   }
 
   /** Ends if this row shows that the store has gone back in time. Returns whether it has. */
-  #endIfRewound(row: Row | undefined): boolean {
+  #endIfRewound(row: ActorRow | undefined): boolean {
     if (!row || !this.#isContradictedBy(row.head)) return false;
     // An abandoned activation may be left over from a rewind that the replica has handled.
     if (!this.#isAbandoned) this.#host.wentBack();
@@ -652,7 +652,7 @@ export class Activation {
 
   #compare(
     { turn, basis, wasUnanswered }: State & { readonly type: "comparing" },
-    row: Row | undefined,
+    row: ActorRow | undefined,
   ): void {
     const rejection = whyRejected(turn.append, row, {
       wasUnanswered,
@@ -676,7 +676,7 @@ export class Activation {
       this.#distrustGuess();
     } else if (rejection.type === "lease_gone") {
       this.#host.doubtLease();
-      return this.#fail(new TryAgain("The store has refused the claim"));
+      return this.#fail(new TryAgain("The store has rejected the claim"));
     } else if (
       rejection.type === "conflict" && ++this.#conflicts >= CONFLICTS_MAX &&
       !row?.head.holder
@@ -755,7 +755,7 @@ export class Activation {
       } else if (
         item.type === "inbox_event" && answer.outcome.type === "failure" &&
         !staysInInbox(answer)
-      ) this.#host.refused(this.id, item.text, answer.outcome);
+      ) this.#host.dropped(this.id, item.text, answer.outcome);
     });
     this.#mailbox.finish();
     this.#mustRead = false;

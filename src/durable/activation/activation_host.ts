@@ -28,8 +28,8 @@ export interface NodeServices extends
   readonly access: StoreAccess;
   readonly sender: Sender;
   readonly watchers: Watchers;
-  /** The recipient has refused an event from another actor, given as its text. */
-  refused(to: string, event: string, outcome: Outcome | NoOutcome): void;
+  /** The recipient has not taken an event from another actor, given as its text. */
+  dropped(to: string, event: string, outcome: Outcome | NoOutcome): void;
   /** Lets tests check each transition of an activation against its chart. */
   transitioned?(from: State["type"], to: State["type"]): void;
   /** Lets tests fail. The activation itself only gives its actor up, which the next one may get over. */
@@ -40,7 +40,7 @@ export interface NodeServices extends
 export interface ActivationHost
   extends
     ActorHost,
-    Pick<NodeServices, "refused" | "transitioned" | "invariantBroken"> {
+    Pick<NodeServices, "dropped" | "transitioned" | "invariantBroken"> {
   readonly phase: "running" | "draining" | "closed";
   readonly sender: Pick<Sender, "send">;
   readonly watchers: Pick<Watchers, "stored" | "check">;

@@ -57,7 +57,9 @@ export class Driver {
   /** Those that wait for the store to work again, or for the lease. */
   readonly #paused = new Set<Driven>();
   /** Appends for which a caller waits don't queue behind others, and small ones don't queue behind large ones. */
-  readonly #lanes: Readonly<Record<"called" | "woken" | "large", AppendGroups>>;
+  readonly #groups: Readonly<
+    Record<"called" | "woken" | "large", AppendGroups>
+  >;
   /** The tasks of the next round. Callers go first, but each round is finished, so that nothing starves. */
   #next: { readonly called: Task[]; readonly woken: Task[] } | undefined;
   /** The rest of the current round, the next task last. */
@@ -76,21 +78,21 @@ export class Driver {
     this.#access = access;
     this.#clock = host.clock;
     this.#ended = ended;
-    const lane = (appendsMax: number, length: number, overlaps: boolean) =>
+    const newGroups = (appendsMax: number, length: number, overlaps: boolean) =>
       new AppendGroups(
         (batch) => access.append(batch),
         { appendsMax, stateLengthMax: length, overlaps, clock: host.clock },
         this.#run,
       );
     const overlaps = access.store.appendsOverlap === true;
-    const called = lane(512, 4_000_000, overlaps);
+    const called = newGroups(512, 4_000_000, overlaps);
     // A store without coordination may rely on getting one append at a time.
-    this.#lanes = access.isCoordinated
+    this.#groups = access.isCoordinated
       // Preparing a group of large states blocks the node, so such groups are small.
       ? {
         called,
-        woken: lane(512, 4_000_000, overlaps),
-        large: lane(64, 1_000_000, false),
+        woken: newGroups(512, 4_000_000, overlaps),
+        large: newGroups(64, 1_000_000, false),
       }
       : { called, woken: called, large: called };
   }
@@ -222,13 +224,17 @@ export class Driver {
     );
   }
 
-  /** `#run` flushes the lanes, and a lane calls `#run` once it has added its results. */
+  /** `#run` flushes the groups, which call `#run` once they have added their results. */
   #write(driven: Driven, state: State, append: Committed): void {
     const isLarge = append.state.length > LARGE && !append.commit.keepsState ||
       entryLengthOf(append) > LARGE;
-    const { called, woken, large } = this.#lanes;
-    const lane = isLarge ? large : driven.activation.isCalled ? called : woken;
-    lane.add(append, (input) => this.#add({ driven, state, input }));
+    const { called, woken, large } = this.#groups;
+    const groups = isLarge
+      ? large
+      : driven.activation.isCalled
+      ? called
+      : woken;
+    groups.add(append, (input) => this.#add({ driven, state, input }));
     this.#plan();
   }
 
@@ -276,7 +282,7 @@ export class Driver {
     if (this.#spentMs >= STRETCH_MS / 2) {
       this.#yield ??= this.#clock.setTimeout(this.#yielded, 1);
     }
-    const { called, woken, large } = this.#lanes;
+    const { called, woken, large } = this.#groups;
     called.flush();
     woken.flush();
     large.flush();

@@ -41,7 +41,7 @@ export class Outbox {
 
   /** Sends those of the stored events that it hasn't sent yet. */
   post(outbox: readonly Outgoing[]): void {
-    const { sender, refused } = this.#host;
+    const { sender, dropped } = this.#host;
     for (const outgoing of outbox) {
       const { n, to, event, trace, signal, root, incarnation, error } =
         outgoing;
@@ -77,7 +77,7 @@ export class Outbox {
           if (outcome === "closed") return;
           const skipped = signal === "stop" ? this.#stopped.get(to)! : [];
           if (signal === "stop") this.#stopped.delete(to);
-          else if (!this.#stopped.has(to)) refused(to, event, outcome);
+          else if (!this.#stopped.has(to)) dropped(to, event, outcome);
           this.#errors.delete(to);
           for (const each of [...skipped, n]) {
             this.#add({ type: "confirmation", n: each });

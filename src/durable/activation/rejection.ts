@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Committed, Row } from "../actor/turn.ts";
+import type { ActorRow, Committed } from "../actor/turn.ts";
 import { leaseIn } from "../format/codes.ts";
 
 export type Rejection =
@@ -22,7 +22,7 @@ export type Rejection =
 
 export function whyRejected(
   sent: Committed,
-  found: Row | undefined,
+  found: ActorRow | undefined,
   { wasUnanswered, hasStamps, floor = 0 }: {
     readonly wasUnanswered: boolean;
     /** A store without coordination keeps no stamps. */

@@ -6,7 +6,7 @@
  */
 import type { InboxEntry, Receipt } from "../../ports/coordination.ts";
 import type { MissingReceipts } from "../actor/known_receipts.ts";
-import type { Committed, Row, Turn } from "../actor/turn.ts";
+import type { ActorRow, Committed, Turn } from "../actor/turn.ts";
 import type { TryAgain } from "../format/message.ts";
 import type { DataRefused } from "../store/append_rows.ts";
 
@@ -91,7 +91,7 @@ export type Input =
   | { readonly type: "turn" }
   /** What `resting`, `stalled`, `backing_off` or `doubting` waits for has come. */
   | { readonly type: "time" }
-  | { readonly type: "row"; readonly row: Row | undefined }
+  | { readonly type: "row"; readonly row: ActorRow | undefined }
   | { readonly type: "inbox"; readonly entries: readonly InboxEntry[] }
   | { readonly type: "receipts"; readonly found: readonly Receipt[] }
   /** The `seq` that the row has now; 0 without a row. */

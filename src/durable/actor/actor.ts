@@ -15,14 +15,14 @@ import { partsOf } from "../format/message.ts";
 import { repeated } from "../format/record.ts";
 import { isChildId, rootAbove } from "../format/relatives.ts";
 import type { AbortCause } from "../xstate/abortable.ts";
-import type { Input, Run } from "../xstate/run.ts";
+import type { Run, WorkEvent } from "../xstate/run.ts";
 import type { ActorHost } from "./actor_host.ts";
 import { ActorSpans } from "./actor_spans.ts";
 import { Claim } from "./claim.ts";
 import { afterCrash, afterRunning } from "./crashes.ts";
 import { KnownReceipts, type MissingReceipts } from "./known_receipts.ts";
 import { LoadedActor, type LoadedActorHost } from "./loaded_actor.ts";
-import { receive, refuse } from "./messages.ts";
+import { receive, recordFailure } from "./messages.ts";
 import { recoveryNote } from "./notes.ts";
 import { limitTime } from "./policy.ts";
 import { referencesInTree } from "./relatives.ts";
@@ -30,12 +30,12 @@ import type { Slot } from "./replies.ts";
 import { governSteps } from "./step_policy.ts";
 import { TakenPlaces } from "./taken_places.ts";
 import {
+  type ActorRow,
   type Committed,
   fromInbox,
   isDeletion,
   type Item,
   type MessageItem,
-  type Row,
   staysInInbox,
   type Turn,
 } from "./turn.ts";
@@ -58,8 +58,8 @@ export class Actor {
   life: number | undefined;
   readonly #id: string;
   readonly #host: ActorHost;
-  readonly #post: (event: Input) => boolean;
-  #row: Row | undefined;
+  readonly #post: (event: WorkEvent) => boolean;
+  #row: ActorRow | undefined;
   /** The append that led to the row, if this object made it and claimed the actor with it. */
   #written: Committed | undefined;
   #receipts = new KnownReceipts();
@@ -68,7 +68,11 @@ export class Actor {
   #running = new Map<string, Run>();
 
   /** `post` puts an event from work into the mailbox. It returns false if the actor has left the memory. */
-  constructor(id: string, host: ActorHost, post: (event: Input) => boolean) {
+  constructor(
+    id: string,
+    host: ActorHost,
+    post: (event: WorkEvent) => boolean,
+  ) {
     this.#id = id;
     this.#host = host;
     this.#post = post;
@@ -78,7 +82,7 @@ export class Actor {
       new ActorSpans(tracing.tracer, id, host.node);
   }
 
-  get row(): Row | undefined {
+  get row(): ActorRow | undefined {
     return this.#row;
   }
 
@@ -111,7 +115,7 @@ export class Actor {
   }
 
   /** Takes a row that was read from the store. Call `restore` next. */
-  setRow(row: Row | undefined): void {
+  setRow(row: ActorRow | undefined): void {
     // `handOver` needs the append, in case the row can't be restored.
     if (row?.seq !== this.seq) this.#written = undefined;
     this.#row = row;
@@ -186,7 +190,7 @@ export class Actor {
   refusal(item: MessageItem, error: unknown): Turn {
     const { batch: { from, first }, message } = item;
     // If the batch arrives again, the message must not pass for processed. Its id stays free for another attempt.
-    const answer = refuse(
+    const answer = recordFailure(
       this.loaded,
       { from, first, isRepeated: true },
       message.control === undefined ? { ...message, id: undefined } : message,
@@ -274,19 +278,19 @@ export class Actor {
   }
 
   /** Whether a promise has ended and nothing else runs. Work that still runs may be what crashes the process. */
-  #isLastResult({ run, change }: Input): boolean {
+  #isLastResult({ run, change }: WorkEvent): boolean {
     return run?.isPromise === true && change !== undefined &&
       !this.#running.values().some(({ isActive }) => isActive);
   }
 
-  /** Refuses the event that made the machine throw. A timer or a result can't be refused, so it is tried again later. */
+  /** Fails the event that made the machine throw. A timer or a result has no sender to fail for, so it is tried again later. */
   #recordFailure(item: Item | undefined, error: unknown): Slot | undefined {
     const { loaded } = this;
     switch (item?.type) {
       case "message":
-        return refuse(loaded, item.batch, item.message, error);
+        return recordFailure(loaded, item.batch, item.message, error);
       case "inbox_event":
-        return refuse(loaded, fromInbox, item.message, error);
+        return recordFailure(loaded, fromInbox, item.message, error);
       case "work_event":
         return void loaded.failed(error, item.event);
       default:

@@ -8,7 +8,7 @@ import type { Clock, Random } from "../../ports/world.ts";
 import type { References } from "../../wire/values/encode.ts";
 import type { LogServices } from "../logs/actor_logs.ts";
 import type { HostedType } from "./hosted_type.ts";
-import type { Place } from "./taken_places.ts";
+import type { ReservedPlace } from "./taken_places.ts";
 import type { Problem } from "./turn.ts";
 
 export interface ActorHost {
@@ -43,7 +43,7 @@ export interface ActorHost {
   /** The time in microseconds since the Unix epoch. It grows with each call. */
   nextOrder(): number;
   /** Returns a place in this queue, if the replica has reserved one that is free. */
-  takePlace(queue: string): Place | undefined;
+  takePlace(queue: string): ReservedPlace | undefined;
   /** Returns a new stamp for an append. */
   stamp(): string;
   report(id: string, problem: Problem): void;

@@ -28,7 +28,7 @@ export class OpenBatch implements Sent {
 
   constructor({ from, messages, isRepeated = false }: Batch, reply: Reply) {
     // A message that is turned down leaves no receipt, but a later `create` or `retry` does. If the answer then got lost,
-    // the first message would pass for processed. As in a repeated batch, its refusal is therefore stored.
+    // the first message would pass for processed. As in a repeated batch, its answer is therefore stored.
     this.isRepeated = isRepeated || messages.findLastIndex(isControl) > 0;
     this.from = from;
     this.first = messages[0]!.n;

@@ -62,11 +62,11 @@ export function declared(
  * @throws {TypeError | RangeError} If its pattern is invalid, or if there are too many.
  */
 export function setSchedule(
-  books: Bookkeeping,
+  bookkeeping: Bookkeeping,
   given: Declared,
   wallMs: number,
 ): boolean {
-  const { schedules = [] } = books;
+  const { schedules = [] } = bookkeeping;
   const known = schedules.find(({ name }) => name === given.name);
   const keepsTime = known?.cron === given.cron && known.zone === given.zone;
   if (keepsTime && known.event === given.event) return false;
@@ -81,7 +81,7 @@ export function setSchedule(
       }: an actor can have ${SCHEDULES_MAX}. Use more actors`,
     );
   }
-  keep(books, [...schedules.filter((other) => other !== known), {
+  keep(bookkeeping, [...schedules.filter((other) => other !== known), {
     ...given,
     nextAtMs,
   }]);
@@ -89,26 +89,29 @@ export function setSchedule(
 }
 
 /** Returns whether it existed. */
-export function removeSchedule(books: Bookkeeping, name: string): boolean {
-  const { schedules = [] } = books;
+export function removeSchedule(
+  bookkeeping: Bookkeeping,
+  name: string,
+): boolean {
+  const { schedules = [] } = bookkeeping;
   const others = schedules.filter((other) => other.name !== name);
-  keep(books, others);
+  keep(bookkeeping, others);
   return others.length < schedules.length;
 }
 
 /** Moves the schedules that are due on to their next occurrence after now, and returns their events. */
 export function takeOccurrences(
-  books: Bookkeeping,
+  bookkeeping: Bookkeeping,
   wallMs: number,
 ): readonly string[] {
   const events: string[] = [];
-  const moved = (books.schedules ?? []).flatMap((schedule) => {
+  const moved = (bookkeeping.schedules ?? []).flatMap((schedule) => {
     if (schedule.nextAtMs > wallMs) return [schedule];
     events.push(schedule.event);
     const nextAtMs = occurrenceAfter(schedule, wallMs);
     return nextAtMs === undefined ? [] : [{ ...schedule, nextAtMs }];
   });
-  keep(books, moved);
+  keep(bookkeeping, moved);
   return events;
 }
 
@@ -118,9 +121,11 @@ export function nextOccurrenceMs({ schedules }: Bookkeeping): number {
 }
 
 /** Keeps the next one first. */
-function keep(books: Bookkeeping, schedules: StoredSchedule[]): void {
-  if (schedules.length === 0) delete books.schedules;
-  else books.schedules = schedules.sort((a, b) => a.nextAtMs - b.nextAtMs);
+function keep(bookkeeping: Bookkeeping, schedules: StoredSchedule[]): void {
+  if (schedules.length === 0) delete bookkeeping.schedules;
+  else {bookkeeping.schedules = schedules.sort((a, b) =>
+      a.nextAtMs - b.nextAtMs
+    );}
 }
 
 function occurrenceAfter(

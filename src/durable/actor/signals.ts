@@ -19,7 +19,7 @@ const done: Outcome = { type: "done" };
 /**
  * `deliver` processes the text of an event.
  *
- * @throws What the machine throws. Restore the actor then, and call `refuseSignal`.
+ * @throws What the machine throws. Restore the actor then, and call `recordSignalFailure`.
  */
 export function receiveSignal(
   actor: LoadedActor,
@@ -58,7 +58,7 @@ export function receiveSignal(
 }
 
 /** Deals with a signal with which the machine threw `error`. Only an event may get lost. */
-export function refuseSignal(
+export function recordSignalFailure(
   actor: LoadedActor,
   from: string,
   message: SignalMessage,
@@ -67,9 +67,9 @@ export function refuseSignal(
   const { n, signal } = message, { stored, host: { references } } = actor;
   // Something else in its turn has failed.
   if (signal === "start" && stored.parent) return done;
-  const refusal = failure("error", references, error);
-  if (signal === "stop") return refusal;
-  if (signal === "event") return final(refusal);
+  const outcome = failure("error", references, error);
+  if (signal === "stop") return outcome;
+  if (signal === "event") return final(outcome);
   if (signal === "start") {
     stored.parent = { id: from, n };
     const text = encodeValue(error, { references, lenient: true });

@@ -9,7 +9,7 @@
 const REJECTIONS_MAX = 2;
 
 /** One of the places under a limit that a replica has reserved. */
-export interface Place {
+export interface ReservedPlace {
   /** The append with its ticket was accepted. */
   stored(): void;
   /** The append with its ticket was rejected, perhaps because other work waits. */
@@ -18,16 +18,16 @@ export interface Place {
 }
 
 interface PlaceHost {
-  takePlace(queue: string): Place | undefined;
+  takePlace(queue: string): ReservedPlace | undefined;
   nextOrder(): number;
 }
 
 export class TakenPlaces {
   readonly #host: PlaceHost;
   /** By effect id. */
-  readonly #places = new Map<string, Place>();
+  readonly #places = new Map<string, ReservedPlace>();
   /** Those of the latest append. */
-  #new: Place[] = [];
+  #new: ReservedPlace[] = [];
   #rejections = 0;
   /** Of the first new ticket of this turn. */
   #firstOrder: number | undefined;

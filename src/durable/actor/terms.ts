@@ -8,7 +8,7 @@ import type { HostOptions } from "../../api/durable.ts";
 import type { FieldValue } from "../../api/durable_lists.ts";
 import type { Terms } from "../../ports/coordination.ts";
 import type { StoredStatus } from "../../ports/store.ts";
-import type { Setback } from "./agenda.ts";
+import type { Problem } from "./turn.ts";
 import { digest } from "../format/receipts.ts";
 import { type Bookkeeping, parseRecord } from "../format/record.ts";
 import { shown, termOf } from "../format/term.ts";
@@ -20,27 +20,27 @@ const FAILED = "?";
 export const failingTerms: Terms = { "rookery.failing": "true" };
 
 /**
- * Returns the terms if the index has others, or another state, and notes them in `books`. A field that fails doesn't stop the
- * actor, but is added to `setbacks`.
+ * Returns the terms if the index has others, or another state, and notes them in `bookkeeping`. A field that fails doesn't stop the
+ * actor, but is added to `problems`.
  *
  * The note is a digest of what the index has, followed by the values that the index has only as digests. Earlier releases
  * replace or remove it as a whole, so those values are never out of date, and don't outlast a deletion.
  */
 export function changedTerms(
-  books: Bookkeeping,
+  bookkeeping: Bookkeeping,
   index: HostOptions["index"],
   snapshot: AnyMachineSnapshot,
   status: StoredStatus,
-  setbacks: Setback[],
+  problems: Problem[],
   isFailing: boolean,
 ): Terms | undefined {
   if (!index && !isFailing) {
-    if (books.indexed === undefined) return undefined;
-    delete books.indexed;
+    if (bookkeeping.indexed === undefined) return undefined;
+    delete bookkeeping.indexed;
     return {};
   }
   const terms: Record<string, string> = { ...(isFailing && failingTerms) },
-    failed: Setback[] = [];
+    failed: Problem[] = [];
   let values: Record<string, unknown> | undefined;
   for (const [field, read] of Object.entries(index ?? {})) {
     try {
@@ -57,9 +57,9 @@ export function changedTerms(
   }
   const indexed = digest(JSON.stringify([terms, status, snapshot.value])) +
     (values ? JSON.stringify(values) : "");
-  if (indexed === books.indexed) return undefined;
-  books.indexed = indexed;
-  setbacks.push(...failed);
+  if (indexed === bookkeeping.indexed) return undefined;
+  bookkeeping.indexed = indexed;
+  problems.push(...failed);
   return terms;
 }
 

@@ -6,7 +6,7 @@
  */
 import type { Commit } from "../../ports/coordination.ts";
 import type { Ticket } from "../../ports/queues.ts";
-import type { Setback } from "./agenda.ts";
+import type { Problem } from "./turn.ts";
 import { rootOf } from "../xstate/family.ts";
 import type { Work } from "../xstate/held_actor.ts";
 import type { Bookkeeping, StoredTicket } from "../format/record.ts";
@@ -44,7 +44,7 @@ export class Tickets {
   readonly #policies: Policies | undefined;
   readonly #host: TicketHost;
   readonly #tickets: Map<string, StoredTicket>;
-  /** Work whose step can't be refused any more. */
+  /** Work whose step can't be undone any more. */
   readonly #stored = new WeakSet<Work>();
   /** Work that has a reserved place, and no ticket yet, with the lease of that place. */
   readonly #placed = new Map<string, string>();
@@ -146,19 +146,19 @@ export class Tickets {
   }
 
   /**
-   * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `books` were
+   * Keeps a ticket for each piece of limited work that runs or is ready to, and returns what has changed since `bookkeeping` were
    * stored.
    *
    * @throws If new work has no valid key, or an invalid priority. Stored work gets the key `null` or keeps its priority then,
-   * and is added to `setbacks`. So is any work whose `priority` throws, which gets the default.
+   * and is added to `problems`. So is any work whose `priority` throws, which gets the default.
    */
   write(
-    books: Bookkeeping,
+    bookkeeping: Bookkeeping,
     ready: Iterable<readonly [string, Work]>,
     context: unknown,
-    setbacks: Setback[],
+    problems: Problem[],
   ): Pick<Commit, "tickets" | "ticketsEnded" | "unqueued"> {
-    const before = books.tickets ?? {};
+    const before = bookkeeping.tickets ?? {};
     const after: Record<string, StoredTicket> = {}, tickets: Ticket[] = [];
     const placed: string[] = [], queues = new Set<string>();
     for (const [work, about] of ready) {
@@ -166,12 +166,12 @@ export class Tickets {
       const known = this.#tickets.get(work);
       let ticket = known ?? {
         name: about.name,
-        key: this.#keyOf(about, context, setbacks),
+        key: this.#keyOf(about, context, problems),
         order: before[work]?.order ?? this.#host.ticketOrder?.() ?? 0,
         ...(this.#placed.has(work) && { lease: this.#placed.get(work)! }),
       };
       if (known?.lease === undefined) {
-        const priority = this.#priorityOf(about, context, setbacks);
+        const priority = this.#priorityOf(about, context, problems);
         if (priority !== undefined && priority !== ticket.priority) {
           ticket = { ...ticket, priority };
         }
@@ -200,8 +200,8 @@ export class Tickets {
     for (const work of ticketsEnded) {
       if (!after[work]) this.#tickets.delete(work);
     }
-    if (this.#tickets.size > 0) books.tickets = after;
-    else delete books.tickets;
+    if (this.#tickets.size > 0) bookkeeping.tickets = after;
+    else delete bookkeeping.tickets;
     return {
       tickets: tickets.length > 0 ? tickets : undefined,
       ticketsEnded: ticketsEnded.length > 0 ? ticketsEnded : undefined,
@@ -219,10 +219,10 @@ export class Tickets {
       this.#host.running.get(work)?.isActive === true;
   }
 
-  #keyOf(work: Work, context: unknown, setbacks: Setback[]): string {
+  #keyOf(work: Work, context: unknown, problems: Problem[]): string {
     const perKey = policyOf(this.#policies, work.name)?.perKey;
     if (!perKey) return NO_KEY;
-    return this.#compute(work, "perKey.key", setbacks, (place) => {
+    return this.#compute(work, "perKey.key", problems, (place) => {
       const value = perKey.key({ input: work.ref._snapshot.input, context });
       const key = termOf(value);
       if (key !== undefined) return key;
@@ -235,18 +235,18 @@ export class Tickets {
   #priorityOf(
     work: Work,
     context: unknown,
-    setbacks: Setback[],
+    problems: Problem[],
   ): number | undefined {
     const policy = policyOf(this.#policies, work.name);
     if (!policy?.priority) return undefined;
-    return this.#compute(work, "priority", setbacks, (place) => {
+    return this.#compute(work, "priority", problems, (place) => {
       const { input } = work.ref._snapshot;
       let priority: number;
       try {
         priority = policy.priority!({ input, context });
       } catch (cause) {
         // Unlike a key, a priority guarantees nothing, so the work can do without one.
-        setbacks.push(notComputed(place, cause));
+        problems.push(notComputed(place, cause));
         return 0;
       }
       if (Number.isInteger(priority) && Math.abs(priority) <= PRIORITY_MAX) {
@@ -260,11 +260,11 @@ export class Tickets {
     });
   }
 
-  /** Calls a function of the policy. If it throws, the step of new work is refused, and stored work goes without its result. */
+  /** Calls a function of the policy. If it throws, the step of new work fails, and stored work goes without its result. */
   #compute<Result>(
     work: Work,
     option: string,
-    setbacks: Setback[],
+    problems: Problem[],
     call: (place: string) => Result,
   ): Result | undefined {
     const place = `work.${work.name}.${option}`;
@@ -272,13 +272,13 @@ export class Tickets {
       return call(place);
     } catch (cause) {
       if (!this.#stored.has(work)) throw cause;
-      setbacks.push(notComputed(place, cause));
+      problems.push(notComputed(place, cause));
       return undefined;
     }
   }
 }
 
-function notComputed(place: string, cause: unknown): Setback {
+function notComputed(place: string, cause: unknown): Problem {
   const error = new Error(`Cannot compute ${place}`, { cause });
   return { type: "action", error };
 }

@@ -33,33 +33,33 @@ export function keyOf(wanted: Wanted): string {
 }
 
 /** Whether only the store can tell what was processed. */
-export function isOutside(books: Bookkeeping, wanted: Wanted): boolean {
-  if (!books.hasReceipts) return false;
+export function isOutside(bookkeeping: Bookkeeping, wanted: Wanted): boolean {
+  if (!bookkeeping.hasReceipts) return false;
   return "from" in wanted
-    ? !books.senders.some(({ from }) => from === wanted.from)
-    : !books.answers.some(([id]) => id === wanted.id);
+    ? !bookkeeping.senders.some(({ from }) => from === wanted.from)
+    : !bookkeeping.answers.some(([id]) => id === wanted.id);
 }
 
 /** Puts a row back into the bookkeeping. */
 export function takeIn(
-  books: Bookkeeping,
+  bookkeeping: Bookkeeping,
   wanted: Wanted,
   { n, body }: Receipt,
 ): void {
   if ("id" in wanted) {
-    books.answers.push([
+    bookkeeping.answers.push([
       wanted.id,
       body === null ? "deleted" : JSON.parse(body),
     ]);
   } else {
     const rest = body === null ? { first: n, deleted: n } : JSON.parse(body);
-    books.senders.push({ from: wanted.from, n, ...rest });
+    bookkeeping.senders.push({ from: wanted.from, n, ...rest });
   }
 }
 
 /** Removes what doesn't stay in the state, and returns its rows. */
 export function moveOut(
-  books: Bookkeeping,
+  bookkeeping: Bookkeeping,
   { machineLength, seq, wallMs }: {
     readonly machineLength: number;
     readonly seq: number;
@@ -67,14 +67,14 @@ export function moveOut(
   },
 ): Pick<Commit, "receipts" | "receiptsKept"> | undefined {
   let left = machineLength < LARGE ? INLINE_MAX : 0;
-  const last = books.senders.findLastIndex((sender) =>
+  const last = bookkeeping.senders.findLastIndex((sender) =>
     (left -= lengthOf(sender)) < 0 || isActor(sender.from)
   );
-  if (last < 0 && books.answers.length === 0) return undefined;
-  books.hasReceipts = true;
+  if (last < 0 && bookkeeping.answers.length === 0) return undefined;
+  bookkeeping.hasReceipts = true;
   // In whole days, so that most updates leave the index alone.
   const expiresAtMs = (Math.ceil(wallMs / DAY_MS) + KEPT_DAYS) * DAY_MS;
-  const senders = books.senders.splice(0, last + 1).map((
+  const senders = bookkeeping.senders.splice(0, last + 1).map((
     { from, n, ...rest },
   ) => ({
     key: keyOf({ from }),
@@ -82,7 +82,9 @@ export function moveOut(
     expiresAtMs: isActor(from) ? Number.MAX_SAFE_INTEGER : expiresAtMs,
     body: JSON.stringify(rest),
   }));
-  const answers = [...new Map(books.answers.splice(0))].map(([id, answer]) => ({
+  const answers = [...new Map(bookkeeping.answers.splice(0))].map((
+    [id, answer],
+  ) => ({
     key: keyOf({ id }),
     n: seq,
     expiresAtMs: null,

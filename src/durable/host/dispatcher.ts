@@ -6,7 +6,7 @@
 import type { Commit } from "../../ports/coordination.ts";
 import { partsOf } from "../format/message.ts";
 import { isLimited, type Policies } from "../actor/policy.ts";
-import type { Place } from "../actor/taken_places.ts";
+import type { ReservedPlace } from "../actor/taken_places.ts";
 import { type QueueParts, WorkQueue } from "./work_queue.ts";
 
 /** Time between two searches for former queues, in ms, in case a process came and went unnoticed. */
@@ -41,7 +41,7 @@ export class Dispatcher {
     }
   }
 
-  takePlace(queue: string): Place | undefined {
+  takePlace(queue: string): ReservedPlace | undefined {
     return this.#queues.get(queue)?.reservation.take(this.#parts.lease.id);
   }
 

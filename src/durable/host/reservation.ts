@@ -12,7 +12,7 @@
  */
 import type { QueueState } from "../../ports/queues.ts";
 import type { Clock } from "../../ports/world.ts";
-import type { Place } from "../actor/taken_places.ts";
+import type { ReservedPlace } from "../actor/taken_places.ts";
 import type { QueueLedger } from "./queue_ledger.ts";
 
 /** Most places of one replica. Each is an entry in the ledger, which every round reads. */
@@ -35,7 +35,7 @@ const PERIOD_MS = 2_000;
 
 /** What was known before a round read the queue. */
 export interface Start {
-  readonly stored: readonly Place[];
+  readonly stored: readonly ReservedPlace[];
   readonly alerts: number;
 }
 
@@ -54,7 +54,7 @@ export class Reservation {
   /** The places that may be in use. Never more than the ledger has. */
   #size = 0;
   /** Those in use, with whether their tickets are stored. */
-  readonly #taken = new Map<Place, boolean>();
+  readonly #taken = new Map<ReservedPlace, boolean>();
   /** How often work has found no free place since the latest growth. */
   #misses = 0;
   #askedAtMs = -Infinity;
@@ -81,13 +81,13 @@ export class Reservation {
     return this.#isClear;
   }
 
-  take(lease: string): Place | undefined {
+  take(lease: string): ReservedPlace | undefined {
     this.#askedAtMs = this.#clock.nowMs();
     if (lease !== this.#lease || this.#taken.size >= this.#size) {
       this.#misses++;
       return undefined;
     }
-    const place: Place = {
+    const place: ReservedPlace = {
       stored: () => this.#taken.has(place) && this.#taken.set(place, true),
       rejected: () => this.alert(),
       free: () => this.#taken.delete(place),

@@ -38,7 +38,7 @@ export interface QueueParts {
     readonly isTaking: boolean;
     prepare(id: string): Promise<void>;
     /** Resolves to whether the work has started. */
-    permit(
+    grant(
       id: string,
       work: string,
       lease: string,
@@ -230,7 +230,7 @@ export class WorkQueue {
     this.#results.set(keyOf(grant), "starting");
     await this.#prepared;
     const queue = keyQueue(this.#name, key);
-    const result = await host.permit(id, work, lease, queue).then(
+    const result = await host.grant(id, work, lease, queue).then(
       (hasStarted): Result =>
         hasStarted ? "started" : this.#isTaking ? UNREADY_MS : 0,
       // The host has reported it.

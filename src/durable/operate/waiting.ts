@@ -71,7 +71,7 @@ export function reasonIn(
   hosting: Hosting | undefined,
 ): WaitingReason {
   if (!stored || !record?.machine) return { for: "nothing", exists: false };
-  const books = record.bookkeeping, { version, outbox } = books;
+  const bookkeeping = record.bookkeeping, { version, outbox } = bookkeeping;
   const machine = record.machine.running
     ? upgraded(id, record.machine)
     : record.machine;
@@ -92,9 +92,9 @@ export function reasonIn(
   if (dueAtMs && dueAtMs < wallMs - OVERDUE_MS) {
     return { for: "node", atMs: dueAtMs };
   }
-  return failureIn(machine, books) ?? limitIn(books) ??
-    workIn(machine, books, stored, wallMs, events) ?? sending ??
-    timerIn(machine, books, events) ?? { for: "event", events };
+  return failureIn(machine, bookkeeping) ?? limitIn(bookkeeping) ??
+    workIn(machine, bookkeeping, stored, wallMs, events) ?? sending ??
+    timerIn(machine, bookkeeping, events) ?? { for: "event", events };
 }
 
 export function recipientOf({ to, error }: Outgoing): WaitingReason {

@@ -25,7 +25,7 @@ import { type Addition, markSettled } from "./machine_changes.ts";
 import { handles } from "./machine_nodes.ts";
 import { MissedEvents, recipients } from "./missed_events.ts";
 import { clocks, useClock } from "./now.ts";
-import { type Input, isPromiseLogic, Run, runs } from "./run.ts";
+import { isPromiseLogic, Run, runs, type WorkEvent } from "./run.ts";
 import type { StoredChild, StoredMachine } from "../format/stored_machine.ts";
 import { type Timer, Timers } from "./timers.ts";
 import {
@@ -43,8 +43,6 @@ import {
 } from "./xstate_internals.ts";
 import { inCurrentTrace } from "../../protocol/tracing.ts";
 
-export type { Input };
-
 /** Has `report` while a custom action runs. */
 export const customAction: { report?: ((error: unknown) => void) | undefined } =
   perProcess("customAction", {});
@@ -59,7 +57,7 @@ export interface HeldActorHost {
   /** Gets each run of the work with this name before it starts. */
   starting?(run: Run, name: string): void;
   /** Receives events that work and actions send. Pass them to `deliver` in a later step. */
-  input(input: Input): void;
+  input(input: WorkEvent): void;
   /** Sends an event to an actor elsewhere as part of the step. Returns false if that must wait for the store. */
   outgoing(target: object, event: AnyEvent): boolean;
   /** Gets the events that the machine itself emits, as part of their step. */
@@ -116,7 +114,7 @@ export class HeldActor {
   /** The durable children that this step has started. */
   #childCount = 0;
   /** Why this step fails as a whole, even if a parent would handle the error. */
-  #refusal: { readonly error: unknown } | undefined;
+  #failure: { readonly error: unknown } | undefined;
 
   /**
    * Starts or restores the actor `id`, such as `order/42`. Restoring starts no work and runs no action.
@@ -191,7 +189,7 @@ export class HeldActor {
   }
 
   /** Returns false if its sender or recipient has ended. Throws as `send` does. */
-  deliver({ to, event, run, change }: Input): boolean {
+  deliver({ to, event, run, change }: WorkEvent): boolean {
     const family = this.#family;
     const target = family.members.get(to);
     if (
@@ -247,7 +245,7 @@ export class HeldActor {
           try {
             return afterActions(actions, snapshot, event, scope);
           } catch (error) {
-            this.#refusal ??= { error };
+            this.#failure ??= { error };
             throw error;
           }
         })
@@ -327,7 +325,7 @@ export class HeldActor {
       this.#phase = "idle";
       useClock(outer);
     }
-    if (this.#refusal) throw this.#refusal.error;
+    if (this.#failure) throw this.#failure.error;
     const { status, error } = this.#family.root._snapshot;
     if (status === "error") throw error;
     if (this.#childCount > 0) this.#countChildren();
@@ -341,7 +339,7 @@ export class HeldActor {
     try {
       checkChildCount(++this.#childCount, type);
     } catch (error) {
-      this.#refusal ??= { error };
+      this.#failure ??= { error };
       throw error;
     }
   }
@@ -399,7 +397,7 @@ export class HeldActor {
         const message = `The delay of "${event.type}" in ${
           placeOf(source)
         } is NaN. Return a number of milliseconds`;
-        this.#refusal ??= { error: new RangeError(message) };
+        this.#failure ??= { error: new RangeError(message) };
       }
       const dueAtMs = host.wallMs() + Math.max(0, delayMs);
       this.timers.add({ id, source, target, event, dueAtMs });
