@@ -79,6 +79,61 @@ Deno.test("work whose result is lost runs again, although its actor has left the
   assert.equal((await fleet.store.renewLease!("", "")).length, 1);
 });
 
+/** A node whose store knows the lives of its database, and whose jobs work for a minute. */
+async function setUpConnected() {
+  const past = new RewindingStore();
+  const fleet = new Fleet(false, past.connection());
+  const [a] = await fleet.several(1);
+  a.node.host("diary", diary);
+  await a.jobs(2, 60_000);
+  const texts = async () =>
+    (await fleet.sim.settle(a.node.actor("diary", "1").snapshot())).context
+      .texts;
+  return { past, fleet, a, texts };
+}
+
+Deno.test("an inbox event that was read before a promotion lost it is not processed, and work goes on", async () => {
+  const { past, fleet, a, texts } = await setUpConnected();
+  await fleet.sim.settle(
+    a.node.actor("diary", "1").ask({ type: "write", text: "kept" }),
+  );
+  let isRead = false;
+  a.link.fails = (method, [batch]) => {
+    isRead ||= method === "append" && (batch as unknown[]).length > 0;
+    return method === "append" || method === "renewLease";
+  };
+  const body = JSON.stringify({ type: "write", text: "lost" });
+  await past.unaware().addLetter!({ to: "diary/1", body });
+  await fleet.until(() => isRead);
+  past.goBack(1);
+  a.link.fails = () => false;
+  await fleet.pass(70_000);
+  assert.deepEqual(await texts(), ["kept"]);
+  assert.deepEqual([await fleet.finished(), fleet.runs.length], [2, 2]);
+  assert.deepEqual(a.reported("store_rewound"), []);
+});
+
+Deno.test("a node reports the loss of a write that it keeps nothing of", async () => {
+  const { past, fleet, a } = await setUpConnected();
+  await fleet.store.addLetter!({ to: "elsewhere/1", body: "{}" });
+  past.goBack(1);
+  await fleet.pass(2_000);
+  assert.equal(a.reported("store_rewound").length, 1);
+});
+
+Deno.test("a node reports a rewind once, although a row shows it before a write does", async () => {
+  const { past, fleet, a, texts } = await setUpConnected();
+  for (const text of ["kept", "lost"]) {
+    await fleet.sim.settle(
+      a.node.actor("diary", "1").ask({ type: "write", text }),
+    );
+  }
+  past.goBack(1);
+  assert.deepEqual(await texts(), ["kept"]);
+  await fleet.pass(2_000);
+  assert.equal(a.reported("store_rewound").length, 1);
+});
+
 for (const written of [[], ["new"], ["new", "newer"]]) {
   Deno.test(`subscribers, listeners and pages go on from what is stored after ${written.length} new events`, async () => {
     const { fleet, nodes: [a, b], write, lose } = await setUp(2);
