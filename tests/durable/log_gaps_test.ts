@@ -26,7 +26,7 @@ async function afterLoss(workOf: (end: (how: string) => void) => unknown) {
   );
   await replicas.sim.settle(node.actor("job", "1").create());
   const how = await replicas.sim.settle(promise);
-  assert.match(JSON.stringify(replicas.events), /back in time/);
+  assert.equal(replicas.reported("store_rewound").length, 1);
   return how;
 }
 

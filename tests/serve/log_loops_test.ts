@@ -4,6 +4,7 @@ import { connect } from "rookery/client";
 import { append, logOf, MemoryStore } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { fromPromise, setup } from "xstate";
+import { ENDLESS } from "../../src/durable/format/logs.ts";
 import { Replicas } from "../durable/replicas.ts";
 
 /** A replica with a chat, and a client. The answer has the characters of the question: `!` throws, and `#` is hidden. */
@@ -69,6 +70,7 @@ async function served() {
   const world = {
     client,
     page,
+    store: all.store,
     isAllowed: true,
     network: (body: string): string | Promise<string> => body,
     settle: <Value>(work: Promise<Value>) => all.sim.settle(work),
@@ -236,4 +238,41 @@ Deno.test("a page reads large entries in parts, and another caller is refused be
   world.network = (body) => body.replace(',"inParts":true', "");
   assert.equal(await read({ last: 5 }), "defgh");
   await assert.rejects(read({}), { code: "invalid", message: /Ask for fewer/ });
+});
+
+Deno.test("an open subscription drops the entries that the store has lost", async () => {
+  await using world = await served();
+  const log = world.page.log("messages"), other = new MemoryStore();
+  log.subscribe(() => {});
+  await world.note("a", "b", "c");
+  await world.pass(1_000);
+  const writes = [{ name: "messages", bodies: ['"a"', '"x"'], keep: ENDLESS }];
+  const commit = { lease: "a", stamp: "a 1", claims: false, logs: { writes } };
+  const row = {
+    id: "chat/7",
+    seq: 0,
+    state: "{}",
+    value: "",
+    dueAtMs: null,
+    writer: "",
+    steps: [],
+  };
+  await other.append([{ ...row, status: "active", commit }]);
+  world.store.readLogs = (queries) => other.readLogs(queries);
+  await world.note("wakes the follower");
+  await world.pass(1_000);
+  assert.deepEqual(log.getSnapshot(), [{ n: 1, value: "a" }, {
+    n: 2,
+    value: "x",
+  }]);
+});
+
+Deno.test("a page's loop starts its answer again if the store has other entries", async () => {
+  await using world = await served();
+  await world.say("#abc");
+  const answer = world.answer();
+  await world.pass(3_500);
+  world.network = (body) => body.replace(/("mark":\[\d+),-?\d+/, "$1,0");
+  world.client.reconnect();
+  assert.equal(await world.settle(answer), "|ab|abc");
 });
