@@ -29,7 +29,6 @@ export class Backlog implements Disposable {
   readonly #parts: BacklogParts;
   readonly #chunks: Uint8Array[] = [];
   #bytes = 0;
-  #isPaused = false;
   /** Reports the end of the connection, once everything before it is handled. */
   #end: (() => void) | undefined;
 
@@ -47,10 +46,7 @@ export class Backlog implements Disposable {
     }
     this.#chunks.push(chunk);
     this.#bytes += chunk.length;
-    if (this.#bytes >= backlogBytesMax && !this.#isPaused) {
-      this.#isPaused = true;
-      socket?.pause();
-    }
+    if (this.#bytes >= backlogBytesMax) socket?.pause();
     return false;
   }
 
@@ -85,9 +81,7 @@ export class Backlog implements Disposable {
     const { clock, traffic, socket } = this.#parts;
     if (!this.work()) return;
     if (this.#end) return this.#end();
-    if (!this.#isPaused) return;
-    this.#isPaused = false;
-    // The peer could not be heard meanwhile.
+    // The peer may not have been heard meanwhile.
     traffic.receivedAtMs = clock.nowMs();
     socket?.resume();
   };

@@ -8,6 +8,8 @@ import {
 import {
   dialedNodesMax,
   Dialing,
+  quickRetryMs,
+  unreportedRetriesMax,
 } from "../../../src/protocol/distribution/dialing.ts";
 
 const nobody = () => false;
@@ -244,4 +246,62 @@ Deno.test("dialing: random operations never exceed the limit, and never dial a n
       for (const each of out) assert.ok(dialing.isDialing(each));
     }
   }));
+});
+
+Deno.test("dialing: a listed node that isn't running gets a few quick retries before it is reported", () => {
+  const dialing = fresh();
+  dialing.want("b@h", "listed", 0, "h");
+  const outcomes: string[] = [];
+  for (let nowMs = 0; dialing.take(nowMs, nobody).length > 0;) {
+    const failed = dialing.failed("b@h", "not_registered", nowMs);
+    outcomes.push(`${failed.isRetriedSoon} ${failed.isNotification}`);
+    if (!failed.isRetriedSoon) break;
+    dialing.retry("b@h", nowMs + 100);
+    assert.deepEqual(dialing.take(nowMs + 100, nobody), [], "too early");
+    dialing.retry("b@h", nowMs += quickRetryMs);
+  }
+  const quiet = Array(unreportedRetriesMax).fill("true false");
+  assert.deepEqual(outcomes, [...quiet, "false true"]);
+});
+
+Deno.test("dialing: a node that only a heartbeat names, or whose cookie differs, gets no quick retry", () => {
+  for (
+    const [wish, reason] of [
+      ["discovered", "not_registered"],
+      ["kept", "wrong_cookie"],
+    ] as const
+  ) {
+    const dialing = fresh();
+    dialing.want("b@h", wish, 0, "h");
+    dialing.take(0, nobody);
+    const { isRetriedSoon, isNotification } = dialing.failed("b@h", reason, 0);
+    assert.deepEqual([isRetriedSoon, isNotification], [false, true]);
+  }
+});
+
+Deno.test("dialing: a quick retry leaves a node alone that is being dialled or has connected", () => {
+  const dialing = fresh();
+  dialing.want("b@h", "kept", 0);
+  dialing.take(0, nobody);
+  dialing.retry("b@h", 1_000);
+  assert.deepEqual(dialing.take(1_000, nobody), []);
+  dialing.connected("b@h");
+  dialing.retry("b@h", 2_000);
+  assert.deepEqual(dialing.take(2_000, nobody), []);
+});
+
+Deno.test("dialing: only the first heartbeat after a silence ends a pause", () => {
+  const dialing = fresh(0.99);
+  const fail = (nowMs: number) => {
+    dialing.take(nowMs, nobody);
+    dialing.failed("b@h", "wrong_cookie", nowMs);
+  };
+  for (let attempt = 0; attempt < 8; attempt++) {
+    dialing.want("b@h", "asked", 0);
+    fail(0);
+  }
+  assert.equal(dialing.want("b@h", "listed", 100, "h"), false);
+  assert.equal(dialing.want("b@h", "discovered", 100, "h"), true);
+  fail(100);
+  assert.equal(dialing.want("b@h", "discovered", 200, "h"), false);
 });
