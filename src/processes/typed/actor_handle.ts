@@ -269,12 +269,12 @@ export class ActorHandle extends ObservableHandle<Target>
     subject: OutgoingRequest["subject"],
     content: OutgoingRequest["content"],
     name: string,
-    options: AskOptions = {},
+    options: AskOptions | undefined,
     resolve: (outcome: Success, node?: string) => void,
     reject: (error: unknown) => void,
   ): void {
     checkOptions(options, this.#handles);
-    const { timeoutMs = ASK_MS, signal } = options;
+    const { timeoutMs = ASK_MS, signal } = options ?? {};
     if (!(timeoutMs >= 0)) {
       throw new RangeError(`Cannot wait ${timeoutMs} ms`);
     }
