@@ -132,6 +132,7 @@ export class PostgresServer implements AsyncDisposable {
     );
     const child = new Deno.Command(whereIs("pgbouncer")!, {
       args: ["--quiet", file],
+      cwd: this.folder,
       ...serverUser(),
     }).spawn();
     await using stack = new AsyncDisposableStack();
