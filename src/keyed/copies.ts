@@ -160,7 +160,7 @@ export class Copies {
     this.#parts.publish({ type: "state_lost", actor, node, reason, message });
   }
 
-  /** Ends a part of the copies that are idle. Each is checked four times in `idleMs`. */
+  /** Ends a part of the copies that are idle. Each is checked eight times in `idleMs`. */
   sweep(nowMs: number): void {
     if (nowMs < this.sweepAtMs) return;
     const { idleMs } = this.type, sweep = this.#sweep ??= this.values();
@@ -168,14 +168,14 @@ export class Copies {
       const { value: copy, done } = sweep.next();
       if (done) {
         this.#sweep = undefined;
-        this.#sweepAtMs = nowMs + idleMs / 4;
+        this.#sweepAtMs = nowMs + idleMs / 8;
         return;
       }
       const { recipient } = copy;
       if (!recipient || this.#isSingleton(copy.id)) continue;
-      // A subscriber has no request here for a moment after each answer.
-      if (recipient.requests.size > 0 || copy.isWorking) copy.usedMs = nowMs;
-      else if (nowMs - copy.usedMs >= idleMs) this.remove(copy);
+      const isUsed = recipient.requests.size > 0 || copy.isWorking;
+      copy.idleSinceMs = isUsed ? undefined : copy.idleSinceMs ?? nowMs;
+      if (nowMs - (copy.idleSinceMs ?? nowMs) >= idleMs) this.remove(copy);
     }
   }
 

@@ -100,8 +100,8 @@ export class Copy implements Author, Origin, Surroundings {
   readonly moves: number;
   readonly parts: CopyParts;
   state: CopyState = starting;
-  /** When it was last called or watched. Kept only for types with `idleMs`. */
-  usedMs: number;
+  /** When a check first found it unused. A call resets this, which is cheaper than reading the clock. */
+  idleSinceMs: number | undefined;
   sending: Set<Message> | undefined;
 
   constructor(id: string, { bornMs, moves }: Origin, parts: CopyParts) {
@@ -109,7 +109,6 @@ export class Copy implements Author, Origin, Surroundings {
     this.bornMs = bornMs;
     this.moves = moves;
     this.parts = parts;
-    this.usedMs = parts.clock.nowMs();
   }
 
   get key(): string {
@@ -261,7 +260,7 @@ export class Copy implements Author, Origin, Surroundings {
       const text = eventText(event, references);
       this.#send(name, event.type, traced(text, tracing.tracer?.current()));
     };
-    return { reference, _send };
+    return { _send };
   }
 
   failedLate(error: unknown): void {

@@ -23,7 +23,7 @@ import type {
 import type { Observation } from "../processes/typed/observation.ts";
 import type { NamedProcess } from "../protocol/distribution/route.ts";
 import {
-  keyedAddress,
+  headText,
   Kind,
   labelOf,
 } from "../protocol/messaging/keyed_address.ts";
@@ -61,6 +61,8 @@ type Call<Result> = (
 
 type Method = (this: KeyedHandle, ...given: unknown[]) => Promise<unknown>;
 
+const watchHead = headText(0, 0, Kind.WATCH);
+
 const defaults: AskOptions = { timeoutMs: ASK_MS };
 
 /** Methods of durable actors that have no meaning without a store. */
@@ -77,6 +79,8 @@ const needStore = [
 
 export class KeyedHandle extends DurableHandle {
   readonly #parts: KeyedHandles;
+  /** For calls without an id, once the type has been in memory. */
+  #plain: ActorHandle | undefined;
 
   constructor(type: string, key: string, parts: KeyedHandles) {
     super(type, key, parts.durable);
@@ -99,23 +103,20 @@ export class KeyedHandle extends DurableHandle {
   ): ReturnType<DurableHandle["ask"]> {
     const handle = this.#inMemory(options?.id);
     if (handle) return handle.ask(event, withLimit(options));
-    if (!this.#isUnhosted) return super.ask(event, options);
-    const sent = this.#copyOf(event);
-    return this.#parked(
-      options,
-      (handle, given) => handle?.ask(sent, given) ?? super.ask(event, given),
-    );
+    return this.#isUnhosted
+      ? this.#laterAnswer(event, options).then(({ value }) => value)
+      : super.ask(event, options);
   }
 
   override answer(
     event: EventObject,
     options?: DurableAskOptions,
   ): Promise<Answered> {
-    return this.#either(
-      options,
-      (handle, given) =>
-        handle?.answer(event, given) ?? super.ask(event, given).then(answerOf),
-    );
+    const handle = this.#inMemory(options?.id);
+    if (handle) return handle.answer(event, withLimit(options));
+    return this.#isUnhosted
+      ? this.#laterAnswer(event, options)
+      : super.answer(event, options);
   }
 
   override snapshot(
@@ -203,13 +204,17 @@ export class KeyedHandle extends DurableHandle {
   /** Undefined unless the type is known to have no store. */
   #inMemory(requestId?: string): ActorHandle | undefined {
     const { routes, inMemory } = this.#parts;
-    const route = routes.find(this.target.type);
+    const route = routes.find(this.target.type), plain = this.#plain;
     if (!route?.isInMemory) return undefined;
-    const label = requestId === undefined
+    const isPlain = requestId === undefined;
+    if (isPlain && (plain?.target as KeyTarget)?.route === route) return plain;
+    const label = isPlain
       ? Kind.ASK
       : labelOf(Kind.ASK_ONCE, String(requestId));
     const target: KeyTarget = { anywhere: this.name, route, label };
-    return new ActorHandle(this.name, target, inMemory);
+    const handle = new ActorHandle(this.name, target, inMemory);
+    if (isPlain) this.#plain = handle;
+    return handle;
   }
 
   #either<Result>(
@@ -219,13 +224,14 @@ export class KeyedHandle extends DurableHandle {
     const handle = this.#inMemory(options?.id);
     if (handle) return call(handle, withLimit(options));
     return this.#isUnhosted
-      ? this.#parked(options, call)
+      ? this.#parked(options, false, call)
       : call(undefined, options);
   }
 
   /** Begins a call the durable way, where it waits for a host, and begins it anew if that host has no store. */
   #parked<Result>(
     options: DurableAskOptions = {},
+    isEvent: boolean,
     call: Call<Result>,
   ): Promise<Result> {
     const { routes, inMemory: { nowMs } } = this.#parts;
@@ -235,7 +241,7 @@ export class KeyedHandle extends DurableHandle {
       ? AbortSignal.any([options.signal, moved.signal])
       : moved.signal;
     return new Promise((resolve, reject) => {
-      const unpark = routes.park(this.target.type, () => {
+      const unpark = routes.park(this.target.type, isEvent, () => {
         moved.abort();
         const timeoutMs = Math.max(0, Math.round(endMs - nowMs()));
         resolve(call(this.#inMemory(options.id), { ...options, timeoutMs }));
@@ -247,15 +253,19 @@ export class KeyedHandle extends DurableHandle {
     });
   }
 
-  /** An event as it is now, since its sender may change it before a host appears. */
-  #copyOf(event: EventObject): EventObject {
+  async #laterAnswer(
+    event: EventObject,
+    options: DurableAskOptions | undefined,
+  ): Promise<Answered> {
     const { references } = this.#parts.inMemory;
-    try {
-      return decodeValue(eventText(event, references), references) as never;
-    } catch {
-      // The call that follows fails with the same error.
-      return event;
-    }
+    // The sender may change the event before a host appears.
+    const text = eventText(event, references);
+    return await this.#parked(options, true, async (handle, given) => {
+      const sent = decodeValue(text, references) as EventObject;
+      if (handle) return await handle.answer(sent, given);
+      const value = await super.ask(sent, given);
+      return { value, isReply: !isMachineSnapshot(value) };
+    });
   }
 }
 
@@ -282,7 +292,7 @@ export function routedHandles(
       // A wait for the next snapshot stays with the node of the last one, and holds no lane up.
       if (!isKeyTarget(target)) {
         const { name: id, node } = target as NamedProcess;
-        const name = keyedAddress(0, 0, Kind.WATCH, id);
+        const name = watchHead + id;
         return messaging.request({ name, node, isDirect: true }, request);
       }
       const { route, anywhere, label } = target;
@@ -290,10 +300,6 @@ export function routedHandles(
     },
   };
   return { ...handles, messaging: routed as Messaging };
-}
-
-function answerOf(value: unknown): Answered {
-  return { value, isReply: !isMachineSnapshot(value) };
 }
 
 function isKeyTarget(target: Target): target is KeyTarget {

@@ -53,7 +53,7 @@ export class KeyedHost {
     const copies = this.copies = new Copies(type, parts, {
       added: (copy) => {
         hosts.noteDouble(copy.id);
-        this.#rounds.wake(copies.sweepAtMs - copy.usedMs);
+        this.#rounds.wake(copies.sweepAtMs - clock.nowMs());
       },
       removed: (copy) => {
         moves.forget(copy);
@@ -111,8 +111,7 @@ export class KeyedHost {
   admit(id: string): KeyedRecipient | Refusal {
     const copy = this.copies.get(id);
     if (copy?.state.type === "running") {
-      const { type, clock } = copy.parts;
-      if (type.idleMs < Infinity) copy.usedMs = clock.nowMs();
+      copy.idleSinceMs = undefined;
       return copy.state.recipient;
     }
     if (copy) return { code: "noproc", holder: this.holderOf(id) };
@@ -120,6 +119,13 @@ export class KeyedHost {
     const holder = this.#hosts.holderOf(id);
     if (holder) this.#exchange.want(holder, id);
     return { code: "noproc", holder: holder?.node };
+  }
+
+  /** Finds the actor for a subscriber, if it runs here. */
+  watch(id: string): KeyedRecipient | undefined {
+    const copy = this.copies.get(id);
+    if (copy) copy.idleSinceMs = undefined;
+    return copy?.recipient;
   }
 
   /** Where a caller whose message was refused should try next. A key that works stays where it is. */

@@ -56,6 +56,7 @@ export class NodeKeyed implements MemoryActors, KeyedView {
   readonly #routes: Routes;
   readonly #router: KeyedRouter;
   readonly #hosts = new Map<string, KeyedHost>();
+  readonly #prefixes: (readonly [string, KeyedHost])[] = [];
   readonly #durableTypes = new Set<string>();
   /** Until then, the hosts that this node calls may just not be connected yet. */
   readonly #searchEndsMs: number;
@@ -74,7 +75,7 @@ export class NodeKeyed implements MemoryActors, KeyedView {
     access.messaging.keyed = {
       admit: (id) =>
         this.#hostOf(id)?.admit(id) ?? { code: "noproc", holder: undefined },
-      find: (id) => this.#hostOf(id)?.copies.get(id)?.recipient,
+      find: (id) => this.#hostOf(id)?.watch(id),
       holderOf: (id) => this.#hostOf(id)?.holderOf(id),
     };
   }
@@ -144,6 +145,7 @@ export class NodeKeyed implements MemoryActors, KeyedView {
       handleOf: (type, key) => this.handle(type, key, durable),
     });
     this.#hosts.set(name, host);
+    this.#prefixes.push([`${name}/`, host]);
     counters.keys.set(name, () => host.copies.size);
     for (const way of ["in", "out"]) counters.moves.add([name, way], 0);
     for (const reason of ["lost", "superseded", "stopped", "unfit"]) {
@@ -229,8 +231,10 @@ export class NodeKeyed implements MemoryActors, KeyedView {
   }
 
   #hostOf(id: string): KeyedHost | undefined {
-    const slash = id.indexOf("/");
-    return slash < 0 ? undefined : this.#hosts.get(id.slice(0, slash));
+    // There are few types, and a slice of the id would have to be hashed.
+    for (const [prefix, host] of this.#prefixes) {
+      if (id.startsWith(prefix)) return host;
+    }
   }
 
   #supervise(host: KeyedHost): void {

@@ -31,7 +31,7 @@ import {
   type System,
 } from "../durable/xstate/xstate_internals.ts";
 import { type AnyRef, kindOf, type WaitingTimer } from "../otp/mod.ts";
-import { useOwnSystem } from "../otp/own_system.ts";
+import { watchChild, watchRoot } from "../otp/own_system.ts";
 import { dispose, hasEnded, lateErrors } from "../otp/system.ts";
 import { delayNameOf } from "../otp/timer_steps.ts";
 import type { Clock } from "../ports/world.ts";
@@ -42,14 +42,13 @@ export interface Surroundings {
   readonly clock: Clock;
   /** Gets the machine's `self` before its first step. */
   created(self: AnyRef): void;
-  /** May replace the target of a `sendTo`. What it returns has the original as `reference`. */
+  /** May replace the target of a `sendTo`. */
   targetOf(target: object): object;
   /** Gets the errors of actions and cleanups whose actor has ended. */
   failedLate(error: unknown): void;
 }
 
-interface Scheduled extends Omit<Timer, "dueAtMs" | "target"> {
-  readonly target: Ref & { readonly reference?: Ref };
+interface Scheduled extends Omit<Timer, "dueAtMs"> {
   /** By the monotonic clock. */
   firesAtMs: number;
 }
@@ -155,9 +154,8 @@ export class LiveActor {
   #timers(): readonly Timer[] {
     const { clock } = this.#around, toWall = clock.wallMs() - clock.nowMs();
     return Object.values(this.#system._snapshot._scheduledEvents)
-      .map(({ target, firesAtMs, ...timer }) => ({
+      .map(({ firesAtMs, ...timer }) => ({
         ...timer,
-        target: target.reference ?? target,
         dueAtMs: firesAtMs + toWall,
       }));
   }
@@ -197,13 +195,14 @@ export class LiveActor {
       if (event.type === "@xstate.actor") {
         const { actorRef } = event as unknown as { actorRef: Ref };
         family.add(actorRef, (actorRef.options as Options).number);
+        watchChild(actorRef as never);
       }
       inspect(event);
     };
     system._relay = (source, target, event) => {
       const outer = useClock(around.clock);
       try {
-        relay(source, target, event);
+        relay(source, around.targetOf(target) as Ref, event);
       } finally {
         useClock(outer);
       }
@@ -216,7 +215,7 @@ export class LiveActor {
     system.scheduler.schedule = (...given) =>
       this.#schedule(schedule, ...given);
     lateErrors.set(system, around);
-    useOwnSystem(root as never, (target) => around.targetOf(target));
+    watchRoot(root as never);
     around.created(root as never);
   }
 
@@ -229,7 +228,11 @@ export class LiveActor {
     const isBelow = ({ _parent: parent }: Ref): boolean =>
       parent === ref || parent !== undefined && isBelow(parent);
     const orphans = [...members.values()].filter(isBelow);
-    for (const orphan of orphans) members.delete(numberOf(orphan));
+    for (const orphan of orphans) {
+      members.delete(numberOf(orphan));
+      // One that never started has its system id too.
+      if (!isRunning(orphan)) this.#system._unregister(orphan);
+    }
     // After an orderly end, a child that is in the middle of a step finishes that.
     if (ref._snapshot.status === "error") this.#stopAll(orphans);
     else for (const orphan of orphans) orphan._stop();

@@ -9,7 +9,7 @@
 import { ActorError } from "../api/actor_error.ts";
 import type { Clock } from "../ports/world.ts";
 import { hostError } from "../processes/typed/request_errors.ts";
-import { keyedAddress, Kind } from "../protocol/messaging/keyed_address.ts";
+import { headText, Kind } from "../protocol/messaging/keyed_address.ts";
 import type { Messaging } from "../protocol/messaging/messaging.ts";
 import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import {
@@ -76,7 +76,7 @@ export class Message implements OutgoingRequest {
   /** Only with an author. */
   eventType: string | undefined;
   author: Author | undefined;
-  /** Its number while it is on its way, else 0. */
+  /** The `n` of its address while it is on its way, else 0. */
   n = 0;
   giveUp: (() => void) | undefined;
   isOver = false;
@@ -109,8 +109,12 @@ export class KeyedRouter {
   readonly #messaging: Messaging;
   readonly #clock: Clock;
   readonly #dropped: MessagingHost["dropped"];
-  readonly #lanes = new Map<string, Lane>();
-  #last = 0;
+  /** Most keys have a single message on its way, which needs no lane. */
+  readonly #lanes = new Map<string, Lane | Message>();
+  /** Grows with each refusal. */
+  #n = 1;
+  /** The head of the address of a plain request that follows no other. */
+  #plainHead = headText(1, 0, Kind.ASK);
   #open = 0;
   #working = 0;
   #isClosed = false;
@@ -156,7 +160,8 @@ export class KeyedRouter {
       (author.sending ??= new Set()).add(message);
     }
     this.#add(message);
-    return (this.#lanes.get(to)?.size ?? 0) < LANE_MAX / 2 &&
+    const lane = this.#lanes.get(to);
+    return !(lane instanceof Lane && lane.size >= LANE_MAX / 2) &&
       this.#open < MESSAGES_MAX / 2;
   }
 
@@ -183,7 +188,7 @@ export class KeyedRouter {
 
   close(): void {
     this.#isClosed = true;
-    const lanes = [...this.#lanes.values()];
+    const lanes = [...this.#lanes.keys()].map((id) => this.#laneAt(id)!);
     this.#lanes.clear();
     for (const { timer, sent, refused = [], waiting = [] } of lanes) {
       this.#clock.clearTimeout(timer);
@@ -201,7 +206,7 @@ export class KeyedRouter {
     if (!outcome.ok && mustRepeat(message, outcome) && !this.#isClosed) {
       return this.#repeat(message, outcome);
     }
-    const lane = this.#lanes.get(message.to);
+    const lane = this.#without(message);
     if (lane && remove(lane.sent, message)) lane.pauseMs = 0;
     this.#end(message, outcome.ok ? outcome : explained(message, outcome));
     if (lane) this.#send(lane);
@@ -213,11 +218,16 @@ export class KeyedRouter {
     if (this.#isClosed) {
       return this.#end(message, { ok: false, code: "closed" });
     }
-    const known = this.#lanes.get(message.to);
+    const { to, route, author } = message, known = this.#laneAt(to);
     const isFull = this.#open > MESSAGES_MAX ||
       known !== undefined && known.size >= LANE_MAX;
     if (isFull && message.label[0] !== Kind.SEND_ONCE) {
       return this.#end(message, { ok: false, code: "busy" });
+    }
+    const node = !known && !author?.isFrozen && route.nodeOf(to);
+    if (node) {
+      this.#lanes.set(to, message);
+      return this.#post(message, node, 0);
     }
     const lane = known ?? this.#laneOf(message);
     if (lane.waiting) lane.waiting.push(message);
@@ -226,16 +236,34 @@ export class KeyedRouter {
   }
 
   #laneOf({ to, route }: Message): Lane {
-    let lane = this.#lanes.get(to);
+    let lane = this.#laneAt(to);
     if (!lane) this.#lanes.set(to, lane = new Lane(to, route));
     return lane;
+  }
+
+  /** Gives a single message a lane. */
+  #laneAt(id: string): Lane | undefined {
+    const known = this.#lanes.get(id);
+    if (!(known instanceof Message)) return known;
+    const lane = new Lane(id, known.route);
+    lane.sent.push(known);
+    lane.node = known.node;
+    this.#lanes.set(id, lane);
+    return lane;
+  }
+
+  /** Forgets a message that has no lane. Returns the lane of its key, if there is one. */
+  #without(message: Message): Lane | undefined {
+    const known = this.#lanes.get(message.to);
+    if (known === message) this.#lanes.delete(message.to);
+    return known instanceof Lane ? known : undefined;
   }
 
   #cancel(message: Message): void {
     if (message.isOver) return;
     message.giveUp?.();
     this.#end(message);
-    const lane = this.#lanes.get(message.to);
+    const lane = this.#without(message);
     if (!lane) return;
     for (const list of [lane.sent, lane.refused, lane.waiting]) {
       if (list && remove(list, message)) break;
@@ -255,6 +283,7 @@ export class KeyedRouter {
   #repeat(message: Message, { code, error }: Failure): void {
     const lane = this.#laneOf(message), { sent, route, id } = lane;
     if (code === "noproc") {
+      this.#plainHead = headText(++this.#n, 0, Kind.ASK);
       route.refused(id, typeof error === "string" ? error : undefined);
       // Refusals come in order, so those before it were taken, and hold nothing up.
       sent.splice(0, sent.indexOf(message) + 1);
@@ -277,7 +306,10 @@ export class KeyedRouter {
         const node = isHeld ? undefined : nextNodeOf(lane);
         if (!isHeld && node === undefined) break;
         lane.waiting.shift();
-        if (node !== undefined) this.#post(lane, message, node);
+        if (node === undefined) continue;
+        const after = lane.sent.at(-1)?.n ?? 0;
+        lane.sent.push(message);
+        this.#post(message, lane.node = node, after);
       }
     } finally {
       lane.isSending = false;
@@ -289,16 +321,15 @@ export class KeyedRouter {
     } else if (size > lane.sent.length || lane.refused) this.#pause(lane);
   }
 
-  #post(lane: Lane, message: Message, node: string): void {
-    const { sent } = lane, after = sent.at(-1)?.n ?? 0;
-    const n = message.n = ++this.#last;
-    message.request.node = lane.node = node;
-    sent.push(message);
-    const name = keyedAddress(n, after, message.label, lane.id);
-    const giveUp = this.#messaging.request(
-      { name, node, isDirect: true },
-      message,
-    );
+  #post(message: Message, node: string, after: number): void {
+    const { label } = message, n = message.n = this.#n;
+    message.request.node = node;
+    const head = after === 0 && label === Kind.ASK
+      ? this.#plainHead
+      : headText(n, after, label);
+    const target = { name: head + message.to, node, isDirect: true } as const;
+    const giveUp = this.#messaging.request(target, message);
+    // It may have been answered, or refused and sent again, by now.
     if (message.n === n) message.giveUp = giveUp;
   }
 

@@ -16,7 +16,7 @@ export class Route {
   isInMemory: boolean | undefined;
   takers: Placement = new Placement([]);
   /** Calls that began before any host was known, in their order. Each runs when a host without a store appears. */
-  readonly parked: Set<() => void> = new Set();
+  readonly parked: Map<() => void, { readonly isEvent: boolean }> = new Map();
   /** Hosts that still have keys of others, because those work. */
   readonly #holders = new Map<string, string>();
 
@@ -79,9 +79,9 @@ export class Routes {
   }
 
   /** Calls `resume` when the type turns out to have no store. Returns a function that prevents this. */
-  park(type: string, resume: () => void): () => void {
+  park(type: string, isEvent: boolean, resume: () => void): () => void {
     const route = this.find(type) ?? this.#add(type);
-    route.parked.add(resume);
+    route.parked.set(resume, { isEvent });
     return () => {
       const wasLast = route.parked.delete(resume) && route.parked.size === 0;
       if (!wasLast || route.isInMemory) return;
@@ -91,10 +91,10 @@ export class Routes {
     };
   }
 
-  /** Whether a call waits for the first host of its type. */
+  /** Whether an event waits for the first host of its type. */
   get hasParked(): boolean {
     return this.#routes.values().some(({ parked, isInMemory }) =>
-      parked.size > 0 && isInMemory === undefined
+      isInMemory === undefined && parked.values().some(({ isEvent }) => isEvent)
     );
   }
 
@@ -120,7 +120,7 @@ export class Routes {
     else if (directory.hosts(type).length > 0) route.isInMemory = false;
     else if (hosts.length > 0) route.isInMemory = true;
     if (!route.isInMemory) return;
-    for (const resume of parked) {
+    for (const resume of parked.keys()) {
       parked.delete(resume);
       resume();
     }

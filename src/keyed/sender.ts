@@ -58,8 +58,10 @@ export class KeyedSender extends Sender {
       ? message.control === "snapshot" || message.control === "listen"
       : message.isRequest;
     if (isMadeAnew || !this.isUnhosted(type, to)) return super.send(delivery);
+    // An outbox keeps its events when the node stops.
+    const isEvent = !message.control && delivery.timeoutMs < Infinity;
     const endMs = clock.nowMs() + delivery.timeoutMs;
-    const unpark = routes.park(type, () => {
+    const unpark = routes.park(type, isEvent, () => {
       cancel();
       cancel = this.#toMemory(delivery, endMs - clock.nowMs());
     });

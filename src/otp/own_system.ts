@@ -70,6 +70,21 @@ export function useOwnSystem(
   watchActions(self);
 }
 
+/** The same for the root of a system, which needs no view. Call {@linkcode watchChild} for each actor below it. */
+export function watchRoot(self: AnyRef): void {
+  const actor = self as unknown as ActorInternals;
+  actor.system.actionsRunning = 0;
+  actor.stop = refuseStop;
+  watchActions(self);
+}
+
+/** Call it before the actor computes its first snapshot. */
+export function watchChild(ref: AnyRef): void {
+  const child = ref as unknown as ActorInternals;
+  child.logic = withSafeCallback(child.logic);
+  watchActions(ref);
+}
+
 /** Replaces `self.stop()`, which neither a supervisor nor a store would learn of. */
 export function refuseStop(): never {
   throw new TypeError("An actor can't call self.stop(). Enter a final state");
@@ -145,11 +160,7 @@ function viewOf(
     },
     _sendInspectionEvent(event): void {
       // Sent by the constructor of each actor, before its first actions are known.
-      if (event.type === "@xstate.actor") {
-        const child = event.actorRef as unknown as ActorInternals;
-        child.logic = withSafeCallback(child.logic);
-        watchActions(event.actorRef);
-      }
+      if (event.type === "@xstate.actor") watchChild(event.actorRef);
       shared._sendInspectionEvent(event);
     },
   };

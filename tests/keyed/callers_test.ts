@@ -73,6 +73,19 @@ Deno.test("a call for a type without hosts fails in time, and says why", async (
   assert.equal(await all.settle(actor.ask(add)), 1);
 });
 
+Deno.test("a node that stops as it starts waits for its cluster only if it has events to send", async () => {
+  await using all = new Nodes();
+  const host = await all.host(), watcher = await all.start();
+  watcher.actor("hall", "1").subscribe({ error() {} });
+  assert.ok(await all.timeOf(watcher.stop()) < 100);
+  const sender = await all.start();
+  sender.actor("room", "1").send(add);
+  sender.actor("hall", "1").send(add);
+  assert.ok(await all.timeOf(sender.stop()) < 2_100);
+  assert.equal(await host.actor("room", "1").ask(add), 2);
+  assert.deepEqual(all.seen("message_dropped").map(({ to }) => to), ["hall/1"]);
+});
+
 Deno.test("durable and spawned machines reach keys with sendTo, and keys reach them", async () => {
   await using all = new Nodes();
   const host = await all.host(notes), other = await all.start(withStore());

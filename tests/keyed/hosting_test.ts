@@ -154,6 +154,24 @@ Deno.test("a key is idle only without calls, watchers and work", async () => {
   assert.equal(await actor("idle").ask(add), 1);
 });
 
+Deno.test("a subscriber keeps a key that changes faster than its requests travel", async () => {
+  await using all = new Nodes();
+  let starts = 0;
+  const ticking = createMachine({
+    initial: "on",
+    states: { on: { after: { 10: "off" } }, off: { after: { 10: "on" } } },
+  });
+  await all.host(ticking, { idleMs: 500, input: () => void starts++ });
+  all.sim.network.setLink("10.0.0.2", "10.0.0.1", {
+    delayMsMin: 40,
+    delayMsMax: 40,
+  });
+  const subscription = (await all.start()).actor("room", "1").subscribe({});
+  await all.pass(3_000);
+  subscription.unsubscribe();
+  assert.equal(starts, 1);
+});
+
 Deno.test("a key that crashes starts afresh, and must wait once it exceeds its budget", async () => {
   await using all = new Nodes();
   const intensity = { restarts: 1, withinMs: 5_000 };

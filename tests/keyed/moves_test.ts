@@ -283,6 +283,34 @@ Deno.test("a request with an id is processed once, also if its first caller give
   );
 });
 
+Deno.test("an actor that finishes before its reply fails a request, with an id or without", async () => {
+  await using all = new Nodes();
+  const machine = createMachine({
+    initial: "open",
+    states: {
+      open: {
+        on: {
+          slow: { actions: ({ event }) => void event.reply },
+          close: "closed",
+        },
+      },
+      closed: { type: "final" },
+    },
+  });
+  const actor = (await all.host(machine, {}, {})).actor("room", "1");
+  const failed = [{}, { id: "a" }, { id: "a" }].map((options) =>
+    assert.rejects(
+      actor.ask({ type: "slow" }, options),
+      /finished before it replied/,
+    )
+  );
+  assert.equal(
+    (await actor.ask({ type: "close" }, { id: "b" })).status,
+    "done",
+  );
+  await all.settle(Promise.all(failed));
+});
+
 Deno.test("many keys that work stay reachable after a join, and new keys start", async () => {
   await using all = new Nodes();
   const first = await all.host(room, {}, { ...connecting(), drain_ms: 1_000 });

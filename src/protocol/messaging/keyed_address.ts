@@ -21,15 +21,15 @@ export const Kind = {
 
 export type Kind = typeof Kind[keyof typeof Kind];
 
-export interface KeyedAddress {
-  /** The caller's node numbers its messages. */
+/** What an address has before `type/key`. Most messages have the same. */
+export interface Head {
+  readonly text: string;
+  /** The caller's node counts the refusals that it gets, from 1. This is the count when it sent the message. */
   readonly n: number;
-  /** The number of its previous message to this key, if that has no answer yet; else 0. */
+  /** The `n` of its previous message to this key, if that has no answer yet; else 0. */
   readonly after: number;
   readonly kind: Kind;
   readonly tag: string;
-  /** `type/key` */
-  readonly id: string;
 }
 
 /** Returns the kind and the tag as an address has them. */
@@ -37,18 +37,12 @@ export function labelOf(kind: Kind, tag: string): string {
   return kind + tag.replaceAll("%", "%25").replaceAll("/", "%2F");
 }
 
-export function keyedAddress(
-  n: number,
-  after: number,
-  label: string,
-  id: string,
-): string {
-  return `/${n}/${after}/${label}/${id}`;
+export function headText(n: number, after: number, label: string): string {
+  return `/${n}/${after}/${label}/`;
 }
 
-/** Returns undefined for other names. Tags stay escaped, since they are only compared. */
-export function readKeyedAddress(to: unknown): KeyedAddress | undefined {
-  if (typeof to !== "string" || to[0] !== "/") return undefined;
+/** Takes a name that begins with a slash. Tags stay escaped, since they are only compared. */
+export function readHead(to: string): Head | undefined {
   const first = to.indexOf("/", 1), second = to.indexOf("/", first + 1);
   const third = to.indexOf("/", second + 1);
   if (first < 0 || second < 0 || third < 0) return undefined;
@@ -57,5 +51,5 @@ export function readKeyedAddress(to: unknown): KeyedAddress | undefined {
   const after = Number(to.slice(first + 1, second));
   if (!"arsow".includes(kind) || !(n >= 0 && after >= 0)) return undefined;
   const tag = to.slice(second + 2, third);
-  return { n, after, kind, tag, id: to.slice(third + 1) };
+  return { text: to.slice(0, third + 1), n, after, kind, tag };
 }
