@@ -42,7 +42,7 @@ class Lane {
   readonly route: Route;
   /** Unanswered, in their order. All went to `node`. */
   readonly sent: Message[] = [];
-  /** They come before `waiting`, once the refusals of those behind them have arrived too. */
+  /** Set during a pause. They come before `waiting`, once the refusals of those behind them have arrived too. */
   refused: Message[] | undefined;
   waiting: Message[] | undefined;
   node: string | undefined;
@@ -180,9 +180,11 @@ export class KeyedRouter {
   /** Ends the bond between an actor and its events. Returns those that haven't left, in their order, and forgets them. */
   reclaim(author: Author): readonly Message[] {
     const all = [...author.sending ?? []], unsent = all.filter(({ n }) => !n);
-    for (const message of unsent) this.#cancel(message);
+    // All leave their lanes first, or one of them could be sent after all.
+    const lanes = unsent.map((message) => this.#remove(message));
     for (const message of all) message.author = undefined;
     author.sending = undefined;
+    for (const lane of new Set(lanes)) if (lane) this.#send(lane);
     return unsent;
   }
 
@@ -260,15 +262,19 @@ export class KeyedRouter {
   }
 
   #cancel(message: Message): void {
-    if (message.isOver) return;
+    const lane = !message.isOver && this.#remove(message);
+    if (lane) this.#send(lane);
+  }
+
+  /** Ends a message without an outcome. Returns the lane of its key. */
+  #remove(message: Message): Lane | undefined {
     message.giveUp?.();
     this.#end(message);
     const lane = this.#without(message);
-    if (!lane) return;
-    for (const list of [lane.sent, lane.refused, lane.waiting]) {
+    for (const list of [lane?.sent, lane?.refused, lane?.waiting]) {
       if (list && remove(list, message)) break;
     }
-    this.#send(lane);
+    return lane;
   }
 
   #end(message: Message, outcome?: RequestOutcome): void {
@@ -288,7 +294,10 @@ export class KeyedRouter {
       // Refusals come in order, so those before it were taken, and hold nothing up.
       sent.splice(0, sent.indexOf(message) + 1);
     } else remove(sent, message);
-    (lane.refused ??= []).push(message);
+    lane.refused ??= [];
+    // A busy connection has refused it at once, so nothing is behind it.
+    if (code === "busy") (lane.waiting ??= []).unshift(message);
+    else lane.refused.push(message);
     const isRedirected = code === "noproc" && lane.pauseMs === 0 &&
       sent.length === 0 && route.nodeOf(id) !== message.node;
     if (isRedirected) this.#retry(lane);

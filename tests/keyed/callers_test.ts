@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { assign, createMachine, emit } from "xstate";
 import { connect } from "rookery/client";
 import { MemoryStore, refTo } from "rookery/durable";
+import { t } from "rookery/erlang";
+import { Atom, Tuple } from "rookery/etf";
 import { serve } from "rookery/serve";
 import { LANE_MAX } from "../../src/keyed/router.ts";
 import { as, RestWorld, users } from "../http/rest_world.ts";
@@ -157,6 +159,21 @@ Deno.test("a caller keeps a limited number of messages for a key, and reports th
     count: 1,
   }]);
   assert.equal(await actor.ask(add), 1);
+});
+
+Deno.test("a process calls a key with a tuple, at any host", async () => {
+  await using all = new Nodes();
+  const options = { erlang: { add: { reply: t.int } } };
+  const hosts = [await all.host(room, options), await all.host(room, options)];
+  const term = new Tuple([new TextEncoder().encode("1"), new Atom("add")]);
+  for (const [at, { name: node }] of hosts.entries()) {
+    const process = hosts[0].erlang.actor({ name: "room", node });
+    assert.equal(await all.settle(process.call(term)), at + 1);
+  }
+  assert.throws(
+    () => hosts[0].host("room", room, { store: false, replace: true }),
+    /its option erlang has changed/,
+  );
 });
 
 Deno.test("a page follows its key through a move", async () => {
