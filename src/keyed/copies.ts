@@ -143,8 +143,9 @@ export class Copies {
   }
 
   /** Ends a copy for which there is no other host. One report covers all of them. */
-  abandon(copy: Copy): void {
-    if (!this.#hasAbandoned) this.report(`${this.type.name}/*`, "stopped");
+  abandon(copy: Copy, why?: string): void {
+    const all = `${this.type.name}/*`;
+    if (!this.#hasAbandoned) this.report(all, "stopped", undefined, why);
     this.#hasAbandoned = true;
     this.remove(copy);
   }

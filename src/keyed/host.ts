@@ -158,7 +158,11 @@ export class KeyedHost {
   close(): void {
     this.#stage = "closed";
     this.#rounds.stop();
-    for (const copy of this.copies.values()) this.copies.abandon(copy);
+    const { copies } = this, { drainMs } = this.#parts;
+    const why = this.#hosts.placement.nodes.some((node) => node !== this.#node)
+      ? `the node stopped, and ${copies.size} keys had not moved within drain_ms (${drainMs} ms)`
+      : undefined;
+    for (const copy of copies.values()) copies.abandon(copy, why);
   }
 
   #mayStart(id: string): boolean {

@@ -19,6 +19,7 @@ import {
   markSettled,
 } from "../durable/xstate/machine_changes.ts";
 import { onClock, useClock } from "../durable/xstate/now.ts";
+import { isPromiseLogic } from "../durable/xstate/run.ts";
 import type { Timer } from "../durable/xstate/timers.ts";
 import {
   afterActions,
@@ -30,7 +31,7 @@ import {
   type Scope,
   type System,
 } from "../durable/xstate/xstate_internals.ts";
-import { type AnyRef, kindOf, type WaitingTimer } from "../otp/mod.ts";
+import type { AnyRef, WaitingTimer } from "../otp/mod.ts";
 import { watchChild, watchRoot } from "../otp/own_system.ts";
 import { dispose, hasEnded, lateErrors } from "../otp/system.ts";
 import { delayNameOf } from "../otp/timer_steps.ts";
@@ -104,7 +105,7 @@ export class LiveActor {
 
   get runsPromise(): boolean {
     for (const ref of this.#family.members.values()) {
-      if (ref._parent && kindOf(ref as never) === "promise") return true;
+      if (isPromiseLogic(ref.logic)) return true;
     }
     return false;
   }

@@ -11,7 +11,7 @@ import type { Copy } from "./copy.ts";
 import { Departures } from "./departures.ts";
 
 /** Limits of one round: copies whose owner is computed, and for each owner those that are checked and that wait packed. */
-const SCANNED_MAX = 5_000, CHECKED_MAX = 500, PACKED_MAX = 100;
+const SCANNED_MAX = 5_000, CHECKED_MAX = 500, PACKED_MAX = 250;
 
 /** The part of `drain_ms` for which a copy that must move may go on working. */
 const PATIENCE = 0.8;

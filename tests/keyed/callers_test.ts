@@ -17,7 +17,7 @@ const notes = createMachine({
     note: {
       actions: [
         assign({ all: ({ context, event }) => [...context.all, event.text] }),
-        emit(({ event }) => ({ type: "noted", text: event.text })),
+        emit(({ event }: any) => ({ type: "noted", text: event.text })),
       ],
     },
   },

@@ -117,7 +117,7 @@ Deno.test("a node with keysMax keys starts no more, but takes those of a host th
   const caller = await all.start();
   const ask = (key: string) => all.settle(caller.actor("room", key).ask(add));
   for (const key of "abc") await ask(key);
-  const error = await ask("d").then(assert.fail, (error) => error);
+  const error: unknown = await ask("d").catch((error) => error);
   assert.ok(error instanceof ActorError);
   assert.equal(error.code, "busy");
   assert.match(

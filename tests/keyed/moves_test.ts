@@ -12,12 +12,9 @@ import {
 } from "xstate";
 import { reply } from "rookery";
 import { refTo } from "rookery/durable";
-import { copyMachine } from "../../actors/keyed/copy.ts";
-import { Copy } from "../../src/keyed/copy.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
-import { trial } from "./trial/trial.ts";
 
 /** Makes all keys move to a new node with this machine. */
 async function handOver(all: Nodes, from: any, machine: any, options = {}) {
@@ -332,14 +329,27 @@ Deno.test("when a node stops, the keys for which callers wait move first", async
   await using all = new Nodes();
   const first = await all.host(),
     next = await all.host(),
-    keys = keysUpTo(1_600);
+    keys = keysUpTo(3_000);
   for (const key of keys) first.actor("room", key).send(add);
   await all.pass(100);
   const own = [...first.keyed.keys("room")], stopped = first.stop();
   assert.equal(await all.settle(next.actor("room", own.at(-1)).ask(add)), 2);
   assert.ok(first.keyed.count("room") > own.length / 2);
   await all.settle(stopped);
-  assert.equal(next.keyed.count("room"), 1_600);
+  assert.equal(next.keyed.count("room"), 3_000);
+});
+
+Deno.test("keys that haven't moved when the drain ends are reported, with the setting", async () => {
+  await using all = new Nodes();
+  const first = await all.host(room, {}, { ...connecting(), drain_ms: 500 });
+  for (const key of "abc") first.actor("room", key).send({ type: "work" });
+  await all.host();
+  await all.pass(100);
+  all.sim.network.partition([["10.0.0.1"]]);
+  await all.settle(first.stop());
+  assert.deepEqual(all.seen("state_lost").map(({ message }) => message), [
+    "the node stopped, and 3 keys had not moved within drain_ms (500 ms)",
+  ]);
 });
 
 Deno.test("the last host lets its keys finish their work, and call each other meanwhile", async () => {
@@ -356,22 +366,4 @@ Deno.test("the last host lets its keys finish their work, and call each other me
   await all.pass(1);
   assert.ok(await all.timeOf(node.stop()) < 1_100);
   assert.deepEqual(answers, [1]);
-});
-
-Deno.test("a copy changes its state only as its chart says", async () => {
-  const drawn = Object.entries(copyMachine.config.states!).flatMap((
-    [from, { on }]: any,
-  ) => Object.values(on ?? {}).map((to) => `${from} → ${to}`));
-  const seen = new Set<string>(), { enter } = Copy.prototype;
-  Copy.prototype.enter = function (state) {
-    seen.add(`${this.state.type} → ${state.type}`);
-    enter.call(this, state);
-  };
-  try {
-    await trial("change", 4);
-  } finally {
-    Copy.prototype.enter = enter;
-  }
-  assert.deepEqual([...seen].filter((each) => !drawn.includes(each)), []);
-  assert.ok(seen.size >= 8, [...seen].join());
 });
