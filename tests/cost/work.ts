@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { fromCallback, fromTransition } from "xstate";
+import { createMachine, fromCallback, fromTransition } from "xstate";
 import type { ActorEvent, LocalActor } from "../../src/api/erlang.ts";
 import { type Node, type Reply, startNode, waitForMembers } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
@@ -118,6 +118,20 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     await settled(sim, Promise.all(replies));
     for (const actor of actors) actor.stop();
     await sim.advanceAsync(1_000);
+  },
+
+  async "keys that move to another node"(n) {
+    await using joined = await connectedNodes();
+    const { sim, a, b } = joined;
+    const room = createMachine({ on: { hello: {} }, after: { 60_000: {} } });
+    const hello = { type: "hello" };
+    b.host("room", room, { store: false, idleMs: 60_000 });
+    for (let i = 0; i < n; i++) a.actor("room", `${i}`).send(hello);
+    await sim.advanceAsync(3_000);
+    a.host("room", room, { store: false });
+    await sim.advanceAsync(100);
+    await settled(sim, b.stop());
+    assert.equal(a.keyed!.count("room"), n);
   },
 
   async "members that get a broadcast"(n) {
