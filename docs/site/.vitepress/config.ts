@@ -52,6 +52,6 @@ export default defineConfig({
       },
     ],
   },
-  // The page of the module `rookery`.
-  vite: { build: { chunkSizeWarningLimit: 1_000 } },
+  // The search index, and the page of the module `rookery`.
+  vite: { build: { chunkSizeWarningLimit: 1_500 } },
 });
