@@ -165,16 +165,13 @@ export interface Coordination {
   /** The earliest first. */
   findFree(page: DuePage): Promise<readonly FreeActor[]>;
   readHeads(ids: readonly string[]): Promise<readonly (Head | undefined)[]>;
-  /** A store may ignore `bytesMax`. Rookery's own refuse several keys whose bodies exceed it, and are then asked for fewer. */
   readReceipts(
     keys: readonly (readonly [id: string, key: string])[],
-    bytesMax?: number,
   ): Promise<readonly (Receipt | undefined)[]>;
-  /** The first `limit` events of each actor, postponed or not. `bytesMax` is as for receipts, and also shortens a single inbox. */
+  /** The first `limit` events of each actor, postponed or not. */
   readInboxes(
     ids: readonly string[],
     limit: number,
-    bytesMax?: number,
   ): Promise<readonly (readonly InboxEntry[])[]>;
   /** Leaves the events that these actors have now out of polls until this time. */
   postponeInboxes(ids: readonly string[], untilMs: number): Promise<void>;

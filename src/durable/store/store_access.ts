@@ -34,6 +34,22 @@ export function isFullPage(entries: readonly InboxEntry[]): boolean {
     charsOf(entries.map(({ body }) => body)) >= GROUP_CHARS / 8;
 }
 
+/**
+ * The SQL stores take a budget, which `Coordination` leaves out because programs implement it. They refuse several keys whose
+ * bodies exceed it, and are then asked for fewer. Of a single inbox, they return fewer events.
+ */
+interface BudgetedReads {
+  readReceipts(
+    keys: readonly (readonly [id: string, key: string])[],
+    bytesMax: number,
+  ): ReturnType<Coordination["readReceipts"]>;
+  readInboxes(
+    ids: readonly string[],
+    limit: number,
+    bytesMax: number,
+  ): ReturnType<Coordination["readInboxes"]>;
+}
+
 export class StoreAccess {
   readonly store: DurableStore;
   readonly coordination: Coordination;
@@ -81,12 +97,13 @@ export class StoreAccess {
         ),
       overlaps,
     );
+    const budgeted: BudgetedReads = shared;
     this.#receipt = groupReads(
-      (keys) => shared.readReceipts(keys, GROUP_CHARS),
+      (keys) => budgeted.readReceipts(keys, GROUP_CHARS),
       overlaps,
     );
     this.#inbox = groupReads(
-      (ids) => shared.readInboxes(ids, INBOX_PAGE, GROUP_CHARS),
+      (ids) => budgeted.readInboxes(ids, INBOX_PAGE, GROUP_CHARS),
       overlaps,
     );
     this.#relay = groupReads(
