@@ -32,7 +32,7 @@ interface DemoParts {
   readonly signal: AbortSignal;
   /** The first of the ports to try for EPMD. Default: Erlang's own. */
   readonly epmdPort?: number;
-  /** Whether a fourth node comes and goes. Its own events aren't reported. */
+  /** Whether a fourth node comes and goes. */
   readonly hasGuest?: boolean;
 }
 
@@ -77,11 +77,15 @@ export async function startDemo(parts: DemoParts): Promise<Demo> {
     const nodes = await registeredAt(epmdPort, parts);
     if (!nodes) continue;
     const guest = new Guest(nodes[0], () =>
-      startNode({
-        name: guestName,
-        topologies: {},
-        distribution: distributionOf(parts.cookie, epmdPort),
-      }, parts.world));
+      startNode(
+        {
+          name: guestName,
+          topologies: {},
+          distribution: distributionOf(parts.cookie, epmdPort),
+        },
+        parts.world,
+        (event) => parts.onEvent(event, guestName),
+      ));
     const stop = async () => {
       await Promise.all(nodes.map((node) => node.stop()));
       // Last, because the first node could start it again.

@@ -45,8 +45,9 @@ export async function demo(): Promise<number> {
   const onEvent = (event: NodeEvent, node: string) => {
     if (event.type === "http_listening") listening = event;
     if (!isStarted || signal.aborted || !printedEvents.has(event.type)) return;
-    // It comes and goes all the time, and would push the hints out of view.
-    if ("node" in event && event.node === guestName) return;
+    // The fourth node comes and goes all the time, and would push the hints out of view.
+    const isLink = event.type === "node_up" || event.type === "node_down";
+    if (isLink && [node, event.node].includes(guestName)) return;
     out.line(`${tidyLine(event)}  on ${node}`);
   };
   try {

@@ -6,6 +6,8 @@
 import type { HostedType } from "../../durable/actor/hosted_type.ts";
 import { partsOf } from "../../durable/format/message.ts";
 import { decodeRecord, parseRecord } from "../../durable/format/record.ts";
+import { childId } from "../../durable/format/relatives.ts";
+import { childrenIn } from "../../durable/format/stored_machine.ts";
 import {
   countFailing,
   findOldest,
@@ -36,7 +38,7 @@ import { previewOf } from "../watch/preview.ts";
 import type { NoPreview, Preview, SentEvent } from "../watch/source.ts";
 import { eventSchema } from "./event_schema.ts";
 import { textOf } from "./log_text.ts";
-import type { Log } from "../../api/durable_logs.ts";
+import type { LogReader } from "../../durable/logs/reader.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
 
 /** Steps shown of an actor. */
@@ -57,7 +59,7 @@ export interface DurableNode {
   waiting(id: string, descendantsMax?: number): Promise<Waiting>;
   logs(id: string): Promise<readonly DurableLog[]>;
   actor(type: string, key: string): {
-    log(name: string): Log;
+    log(name: string): Pick<LogReader<unknown>, "read" | "part">;
     snapshot(
       options: { readonly timeoutMs: number },
     ): Promise<{ readonly context: unknown }>;
@@ -110,10 +112,19 @@ async function answer(
       const filters = values && !store.countMatches
         ? values.map((value) => ({ value }))
         : [values && { values }];
-      const pages = await Promise.all(filters.map((filter) => {
-        const query = { ...wanted, ...filter, limit: durablePage };
-        return orFailing ? listStuck(store, query) : store.list(query);
-      }));
+      const pages = await Promise.all(
+        prefixesOf(wanted).flatMap((prefix) =>
+          filters.map((filter) => {
+            const query = {
+              ...wanted,
+              ...prefix,
+              ...filter,
+              limit: durablePage,
+            };
+            return orFailing ? listStuck(store, query) : store.list(query);
+          })
+        ),
+      );
       const listed = pages.flat();
       if (pages.length > 1) listed.sort((a, b) => a.id < b.id ? -1 : 1);
       return await Promise.all(
@@ -160,6 +171,17 @@ async function answer(
       await node.actor(...partsOf(request.id)).delete();
       return null;
   }
+}
+
+/** The page shows a child by the first digits of its generated key, so those find it too. */
+function prefixesOf(
+  { type, keyPrefix = "" }: {
+    readonly type: string;
+    readonly keyPrefix?: string | undefined;
+  },
+): readonly { readonly keyPrefix?: string }[] {
+  if (!/^[0-9a-f]+$/.test(keyPrefix)) return [{}];
+  return [{}, { keyPrefix: partsOf(childId(type, keyPrefix))[1] }];
 }
 
 function refusal(error: unknown): NoPreview {
@@ -286,7 +308,22 @@ async function detailOf(
       value,
     })),
     logs,
+    ...stored && waiting?.children && { childNames: childNamesIn(stored) },
   };
+}
+
+/** Leaves out generated ids, such as `0.order.paying` and `x-3`. */
+function childNamesIn(
+  { state }: StoredActor,
+): Readonly<Record<string, string>> {
+  const { machine, bookkeeping: { children = [] } } = parseRecord(state);
+  const ids = new Map(children.map(({ number, id }) => [number, id]));
+  const standIns = machine ? [...childrenIn(machine.snapshot)] : [];
+  return Object.fromEntries(standIns.flatMap(([path, child]) => {
+    const id = ids.get(child.number!);
+    const name = child.id ?? decodeURIComponent(path.split("/").at(-1)!);
+    return id === undefined || /^(\d+\.|x-\d+$)/.test(name) ? [] : [[id, name]];
+  }));
 }
 
 /** The timers of the machine itself. */

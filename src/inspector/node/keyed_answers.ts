@@ -161,7 +161,10 @@ async function liveKey(
       node: node.name,
       atMs: node.clock.wallMs(),
       row: rowOf(actor),
-      detail: actor.detail(),
+      detail: {
+        ...actor.detail(),
+        timers: node.view.timersOf(...partsOf(request.id)),
+      },
       ...node.watches.stepsAfter(ref, request.cursor),
     };
   });

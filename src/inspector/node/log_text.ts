@@ -3,33 +3,33 @@
  *
  * @module
  */
-import type { Log } from "../../api/durable_logs.ts";
-import { type DurableText, logPage } from "../watch/durable.ts";
+import type { LogReader } from "../../durable/logs/reader.ts";
+import type { DurableText } from "../watch/durable.ts";
 
 /** The end of a longer text is shown, in characters. */
 export const textCharsMax = 32_768;
 
-/** Entries in one read, and the most that are read for one text. */
-const readEntries = 500, entriesMax = 10_000;
+/** Limits of one read, and the reads for one text. */
+const readEntriesMax = 500, readCharsMax = 262_144, readsMax = 20;
 
 /** Fields that have the text of a piece, in the streams of well-known libraries. */
 const textFields = ["text", "delta", "textDelta", "content"] as const;
 
 /** Returns undefined if none of the newest entries is text. */
 export async function textOf(
-  log: Pick<Log, "read">,
+  log: Pick<LogReader<unknown>, "part">,
 ): Promise<DurableText | undefined> {
   let text = "", before: number | undefined;
-  // The first read is small, because entries that aren't text can be large.
-  for (let last = logPage, count = 0; count < entriesMax; last = readEntries) {
-    const entries = await log.read({ before, last });
+  for (let reads = 0; reads < readsMax; reads++) {
+    const range = { before, last: readEntriesMax };
+    const { entries, first } = await log.part(range, readCharsMax);
     const pieces = entries.flatMap(({ value }) => pieceOf(value) ?? []);
-    if (count === 0 && pieces.length === 0) return undefined;
+    if (reads === 0 && pieces.length === 0) return undefined;
     text = pieces.join("") + text;
     if (text.length > textCharsMax) break;
-    if (entries.length < last || entries[0]!.isFirst) return { text };
-    before = entries[0]!.n;
-    count += entries.length;
+    before = entries[0]?.n;
+    // Without entries, another pipe has emptied the log meanwhile.
+    if (before === undefined || before <= first) return { text };
   }
   return { text: text.slice(-textCharsMax), isCut: true };
 }

@@ -154,6 +154,8 @@ export interface DurableDetail extends DurableActor {
   }[];
   /** Nodes of earlier releases don't know them. */
   readonly logs?: readonly DurableLog[];
+  /** The ids that its machine has given to durable children, by their `type/key`. */
+  readonly childNames?: Readonly<Record<string, string>>;
 }
 
 export interface DurableLog {

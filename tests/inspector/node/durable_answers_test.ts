@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
-import { fromSteps } from "rookery/durable";
-import { createMachine, fromPromise } from "xstate";
+import { fromDurable, fromSteps } from "rookery/durable";
+import { createMachine, fromPromise, setup, spawnChild } from "xstate";
 import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
 import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
 import {
@@ -226,4 +226,36 @@ Deno.test("only the detail of an actor has all steps, and a retry of an unknown 
     step: "pay",
   });
   assert.match(reason, /"pay".*"charge"/);
+});
+
+Deno.test("a parent has the ids that it gave to its children, and the digits of a child's key find it", async () => {
+  const machine = setup({ actors: { part: fromDurable("order") } })
+    .createMachine({
+      initial: "idle",
+      states: {
+        idle: { on: { split: "split" } },
+        split: {
+          invoke: [{ id: "first half", src: "part" }, { src: "part" }],
+          entry: [spawnChild("part", { id: "gift/1" }), spawnChild("part")],
+        },
+      },
+    });
+  await using shop = await openShop({ machine });
+  const ask = viewerOf(shop);
+  await shop.sim.settle(shop.orderOf("1").ask({ type: "split" }));
+  await shop.sim.advanceAsync(1_000);
+  const { waiting, childNames } = await ask<DurableDetail>({
+    what: "actor",
+    id: "order/1",
+  });
+  assert.equal(waiting!.children!.length, 4);
+  assert.deepEqual(Object.values(childNames!).sort(), ["first half", "gift/1"]);
+  const [child] = Object.keys(childNames!);
+  const keyPrefix = child!.slice(-36, -28);
+  const found = await ask<DurableActor[]>({
+    what: "list",
+    type: "order",
+    keyPrefix,
+  });
+  assert.deepEqual(found.map(({ id }) => id), [child]);
 });

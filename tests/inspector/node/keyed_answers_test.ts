@@ -32,7 +32,10 @@ const room = createMachine({
   on: {
     move: { actions: assign({ moves: ({ context }) => context.moves + 1 }) },
   },
-  states: { open: { on: { close: "closed" } }, closed: {} },
+  states: {
+    open: { on: { close: "closed" }, after: { 60_000: "closed" } },
+    closed: {},
+  },
 });
 
 /** Three hosts with these keys. A viewer asks the first. */
@@ -157,6 +160,8 @@ Deno.test("a viewer gets each event of a key once, previews and sends events, an
   };
   assert.deepEqual(await look(), ["open", { moves: 0 }]);
   assert.equal(live!.node, third.name);
+  const leftMs = live!.detail.timers[0]!.atMs - live!.atMs;
+  assert(leftMs > 55_000 && leftMs <= 60_000, `${leftMs}`);
   assert.equal(await ask({ what: "send", id, event: { type: "move" } }), null);
   const preview = await ask<Preview>({
     what: "preview",

@@ -5,13 +5,17 @@ import { textCharsMax, textOf } from "../../../src/inspector/node/log_text.ts";
 function textIn(values: readonly unknown[]) {
   const entries = values.map((value, at) => ({ n: at + 7, value }));
   return textOf({
-    read: ({ before = Infinity, last }: LogRange = {}) =>
-      Promise.resolve(entries.filter(({ n }) => n < before).slice(-last!)),
+    part: ({ before = Infinity, last }: LogRange) =>
+      Promise.resolve({
+        entries: entries.filter(({ n }) => n < before).slice(-last!),
+        first: 7,
+        last: values.length + 6,
+      }),
   });
 }
 
 Deno.test("pieces of text are joined, as strings and as fields, however many reads that takes", async () => {
-  for (const length of [1, 20, 21, 520, 3_000]) {
+  for (const length of [1, 500, 501, 3_000]) {
     const words = Array.from({ length }, (_, n) => `${n} `);
     assert.deepEqual(await textIn(words), { text: words.join("") });
   }

@@ -123,6 +123,12 @@ Deno.test("the view follows: everything if it is readable, else the part around 
   const alone = following(large, pane, active, []);
   assert(isVisible(active[0]!, alone));
   assert.equal(alone.scale, 0.85);
+  const high = { width: pane.width, height: 3_000 };
+  const leaf = [{ x: 0, y: 900, width: 100, height: 40 }];
+  const row = { ...leaf[0]!, width: high.width };
+  assert(isVisible(row, following(high, pane, leaf, leaf)), "its full width");
+  const tall = { width: 300, height: pane.height * 1.25 };
+  assert.deepEqual(following(tall, pane, leaf, leaf), fitted(tall, pane));
 });
 
 Deno.test("all active states are visible after following, wherever they are", () => {

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { changeText } from "../../../src/inspector/page/actor/json_text.ts";
 import { labelOf } from "../../../src/inspector/page/cluster/member_label.ts";
 import { isInSubject } from "../../../src/inspector/page/cluster/places.ts";
 import {
@@ -63,4 +64,27 @@ Deno.test("a step says which attempt runs or has failed, and when the next one s
     "attempt 2 of 5 failed, next is due",
   );
   assert.equal(text({ status: "failed", attempt: 3 }), "attempt 3 failed");
+});
+
+Deno.test("a change has only the first digits of a long fraction", () => {
+  assert.deepEqual(
+    [
+      2 / 3,
+      0.00001234567891,
+      12.345678,
+      0.0000123,
+      1234567890123,
+      1.23456789e-9,
+      "0.123456789",
+    ].map(changeText),
+    [
+      "0.6666…",
+      "0.00001234…",
+      "12.345678",
+      "0.0000123",
+      "1234567890123",
+      "1.23456789e-9",
+      '"0.123456789"',
+    ],
+  );
 });

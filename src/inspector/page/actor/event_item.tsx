@@ -19,7 +19,7 @@ import { eventText, isOwnEvent } from "../words/event_text.ts";
 import { failureText } from "../words/failure_text.ts";
 import { movesOf } from "./changes.ts";
 import type { EventRow } from "./event_rows.ts";
-import { foldedOf, summaryOf } from "./json_text.ts";
+import { changeText, foldedOf } from "./json_text.ts";
 import { Before, JsonTree } from "./json_tree.tsx";
 import { triggerName } from "./next.ts";
 
@@ -178,7 +178,7 @@ export function Changed({ path, before, after }: Change): JSX.Element {
     <span class="change mono">
       <span class="hint">{path.join(".")}</span>
       {before !== undefined && <Before value={before} />}
-      {after !== undefined && <span class="changed">{summaryOf(after)}</span>}
+      {after !== undefined && <span class="changed">{changeText(after)}</span>}
     </span>
   );
 }

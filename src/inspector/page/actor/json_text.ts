@@ -33,6 +33,14 @@ export function summaryOf(value: Json): string {
   return entries.length > 3 ? `${keys}, …` : keys;
 }
 
+/** As {@linkcode summaryOf}, but with only the first digits of a long fraction, so that a change fits into a line. */
+export function changeText(value: Json): string {
+  const text = summaryOf(value);
+  return typeof value === "number"
+    ? text.replace(/(\.0*[1-9]\d{3})\d{3,}$/, "$1…")
+    : text;
+}
+
 /** The type of a value; `words` for placeholders. */
 export function kindOf(value: Json): string {
   if (wordsOf(value) !== undefined) return "words";

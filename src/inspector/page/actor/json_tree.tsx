@@ -7,7 +7,13 @@ import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { Change, Json } from "../../watch/frame.ts";
 import { countText } from "../words/durations.ts";
-import { entriesOf, foldedOf, kindOf, summaryOf } from "./json_text.ts";
+import {
+  changeText,
+  entriesOf,
+  foldedOf,
+  kindOf,
+  summaryOf,
+} from "./json_text.ts";
 
 /** Entries of one value that are shown at first. */
 const entriesMax = 100;
@@ -147,5 +153,5 @@ function Leaf({ value, change }: LeafProps): JSX.Element {
 
 /** The former value. */
 export function Before({ value }: { readonly value: Json }): JSX.Element {
-  return <del class="before">{summaryOf(value)}</del>;
+  return <del class="before">{changeText(value)}</del>;
 }

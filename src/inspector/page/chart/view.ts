@@ -19,7 +19,7 @@ export interface Size {
 const scaleMin = 0.05, scaleMax = 4, fitScaleMax = 1.2;
 
 /** Smallest scales at which a drawing, one of its parts and the active states are shown without being asked. */
-const readable = { all: 0.85, part: 0.75, active: 0.85 } as const;
+const readable = { all: 0.7, part: 0.75, active: 0.85 } as const;
 
 /** Space around what is shown, in px. */
 const margin = { x: 24, y: 16 } as const;
@@ -71,13 +71,12 @@ export function following(
   if (scaleOf(drawing) >= readable.all || active.length === 0) {
     return fitted(drawing, pane);
   }
-  const part = parts.find((part) => scaleOf(part) >= readable.part);
-  if (part) return filled(framed(part, pane, scaleMin, 1), drawing, pane);
-  const area = areaOf(active);
   // A drawing that is only too high is shown in its full width.
   const wide = Math.min(1, room.width / drawing.width);
-  const scale = Math.max(readable.active, wide);
-  const view = framed(area, pane, scaleMin, scale);
+  const part = parts.find((part) => scaleOf(part) >= readable.part);
+  const view = part
+    ? framed(part, pane, scaleMin, wide >= readable.part ? wide : 1)
+    : framed(areaOf(active), pane, scaleMin, Math.max(readable.active, wide));
   return filled(view, drawing, pane);
 }
 

@@ -160,7 +160,9 @@ function fareOf(
   if (troubled > 0) {
     return {
       state: "quarantine",
-      words: `${countText(troubled)} need attention`,
+      words: `${countText(troubled)} ${
+        troubled === 1 ? "needs" : "need"
+      } attention`,
     };
   }
   const crashedMs = atMs - crashedAtMs;

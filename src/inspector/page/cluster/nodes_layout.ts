@@ -93,6 +93,7 @@ function lane(a: PlacedNode, b: PlacedNode, radius: number): Lane {
     to: b.node.name,
     start: at(gap, laneOffset),
     end: at(length - gap, laneOffset),
-    label: at(length / 2, laneOffset + labelOffset + 10 * Math.abs(uy)),
+    // Lines between opposite nodes cross in the middle.
+    label: at(length * 0.35, laneOffset + labelOffset + 10 * Math.abs(uy)),
   };
 }

@@ -96,7 +96,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
           <WaitsFor actor={actor.value} />
         </p>
       )}
-      <Relatives waiting={actor.value?.waiting} />
+      <Relatives {...actor.value} />
       {actor.value && hasSteps(actor.value) &&
         <StepList actor={actor.value} onChange={update} />}
       {!stored.value

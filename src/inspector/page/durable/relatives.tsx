@@ -4,26 +4,36 @@
  * @module
  */
 import type { JSX } from "preact";
-import type { DurableActor } from "../../watch/durable.ts";
+import type { DurableDetail } from "../../watch/durable.ts";
 import { selectDurable } from "../model.ts";
 import { idText } from "./ids.ts";
 
 export function Relatives(
-  { waiting }: Pick<DurableActor, "waiting">,
+  { waiting, childNames }: Pick<DurableDetail, "waiting" | "childNames">,
 ): JSX.Element {
   return (
     <>
-      <Links label="Held up by" ids={waiting?.stuck?.path ?? []} isPath />
+      <Links
+        label="Held up by"
+        ids={waiting?.stuck?.path ?? []}
+        names={childNames}
+        isPath
+      />
       <Links label="Parent" ids={waiting?.parent ? [waiting.parent] : []} />
-      <Links label="Children" ids={waiting?.children ?? []} />
+      <Links
+        label="Children"
+        ids={waiting?.children ?? []}
+        names={childNames}
+      />
     </>
   );
 }
 
 function Links(
-  { label, ids, isPath }: {
+  { label, ids, names, isPath }: {
     readonly label: string;
     readonly ids: readonly string[];
+    readonly names?: DurableDetail["childNames"];
     /** Each is a child of the one before. */
     readonly isPath?: boolean;
   },
@@ -43,7 +53,11 @@ function Links(
           title={id}
           onClick={() => selectDurable(id)}
         >
-          {idText(id)}
+          {names?.[id] === undefined ? idText(id) : (
+            <>
+              {names[id]} <span class="hint">{idText(id)}</span>
+            </>
+          )}
         </button>
       ))}
     </nav>
