@@ -7,7 +7,12 @@ import { actorOf, waitForMembers, waitForNodes } from "rookery";
 import { serve } from "rookery/serve";
 import type { RunningActors } from "../../../src/processes/actors.ts";
 import { Observation } from "../../../src/processes/typed/observation.ts";
-import { eventsOf } from "../../support/sim_distribution.ts";
+import { cluster } from "../../support/sim_cluster.ts";
+import {
+  connecting,
+  eventsOf,
+  isMesh,
+} from "../../support/sim_distribution.ts";
 import { pair } from "../../support/typed_pair.ts";
 
 const counter = createMachine({
@@ -180,7 +185,9 @@ Deno.test("while two actors have a name, observers wait in line and calls fail",
   actor.on("added", ({ n }) => heard.push(n), {
     onMissed: () => heard.push("missed"),
   });
+  const startMs = cluster.sim.clock.nowMs();
   assert.equal((await failure(actor.snapshot())).code, "ambiguous");
+  assert(cluster.sim.clock.nowMs() - startMs < 100);
   const { code } = await failure(actor.waitFor(() => true));
   assert.equal(code, "ambiguous");
   await pass(25_300);
@@ -190,6 +197,44 @@ Deno.test("while two actors have a name, observers wait in line and calls fail",
   assert.deepEqual(heard, [1]);
   b.spawn("counter", counter);
   assert.equal(eventsOf(cluster.members[1], "name_ambiguous").length, 2);
+});
+
+Deno.test("a name is published as ambiguous once, however many nodes take it", async () => {
+  await using joined = await cluster(3, { seed: 1 }, connecting());
+  assert(joined.sim.runUntil(() => isMesh(joined), 20_000));
+  for (const { node } of joined.members) {
+    node.spawn("jobs", counter);
+    await joined.sim.advanceAsync(100);
+  }
+  for (const member of joined.members) {
+    assert.deepEqual(
+      eventsOf(member, "name_ambiguous").map((
+        { name, nodes },
+      ) => [name, nodes]),
+      [["jobs", ["n1@10.0.0.1", "n2@10.0.0.2"]]],
+    );
+  }
+});
+
+Deno.test("a new connection repeats nothing, and the subscriber of a member ends with it", async () => {
+  await using nodes = await pair();
+  const { a, b, pass } = nodes;
+  const own = a.spawn("counter", counter, { groups: ["all"] });
+  const seen: unknown[] = [], ofMember: unknown[] = [];
+  b.actor("counter").subscribe(({ context }: any) => seen.push(context.n));
+  await pass(100);
+  await b.disconnect(a.name);
+  const [member] = await nodes.settle(waitForMembers(b.group("all")));
+  member!.subscribe({
+    next: ({ context }: any) => ofMember.push(context.n),
+    error: ({ code }: any) => ofMember.push(code),
+  });
+  for (const type of ["add", "crash", "add"]) {
+    await pass(2_000);
+    own.send({ type });
+  }
+  await pass(100);
+  assert.deepEqual([seen, ofMember], [[0, 1, 0, 1], [0, 1, "exit"]]);
 });
 
 Deno.test("a copy that may have a twin gets a new epoch, but doesn't repeat its snapshot", async () => {
