@@ -2,10 +2,10 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "rookery/durable";
 import { createMachine, fromCallback } from "xstate";
-import { createWithin } from "../../src/durable/caller/enqueue.ts";
+import { createWithin, enqueue } from "../../src/durable/caller/enqueue.ts";
 import type { Batch } from "../../src/durable/format/message.ts";
 import { counter, Fleet } from "./fleet.ts";
-import { type TestNode, World } from "./world.ts";
+import { type TestNode, withoutCoordination, World } from "./world.ts";
 
 const machine = createMachine({
   id: "m",
@@ -215,4 +215,71 @@ Deno.test("an actor whose row can't be read is left alone for a moment", async (
   await node.actor("counter", "1").enqueue({ type: "add" });
   await fleet.pass(1_900);
   assert.equal(loads, 1);
+});
+
+Deno.test("a draining replica passes messages for a free actor on to one that stays", async () => {
+  const { world, holder, other } = await setUp();
+  await world.settle(other.host.drain());
+  await world.settle(other.host.receive(batchOf("listen", { to: "m/2" })));
+  assert.deepEqual([other.host.loaded, holder.host.loaded], [[], [
+    "m/1",
+    "m/2",
+  ]]);
+});
+
+Deno.test("a draining replica takes events itself if no other one is left", async () => {
+  const world = new World(), { host } = world.start("a", [machine]);
+  await world.pass(1_000);
+  await world.settle(host.drain());
+  const [outcome] = await world.settle(host.receive(batchOf("note")));
+  assert.equal(outcome!.type, "snapshot");
+});
+
+Deno.test("a store that can't forget actors is not asked to", async () => {
+  const fleet = new Fleet(false, withoutCoordination(new MemoryStore()));
+  const { reported } = await fleet.start();
+  await fleet.pass(61_000);
+  assert.deepEqual(reported("store_warning"), []);
+});
+
+Deno.test("a page of a list takes one query, and the next follows a key with a slash", async () => {
+  const fleet = new Fleet(), { sim } = fleet, { node } = await fleet.start();
+  node.host("m", machine, { index: { colour: () => "red" } });
+  for (const key of ["a/z", "b"]) {
+    await sim.settle(node.actor("m", key).create());
+  }
+  fleet.calls = {};
+  const { next } = await node.list("m", { limit: 1 });
+  assert.deepEqual([fleet.calls.list, fleet.calls.load], [1, undefined]);
+  const { actors } = await node.list("m", { after: next });
+  assert.deepEqual(actors.map(({ key }) => key), ["b"]);
+});
+
+Deno.test("waiting() of an actor that exists reads its row once", async () => {
+  const fleet = new Fleet(), { node } = await fleet.start();
+  const actor = node.actor("counter", "1");
+  await fleet.sim.settle(actor.create());
+  fleet.calls = {};
+  await fleet.sim.settle(actor.waiting());
+  assert.equal(fleet.calls.load, 1);
+});
+
+Deno.test("a replica polls at once for an event that it has enqueued, and often after one from elsewhere", async () => {
+  const fleet = new Fleet(), { sim, store } = fleet;
+  const { node } = await fleet.start(), event = { type: "add" };
+  await fleet.pass(10_000);
+  const countAfter = async (sent: Promise<unknown>, ms: number) => {
+    await sent;
+    await fleet.pass(ms);
+    const { state } = (await store.load("counter/1"))!;
+    return JSON.parse(state).machine.snapshot.context.n;
+  };
+  const own = node.actor("counter", "1").enqueue(event);
+  assert.equal(await countAfter(sim.settle(own), 1), 1);
+  // With a second replica, an idle one polls every 300 ms.
+  await fleet.start({ hosts: false });
+  await fleet.pass(10_000);
+  const send = () => enqueue(store, "counter/1", JSON.stringify(event), {});
+  assert.equal(await countAfter(send(), 310), 2);
+  for (const n of [3, 4, 5]) assert.equal(await countAfter(send(), 40), n);
 });

@@ -10,6 +10,7 @@ import {
   sendTo,
 } from "xstate";
 import { shownName } from "../../src/durable/actor/notes.ts";
+import { fieldsOf } from "../../src/durable/actor/terms.ts";
 import { keyQueue } from "../../src/durable/actor/tickets.ts";
 import type { ActorRow } from "../../src/durable/actor/turn.ts";
 import { parseRecord } from "../../src/durable/format/record.ts";
@@ -17,6 +18,8 @@ import {
   accepted,
   expect,
   head,
+  inbox,
+  refused,
   rejected,
   Rig,
   row,
@@ -322,4 +325,63 @@ Deno.test("operators see a delay by its length or its name", () => {
     ["xstate.after.500.m.a", "xstate.after.soon.m.a"].map(shownName),
     ["after 500 ms", "soon"],
   );
+});
+
+Deno.test("a trial that is stored again after a refusal takes no second place", () => {
+  const recoveries = { count: 4, blame: 4, resumeAtMs: 0 };
+  const found = storedAfter(new Rig(), "work", { recoveries });
+  const rig = new Rig().ask("add").give(row(found), refused, accepted);
+  assert.equal(rig.host.trials.places, 1);
+});
+
+Deno.test("work after crashes takes no reserved place, since its claim may have to wait", () => {
+  const rig = new Rig({ work: { work: { concurrency: 2 } } });
+  rig.host.takePlace = () => assert.fail("it asks for a place");
+  const recoveries = { count: 1, blame: 1, resumeAtMs: 0 };
+  rig.ask("work").give(row(storedAfter(new Rig(), "add", { recoveries })));
+  assert.equal(rig.append.commit.tickets![0]!.lease, null);
+});
+
+Deno.test("a state doesn't fit a machine whose new work can't start in it", () => {
+  const version = (invoke: object[]) =>
+    createMachine({ invoke } as never, {
+      actors: { work: fromCallback(() => {}) },
+    });
+  const input = ({ event }: AnyEventObject) => event.amount;
+  const found = storedAfter(new Rig({}, "b.1", version([])), "any");
+  const rig = new Rig({}, "a.1", version([{ src: "work", input }]));
+  assert.match(
+    rig.read().give(row(found)).state,
+    /doesn't fit[^]*event.amount/,
+  );
+});
+
+Deno.test("the index is written only if a field changes, and a list shows no value that is newer than its term", () => {
+  const rig = new Rig({ index: { kind: () => "same" } }).store("add");
+  assert.equal(rig.ask("add").append.commit.terms, undefined);
+  const bookkeeping = { senders: [], indexed: 'digest{"title":"newer"}' };
+  const state = JSON.stringify({ bookkeeping });
+  assert.deepEqual(fieldsOf({ title: "#older" }, ["title"], state), {
+    fields: {},
+    isComplete: false,
+  });
+});
+
+Deno.test("the late failure of an action is reported as it is", async () => {
+  const rig = new Rig(), errors: unknown[] = [], late = new Error("late");
+  rig.host.report = (_id, { error }) => errors.push(error);
+  rig.store("later").activation.abandon();
+  assert.equal(rig.state, "unloaded");
+  rig.failAction(late);
+  await Promise.resolve();
+  assert.deepEqual([errors, rig.log], [[late], []]);
+});
+
+Deno.test("a retry is stored before the timer that it makes due fires, so that a failure is blamed on its cause", () => {
+  const failures = { count: 0, reason: "bug", retryAtMs: 1 };
+  const rig = new Rig().read().give(
+    row(storedAfter(new Rig(), "remind", { failures })),
+  );
+  const steps = rig.give(inbox()).append.steps.map(({ event }) => event);
+  assert.deepEqual(steps, ['{"type":"rookery.retried"}']);
 });
