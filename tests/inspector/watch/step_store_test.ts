@@ -37,3 +37,15 @@ Deno.test("rare events that fill the store give way to the latest ones", () => {
   const { steps } = storeOf([...rare, ...Array(100).fill("tick")])(0);
   assert(steps.filter(({ type }) => type === "tick").length >= stepsMax / 2);
 });
+
+Deno.test("a step that changes the state outlasts the ticks around it", () => {
+  const store = new StepStore();
+  for (let number = 0; number < 1_000; number++) {
+    const value = `level ${Math.floor(number / 200)}`;
+    const step = { number, atMs: 0, type: "tick", to: "x", trace: 0, value };
+    store.add("room", [step], 0);
+  }
+  const steps: Step[] = JSON.parse(`[${store.after("room", 0).text}]`);
+  const kept = steps.map(({ number }) => number).filter((n) => n % 200 === 0);
+  assert.deepEqual(kept, [0, 200, 400, 600, 800]);
+});
