@@ -187,16 +187,30 @@ class Run {
     if (!isChildId(id)) {
       await createWithin(store, id, '{"name":"void"}', transaction);
     }
+    const before = await this.#names();
     const [deletion] = await deletionsOf(store, [[id, row]], "command", 1);
     if (!(await store.append([deletion!]))[0]) return;
     const { state } = deletion!;
     const { left } = await deleteDescendants(store, id, state, known, 1);
+    if (left.length > 0) this.#wrong.push(`the command has failed for ${id}`);
+    // What is below a child that was deleted earlier is no descendant any more. The signals of that child delete it.
+    const isBelow = (name: string): boolean => {
+      const parent = name.slice(0, Math.max(0, name.lastIndexOf(".")));
+      return parent === context.name || before.has(parent) && isBelow(parent);
+    };
+    for (const name of await this.#names()) {
+      if (isBelow(name)) this.#wrong.push(`the command has left ${name}`);
+    }
+  }
+
+  /** The names of the actors that exist. */
+  async #names(): Promise<ReadonlySet<string>> {
+    const { store } = this.#cluster, names = new Set<string>();
     for (const { id } of await store.list({ type: "m", limit: 999 })) {
       const { name } = contextOf((await store.load(id))!) ?? {};
-      if (name?.startsWith(`${context.name}.`) || left.length > 0) {
-        this.#wrong.push(`the command has left ${name}`);
-      }
+      if (name) names.add(name);
     }
+    return names;
   }
 
   /** Each ancestor that waits for a parked child names a descendant that is stuck, and the way there. */

@@ -8,7 +8,7 @@ import { intercepted } from "./world.ts";
 scenario(
   "durable children get their events in order, end once, and go with their parents",
   async (seed) => assert.deepEqual(await childViolationsOf(seed), []),
-  { known: [3225552264], count: 24 },
+  { known: [3225552264, 1068], count: 24 },
 );
 
 /** Changes each append on its way to the store. */
@@ -41,8 +41,13 @@ const mutations: [string, Mutation, RegExp][] = [
     /started twice|orphan/,
   ],
   [
-    "forgets which root a child belongs to",
-    replacing(/"incarnation":\d+/g, '"incarnation":-1'),
+    "drops the marks of descendants' events",
+    changing((append) => {
+      const sent = append.commit?.sent?.map(({ to, body }) => (
+        { to, body: body.replace(/^@.*\n/, "") }
+      ));
+      return { ...append, commit: { ...append.commit!, sent } };
+    }),
     /deleted tree has reached/,
   ],
   [
