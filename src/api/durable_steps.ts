@@ -11,13 +11,25 @@ import type { WorkPolicy } from "./durable_work.ts";
  * Runs `work`, unless a step with this name has finished in an earlier run of the function. Resolves to a copy of the
  * result once that is stored.
  *
- * `id` is an idempotency key: it stays the same in all attempts of this step. `attempt` counts them from 1, and anew after
- * `retry()`. `signal` aborts at the step's timeout, and when the function is stopped or has ended.
+ * `id` is an idempotency key: it stays the same in all attempts of this step. `signal` aborts at the step's timeout, and
+ * when the function is stopped or has ended.
  *
  * @throws The error of the last attempt that the policy allows.
- * @throws {TypeError | RangeError} If this run has used the name already, if `policy` is invalid, or if the result can't be stored.
+ * @throws {TypeError | RangeError} If this run has used the name already, or if the result can't be stored.
  */
 export type RunStep = <Result>(
+  name: string,
+  work: (
+    given: { readonly id: string; readonly signal: AbortSignal },
+  ) => Result,
+) => Promise<Awaited<Result>>;
+
+/**
+ * The same, and `policy` applies to this step. `attempt` counts its attempts from 1, and anew after `retry()`.
+ *
+ * @throws {TypeError} If `policy` is invalid.
+ */
+export type RunStepWithPolicy = <Result>(
   name: string,
   work: (
     given: {
@@ -35,7 +47,7 @@ export type StepPolicy = Pick<
   "attempts" | "timeoutMs" | "pauseMs" | "pauseMsMax" | "retryIf" | "retryAfter"
 >;
 
-/** What the function of `fromSteps` gets. */
+/** Enough for a function that uses neither `attempt` nor the policy of a step. */
 export interface StepsArguments<Input> {
   readonly input: Input;
   readonly step: RunStep;
@@ -43,6 +55,11 @@ export interface StepsArguments<Input> {
   readonly self: PromiseActorRef<unknown>;
   /** Aborts when the function is stopped. */
   readonly signal: AbortSignal;
+}
+
+/** What the function of `fromSteps` gets. */
+export interface StepsArgumentsWithPolicy<Input> extends StepsArguments<Input> {
+  readonly step: RunStepWithPolicy;
 }
 
 /** What `fromSteps` returns. A machine invokes it like a promise, and `node.host` takes it in place of a machine. */

@@ -8,14 +8,14 @@ import type { Node } from "rookery";
 import {
   type DurableStore,
   fromSteps,
-  type StepsArguments,
+  type StepsArgumentsWithPolicy,
   type WorkPolicy,
 } from "rookery/durable";
 import { assign, setup } from "xstate";
 import { STEPS_PREFIX } from "../../src/durable/format/logs.ts";
 import { Replicas } from "./replicas.ts";
 
-type Steps = (given: StepsArguments<unknown>) => Promise<unknown>;
+type Steps = (given: StepsArgumentsWithPolicy<unknown>) => Promise<unknown>;
 
 /** Hosts a function as `ship`, and in a machine with `onError` as `order`. */
 export class Shop extends Replicas {

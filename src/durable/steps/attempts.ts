@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RunStep } from "../../api/durable_steps.ts";
+import type { RunStepWithPolicy } from "../../api/durable_steps.ts";
 import type { WorkPolicy } from "../../api/durable_work.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { attemptsOf, pauseAfter } from "../actor/policy.ts";
@@ -22,7 +22,7 @@ export interface Step {
   id(): string;
   /** Starts the messages of errors. */
   readonly place: string;
-  readonly work: Parameters<RunStep>[1];
+  readonly work: Parameters<RunStepWithPolicy>[1];
   readonly policy: WorkPolicy;
 }
 

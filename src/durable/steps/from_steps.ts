@@ -4,7 +4,10 @@
  * @module
  */
 import { fromPromise } from "xstate";
-import type { StepsArguments, StepsLogic } from "../../api/durable_steps.ts";
+import type {
+  StepsArgumentsWithPolicy,
+  StepsLogic,
+} from "../../api/durable_steps.ts";
 import { logsOf } from "../logs/own_logs.ts";
 import { endOf, runs } from "../xstate/run.ts";
 import type { Ref } from "../xstate/xstate_internals.ts";
@@ -32,7 +35,7 @@ import { Journal } from "./journal.ts";
  * ```
  */
 export function fromSteps<Output, Input = unknown>(
-  steps: (given: StepsArguments<Input>) => PromiseLike<Output>,
+  steps: (given: StepsArgumentsWithPolicy<Input>) => PromiseLike<Output>,
 ): StepsLogic<Output, Input> {
   if (typeof steps !== "function") {
     throw new TypeError("fromSteps needs an async function");

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { RunStep, StepPolicy } from "../../api/durable_steps.ts";
+import type { RunStepWithPolicy, StepPolicy } from "../../api/durable_steps.ts";
 import { markStorageError } from "../actor/machine_text.ts";
 import { type StepHost, stepHostOf } from "../actor/step_policy.ts";
 import { digest } from "../format/receipts.ts";
@@ -30,7 +30,7 @@ import { Unwinding } from "./unwinding.ts";
 /** How long a function that has failed waits for the attempts that still run, in ms. */
 const FINISH_MS = 30_000;
 
-export type Steps<Output> = (step: RunStep) => PromiseLike<Output>;
+export type Steps<Output> = (step: RunStepWithPolicy) => PromiseLike<Output>;
 
 export class FunctionRun {
   readonly #self: Ref;
@@ -91,7 +91,7 @@ export class FunctionRun {
   }
 
   run<Output>(steps: Steps<Output>): Promise<Output> {
-    const step: RunStep = (name, work, policy) => {
+    const step: RunStepWithPolicy = (name, work, policy) => {
       const result = this.#step(name, work, policy);
       // A function that waits for another step first doesn't handle the error in time.
       result.catch(() => {});
@@ -100,7 +100,10 @@ export class FunctionRun {
     return Promise.race([this.#call(steps, step), this.#broken.promise]);
   }
 
-  async #call<Output>(steps: Steps<Output>, step: RunStep): Promise<Output> {
+  async #call<Output>(
+    steps: Steps<Output>,
+    step: RunStepWithPolicy,
+  ): Promise<Output> {
     let output: Output;
     try {
       output = await steps(step);
