@@ -3,10 +3,13 @@ import assert from "node:assert/strict";
 import * as v from "valibot";
 import {
   assign,
+  createActor,
   createMachine,
   enqueueActions,
   fromCallback,
   fromPromise,
+  fromTransition,
+  sendTo,
   setup,
   toPromise,
 } from "xstate";
@@ -109,6 +112,105 @@ Deno.test("children, references and timers move, whatever the wall clocks say", 
   assert.deepEqual(log, ["ring 10", "ring 15", "child 20"]);
   assert.equal(await next.actor("hall", "1").ask(add), 2);
   assert.deepEqual(all.seen("state_lost"), []);
+});
+
+Deno.test("a key that is packed after each event does what plain XState does", async () => {
+  const worker = setup({}).createMachine({
+    id: "worker",
+    initial: "first",
+    output: () => "result",
+    states: {
+      first: { on: { step: "second" } },
+      second: {
+        on: {
+          step: "done",
+          fail: { actions: () => assert.fail("as ordered") },
+        },
+      },
+      done: { type: "final" },
+    },
+  });
+  const note = assign(({ context, event }: any) => ({
+    notes: [
+      ...context.notes,
+      `${event.type} ${event.output ?? event.error?.message ?? ""}`,
+    ],
+  }));
+  const toWorker = sendTo(
+    ({ system }) => system.get("worker"),
+    ({ event }) => event,
+  );
+  const machine = setup({
+    actors: { worker, sum: fromTransition((sum: number) => sum + 1, 0) },
+  }).createMachine({
+    context: { notes: [] },
+    type: "parallel",
+    invoke: { id: "sum", src: "sum" },
+    on: {
+      count: { actions: sendTo("sum", { type: "one" }) },
+      read: {
+        actions: assign(({ self }: any) => ({
+          sum: self.getSnapshot().children.sum.getSnapshot().context,
+        })),
+      },
+    },
+    states: {
+      player: {
+        initial: "on",
+        states: {
+          on: {
+            initial: "quiet",
+            entry: note,
+            on: { toggle: "off" },
+            states: {
+              quiet: { on: { louder: "loud" } },
+              loud: {},
+              last: { type: "history" },
+            },
+          },
+          off: { on: { toggle: "on.last" } },
+        },
+      },
+      job: {
+        initial: "running",
+        states: {
+          running: {
+            invoke: {
+              id: "job",
+              systemId: "worker",
+              src: "worker",
+              onDone: { target: "over", actions: note },
+              onError: { target: "over", actions: note },
+            },
+            on: { step: { actions: toWorker }, fail: { actions: toWorker } },
+          },
+          over: { on: { again: "running" } },
+        },
+      },
+    },
+  } as any);
+  await using all = new Nodes();
+  const node = await all.host(machine, {}, {}),
+    plain = createActor(machine).start();
+  const types =
+    "louder count step toggle step again toggle count step fail again step read";
+  for (const type of types.split(" ")) {
+    plain.send({ type });
+    const { value, context } = await node.actor("room", "1").ask({ type });
+    const expected = plain.getSnapshot();
+    assert.deepEqual(
+      [value, context],
+      [expected.value, expected.context],
+      type,
+    );
+    const before = node.keyed.actor("room", "1");
+    node.host("room", machine, { store: false, replace: true });
+    await all.until(() => node.keyed.actor("room", "1") !== before);
+  }
+  assert.deepEqual(
+    [...all.seen("state_lost"), ...all.seen("actor_crashed")],
+    [],
+  );
 });
 
 Deno.test("a promise that outlasts the drain starts again, and one that doesn't is waited for", async () => {
