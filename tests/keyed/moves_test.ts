@@ -245,6 +245,48 @@ Deno.test("a promise that outlasts the drain starts again, and one that doesn't 
   }
 });
 
+Deno.test("a promise that has ended before a move doesn't keep its key from being idle", async () => {
+  await using all = new Nodes();
+  const machine = setup({
+    actors: { load: fromPromise(() => Promise.resolve(7)) },
+  })
+    .createMachine({ context: ({ spawn }) => ({ loaded: spawn("load") }) });
+  const first = await all.host(machine);
+  await first.actor("room", "1").snapshot();
+  const next = await handOver(all, first, machine, { idleMs: 1_000 });
+  const { loaded } = next.keyed.actor("room", "1").getSnapshot().context;
+  assert.equal(loaded.getSnapshot().output, 7);
+  await all.pass(1_300);
+  assert.equal(next.keyed.count("room"), 0);
+});
+
+Deno.test("after a split, the older copy of each key stays, whichever host owns it", async () => {
+  await using all = new Nodes();
+  const hosts = [await all.host(), await all.host()], keys = keysUpTo(8);
+  all.sim.network.partition([["10.0.0.1"]]);
+  await all.until(() => all.seen("state_lost").length === 2);
+  for (const [value, node] of hosts.entries()) {
+    for (const key of keys) {
+      node.actor("room", key).send({ type: "keep", value });
+    }
+    await all.pass(100);
+  }
+  all.sim.network.heal();
+  await all.until(() => all.seen("state_lost").length === 2 + keys.length);
+  for (const key of keys) {
+    const { context } = await all.settle<any>(
+      hosts[1].actor("room", key).snapshot(),
+    );
+    assert.equal(context.kept, 0);
+  }
+  assert.deepEqual(
+    all.seen("state_lost").slice(2).map(({ reason, node }) =>
+      `${reason} ${node}`
+    ),
+    keys.map(() => "superseded n@10.0.0.2"),
+  );
+});
+
 Deno.test("a changed machine continues by the rules for durable ones", async () => {
   await using all = new Nodes();
   const first = await all.host(
