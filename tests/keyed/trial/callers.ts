@@ -42,9 +42,11 @@ export class Callers {
     this.#world = world;
     this.#referee = referee;
     this.#up = up;
+    // A watcher that can't reach a key can't keep it from being idle.
     referee.isWatched = (id) =>
       this.watchers.values().some((each) =>
-        each.id === id && each.last && each.on.state === "up"
+        each.id === id && each.last && each.on.state === "up" &&
+        !world.wasCut(each.on.address, referee.keyOf(id).lastOn?.address)
       );
   }
 

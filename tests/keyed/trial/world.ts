@@ -70,6 +70,8 @@ export class World {
   readonly #beganAt: number;
   readonly #tell: (line: string) => void;
   readonly #delays = new Map<string, number>();
+  /** The pairs of addresses whose link has been cut at some time. */
+  readonly #severed = new Set<string>();
   readonly #cuts: [string, string][] = [];
 
   constructor(kind: Kind, seed: number, tell: (line: string) => void) {
@@ -141,7 +143,12 @@ export class World {
 
   cut(from: string, to: string): void {
     this.#cuts.push([from, to]);
+    this.#severed.add(`${from} ${to}`).add(`${to} ${from}`);
     this.#setLink(from, to, 1);
+  }
+
+  wasCut(one: string, other: string | undefined): boolean {
+    return this.#severed.has(`${one} ${other}`);
   }
 
   split(all: readonly string[]): void {
