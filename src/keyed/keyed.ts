@@ -214,7 +214,10 @@ export class NodeKeyed implements MemoryActors, KeyedView {
    * @param others The drain of spawned actors, which may still call keys.
    */
   drain(others: Promise<unknown> | undefined): Promise<unknown> | undefined {
-    const isQuiet = this.#hosts.values().every((host) => this.#isQuiet(host));
+    // A connected node may know a host before that knows any other.
+    const { connections } = this.#parts.running.access.registry;
+    const isQuiet = connections.up().length === 0 &&
+      this.#hosts.values().every((host) => this.#isQuiet(host));
     this.#drained ??= {
       done: this.#hosts.size > 0 && (others || !isQuiet) || this.#isCalling
         ? this.#handOver(others)

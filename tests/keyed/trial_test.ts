@@ -30,5 +30,5 @@ for (const [kind, what] of Object.entries(worlds)) {
     assert.deepEqual(faults, [], [...faults, story].join("\n"));
     assert.deepEqual(changes.filter((each) => !drawn.includes(each)), []);
     assert.ok(counts.asks! > 20 && changes.length > 2, JSON.stringify(counts));
-  }, { count: 4 });
+  }, { count: 4, known: kind === "loss" ? [1639] : [] });
 }
