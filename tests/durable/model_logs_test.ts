@@ -8,7 +8,7 @@ import { intercepted } from "./world.ts";
 
 scenario("logs and steps lose nothing and repeat nothing", async (seed) => {
   assert.deepEqual(await logViolationsOf(seed), []);
-}, { count: 24 });
+}, { count: 24, known: [223, 366] });
 
 /** Changes what one method of the store gets. */
 function changing<Given>(

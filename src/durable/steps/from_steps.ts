@@ -57,6 +57,7 @@ async function runSteps<Output>(
   const journal = run
     ? await Journal.open(logsOf(self), run.effectId, ended)
     : new Journal();
+  if (run?.isResumed) await journal.confirm();
   if (run?.stepsRetry) {
     await journal.write(entriesOfRetry(journal.record, run.stepsRetry));
   }

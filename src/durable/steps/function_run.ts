@@ -136,7 +136,13 @@ export class FunctionRun {
           this.#unwinding.release(reject);
           (outcome.kind === "done" ? resolve : reject)(outcome.value);
         });
-      if (stored) return offer(stored);
+      if (stored) {
+        // The call answers a new failure now, although its result is from before the retry.
+        if (note && this.#journal.record.calls.get(name)?.isLoose) {
+          this.#journal.write([note]).catch((error) => this.#break(error));
+        }
+        return offer(stored);
+      }
       this.#turns.admit(name, () => {
         this.#hasStarted = true;
         const performing = this.#perform(step, note, offer)

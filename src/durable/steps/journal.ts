@@ -42,6 +42,14 @@ export class Journal {
     return this.#pipe !== undefined;
   }
 
+  /**
+   * A journal also reads as empty once a deletion has removed it, and its finished steps would run again. Then the store
+   * takes no write, so this waits until the run is stopped.
+   */
+  async confirm(): Promise<void> {
+    if (this.record.length === 0) await this.#pipe?.write();
+  }
+
   /** Resolves to the place of the outcome. `text` is its value, written by `encodeValue`. */
   async store(
     name: string,
