@@ -127,7 +127,7 @@ export class RunWatch {
       const asked = states.slice(0, index + 1).findLast(({ questions }) =>
         questions?.length
       );
-      const question = asked?.questions!.at(-1)!.id;
+      const question = asked?.questions?.at(-1)?.id;
       if (
         !question || !all.every((token) => token.startsWith(`${question}:`))
       ) return false;

@@ -54,7 +54,7 @@ export class GroupHandle implements Group<any, any> {
   ): Promise<readonly Member<any, any>[]> {
     checkOptions(options, this.#handles);
     const { name } = this, directory = this.#directory;
-    let members: readonly Member<any, any>[] = [];
+    let members: readonly Member<any, any>[] | undefined;
     await waitForCount(
       count,
       {
@@ -63,7 +63,7 @@ export class GroupHandle implements Group<any, any> {
           if (directory.isClosed) return undefined;
           const { size } = directory.group(name);
           // One may leave before the caller continues.
-          if (size >= count) members = this.members;
+          if (size >= count) members ??= this.members;
           return size;
         },
         // A node that connects may report a group before the names of its members.
@@ -73,7 +73,7 @@ export class GroupHandle implements Group<any, any> {
       options,
       this.#handles.messaging,
     );
-    return members;
+    return members!;
   }
 
   send(event: EventObject, options?: unknown): boolean {

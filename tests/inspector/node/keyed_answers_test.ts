@@ -225,4 +225,5 @@ Deno.test("keys are recorded only while somebody asks, and only so many", () => 
   assert.deepEqual([countOf(0), countOf(1), countOf(2)], [0, 2, 0]);
   watches.close();
   assert.equal(clock.timersWaiting, 0);
+  for (const ref of refs) ref.stop();
 });
