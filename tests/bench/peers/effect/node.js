@@ -2,19 +2,18 @@
 //
 //     node node.js callee
 //     node node.js caller KEYS     measures for each line of its input, and prints the calls per second
+import { createRequire } from "node:module";
 import process from "node:process";
 import { createInterface } from "node:readline";
-import * as NodeClusterSocket from "@effect/platform-node/NodeClusterSocket";
-import { Effect, Layer, ManagedRuntime, Option, Schema } from "effect";
-import {
-  Entity,
-  MessageStorage,
-  Runner,
-  RunnerAddress,
-  RunnerStorage,
-} from "effect/cluster";
-import { Rpc } from "effect/rpc";
-import { callRate } from "./call_rate.mjs";
+
+// These exist only in the folder that the benchmark prepares, so the project's type check must not look for them.
+const require = createRequire(import.meta.url);
+const NodeClusterSocket = require("@effect/platform-node/NodeClusterSocket");
+const { Effect, Layer, ManagedRuntime, Option, Schema } = require("effect");
+const { Entity, MessageStorage, Runner, RunnerAddress, RunnerStorage } =
+  require("effect/cluster");
+const { Rpc } = require("effect/rpc");
+const { callRate } = require("./call_rate.mjs");
 
 const [role, keys] = process.argv.slice(2);
 const address = RunnerAddress.make("127.0.0.1", 6_100);
