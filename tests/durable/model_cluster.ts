@@ -175,6 +175,12 @@ export class ModelCluster {
   }
 
   crashAll(): void {
+    const hasAlarm = this.nodes.some(({ published }) =>
+      published.includes("store_rewound")
+    );
+    if (hasAlarm && this.past.life === 0) {
+      this.wrong.push("a node reported a rewind without one");
+    }
     for (const process of this.#processes.values()) process.isUp = false;
     this.#processes.clear();
   }

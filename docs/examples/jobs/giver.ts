@@ -1,5 +1,5 @@
 /** Gives one job after the other to the workers: `deno run --allow-net giver.ts` */
-import { startNode } from "rookery";
+import { startNode, waitForMembers } from "rookery";
 import type { Actors } from "./worker.ts";
 
 const node = await startNode<Actors>({
@@ -7,6 +7,7 @@ const node = await startNode<Actors>({
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 });
 const jobs = node.group("jobs");
+await waitForMembers(jobs);
 
 for (let n = 1;; n++) {
   try {
