@@ -14,7 +14,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "cb65c6f7fdbff70b";
+const CHECKED = "7a4d9b6121c5fb10";
 
 const digest = [
   "model.ts",
@@ -309,7 +309,11 @@ function mutations(): Readonly<Record<string, Mutation>> {
       return changed(store, {
         append: (batch) => {
           for (const { id, commit } of batch) stamps.set(id, commit!.stamp);
-          return store.append(batch);
+          // With the false stamp as its basis, no append would ever be accepted.
+          return store.append(batch.map((each) => ({
+            ...each,
+            commit: { ...each.commit!, basis: undefined },
+          })));
         },
         load: async (id) => {
           const actor = await store.load(id), stamp = stamps.get(id) ?? "";
