@@ -2,7 +2,7 @@
  * Subscribers and listeners, on nodes and in pages, while actors with one name come and go, keys move and the network splits:
  *
  * - Nothing arrives twice, out of order, from before the observer began, or after its end.
- * - A listener is told of each gap.
+ * - A listener gets `onMissed` for each gap.
  * - An observer that was told of no end gets what the remaining actor does.
  */
 // deno-lint-ignore-file no-explicit-any

@@ -81,7 +81,7 @@ export function checkState(state: State, actor: Actor, mailbox: Mailbox): void {
     }
     case "writing":
     case "comparing":
-      // Only then does a rejection mean that someone else has written, and an acceptance that nobody has.
+      // Only then does the store's answer show whether another replica has written since.
       check(
         state,
         state.turn.append.seq === actor.seq,

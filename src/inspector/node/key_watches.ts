@@ -9,7 +9,7 @@ import type { Clock } from "../../ports/world.ts";
 import type { Step } from "../watch/frame.ts";
 import { StepRecorder } from "../watch/steps.ts";
 
-/** A key that nobody has asked for in this time is no longer recorded, in ms. */
+/** How long a key is recorded after the latest request for it, in ms. */
 export const watchMs = 10_000;
 
 /** Keys recorded at once: one for each viewer of an HTTP server. Beyond that, the one that was asked for longest ago goes. */

@@ -70,7 +70,7 @@ export class Presence {
     return hasRoom;
   }
 
-  /** Removes the ids that nobody has reported lately. */
+  /** Removes the ids whose latest report has expired. */
   sweep(nowMs: number): void {
     // Reports can't arrive meanwhile.
     if (this.#recipient.isFrozen) this.#dueMs = nowMs + SETTLE_MS;
