@@ -22,6 +22,11 @@ async function watchedTrial(kind: Kind, seed: number) {
   return { faults, counts, changes: [...changes] };
 }
 
+const known: Partial<Record<Kind, number[]>> = {
+  loss: [1639],
+  split: [1, 376103510],
+};
+
 for (const [kind, what] of Object.entries(worlds)) {
   scenario(`keyed actors keep their rules while ${what}`, async (seed) => {
     const { faults, counts, changes } = await watchedTrial(kind as Kind, seed);
@@ -30,5 +35,5 @@ for (const [kind, what] of Object.entries(worlds)) {
     assert.deepEqual(faults, [], [...faults, story].join("\n"));
     assert.deepEqual(changes.filter((each) => !drawn.includes(each)), []);
     assert.ok(counts.asks! > 20 && changes.length > 2, JSON.stringify(counts));
-  }, { count: 4, known: kind === "loss" ? [1639] : [] });
+  }, { count: 4, known: known[kind as Kind] });
 }

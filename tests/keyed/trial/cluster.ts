@@ -18,6 +18,8 @@ export class Cluster {
   readonly #world: World;
   readonly #referee: Referee;
   readonly #usesMulticast: boolean;
+  /** The calls of `stop()` that haven't ended. */
+  readonly #stops = new Map<Member, Promise<unknown>>();
   #addressesUsed = 0;
 
   constructor(world: World, referee: Referee) {
@@ -81,7 +83,10 @@ export class Cluster {
     world.count("stops");
     on.state = "stopping";
     if (isChecked && world.chance(0.4)) void this.callers.chatter();
-    await this.callers.track(on, "stop()", on.node.stop());
+    const stopped = this.callers.track(on, "stop()", on.node.stop());
+    this.#stops.set(on, stopped);
+    await stopped;
+    this.#stops.delete(on);
     if (isChecked && world.now - at > 4_000) {
       world.fault("stop", `${on.id} needs ${world.now - at} ms to stop`);
     }
@@ -91,6 +96,14 @@ export class Cluster {
       world.fault("stop", `${id} still runs on ${on.id}`);
     }
     world.say(`${on.id} has stopped`);
+  }
+
+  /** Lets nodes that died while they stopped finish, since their waits hold real timers, which would outlive the test. */
+  async finishStops(): Promise<void> {
+    for (const [on, stopped] of this.#stops) {
+      this.#world.sim.host(on.address).clock.wake();
+      await stopped;
+    }
   }
 
   /** Lets nodes join and stop, and in some worlds die or be cut off. */

@@ -270,12 +270,12 @@ export class Referee {
       return world.kind === "change" && actor.startsWith("job/") &&
         /The state "open\d" no longer exists/.test(message);
     }
-    if (reason !== "stopped" || world.maySplit) return !world.isSafe;
-    // The new owner of a key has lost power, and nobody knows that yet.
+    if (reason !== "stopped") return !world.isSafe;
+    // The new owner of a key is cut off or has lost power, and nobody knows that yet.
     for (const [id, key] of this.keys) {
       if (id.startsWith(actor.slice(0, -1)) && has(on, id)) key.mayReset = true;
     }
-    return world.now - this.#powerFailedAt < 2 * UNNOTICED_MS;
+    return world.maySplit || world.now - this.#powerFailedAt < 2 * UNNOTICED_MS;
   }
 }
 

@@ -27,6 +27,7 @@ export async function trial(
     checkQuiet(world, cluster, referee);
     const checked = await checkKeys(world, cluster, referee);
     await checkEnd(world, cluster, referee, checked);
+    await cluster.finishStops();
   };
   story().catch((error) => world.fault("settles", error?.stack ?? `${error}`))
     .finally(() => isDone = true);
