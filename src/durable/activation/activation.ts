@@ -758,7 +758,8 @@ export class Activation {
       ) this.#host.dropped(this.id, item.text, answer.outcome);
     });
     this.#mailbox.finish();
-    this.#mustRead = false;
+    // A turn for what is due has no items, and may come between a wrong guess and its second try.
+    if (items.length > 0) this.#mustRead = false;
     this.#actor.places?.endTurn();
     this.#continue();
     this.#endTurn();
