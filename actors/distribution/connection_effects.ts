@@ -283,8 +283,11 @@ export function reasonOfEnd(event: ConnectionEvent): string {
   return isStatus ? (event.frame as { status: string }).status : "";
 }
 
-/** Time limit to reach EPMD at an address, in ms: enough to resend a lost packet. Short, because many names are made up. */
-export const epmdMs = 2_000;
+/**
+ * Time limit to reach EPMD at an address, in ms. Short, because many names are made up. But an overloaded process can
+ * take 2 s to notice an open socket, although its timers are punctual.
+ */
+export const epmdMs = 4_000;
 
 /** Whether the dialled node's host is an address. Resolving a name takes 5 s if the first DNS server is down. */
 export function hasAddress({ node = "" }: ConnectionContext): boolean {

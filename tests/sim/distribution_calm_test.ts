@@ -197,3 +197,47 @@ Deno.test("a configured node that isn't running is reported after two seconds, a
   epmd.close();
   assert.ok(dials > 0 && dials < 15, `${dials} attempts`);
 });
+
+Deno.test("a node that joins a mesh asks only the first node for the others", async () => {
+  await using nodes = nodesIn(1);
+  const all = Array.from({ length: 12 }, (_, n) => `n${n}@10.0.0.${n + 1}`);
+  for (const [n, name] of all.entries()) {
+    void nodes.start(name, seeded(all[0]!));
+    assert.ok(await nodes.isMeshWithin(n + 1, 1_000));
+    await nodes.sim.advanceAsync(50);
+  }
+  const [first, ...others] = nodes.running.get(all.at(-1)!)!.nodes()
+    .map(({ messagesOut }) => messagesOut);
+  assert.ok(others.every((sent) => sent < first!), `${first}, then ${others}`);
+});
+
+Deno.test("a node that another one has listed long ago is asked when it returns with others", async () => {
+  await using nodes = nodesIn(1);
+  const [a, b, c, d] = [..."abcd"].map((n, at) => `${n}@10.0.0.${at + 1}`);
+  const connect = (from: string, to: string) =>
+    nodes.sim.settle(nodes.running.get(from)!.connect(to));
+  for (const name of [a, b, c]) void nodes.start(name!, seeded(b!));
+  assert.ok(await nodes.isMeshWithin(3, 1_000));
+  await nodes.sim.advanceAsync(11_000);
+  await nodes.stop(c!);
+  await nodes.sim.advanceAsync(6_000);
+  // They ask nobody, so `a` has to.
+  const quiet = { ...connecting({ connect_all: false }), topologies: {} };
+  for (const name of [c, d]) await nodes.sim.settle(nodes.start(name!, quiet));
+  await connect(c!, d!);
+  await connect(c!, a!);
+  await nodes.sim.advanceAsync(200);
+  assert.equal(nodes.running.get(a!)!.nodes().length, 3);
+});
+
+Deno.test("a host that needs three seconds to accept a connection is reached", async () => {
+  await using nodes = nodesIn(1);
+  for (const name of ["a@10.0.0.1", "b@10.0.0.2"]) {
+    await nodes.sim.settle(nodes.start(name, seeded()));
+  }
+  const delays = { delayMsMin: 3_000, delayMsMax: 3_000 };
+  nodes.sim.network.setLink("10.0.0.1", "10.0.0.2", delays);
+  const connected = nodes.running.get("a@10.0.0.1")!.connect("b@10.0.0.2");
+  await nodes.sim.settle(connected);
+  assert.deepEqual(nodes.eventsOf("connect_node_error"), []);
+});

@@ -201,7 +201,7 @@ export class RunningDistribution {
         const { node, hidden } = emitted;
         this.#parts.connected();
         if (!hidden) {
-          this.#parts.mesh.ask(node, (nodes) => this.#foundAll(nodes));
+          this.#parts.mesh.meet(node, (nodes) => this.#foundAll(nodes));
         }
         return this.#settle(node);
       }

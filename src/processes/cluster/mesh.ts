@@ -1,8 +1,8 @@
 /**
  * Finds the nodes that other nodes are connected to, so that one known node leads to the whole cluster.
  *
- * Erlang's nodes do this with `global`, in which Rookery takes no part. So this node asks each new one, and then one after
- * the other, for `erlang:nodes()`.
+ * Erlang's nodes do this with `global`, in which Rookery takes no part. So this node asks new ones, and then one after the
+ * other, for `erlang:nodes()`.
  *
  * @module
  */
@@ -26,21 +26,35 @@ interface MeshParts {
 
 export class Mesh {
   readonly #parts: MeshParts;
+  /** The nodes in the answers since the latest question in turn. */
+  readonly #listed = new Set<string>();
   #asked = 0;
 
   constructor(parts: MeshParts) {
     this.#parts = parts;
   }
 
+  /**
+   * Asks a node that has just connected, unless another one has listed it. Then it is in the same cluster as that one, and
+   * while a large mesh forms, each node would send its whole list to each other.
+   */
+  meet(node: string, onNodes: (nodes: readonly string[]) => void): void {
+    if (!this.#listed.has(node)) this.#ask(node, onNodes);
+  }
+
   /** Asks a connected node for its visible nodes. Calls `onNodes` later; without an answer, with none. */
-  ask(node: string, onNodes: (nodes: readonly string[]) => void): void {
+  #ask(node: string, onNodes: (nodes: readonly string[]) => void): void {
     if (!this.#parts.isOn()) return onNodes([]);
     const { access } = this.#parts;
     const effects = access.registry.call({
       to: { name: "rex", node },
       request: question,
       deadlineMs: access.nowMs() + answerMs,
-      caller: (outcome) => onNodes(outcome.ok ? namesIn(outcome.value) : []),
+      caller: (outcome) => {
+        const nodes = outcome.ok ? namesIn(outcome.value) : [];
+        for (const listed of nodes) this.#listed.add(listed);
+        onNodes(nodes);
+      },
     });
     access.due(effects);
   }
@@ -57,7 +71,8 @@ export class Mesh {
     const next = visible[this.#asked++ % visible.length];
     // Later, since the owner of the port isn't ready yet.
     const timer = clock.setTimeout(() => {
-      if (next) this.ask(next.node, answer);
+      this.#listed.clear();
+      if (next) this.#ask(next.node, answer);
       else answer([]);
     }, 0);
     return {

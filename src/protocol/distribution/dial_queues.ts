@@ -23,7 +23,8 @@ const foreignDialsMax = 4;
  */
 const ownNames = {
   dialsMax: dialsMax - foreignDialsMax,
-  dialsPerIntroducerMax: 3,
+  // With more, a host with many nodes answers so late that attempts time out, and is no faster.
+  dialsPerIntroducerMax: 1,
   ratePerIntroducer: { burst: 16, perSecond: 2 },
 } as const;
 

@@ -26,6 +26,16 @@ Deno.test("dialing: concurrent attempts are limited, and the others wait in orde
   assert.deepEqual(dialing.take(10, nobody), ["n16@h", "n17@h"]);
 });
 
+Deno.test("dialing: the discovered nodes of one host are dialled one after the other", () => {
+  const dialing = fresh();
+  for (const name of ["a@10.0.0.1", "b@10.0.0.1", "c@10.0.0.2"]) {
+    dialing.want(name, "discovered", 0, name.slice(2));
+  }
+  assert.deepEqual(dialing.take(0, nobody), ["a@10.0.0.1", "c@10.0.0.2"]);
+  dialing.connected("a@10.0.0.1");
+  assert.deepEqual(dialing.take(1, nobody), ["b@10.0.0.1"]);
+});
+
 Deno.test("dialing: a discovered node waits after a failure; a requested one doesn't", () => {
   const dialing = fresh();
   dialing.want("b@h", "discovered", 0);
