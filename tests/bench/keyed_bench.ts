@@ -46,15 +46,19 @@ async function calls(command: readonly string[]): Promise<readonly Row[]> {
       node.spawn(`k${key}`, actors.doublerMachine);
     }
   }, calledKeys);
-  const own = ["keyed", "named"].map((name): Contender => ({
+  const own = (kind: string, name = kind): Contender => ({
     name,
     processes: [caller.process, callee.process],
-    rate: () => caller.run(callActors, name, calledKeys, callers, forMs),
-  }));
-  return await compare([...own, await effect(host, stack)], [
-    ["named", "keyed"],
-    ["keyed", "Effect Cluster"],
-  ]);
+    rate: () => caller.run(callActors, kind, calledKeys, callers, forMs),
+  });
+  // In rounds of all three, only one of ours would follow the pause in which Effect runs.
+  const beside = own("keyed", "keyed, beside Effect");
+  return [
+    ...await compare([own("keyed"), own("named")], [["named", "keyed"]]),
+    ...await compare([beside, await effect(host, stack)], [
+      [beside.name, "Effect Cluster"],
+    ]),
+  ];
 }
 
 /** Returns the calls per second. Runs in the process of the calling node. */
