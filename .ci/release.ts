@@ -46,7 +46,7 @@ async function deno(...args: string[]): Promise<void> {
   const { success } = await new Deno.Command(Deno.execPath(), {
     args,
     cwd: root,
-    // Other runs of the tests use a quarter of the random seeds.
+    // Other runs of the tests use an eighth of the random seeds, and the short form of some tests.
     env: { ROOKERY_SEEDS: "all" },
   }).spawn().status;
   if (!success) {

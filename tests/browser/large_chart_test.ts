@@ -14,6 +14,7 @@ import {
 import { Program } from "../support/browser/program.ts";
 import { shop } from "../support/browser/shop.ts";
 import { eventually } from "../support/eventually.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -24,7 +25,7 @@ const randomBelow = (max: number) =>
 
 Deno.test({
   name:
-    "in a chart with 40 states, all active states are visible and readable after each of 100 events",
+    "in a chart with 40 states, all active states are visible and readable after each event",
   ignore,
   fn: async () => {
     await using program = new Program({
@@ -39,7 +40,7 @@ Deno.test({
     const names = () =>
       leavesOf(snapshot().value).map((leaf) => leaf.at(-1)!).sort();
     await waitUntilEqual(page, () => readable(page), names);
-    for (let number = 1; number <= 100; number++) {
+    for (let number = 1; number <= (isFullRun ? 100 : 25); number++) {
       const types = snapshot().machine.events
         .filter((type) => snapshot().can({ type }));
       actor.send({ type: types[randomBelow(types.length)]! });

@@ -1,7 +1,7 @@
 /**
  * The memory of the page while it watches 10,000 actors. tests/bench/page_bench.ts measures its speed.
  *
- * `ROOKERY_LOAD_SECONDS=3600` adds an hour of 1,000 events a second.
+ * It takes much processor time, so it runs only in `release` and `soak`. `ROOKERY_LOAD_SECONDS=3600` adds an hour of 1,000 events a second.
  *
  * @module
  */
@@ -20,6 +20,7 @@ import {
 } from "../support/browser/lamps.ts";
 import { panelOf } from "../support/browser/page.ts";
 import type { Program } from "../support/browser/program.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -28,7 +29,10 @@ const seconds = Number(Deno.env.get("ROOKERY_LOAD_SECONDS") ?? 0);
 /** How much the heap may grow after the recording is full. */
 const heapGrowthMax = 1.25;
 
-Deno.test({
+/** Otherwise the test isn't registered, because the gate takes a skipped test for a missing program. */
+const test = isFullRun || seconds > 0 ? Deno.test : () => {};
+
+test({
   name: "with 10,000 actors and a full recording, the page's memory stays flat",
   ignore,
   fn: async () => {

@@ -20,6 +20,7 @@ import { type Database, newDatabase } from "../chaos/database.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { checkOutRelease, needsRelease, released } from "./checkout.ts";
 
 /** So long that no lease runs out and no call times out, also on a loaded machine. */
@@ -49,9 +50,11 @@ if (!needsRelease()) {
       // They mostly wait, so they run side by side.
       const running = Object.entries({
         "PostgreSQL, unconnected": upgradeAndRollBack(old, false, server),
-        "PostgreSQL, connected": upgradeAndRollBack(old, true, server),
-        "SQLite, unconnected": upgradeAndRollBack(old, false),
         "SQLite, connected": upgradeAndRollBack(old, true),
+        ...isFullRun && {
+          "PostgreSQL, connected": upgradeAndRollBack(old, true, server),
+          "SQLite, unconnected": upgradeAndRollBack(old, false),
+        },
       });
       await Promise.allSettled(running.map(([, history]) => history));
       for (const [name, history] of running) {

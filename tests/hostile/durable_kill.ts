@@ -11,7 +11,7 @@ import "./durable_kill_node.ts";
 import type { Host, RunningProcess } from "../support/netns.ts";
 
 /** How long nodes are killed, in seconds. `deno task soak` takes a minute. */
-const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 20);
+const seconds = Number(Deno.env.get("ROOKERY_KILL_SECONDS") ?? 12);
 
 /** Time between two failures, in ms. */
 const PAUSE_MS = 1_500;

@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import config from "../../deno.json" with { type: "json" };
 import manifest from "../../package.json" with { type: "json" };
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const root = new URL("../../", import.meta.url);
 
@@ -78,7 +79,11 @@ async function withXState(
     const options = ["--no-config", "--import-map", file, "--no-check"];
     const { success, stdout, stderr } = await new Deno.Command(
       Deno.execPath(),
-      { args: [command, ...options, "--allow-all", ...args], cwd: root },
+      {
+        args: [command, ...options, "--allow-all", ...args],
+        cwd: root,
+        env: isFullRun ? {} : { ROOKERY_SEEDS: "1" },
+      },
     ).output();
     const texts = [stdout, stderr].map((it) => new TextDecoder().decode(it));
     return { success, output: texts.join("") };

@@ -89,14 +89,14 @@ Deno.test("a run fails if a test fails, or if none matches", async () => {
   assert.equal((await deno([...run, "--filter", "no such test"])).code, 1);
 });
 
-Deno.test("known seeds always run, beside a quarter of the others or all", async () => {
+Deno.test("known seeds always run, beside an eighth of the others or all", async () => {
   const program = `
     import { seedsOf } from "./tests/support/sim_scenario.ts";
     console.log(JSON.stringify(seedsOf("a name", { known: [77], count: 8 })));`;
   for (
     const [env, others] of [
-      [{}, 2],
-      [{ ROOKERY_SEEDS: "1" }, 1],
+      [{}, 1],
+      [{ ROOKERY_SEEDS: "2" }, 2],
       [{ ROOKERY_SEEDS: "all" }, 8],
       [{ ROOKERY_SEEDS_FROM: "soak" }, 8],
     ] as const

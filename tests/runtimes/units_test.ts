@@ -12,8 +12,6 @@ const root = new URL("../../", import.meta.url);
 /** What other test runs include: where the runtimes differ most. All unit tests take many minutes on each. */
 const inGate = /^tests\/((node|ports|wire)\/|serve\/servers_)/;
 
-const runtimes = ["node22", "node26", "bun"];
-
 /** They need other programs or minutes, or replace a function of XState, which would affect all tests. */
 const separate =
   /^tests\/((browser|command|compat|hostile|interop|npm|runner|runtimes|sim\/large)\/|sim\/pure_transitions|durable\/model_mutations)/;
@@ -22,6 +20,8 @@ const separate =
 const patienceMs = 20 * 60_000;
 
 const isAll = Deno.env.get("ROOKERY_RUNTIMES") === "all";
+
+const runtimes = ["node22", "bun", ...isAll ? ["node26"] : []];
 
 const run = "tests/runtimes/run.ts";
 const files = testFiles("tests/").filter((path) => !separate.test(path));

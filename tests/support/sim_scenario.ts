@@ -1,7 +1,7 @@
 /**
  * Simulated tests that run with several seeds: `scenario("a name", (seed) => …)`.
  *
- * A run uses the known seeds of a scenario and a quarter of its others, which are derived from the commit. So every commit
+ * A run uses the known seeds of a scenario and an eighth of its others, which are derived from the commit. So every commit
  * tests something new, and can repeat it. A failure prints its seed and the command that repeats it. When the bug is fixed,
  * add that seed to the `known` ones of its scenario.
  *
@@ -66,6 +66,9 @@ if (requested && !/^(all|\d+)$/.test(requested)) {
   throw new Error(`ROOKERY_SEEDS=${requested}: give a whole number or "all"`);
 }
 
+/** Whether this is a run for a release or a soak, which has the time for the long form of a test. */
+export const isFullRun = requested === "all";
+
 /** The seeds of a scenario in this run. */
 export function seedsOf(
   name: string,
@@ -77,7 +80,7 @@ export function seedsOf(
     { length: count },
     (_, index) => index < fixedCount ? index + 1 : seedOf(`${name} ${index}`),
   );
-  if (!requested) return [...known, ...others.slice(-Math.ceil(count / 4))];
+  if (!requested) return [...known, ...others.slice(-Math.ceil(count / 8))];
   const countMax = requested === "all" ? count : Number(requested);
   return [...known, ...others.slice(0, countMax)];
 }
