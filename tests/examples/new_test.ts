@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
@@ -58,9 +59,9 @@ Deno.test({
       await Deno.readTextFile(`${cwd}/deno.json`),
       /"rookery": "\.\/vendor\/rookery\/mod\.ts"/,
     );
-    // Not on the host, which can't download the project's packages.
-    const check = await new Deno.Command(deno, { args: ["check"], cwd })
-      .output();
+    // Not on the host, which can't download the project's packages. A check covers all of Rookery again.
+    const args = isFullRun ? ["check"] : ["cache", "--no-check", "."];
+    const check = await new Deno.Command(deno, { args, cwd }).output();
     assert(check.success, new TextDecoder().decode(check.stderr));
 
     const counter = host.spawn(start!, { cwd });

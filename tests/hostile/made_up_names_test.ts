@@ -16,8 +16,8 @@ Deno.test({
   await using _ = lan.host(2).spawn(
     [Deno.execPath(), "run", "--allow-net", script],
   );
-  // After the first timeout, the flood uses all connection attempts that it can get.
-  await first.waitFor("connect_node_error", { detail: "epmd_timed_out" });
+  // After the first failure, the flood uses all connection attempts that it can get.
+  await first.waitFor("connect_node_error", { detail: "epmd_unreachable" });
   await using late = await RookeryNode.start(lan.host(1), options);
   await first.waitFor("node_up", { node: late.node });
 });
