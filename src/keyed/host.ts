@@ -198,7 +198,8 @@ export class KeyedHost {
 
   /** Follows the directory. */
   #look(): void {
-    const { access: { directory }, clock } = this.#parts, hosts = this.#hosts;
+    const { access: { directory, registry }, clock } = this.#parts;
+    const hosts = this.#hosts;
     if (this.#stage === "closed" || directory.isClosed) return;
     const { name } = this.copies.type, before = hosts.placement;
     const isOther = ({ node }: Pid): boolean => node !== this.#node;
@@ -218,9 +219,10 @@ export class KeyedHost {
     this.#rounds.wake(0);
     for (const { node, status } of gone) {
       // One that has said nothing may have stopped cleanly just as this one came.
-      if (status?.isDone === false) {
-        this.copies.report(`${name}/*`, "lost", node);
-      }
+      if (status?.isDone !== false) continue;
+      // A connected node has only restarted its receiver, or stops and reports its losses itself.
+      if (registry.connections.isUp(node)) continue;
+      this.copies.report(`${name}/*`, "lost", node);
     }
   }
 

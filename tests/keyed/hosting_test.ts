@@ -337,8 +337,7 @@ Deno.test("hosts are in the tree, and their restart ends no key", async () => {
     await all.pass(100);
     assert.ok(other.keyed.count("room") > 0);
     assert.equal(phase(), "serving");
-    // To the others, a receiver with a new pid is a new host.
-    assert.equal(all.seen("state_lost").length, path === "actors/room" ? 2 : 0);
+    assert.deepEqual(all.seen("state_lost"), []);
   }
   const stopped = first.stop();
   assert.equal(phase(), "leaving");
