@@ -85,6 +85,7 @@ export const slow: readonly string[] = [
   "tests/programs/programs_test.ts",
   "tests/durable/model_test.ts",
   "tests/durable/load_test.ts",
+  "tests/durable/strain_test.ts",
   "tests/sim/reconfiguration_test.ts",
   "tests/sim/large/overlay_formation_test.ts",
   "tests/sim/large/overlay_traffic_test.ts",

@@ -92,7 +92,7 @@ Deno.test("the owner learns why an actor is parked", async () => {
     }),
   );
   await go();
-  await world.pass(3_600_000);
+  await world.pass(600_000);
   await assert.rejects(go(), { code: "parked" });
   assert.match(String(world.errors), /parked.*pin-4711/);
 });
