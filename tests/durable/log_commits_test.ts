@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import type { ByKey } from "rookery";
 import { type Append, fromSteps } from "rookery/durable";
 import { fromPromise, setup } from "xstate";
 import type { LoggedCommit } from "../../src/durable/format/logs.ts";
@@ -19,8 +20,10 @@ const machine = setup({
   states: { idle: {}, thinking: { invoke: { src: "think" } } },
 });
 
+type Actors = { chat: ByKey<typeof machine, unknown, { answer: string }> };
+
 /** `commits` gets the changes of logs in each append, or undefined for none. */
-async function open(replicas: Replicas) {
+async function open(replicas: Replicas<Actors>) {
   const commits: LoggedCommit["logs"][] = [];
   const node = await replicas.start(
     intercepted(replicas.store, (call, method, [batch]) => {
@@ -38,14 +41,14 @@ async function open(replicas: Replicas) {
 }
 
 Deno.test("only the steps that begin and end a run make the store write to its log", async () => {
-  await using replicas = new Replicas();
+  await using replicas = new Replicas<Actors>();
   const { commits, ask } = await open(replicas);
   for (const type of ["ping", "say", "ping", "stop", "ping"]) await ask(type);
   assert.deepEqual(commits.map(Boolean), [false, true, false, true, false]);
 });
 
 Deno.test("a run that begins and ends in one commit stays cancelled after further steps", async () => {
-  await using replicas = new Replicas();
+  await using replicas = new Replicas<Actors>();
   const { commits, chat, ask } = await open(replicas);
   await ask("say", "stop");
   assert.equal(commits.length, 1);

@@ -12,7 +12,7 @@ Deno.test("a deployment may remove a step that has followed an ordinary error", 
   let hasRefund = true;
   await using shop: Shop = new Shop(async ({ step }) => {
     await step("pay", shop.work("pay")).catch(() =>
-      hasRefund && step("refund", shop.work("refund"))
+      hasRefund ? step("refund", shop.work("refund")) : "no refund"
     );
     await step("mail", shop.work("mail"));
   });
