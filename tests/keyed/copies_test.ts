@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { createMachine, fromCallback } from "xstate";
+import { assign, createMachine, fromCallback, spawnChild } from "xstate";
 import { Crashes } from "../../src/keyed/crashes.ts";
 import { keysOf, OneHost, parcelOf } from "./one_host.ts";
 import { keysUpTo } from "./rooms.ts";
@@ -63,17 +63,24 @@ Deno.test("if a child crashes its key on arrival, the other children don't start
 
 Deno.test("a child that crashes frees the system ids of children that it hasn't started yet", () => {
   const child = createMachine({
-    invoke: { src: fromCallback(() => {}), systemId: "helper" },
-    entry: () => assert.fail("as ordered"),
+    on: {
+      crash: {
+        actions: [
+          spawnChild(fromCallback(() => {}), { systemId: "helper" }),
+          assign(() => assert.fail("as ordered")),
+        ],
+      },
+    },
   });
   const a = new OneHost(createMachine({
     initial: "trying",
     states: {
-      trying: { invoke: { src: child, onError: "failed" } },
+      trying: { invoke: { id: "child", src: child, onError: "failed" } },
       failed: {},
     },
   }));
   const actor = a.call(id);
+  actor.getSnapshot().children.child.send({ type: "crash" });
   assert.equal(actor.getSnapshot().value, "failed");
   assert.ok(actor.system.get("helper") === undefined);
 });

@@ -3,7 +3,7 @@ import { createMachine } from "xstate";
 import { MemoryStore } from "rookery/durable";
 import { t } from "rookery/erlang";
 import { Atom } from "rookery/etf";
-import { Nodes, room } from "./rooms.ts";
+import { add, Nodes, room } from "./rooms.ts";
 
 Deno.test("a node that stops hosts no further type", async () => {
   await using all = new Nodes();
@@ -18,10 +18,11 @@ Deno.test("a node that stops hosts no further type", async () => {
   refuses();
 });
 
-Deno.test("a node that stops before its durable singleton exists doesn't warn", async () => {
+Deno.test("a node that stops doesn't warn of a durable singleton that it couldn't create", async () => {
   await using all = new Nodes();
   const node = await all.start({ durable: { store: new MemoryStore() } });
-  node.host("room", room, { singleton: "main" });
+  const input = () => assert.fail("as ordered");
+  node.host("room", room, { singleton: "main", input });
   await all.settle(node.stop());
   await all.pass(100);
   assert.deepEqual(all.seen("store_warning"), []);
@@ -47,4 +48,14 @@ Deno.test("Erlang processes find the hosts of a type in the group with its name"
   const count = (type: string) =>
     node.erlang.groups().members(new Atom(type)).length;
   assert.deepEqual([count("room"), count("hall")], [1, 0]);
+});
+
+Deno.test("a key reaches a spawned actor with sendTo", async () => {
+  await using all = new Nodes();
+  const node = await all.host(room, {}, {});
+  const counter = node.spawn("counter", room);
+  await node.actor("room", "1")
+    .ask({ type: "tell", to: counter.ref, events: [add, add] });
+  await all.pass(10);
+  assert.equal(await all.settle(counter.ask(add)), 3);
 });
