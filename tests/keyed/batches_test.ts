@@ -4,7 +4,7 @@ import { Departures } from "../../src/keyed/departures.ts";
 import { Moves } from "../../src/keyed/moves.ts";
 import { Hosts } from "../../src/protocol/keyed/hosts.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
-import { keysUpTo } from "./rooms.ts";
+import { keysUpTo } from "./room.ts";
 
 /** The moves of a host `a` that stops, with copies that all work. */
 function rig(count: number) {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { assign, createMachine, fromCallback, spawnChild } from "xstate";
 import { Crashes } from "../../src/keyed/crashes.ts";
 import { keysOf, OneHost, parcelOf } from "./one_host.ts";
-import { keysUpTo } from "./rooms.ts";
+import { keysUpTo } from "./room.ts";
 
 const id = keysOf("a")[0]!;
 

@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import { createActor } from "xstate";
-import { simulation } from "rookery/sim";
+import { VirtualClock } from "../../src/sim/clock.ts";
 import type { Parcel } from "../../src/keyed/copy.ts";
 import type { Sync, SyncReply } from "../../src/keyed/exchange.ts";
 import { KeyedHost } from "../../src/keyed/host.ts";
@@ -16,7 +16,7 @@ import { takersEntry } from "../../src/protocol/keyed/entries.ts";
 import { SEARCH_MS, type Status } from "../../src/protocol/keyed/hosts.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
-import { keysUpTo, room } from "./rooms.ts";
+import { keysUpTo, room } from "./room.ts";
 
 /** A message to another host. */
 interface Sent extends Sync {
@@ -35,7 +35,7 @@ export function keysOf(node: string, count = 1): string[] {
 const nothing = () => {};
 
 export class OneHost {
-  readonly clock = simulation({ seed: 1 }).clock;
+  readonly clock = new VirtualClock();
   readonly host: KeyedHost;
   /** Its machine, which shows the phase. */
   readonly machine: any;

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { SEARCH_MS } from "../../src/protocol/keyed/hosts.ts";
 import { keysOf, OneHost, parcelOf } from "./one_host.ts";
-import { room } from "./rooms.ts";
+import { room } from "./room.ts";
 
 const ofA = keysOf("a")[0]!, ofB = keysOf("b")[0]!;
 

@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { simulation } from "rookery/sim";
+import { VirtualClock } from "../../src/sim/clock.ts";
 import { KeyedRouter } from "../../src/keyed/router.ts";
 import { Route } from "../../src/keyed/routes.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
@@ -9,7 +9,7 @@ import { Subject } from "../../src/protocol/messaging/outcome.ts";
 
 /** A router whose requests for `room/1` the test answers. `log` has what it does. */
 function rig() {
-  const { clock } = simulation({ seed: 1 }), route = new Route("room");
+  const clock = new VirtualClock(), route = new Route("room");
   const log: string[] = [], posted: any[] = [];
   const messaging: any = {
     deadline: (ms: number) => clock.nowMs() + ms,

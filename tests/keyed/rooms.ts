@@ -5,49 +5,13 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { assign, createMachine, enqueueActions, fromPromise } from "xstate";
-import { type NodeEvent, type NodeSettings, reply } from "rookery";
+import type { NodeEvent, NodeSettings } from "rookery";
 import { simulation } from "rookery/sim";
 import { runNode } from "../../src/node.ts";
 import { connecting } from "../support/sim_distribution.ts";
+import { room } from "./room.ts";
 
-export const room = createMachine({
-  id: "room",
-  context: { n: 0, kept: undefined as unknown },
-  initial: "open",
-  states: { open: { on: { close: "closed" } }, closed: { type: "final" } },
-  output: ({ context }) => context.n,
-  on: {
-    add: {
-      actions: [
-        assign({ n: ({ context }) => context.n + 1 }),
-        reply(({ context }) => context.n as never),
-      ],
-    },
-    keep: { actions: assign({ kept: ({ event }) => event.value }) },
-    tell: {
-      actions: enqueueActions(({ event, enqueue }) => {
-        for (const sent of event.events) enqueue.sendTo(event.to, sent);
-      }),
-    },
-    work: {
-      actions: enqueueActions(({ enqueue }) =>
-        enqueue.spawnChild("work" as never, { id: "work" } as never)
-      ),
-    },
-    crash: {
-      actions: () => {
-        throw new Error("as ordered");
-      },
-    },
-  },
-}, { actors: { work: fromPromise(() => new Promise(() => {})) } });
-
-export const add = { type: "add" };
-
-export function keysUpTo(count: number): string[] {
-  return Array.from({ length: count }, (_, key) => `${key}`);
-}
+export { add, keysUpTo, room } from "./room.ts";
 
 export class Nodes {
   readonly sim = simulation({ seed: 1 });

@@ -1,12 +1,12 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { createActor } from "xstate";
-import { simulation } from "rookery/sim";
+import { VirtualClock } from "../../src/sim/clock.ts";
 import { Rounds } from "../../src/keyed/rounds.ts";
 
 /** Rounds whose machine has started, and has had its first round. `times` are those of the later ones. */
 function rig() {
-  const { clock } = simulation({ seed: 1 }), times: number[] = [];
+  const clock = new VirtualClock(), times: number[] = [];
   const beganMs = clock.nowMs();
   const rounds = new Rounds(clock, () => times.push(clock.nowMs() - beganMs));
   const start = () => createActor(rounds.logic as any).start();

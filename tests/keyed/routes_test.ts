@@ -1,6 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { simulation } from "rookery/sim";
+import { VirtualClock } from "../../src/sim/clock.ts";
 import { Route, Routes } from "../../src/keyed/routes.ts";
 import { KeyedSender } from "../../src/keyed/sender.ts";
 import { hostsEntry } from "../../src/protocol/keyed/entries.ts";
@@ -26,7 +26,7 @@ function rig() {
 
 /** Sends an event to `room/1` the durable way. `requests` are those for actors in memory. */
 function sendEvent(routes: Routes, storeNode: string | undefined) {
-  const { clock } = simulation({ seed: 1 });
+  const clock = new VirtualClock();
   const requests: any[] = [], outcomes: unknown[] = [];
   const router: any = {
     request(...given: unknown[]) {
