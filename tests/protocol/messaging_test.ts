@@ -1,5 +1,17 @@
 import assert from "node:assert/strict";
+import { broadcastAddress } from "../../src/protocol/messaging/broadcast.ts";
+import {
+  Directory,
+  directoryTerm,
+} from "../../src/protocol/messaging/directory.ts";
 import { LeastBusy } from "../../src/protocol/messaging/least_busy.ts";
+import { Subject } from "../../src/protocol/messaging/outcome.ts";
+import {
+  WaitingRoom,
+  type Wanted,
+} from "../../src/protocol/messaging/waiting.ts";
+import { Pid } from "../../src/wire/etf/mod.ts";
+import { loneNode } from "./lone_node.ts";
 
 Deno.test("the least busy member is next, and equally busy ones alternate", () => {
   const members = new LeastBusy<string>();
@@ -47,4 +59,119 @@ Deno.test("a member that fails rests for twice as many rounds each time, up to e
   members.count("b2", -1);
   members.judge("b2", true);
   assert.deepEqual([gap(), gap()], [1, 1]);
+});
+
+Deno.test("only the latest 256 failing members that have left must rest when they return", () => {
+  const members = new LeastBusy<string>();
+  for (let n = 0; n <= 256; n++) {
+    members.add(`m${n}`, `m${n}`);
+    members.judge(`m${n}`, false);
+    members.remove(`m${n}`);
+  }
+  members.add("busy", "busy");
+  members.count("busy", 1);
+  members.add("m1", "m1");
+  assert.equal(members.next(() => true), "busy");
+  members.add("m0", "m0");
+  assert.equal(members.next(() => true), "m0");
+});
+
+/** Lets actors named `room` on these nodes join or leave the directory. */
+function rooms(
+  directory: Directory,
+  type: "joined" | "left",
+  ...nodes: string[]
+): void {
+  const members = nodes.map((node) => new Pid(node, 1, 0, 1));
+  directory.changed({ type, group: directoryTerm("name", "room"), members });
+}
+
+Deno.test("a watcher of a name hears nothing once it has stopped, and stopping twice harms no other", () => {
+  const directory = new Directory(), heard: string[] = [];
+  const watch = (who: string) =>
+    directory.watch("name", "room", () => heard.push(who));
+  const stopFirst = watch("first");
+  stopFirst();
+  const stopSecond = watch("second");
+  stopFirst();
+  rooms(directory, "joined", "b@h");
+  stopSecond();
+  rooms(directory, "left", "b@h");
+  assert.deepEqual(heard, ["second"]);
+});
+
+Deno.test("the directory forgets an empty group once nobody watches it", () => {
+  const directory = new Directory();
+  const stop = directory.watch("group", "jobs", () => {});
+  stop();
+  // A group that it keeps would be the same object each time.
+  assert.notEqual(directory.group("jobs"), directory.group("jobs"));
+});
+
+Deno.test("messages go on waiting while their name is on the wrong node, and patient ones while two nodes have it", () => {
+  const directory = new Directory(), outcomes: string[] = [];
+  const room = new WaitingRoom(
+    directory,
+    ({ name, node }) => directory.isOn(name, node),
+  );
+  const add = (who: string, wanted: Wanted) =>
+    room.add({
+      wanted,
+      deadlineMs: Infinity,
+      run: ({ node }) => outcomes.push(`${who}: ${node}`),
+      fail: (code) => outcomes.push(`${who}: ${code}`),
+    });
+  add("for d", { name: "room", node: "d@h" });
+  add("patient", { anywhere: "room", isPatient: true });
+  add("impatient", { anywhere: "room" });
+  rooms(directory, "joined", "b@h", "c@h");
+  assert.deepEqual(outcomes.splice(0), ["impatient: ambiguous"]);
+  rooms(directory, "left", "b@h");
+  rooms(directory, "joined", "d@h");
+  assert.deepEqual(outcomes, ["patient: c@h", "for d: d@h"]);
+  assert(room.isEmpty);
+});
+
+Deno.test("a delayed task runs once, and not before its time", async () => {
+  const { messaging, pass, nowMs } = loneNode(), ranAtMs: number[] = [];
+  messaging.after(1_000, () => ranAtMs.push(nowMs()));
+  for (const ms of [999, 1, 1_000]) await pass(ms);
+  assert.deepEqual(ranAtMs, [1_000]);
+});
+
+/** The report of a server that Ann is present in the room. */
+const annIsPresent = [Subject.SNAPSHOT, 1, "room", 0, true, ["ann"]];
+
+Deno.test("a node needs no more sweeps once nobody is present", async () => {
+  const { messaging, pass, delivered } = loneNode();
+  messaging.receive("b@h", annIsPresent, false);
+  await pass(9_000);
+  assert(messaging.isWaiting);
+  await pass(1_000);
+  assert.deepEqual(delivered.at(-1), { type: "rookery.presence", present: [] });
+  assert(!messaging.isWaiting);
+});
+
+Deno.test("an actor that has completed isn't told who is present", () => {
+  const { messaging, room, delivered } = loneNode();
+  room.isCompleted = true;
+  messaging.receive("b@h", annIsPresent, false);
+  assert.deepEqual(delivered, []);
+  assert(!messaging.isWaiting);
+});
+
+Deno.test("an actor that moves takes something along for observers only if it has had any", () => {
+  const { messaging, room } = loneNode();
+  assert.equal(messaging.observed(room), undefined);
+  messaging.receive("b@h", annIsPresent, false);
+  assert.deepEqual(messaging.observed(room)?.present, [["ann", 10_000]]);
+});
+
+Deno.test("a broadcast whose members have all ended is dropped once for each, and the next event arrives", () => {
+  const { messaging, delivered, dropped } = loneNode();
+  const ended = [2, 3].map((id) => new Pid("a@h", id, 0, 1));
+  const broadcast = `[0,${broadcastAddress("jobs", ended)},{"type":"all"}]`;
+  assert(messaging.received("b@h", `[${broadcast},[0,"room",{"type":"one"}]]`));
+  assert.deepEqual(dropped, Array(2).fill("all to group jobs: noproc"));
+  assert.deepEqual(delivered, [{ type: "one" }]);
 });
