@@ -14,8 +14,10 @@ import {
 } from "../../../src/ports/distribution/peer_socket_port.ts";
 import type { TcpListener } from "../../../src/ports/world.ts";
 import { type Simulation, simulation } from "../../../src/sim/mod.ts";
+import { encodeActorMessages } from "../../../src/wire/distribution/actor_messages.ts";
 import {
   type DistributionMessage,
+  encodeHandshake,
   flagsOf,
 } from "../../../src/wire/distribution/mod.ts";
 import { Pid } from "../../../src/wire/etf/mod.ts";
@@ -238,4 +240,80 @@ Deno.test("an accepted connection can be claimed once", () => {
   assert.equal(accepted.claim(owner), socket);
   assert.throws(() => accepted.claim(owner), /has an owner already/);
   socket.destroy();
+});
+
+/** A socket whose peer writes any bytes. It takes messages between actors, except `["invalid"]`. */
+function writtenTo(sim: Simulation) {
+  const taken: unknown[] = [];
+  const messaging = {
+    opened() {},
+    receive(_: string, [first]: readonly unknown[]) {
+      if (first === "invalid") throw new TypeError("Invalid message");
+      taken.push(first);
+    },
+  };
+  const host = "10.0.0.2";
+  let own!: ReturnType<typeof startSocket>;
+  const listener = sim.host(host).tcp.listen({ address: "0.0.0.0", port }, {
+    listening() {},
+    failed() {},
+    accepted(socket) {
+      const accepted = new AcceptedSocket(socket);
+      own = startSocket(sim, host, { accepted }, { messaging });
+      return accepted.handlers;
+    },
+  });
+  const peer = sim.host("10.0.0.1").tcp.connect(
+    { host, port },
+    { opened() {}, received() {}, drained() {}, closed() {} },
+  );
+  sim.advance(100);
+  return {
+    taken,
+    events: own.events,
+    establish: () => own.send({ type: "socket.establish", peer: "a@h", flags }),
+    write(...frames: Uint8Array[]) {
+      peer.write(Uint8Array.from(frames.flatMap((frame) => [...frame])));
+      sim.advance(100);
+    },
+    [Symbol.dispose]() {
+      own.tree.stop();
+      peer.destroy();
+      listener.close();
+    },
+  };
+}
+
+const badMessages = { type: "frame.refused", reason: "bad_actor_messages" };
+
+Deno.test("a socket delivers nothing after an invalid message between actors", () => {
+  using socket = writtenTo(simulation({ seed: 1 }));
+  socket.establish();
+  socket.write(
+    encodeActorMessages('[1],["invalid"],[2]'),
+    encodeActorMessages("[3]"),
+  );
+  assert.deepEqual(socket.taken, [1]);
+  assert.deepEqual(socket.events, [badMessages]);
+});
+
+Deno.test("a socket refuses messages between actors that are not in an array", () => {
+  using socket = writtenTo(simulation({ seed: 1 }));
+  socket.establish();
+  const frame = encodeActorMessages("ab");
+  frame.set(new TextEncoder().encode('"ab"'), frame.length - 4);
+  socket.write(frame);
+  assert.deepEqual(socket.taken, []);
+  assert.deepEqual(socket.events, [badMessages]);
+});
+
+Deno.test("messages that arrive with a frame of the handshake are delivered as soon as the connection is established", () => {
+  using socket = writtenTo(simulation({ seed: 1 }));
+  socket.write(
+    encodeHandshake({ type: "name", flags, creation: 1, name: "a@h" }, 2),
+    encodeActorMessages("[1]"),
+  );
+  assert.deepEqual(socket.taken, []);
+  socket.establish();
+  assert.deepEqual(socket.taken, [1]);
 });
