@@ -48,14 +48,20 @@ async function served() {
   const start = async (store = all.store) => {
     const node = await all.start(store);
     node.host("chat", chat, { logs: { answer: { pipedBy: "think" } } });
-    const view = (text: string) => text.startsWith("#") ? undefined : text;
+    const view = (text: string) => {
+      world.viewed.push(text);
+      return text.startsWith("#") ? undefined : text;
+    };
     const api = serve(node, {
       chat: {
         events: ["say"],
-        authorize: (): boolean => world.isAllowed,
+        async authorize({ snapshot }): Promise<boolean> {
+          await world.authorizing(snapshot);
+          return world.isAllowed;
+        },
         view: { snapshot: () => ({}), logs: { answer: view, messages: view } },
       },
-    }, { clock });
+    }, { clock, onError: (error): void => void world.errors.push(error) });
     return { node, api, own: node.actor("chat", "7") };
   };
   let replica = await start();
@@ -72,6 +78,11 @@ async function served() {
     page,
     store: all.store,
     isAllowed: true,
+    /** Runs at the start of `authorize`. */
+    authorizing: (_snapshot: () => unknown): unknown => undefined,
+    /** The entries that the view has got. */
+    viewed: [] as string[],
+    errors: [] as unknown[],
     network: (body: string): string | Promise<string> => body,
     settle: <Value>(work: Promise<Value>) => all.sim.settle(work),
     pass: (ms: number) => all.sim.advanceAsync(ms),
@@ -275,4 +286,66 @@ Deno.test("a page's loop starts its answer again if the store has other entries"
   world.network = (body) => body.replace(/("mark":\[\d+),-?\d+/, "$1,0");
   world.client.reconnect();
   assert.equal(await world.settle(answer), "|ab|abc");
+});
+
+Deno.test("a page's loop gets an entry that is too large for one update", async () => {
+  await using world = await served();
+  const texts = ["a".repeat(450_000), "b"];
+  const loop = world.page.log("messages").follow();
+  for (const text of texts) {
+    await world.note(text);
+    assert((await world.settle(loop.next())).value?.value === text);
+  }
+  await loop.return();
+});
+
+Deno.test("a page's loop goes on after an error of the server", async () => {
+  await using world = await served();
+  await world.say("ab");
+  world.authorizing = () => {
+    if (world.errors.length === 0) throw new Error("The database is away");
+  };
+  assert.equal(await world.settle(world.answer()), "|ab");
+  assert.equal(world.errors.length, 1);
+});
+
+Deno.test("a page's loop that was refused gets no later entries, however slowly it reads", async () => {
+  await using world = await served();
+  await world.note("a");
+  const loop = world.page.log("messages").follow();
+  assert.equal((await world.settle(loop.next())).value?.value, "a");
+  for (const isAllowed of [false, true]) {
+    world.isAllowed = isAllowed;
+    world.client.reconnect();
+    await world.pass(100);
+  }
+  await world.note("b");
+  await world.pass(100);
+  await assert.rejects(world.settle(loop.next()), { code: "forbidden" });
+});
+
+Deno.test("the view doesn't get an entry whose step has taken the permission away", async () => {
+  await using world = await served();
+  world.authorizing = (snapshot) => snapshot();
+  const log = world.page.log("messages");
+  log.subscribe({});
+  await world.note("a");
+  await world.pass(100);
+  world.isAllowed = false;
+  await world.note("secret");
+  await world.pass(2_000);
+  assert.equal(log.error?.code, "forbidden");
+  assert.deepEqual(world.viewed, ["a"]);
+});
+
+Deno.test("after a restore that has lost only hidden entries, a page gets those that take their numbers", async () => {
+  await using world = await served();
+  const log = world.page.log("messages");
+  log.subscribe(() => {});
+  await world.note("a", "#b", "#c");
+  await world.pass(1_000);
+  await world.restore("a");
+  await world.note("new");
+  await world.pass(1_000);
+  assert.deepEqual(log.getSnapshot().map(({ value }) => value), ["a", "new"]);
 });

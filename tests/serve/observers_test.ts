@@ -122,3 +122,30 @@ Deno.test("a listener that begins while its page is offline gets nothing of what
   await world.pass(100);
   assert.deepEqual([first, second], [[1, 2, 3], [3]]);
 });
+
+Deno.test("a listener that unsubscribes twice takes no events from another", async () => {
+  await using world = await page();
+  world.node.spawn("room", room);
+  const heard = world.listen();
+  const { unsubscribe } = world.actor.on("said", () => {});
+  unsubscribe();
+  unsubscribe();
+  await world.tell("say");
+  assert.deepEqual(heard, [1]);
+});
+
+Deno.test("calls don't wait for a listener that has left before the server knew of it", async () => {
+  await using world = await page();
+  world.node.spawn("room", room);
+  world.actor.on("said", () => {}).unsubscribe();
+  const asked = world.actor.ask({ type: "say" }, { timeoutMs: 1_000 });
+  assert.equal((await world.sim.settle<any>(asked)).n, 1);
+});
+
+Deno.test("a new listener hears of no gap if its client closes", async () => {
+  await using world = await page();
+  const heard = world.listen();
+  world.page.client.close();
+  await world.pass(6_000);
+  assert.deepEqual(heard, []);
+});
