@@ -3,6 +3,8 @@ import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { createMachine, fromPromise } from "xstate";
 import { fromDurable, SqliteStore } from "rookery/durable";
+import { stepLines } from "../../src/cli/step_lines.ts";
+import type { Waiting } from "../../src/api/durable_waiting.ts";
 import type { Append } from "../../src/ports/store.ts";
 import { appendOf } from "../durable/append_of.ts";
 import { World } from "../durable/world.ts";
@@ -63,6 +65,17 @@ async function fileOf(world: World) {
   };
 }
 
+/** Runs `work` while each append is refused, as if others always wrote first. */
+async function whileBusy<Value>(work: () => Promise<Value>): Promise<Value> {
+  const { prototype } = SqliteStore, { append } = prototype;
+  prototype.append = (rows) => Promise.resolve(rows.map(() => false));
+  try {
+    return await work();
+  } finally {
+    prototype.append = append;
+  }
+}
+
 Deno.test("durable list prints pages that fit a terminal", async () => {
   await using store = await storeFile();
   const { code, out } = await store.run("list", "order");
@@ -119,7 +132,7 @@ Deno.test("durable counts and history show what happened", async () => {
   ]);
 });
 
-Deno.test("durable retry lets parked actors continue, and delete deletes", async () => {
+Deno.test("durable retry lets parked actors continue, and delete deletes those that aren't too busy", async () => {
   await using store = await storeFile();
   const one = await store.run("retry", "order/10", "order/11");
   assert.deepEqual([one.code, one.out, one.err], [
@@ -135,6 +148,12 @@ Deno.test("durable retry lets parked actors continue, and delete deletes", async
     /^order\/11 +active +paying +\d+ \w+ ago +Waits for a node/,
   );
 
+  const busy = await whileBusy(() => store.run("delete", "order/11"));
+  assert.deepEqual([busy.code, busy.out, busy.err], [
+    1,
+    ["0 of 1 actors"],
+    "error: order/11 is too busy. Try again",
+  ]);
   const deleted = await store.run("delete", "order/11", "order/12");
   assert.deepEqual([deleted.code, deleted.out], [0, ["2 of 2 actors"]]);
   const again = await store.run("delete", "order/11");
@@ -252,6 +271,11 @@ export const order = createMachine({ initial: "new", states: { new: {} } });`,
   );
   const { out } = await store.run("why", "order/10", module, "--json");
   assert.equal(JSON.parse(out.join("")).for, "version");
+  const other = await store.run("why", "cart/1", module);
+  assert.deepEqual([other.code, other.err], [
+    2,
+    `error: ${module} has no machine for cart`,
+  ]);
   assert.equal((await store.run("why", "order/99")).code, 1);
   assert.equal((await store.run("why", "order")).code, 2);
 });
@@ -267,4 +291,10 @@ Deno.test("durable list quotes the key of the next page for a shell", async () =
     out.at(-1),
     String.raw`Next page: --after $'note/a\x1b[31m b\x0ac'`,
   );
+});
+
+Deno.test("steps that can't be read are shown as one line with the reason", () => {
+  assert.deepEqual(stepLines({ stepsError: "disk I/O error" } as Waiting), [
+    "Its steps can't be read: disk I/O error",
+  ]);
 });

@@ -1,8 +1,12 @@
 import assert from "node:assert/strict";
-import { fromDurable, fromSteps } from "rookery/durable";
+import { append, fromDurable, fromSteps } from "rookery/durable";
 import { createMachine, fromPromise, setup, spawnChild } from "xstate";
+import type { DurableLog } from "../../../src/inspector/watch/durable.ts";
 import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
-import { durableAnswers } from "../../../src/inspector/node/durable_answers.ts";
+import {
+  durableAnswers,
+  type DurableNode,
+} from "../../../src/inspector/node/durable_answers.ts";
 import {
   type DurableActor,
   type DurableDetail,
@@ -21,6 +25,7 @@ import type { DurableHandle } from "../../../src/durable/caller/handle.ts";
 function viewerOf(
   { sim, store, machine, orderOf }: Awaited<ReturnType<typeof openShop>>,
   options?: Parameters<typeof hostedType>[2],
+  changes: Partial<DurableNode> = {},
 ) {
   const answer = durableAnswers(() => ({
     store,
@@ -29,6 +34,7 @@ function viewerOf(
     actor: (_, key) => orderOf(key) as unknown as DurableHandle,
     waiting: (id) => orderOf(id.slice("order/".length)).waiting(),
     logs: () => Promise.resolve([]),
+    ...changes,
   }));
   return <Answer>(request: DurableRequest) =>
     sim.settle(answer(request, () => "a chart")) as unknown as Promise<Answer>;
@@ -258,4 +264,51 @@ Deno.test("a parent has the ids that it gave to its children, and the digits of 
     keyPrefix,
   });
   assert.deepEqual(found.map(({ id }) => id), [child]);
+  const all = await ask<DurableActor[]>({ what: "list", type: "order" });
+  assert.equal(all.length, 5, "without a search, each is listed once");
+});
+
+Deno.test("a log is shown as one text if the viewer asks for that and its entries are text", async () => {
+  const machine = createMachine({
+    on: { note: { actions: append("notes", ({ event }) => event.value) } },
+  });
+  await using shop = await openShop({ machine });
+  const ask = viewerOf(shop, undefined, {
+    logs: () => Promise.resolve([{ name: "notes" } as DurableLog]),
+  });
+  for (const [key, value] of [["1", "te"], ["1", "a"], ["2", 7]] as const) {
+    await shop.sim.settle(shop.orderOf(key).ask({ type: "note", value }));
+  }
+  const read = (id: string, options = {}) =>
+    ask({ what: "log", id, name: "notes", ...options });
+  assert.deepEqual(await read("order/1", { asText: true }), { text: "tea" });
+  assert.deepEqual(await read("order/1"), [
+    { n: 1, value: "te" },
+    { n: 2, value: "a" },
+  ]);
+  assert.deepEqual(await read("order/2", { asText: true }), [
+    { n: 1, value: 7 },
+  ]);
+});
+
+Deno.test("a retry that fails for another reason than its step is an error, not a refusal", async () => {
+  await using shop = await openShop();
+  const ask = viewerOf(shop);
+  await shop[Symbol.asyncDispose]();
+  for (const step of [{}, { step: "charge" }]) {
+    await assert.rejects(ask({ what: "retry", id: "order/1", ...step }), {
+      code: "stopped",
+    });
+  }
+});
+
+Deno.test("a node lists the actors of a type that it doesn't host, without what they wait for", async () => {
+  await using shop = await openShop();
+  await shop.sim.settle(shop.orderOf("1").ask({ type: "look" }));
+  const ask = viewerOf(shop, undefined, { types: new Map() });
+  const listed = await ask<DurableActor[]>({ what: "list", type: "order" });
+  assert.deepEqual(
+    listed.map(({ id, value, waiting }) => [id, value, waiting]),
+    [["order/1", "open", undefined]],
+  );
 });

@@ -126,6 +126,7 @@ Deno.test("each host lists a page of its keys, and one that doesn't answer is na
       { name: "room", chart: "chart", keyCount: 600, counts: [] },
     ],
   );
+  assert(!rooms.asked.includes(members[0].name), "a host doesn't call itself");
   silent.add(members[2].name);
   const counted = await ask<KeyHost[]>({
     what: "keys",
