@@ -216,7 +216,10 @@ async function upgradeAndRollBack(
 function check(history: History): void {
   const { log } = history, runs = runsOf(history, []);
   assert.deepEqual(log.of("failure"), []);
-  assert.deepEqual(alarms.flatMap((type) => log.events(type)), []);
+  // Replicas of 7b9f72ef that open a file at the same moment may warn of an SQLite whose version they couldn't read.
+  const raised = alarms.flatMap((type) => log.events(type))
+    .filter(({ event }) => !JSON.stringify(event).includes("and SQLite  has"));
+  assert.deepEqual(raised, []);
   // `send` gives up after 10 s, which a loaded machine can take.
   const dropped = log.events("message_dropped").filter(({ event }) =>
     event.reason !== "timeout"

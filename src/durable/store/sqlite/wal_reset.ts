@@ -31,6 +31,8 @@ export function resetBugWarnings(probe: Connection): readonly string[] {
   } catch (error) {
     // The store's own connection reports any other problem of the file.
     if (!String(error).includes("database is locked")) return [];
+    // A process that is just opening the file can lock out the question for the version too.
+    if (version === "") return [];
     return [
       `Another process has this SQLite file open, and SQLite ${version} has a rare bug that can corrupt a shared file. Use a runtime with SQLite 3.51.3 or later, a single process, or PostgreSQL`,
     ];
