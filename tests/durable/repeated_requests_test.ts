@@ -22,7 +22,9 @@ const ticker = createMachine({
 
 Deno.test("a repeated request is answered by an actor whose timer is due again after each write", async () => {
   const clock = new VirtualClock();
-  const slowly = async (call: () => Promise<unknown>) => {
+  let receiptReads = 0;
+  const slowly = async (call: () => Promise<unknown>, method: string) => {
+    if (method === "readReceipts") receiptReads++;
     await new Promise<void>((go) => clock.setTimeout(go, 20));
     return await call();
   };
@@ -40,4 +42,5 @@ Deno.test("a repeated request is answered by an actor whose timer is due again a
   const answers = [];
   for (const id of ["one", "two", "one", "three"]) answers.push(await add(id));
   assert.deepEqual(answers, [1, 2, 1, 3]);
+  assert.equal(receiptReads, 1, "only the repeated request reads receipts");
 });

@@ -67,3 +67,16 @@ Deno.test("a closed host takes no parcels, and reports no losses of others", () 
   a.see("");
   assert.deepEqual(a.lost, []);
 });
+
+Deno.test("a host that vanishes is reported as lost, unless it had handed over all keys or had said nothing", () => {
+  const lostAfter = (status?: { isDone: boolean }) => {
+    const a = new OneHost();
+    a.see("b");
+    if (status) a.hear("b", {}, status);
+    a.see("");
+    return a.lost;
+  };
+  assert.deepEqual(lostAfter({ isDone: false }), ["room/* lost"]);
+  assert.deepEqual(lostAfter({ isDone: true }), []);
+  assert.deepEqual(lostAfter(), []);
+});
