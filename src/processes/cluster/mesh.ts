@@ -35,8 +35,8 @@ export class Mesh {
   }
 
   /**
-   * Asks a node that has just connected, unless another one has listed it. Then it is in the same cluster as that one, and
-   * while a large mesh forms, each node would send its whole list to each other.
+   * Asks a node that has just connected, unless a peer has listed it. A listed node is in that peer's cluster, so its
+   * answer would add nothing, and such answers slow down a large mesh while it forms.
    */
   meet(node: string, onNodes: (nodes: readonly string[]) => void): void {
     if (!this.#listed.has(node)) this.#ask(node, onNodes);

@@ -31,7 +31,7 @@ export function resetBugWarnings(probe: Connection): readonly string[] {
   } catch (error) {
     // The store's own connection reports any other problem of the file.
     if (!String(error).includes("database is locked")) return [];
-    // A process that is just opening the file can lock out the question for the version too.
+    // While another process opens the file, even the query for the version can find the file locked.
     if (version === "") return [];
     return [
       `Another process has this SQLite file open, and SQLite ${version} has a rare bug that can corrupt a shared file. Use a runtime with SQLite 3.51.3 or later, a single process, or PostgreSQL`,
