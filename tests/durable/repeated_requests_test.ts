@@ -23,7 +23,7 @@ const ticker = createMachine({
 Deno.test("a repeated request is answered by an actor whose timer is due again after each write", async () => {
   const clock = new VirtualClock();
   let receiptReads = 0;
-  const slowly = async (call: () => Promise<unknown>, method: string) => {
+  const slowly = async (call: () => Promise<unknown>, method: unknown) => {
     if (method === "readReceipts") receiptReads++;
     await new Promise<void>((go) => clock.setTimeout(go, 20));
     return await call();
