@@ -3,7 +3,7 @@ import {
   governSteps,
   stepHostOf,
 } from "../../src/durable/actor/step_policy.ts";
-import type { Run } from "../../src/durable/xstate/run.ts";
+import type { Run } from "../../src/statecharts/run.ts";
 
 Deno.test("a step that waits for an unsure lease asks for its renewal, and one that waits for a drain doesn't", () => {
   for (const isLeaseSure of [false, true]) {

@@ -13,7 +13,7 @@ import { durableChild } from "../../src/durable/tree.ts";
 import { startTree } from "../../src/otp/mod.ts";
 import type { DurableHost } from "../../src/durable/host/host.ts";
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
-import { versionOf } from "../../src/durable/xstate/machine_version.ts";
+import { versionOf } from "../../src/statecharts/machine_version.ts";
 import { Sender } from "../../src/durable/caller/sender.ts";
 import {
   type Batch,

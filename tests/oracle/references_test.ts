@@ -12,7 +12,7 @@ import {
   spawnChild,
   toPromise,
 } from "xstate";
-import { HeldActor } from "../../src/durable/xstate/held_actor.ts";
+import { HeldActor } from "../../src/statecharts/held_actor.ts";
 import { job, Site } from "./site.ts";
 
 const unstorable = assign({ f: () => () => {} });

@@ -14,7 +14,7 @@ import {
 } from "../../protocol/tracing.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
 import type { Item } from "./turn.ts";
-import type { Run } from "../xstate/run.ts";
+import type { Run } from "../../statecharts/run.ts";
 import { partsOf, typeIn } from "../format/message.ts";
 import { shownName } from "./notes.ts";
 

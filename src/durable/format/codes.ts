@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Failures } from "./failures.ts";
+import type { Failures } from "../../statecharts/failures.ts";
 
 /** The `dueAtMs` of a row whose actor needs a replica now: it has work or an outbox, or its holder's lease has ended. */
 export const DUE_NOW = 0;

@@ -3,11 +3,11 @@
  *
  * @module
  */
-import { stateText } from "../xstate/machine_nodes.ts";
+import { stateText } from "../../statecharts/machine_nodes.ts";
 import type { Bookkeeping } from "../format/record.ts";
 import type { Append, StoredActor } from "../../ports/store.ts";
 import { isParked, isRetried, retried } from "../format/codes.ts";
-import { TRYING } from "../format/failures.ts";
+import { TRYING } from "../../statecharts/failures.ts";
 
 interface Parsed {
   readonly machine?: { readonly snapshot: { readonly value: string } };

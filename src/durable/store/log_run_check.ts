@@ -10,7 +10,7 @@ import type { DurableStore } from "../../ports/store.ts";
 import { isParked } from "../format/codes.ts";
 import type { LogPage, LogQuery } from "../format/logs.ts";
 import { parseRecord } from "../format/record.ts";
-import { childrenIn, hasEnded } from "../format/stored_machine.ts";
+import { childrenIn, hasEnded } from "../../statecharts/stored_machine.ts";
 
 /** Actors whose latest state is remembered. */
 const REMEMBERED_MAX = 10_000;

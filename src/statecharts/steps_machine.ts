@@ -10,7 +10,7 @@ import {
   assign,
   createMachine,
 } from "xstate";
-import type { StoredMachine } from "../format/stored_machine.ts";
+import type { StoredMachine } from "./stored_machine.ts";
 
 interface Context {
   readonly input?: unknown;
