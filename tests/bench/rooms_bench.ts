@@ -293,8 +293,8 @@ function startProcess(
   });
   let last: Promise<unknown> = Promise.resolve();
   // Answers name no call, so each call waits for the one before it.
-  return <Result>(method: string, argument?: unknown) =>
-    last = last.then(async () => {
+  return <Result>(method: string, argument?: unknown) => {
+    const result = last.then(async () => {
       child.send([method, argument]);
       const answer = await Promise.race([
         once(child, "message"),
@@ -305,6 +305,9 @@ function startProcess(
       }
       return answer[0][0] as Result;
     });
+    last = result;
+    return result;
+  };
 }
 
 function selected(variable: string, all: readonly string[]): readonly string[] {
