@@ -243,9 +243,9 @@ for (const release of ["1d90da6a", "7b9f72ef"]) {
 }
 
 /** Has the agent ask its child about an order, and prints the conversation. */
-const customer = `
-  import { node } from "./7b9f72ef/examples/agent/api.ts";
-  const chat = node.actor("chat", "1");
+const customer = (release: string) => `
+  import { node } from "./${release}/examples/agent/api.ts";
+  const chat = node.actor("chat", "${release}");
   await chat.ask({ type: "say", text: "Where is my order?" });
   for await (const { value } of chat.log("messages").follow()) console.log(JSON.stringify(value));`;
 
@@ -255,7 +255,7 @@ Deno.test(
   async () => {
     await using host = await loneHost();
     const at = "7b9f72ef/examples";
-    await write("customer.ts", customer);
+    await write("customer.ts", customer("7b9f72ef"));
     const programs = await runTogether(
       host,
       `${at}/discovery/node.ts`,
@@ -272,5 +272,28 @@ Deno.test(
       await program.waitFor(state);
       await program.status;
     }
+  },
+);
+
+/** Enters a room of the game, and prints what the lobby knows. */
+const player = `
+  import { node } from "./74dd3755/examples/game/api.ts";
+  await node.actor("room", "hall").ask({ type: "rookery.presence", present: ["ada"] });
+  const { context } = await node.actor("room", "hall").ask({ type: "move", direction: "up", name: "ada" });
+  await node.actor("lobby", "main").waitFor(({ context }) => JSON.stringify(context.rooms).includes("hall"));
+  console.log("In the hall:", context.players.map(({ name }) => name).join());`;
+
+Deno.test(
+  "the rooms, the game and the agent of 74dd3755 work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    const rooms = run(host, "74dd3755/examples/first/keyed.ts");
+    await rooms.waitFor(/^2$/);
+    assert((await rooms.status).success);
+    await write("player.ts", player);
+    await run(host, "player.ts").waitFor(/^In the hall: ada$/);
+    await write("customer.ts", customer("74dd3755"));
+    await run(host, "customer.ts").waitFor(/"assistant".*teapot/);
   },
 );

@@ -69,7 +69,7 @@ function shareTypes(root: string): void {
 /** The arguments of generic types. */
 const argumentsOf = new Map(
   Object.entries({
-    "<Press>": "ClientLog StepsArguments StepsLogic " +
+    "<Press>": "ClientLog StepsArguments StepsArgumentsWithPolicy StepsLogic " +
       "Reply StandardSchema TermReader TermWriter TermType ErlangShapes Schedule Creation Field ErlangProcess PubSub " +
       "Events Json ClientObserver Observable Accepted Result Viewer ServeOptions PortState WorkPolicy",
     "<Press, { on: boolean }>":

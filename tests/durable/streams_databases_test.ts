@@ -8,20 +8,25 @@ import {
   isFullPage,
   StoreAccess,
 } from "../../src/durable/store/store_access.ts";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import {
+  checkOutRelease,
+  fourthRelease,
+  needsRelease,
+} from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { intercepted } from "./world.ts";
 
-const lacksPostgres = needs("postgres"), lacksRelease = needsRelease();
+const lacksPostgres = needs("postgres"),
+  lacksRelease = needsRelease(fourthRelease);
 const timeoutMs = 120_000;
 
 let server: PostgresServer, folder: string;
 Deno.test.beforeAll(async () => {
   folder = await Deno.makeTempDir();
   if (!lacksPostgres) server = await PostgresServer.start();
-  if (!lacksRelease) checkOutRelease(`${folder}/released`);
+  if (!lacksRelease) checkOutRelease(`${folder}/released`, fourthRelease);
 });
 Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();

@@ -72,7 +72,6 @@ export const loads: Readonly<Record<string, Load>> = {
   /** The same with keyed actors that have no store. */
   keyed: {
     needs: "port",
-    isNew: true,
     window: 6_400,
     ms: 0.02,
     async start(port) {
