@@ -47,10 +47,14 @@ Deno.test({
   );
 
   const browser = made.use(await chromiumOn(host, made));
-  const errors: Error[] = [];
+  const errors: Error[] = [], withSockets = new Set<Page>();
   async function open(): Promise<Page> {
     const page = await browser.newPage();
     page.on("pageerror", (error) => errors.push(error));
+    page.on("websocket", (socket) =>
+      socket.on("framesent", ({ payload }) => {
+        if (payload.includes("direction")) withSockets.add(page);
+      }));
     page.setDefaultTimeout(patienceMs);
     await page.goto("http://127.0.0.1:3000");
     return page;
@@ -68,6 +72,7 @@ Deno.test({
     await bob.getByRole("button", { name: "Join hall" }).click();
     await listed(2);
     for (const page of [ada, bob]) await expectSteps(page, { ada: 0, bob: 0 });
+    await ada.getByText(/Runs on game-300[123]@/).waitFor();
     await look(guest, "lobby");
     await look(ada, "room");
   });
@@ -94,6 +99,8 @@ Deno.test({
     // A player who had left for a moment would have started again at 0.
     for (const page of [ada, bob]) {
       await expectSteps(page, { ada: steps, bob: steps + 1 });
+      await page.getByText(/Runs on game-300[456]@/).waitFor();
+      assert(withSockets.has(page));
     }
     await listed(2);
   });

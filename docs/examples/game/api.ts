@@ -2,6 +2,7 @@ import process from "node:process";
 import { type ByKey, startNode } from "rookery";
 import { serve } from "rookery/serve";
 import * as v from "valibot";
+import { nodeName } from "./here.ts";
 import { lobby } from "./lobby.ts";
 import { room } from "./room.ts";
 
@@ -11,6 +12,7 @@ interface Actors {
 }
 
 export const node = await startNode<Actors>({
+  name: nodeName,
   topologies: { game: { multicast_if: "127.0.0.1" } }, // only this computer
   distribution: { cookie: process.env.COOKIE ?? "biscuit" },
 });
@@ -37,8 +39,8 @@ export const api = serve(node, {
     authorize: ({ key, caller }) =>
       /^\w{1,12}$/.test(key) && { add: { name: caller } },
     presence: ({ caller }) => caller,
-    view: ({ context: { players, coin } }) => ({ players, coin }),
+    view: ({ context: { players, coin, node } }) => ({ players, coin, node }),
   },
-}, { identify });
+}, { identify, upgrade: Deno.upgradeWebSocket, socketHeaders: ["x-player"] });
 
 export type Api = typeof api;

@@ -9,6 +9,7 @@ import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { Hono } from "hono";
+import { port } from "./here.ts";
 
 // Any bundler will do. It blocks, so it runs before the node starts.
 const script = execFileSync(
@@ -29,7 +30,6 @@ app.get(
 app.all("/api/*", (c) => api(c.req.raw));
 app.get("/readyz", (c) => c.body(null, node.health().isReady ? 200 : 503));
 
-const port = Number(process.env.PORT ?? 3000);
 const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.on(signal, async () => {

@@ -89,6 +89,9 @@ function Room(): ReactNode {
   return (
     <>
       <h1>Room {key}</h1>
+      <p aria-live="polite">
+        Runs on <b>{game?.node ?? "…"}</b>
+      </p>
       <a href={`?player=${me}`}>Back to the lobby</a>
       <div className="board" role="img" aria-label="The board">
         {game && <b className="coin" style={at(game.coin)} />}

@@ -5,7 +5,8 @@
  */
 import { refTo } from "rookery/durable";
 import type { PresenceEvent } from "rookery/serve";
-import { assign, sendTo, setup } from "xstate";
+import { assertEvent, assign, fromCallback, sendTo, setup } from "xstate";
+import { nodeName } from "./here.ts";
 import type { lobby } from "./lobby.ts";
 
 /** Squares on each side of the board. */
@@ -31,15 +32,56 @@ interface Player extends Square {
   readonly steps: number;
 }
 
+interface Game {
+  readonly key: string;
+  readonly players: readonly Player[];
+  readonly coin: Square;
+  /** The node that runs the room. */
+  readonly node?: string;
+}
+
 export const room = setup({
   types: {
     input: {} as string,
-    context: {} as { key: string; players: readonly Player[]; coin: Square },
+    context: {} as Game,
     events: {} as
       | PresenceEvent
-      | { type: "move"; direction: Direction; name?: string },
+      | { type: "move"; direction: Direction; name?: string }
+      | { type: "located"; node: string },
+  },
+  actors: {
+    // A callback starts again on each node to which its room moves.
+    locate: fromCallback(({ sendBack }) =>
+      sendBack({ type: "located", node: nodeName })
+    ),
+  },
+  guards: {
+    hasPlayers: ({ context }) => context.players.length > 0,
+    isEmpty: ({ context }) => context.players.length === 0,
   },
   actions: {
+    movePlayer: assign(({ context: { players, coin }, event }) => {
+      assertEvent(event, "move");
+      const player = players.find(({ name }) => name === event.name);
+      if (!player) return {};
+      const moved = walk(player, event.direction, coin);
+      return {
+        players: players.map((one) => one === player ? moved : one),
+        coin: moved.coins > player.coins ? anySquare() : coin,
+      };
+    }),
+    seatPlayers: assign(({ context, event }) => {
+      assertEvent(event, "rookery.presence");
+      const players = event.present.map((name) =>
+        context.players.find((one) => one.name === name) ??
+          { name, ...anySquare(), coins: 0, steps: 0 }
+      );
+      return { players };
+    }),
+    noteNode: assign(({ event }) => {
+      assertEvent(event, "located");
+      return { node: event.node };
+    }),
     hideCoin: assign({ coin: anySquare }),
     tellLobby: sendTo(refTo<typeof lobby>("lobby", "main"), ({ context }) => ({
       type: "report",
@@ -49,19 +91,12 @@ export const room = setup({
   },
 }).createMachine({
   context: ({ input: key }) => ({ key, players: [], coin: anySquare() }),
+  invoke: { id: "locate", src: "locate" },
   initial: "empty",
   states: {
-    empty: {
-      always: {
-        guard: ({ context }) => context.players.length > 0,
-        target: "playing",
-      },
-    },
+    empty: { always: { guard: "hasPlayers", target: "playing" } },
     playing: {
-      always: {
-        guard: ({ context }) => context.players.length === 0,
-        target: "empty",
-      },
+      always: { guard: "isEmpty", target: "empty" },
       after: {
         10_000: {
           actions: ["hideCoin", "tellLobby"],
@@ -69,34 +104,12 @@ export const room = setup({
           reenter: true,
         },
       },
-      on: {
-        move: {
-          actions: assign(({ context: { players, coin }, event }) => {
-            const player = players.find(({ name }) => name === event.name);
-            if (!player) return {};
-            const moved = walk(player, event.direction, coin);
-            return {
-              players: players.map((one) => one === player ? moved : one),
-              coin: moved.coins > player.coins ? anySquare() : coin,
-            };
-          }),
-        },
-      },
+      on: { move: { actions: "movePlayer" } },
     },
   },
   on: {
-    "rookery.presence": {
-      actions: [
-        assign({
-          players: ({ context, event }) =>
-            event.present.map((name) =>
-              context.players.find((one) => one.name === name) ??
-                { name, ...anySquare(), coins: 0, steps: 0 }
-            ),
-        }),
-        "tellLobby",
-      ],
-    },
+    "rookery.presence": { actions: ["seatPlayers", "tellLobby"] },
+    located: { actions: "noteNode" },
   },
 });
 
