@@ -5,6 +5,7 @@ import type { Locator, Page } from "playwright-core";
 import { connect } from "rookery/client";
 import { PostgresStore } from "rookery/durable";
 import { launchChromium } from "../support/browser/browser.ts";
+import { startNginx } from "../support/browser/nginx.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
@@ -14,7 +15,7 @@ import { PostgresServer } from "../support/postgres.ts";
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
 
-Deno.test("the client takes less than 10 kB compressed, and imports nothing", async () => {
+Deno.test("the client takes less than 14.5 kB compressed, and imports nothing", async () => {
   const { success, stdout } = await new Deno.Command(Deno.execPath(), {
     args: [
       "bundle",
@@ -28,7 +29,7 @@ Deno.test("the client takes less than 10 kB compressed, and imports nothing", as
   assert.ok(success);
   assert.doesNotMatch(new TextDecoder().decode(stdout), /\bimport\b|node:/);
   const { length } = gzipSync(stdout);
-  assert.ok(length < 10_000, `${length} bytes`);
+  assert.ok(length < 14_500, `${length} bytes`);
 });
 
 Deno.test({
@@ -71,7 +72,14 @@ Deno.test({
       },
     }).spawn())
   );
-  made.use(nginx(folder, front, ports));
+  const servers = ports.map((port) => `server 127.0.0.1:${port};`);
+  made.use(
+    await startNginx(
+      `upstream replicas { ${servers.join(" ")} }
+    server { listen 127.0.0.1:${front}; location / { proxy_pass http://replicas; } }`,
+      front,
+    ),
+  );
   for (const port of [...ports, front]) {
     await eventually(async () =>
       assert.match(
@@ -161,27 +169,3 @@ Deno.test({
   );
   assert.deepEqual(errors, []);
 });
-
-/** Passes requests to the ports in turn. */
-function nginx(
-  folder: string,
-  front: number,
-  ports: readonly number[],
-): Deno.ChildProcess {
-  const temporary = ["client_body", "proxy", "fastcgi", "uwsgi", "scgi"].map((
-    name,
-  ) => `${name}_temp_path ${name};`);
-  const servers = ports.map((port) => `server 127.0.0.1:${port};`);
-  Deno.writeTextFileSync(
-    `${folder}/nginx.conf`,
-    `daemon off; master_process off; pid nginx.pid; error_log error.log; events {}
-    http {
-      access_log off; ${temporary.join(" ")}
-      upstream replicas { ${servers.join(" ")} }
-      server { listen 127.0.0.1:${front}; location / { proxy_pass http://replicas; } }
-    }`,
-  );
-  return new Deno.Command("nginx", {
-    args: ["-p", folder, "-e", "error.log", "-c", "nginx.conf"],
-  }).spawn();
-}

@@ -50,6 +50,6 @@ export const api = serve(node, {
       logs: { messages: (message) => message, answer: (token) => token },
     },
   },
-});
+}, { batches: true });
 
 export type Api = typeof api;

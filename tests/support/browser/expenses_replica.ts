@@ -1,6 +1,6 @@
 /**
  * Runs the web server of the expenses example. If the file in its argument exists, it removes it, and ends by `kill -9` at
- * the worst moment of the next `ask`: the event is stored, and the response hasn't left.
+ * the worst moment of the next batch: its event is stored, and the response hasn't left.
  *
  * @module
  */
@@ -14,7 +14,8 @@ Object.defineProperty(Deno, "serve", {
   ) =>
     serve(options, async (request) => {
       const response = await handle(request);
-      if (request.url.endsWith("/ask") && existsSync(trigger!)) {
+      if (request.url.endsWith("/events") && existsSync(trigger!)) {
+        await response.text();
         Deno.removeSync(trigger!);
         Deno.kill(Deno.pid, "SIGKILL");
       }

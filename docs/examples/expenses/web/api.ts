@@ -31,6 +31,6 @@ export const api = serve(node, {
       context: { employee, manager, purpose, cents },
     }),
   },
-}, { identify });
+}, { identify, batches: true });
 
 export type Api = typeof api;

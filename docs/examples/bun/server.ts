@@ -1,0 +1,17 @@
+import { api } from "./api.ts";
+
+Bun.serve({
+  hostname: "127.0.0.1",
+  fetch(request, server) {
+    if (!request.url.endsWith("/api/socket")) return api(request);
+    if (server.upgrade(request, { data: { request } })) return;
+    return new Response(null, { status: 426 });
+  },
+  websocket: {
+    data: {} as { request: Request; page?: ReturnType<typeof api.accept> },
+    maxPayloadLength: 131_072,
+    open: (ws) => void (ws.data.page = api.accept(ws, ws.data.request)),
+    message: (ws, text) => ws.data.page?.message(text),
+    close: (ws) => ws.data.page?.close(),
+  },
+});
