@@ -55,3 +55,11 @@ Deno.test("the advice for a missing route fits the address family", () => {
   assert.match(advice, /ip -6 route add ff00::\/8/);
   assert.doesNotMatch(advice + adviceFor("address_unavailable"), /\d\.\d/);
 });
+
+Deno.test("advice never refers to a message, which its event may lack", () => {
+  for (const reason of ["epmd_reset", "epmd_unknown", "finder_failed", "odd"]) {
+    assert.doesNotMatch(adviceFor(reason), /the message/i);
+  }
+  assert.match(adviceFor("epmd_reset"), /^EPMD on that host has just stopped/);
+  assert.match(adviceFor("out_of_turn"), /out_of_turn/);
+});
