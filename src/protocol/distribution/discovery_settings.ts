@@ -38,9 +38,12 @@ export interface DiscoverySettings {
   readonly api?: string;
   /** The nodes' name before the `@`; default the same as this node's. */
   readonly node_basename?: string;
-  /** Time between two lookups, in ms; default 5000. */
+  /** Time between two lookups, in ms; default 5000, and 1000 while a host of keys without a store searches for its cluster. */
   readonly polling_interval?: number;
 }
+
+/** The usual time between two lookups, in ms. */
+export const pollingMs = 5_000;
 
 export const dnsName = v.pipe(
   v.string("allowed: a DNS name"),
@@ -98,7 +101,10 @@ export const placeSchema = v.pipe(
         ),
       ),
     ),
-    polling_interval: v.optional(whole(100, 86_400_000), 5_000),
+    // Stays missing, because the default isn't always the same.
+    polling_interval: v.optional(
+      v.pipe(whole(100, 86_400_000), v.metadata({ default: pollingMs })),
+    ),
   }),
   v.check(
     (entry) =>

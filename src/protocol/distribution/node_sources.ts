@@ -3,11 +3,13 @@
  *
  * @module
  */
+import type { LookupEvent } from "../../ports/world.ts";
 import { hostOf } from "./allow.ts";
+import { pollingMs } from "./discovery_settings.ts";
 import type { ResolvedDistribution } from "./settings.ts";
 
 type Listed = ResolvedDistribution["connect"];
-type Place = Extract<Listed[number], { readonly polling_interval: number }>;
+type Place = Extract<Listed[number], { readonly api: string }>;
 type FindNodes = Extract<Listed[number], () => unknown>;
 
 /** The nodes that the settings list by their own names. */
@@ -23,6 +25,8 @@ export type NodeSource =
     /** What reports call it. */
     readonly source: string;
     readonly intervalMs: number;
+    /** Whether the settings give that interval. Otherwise it is shorter while the node searches for its cluster. */
+    readonly isIntervalSet: boolean;
   }
   & (
     | {
@@ -47,9 +51,6 @@ export interface PodQuery
   readonly selector: string;
   readonly basename: string;
 }
-
-/** Time between two calls of a function that finds nodes, in ms. */
-const functionMs = 5_000;
 
 /** The places in the settings of the node `own`. The same place with the same `node_basename` counts once. */
 export function nodeSources(
@@ -85,11 +86,21 @@ function numbered(place: NodeSource, index: number): NodeSource {
 function functionSource(find: FindNodes, number: number): NodeSource {
   const source = find.name === "" ? `function ${number}` : find.name;
   const id = `function:${number}`;
-  return { type: "function", id, source, intervalMs: functionMs, find };
+  return { type: "function", id, source, ...intervalOf(undefined), find };
+}
+
+function intervalOf(
+  givenMs: number | undefined,
+): Pick<NodeSource, "intervalMs" | "isIntervalSet"> {
+  return {
+    intervalMs: givenMs ?? pollingMs,
+    isIntervalSet: givenMs !== undefined,
+  };
 }
 
 function placeSource(place: Place, own: string): NodeSource {
-  const { dns, srv, epmd, kubernetes, polling_interval: intervalMs } = place;
+  const { dns, srv, epmd, kubernetes } = place;
+  const interval = intervalOf(place.polling_interval);
   const basename = place.node_basename ?? own.slice(0, own.indexOf("@"));
   if (epmd !== undefined) {
     const only = place.node_basename;
@@ -98,7 +109,7 @@ function placeSource(place: Place, own: string): NodeSource {
       type: "epmd",
       id,
       source: `EPMD on ${epmd}`,
-      intervalMs,
+      ...interval,
       host: epmd,
       only,
     };
@@ -108,12 +119,12 @@ function placeSource(place: Place, own: string): NodeSource {
     // A slash separates the parts of a path.
     const id = `kubernetes:${basename}@${kubernetes.replaceAll("/", ":")}`;
     const source = `Kubernetes ${kubernetes}`;
-    return { type: "kubernetes", id, source, intervalMs, pods };
+    return { type: "kubernetes", id, source, ...interval, pods };
   }
   const type = srv === undefined ? "dns" : "srv";
   const name = (srv ?? dns)!;
   const id = `${type === "srv" ? "srv:" : ""}${basename}@${name}`;
-  return { type, id, source: name, intervalMs, name, basename };
+  return { type, id, source: name, ...interval, name, basename };
 }
 
 /** Whether the nodes at these places can have the same basename as this one. Without a name, its basename is random. */
@@ -133,7 +144,7 @@ export const nameMissing =
   "allowed: a name such as web@10.0.0.1, because distribution.connect has a DNS name or pods without node_basename";
 
 /**
- * The nodes at these addresses, except `own`, in a fixed order: DNS servers shuffle their answers.
+ * The nodes at these addresses.
  *
  * If the name has both IPv4 and IPv6 addresses, each node has one of either kind. Then the nodes are called as `own`
  * is, by IPv6 only if that is.
@@ -148,13 +159,15 @@ export function nodesAt(
     isIpv6(address) === isIpv6(hostOf(own))
   );
   const chosen = alike.length > 0 ? alike : addresses;
-  return others(chosen.map((address) => `${basename}@${address}`), own);
+  return chosen.map((address) => `${basename}@${address}`);
 }
 
-/** These nodes except `own`, each once and in a fixed order. */
-export function others(
-  nodes: readonly string[],
-  own: string,
-): readonly string[] {
-  return [...new Set(nodes)].filter((node) => node !== own).sort();
+/** What a lookup reports if it has found these nodes: the others, each once. They are sorted, since DNS servers shuffle their answers. */
+export function answerWith(nodes: readonly string[], own: string): LookupEvent {
+  const listsSelf = nodes.includes(own);
+  return {
+    type: "lookup.answered",
+    nodes: [...new Set(nodes)].filter((node) => node !== own).sort(),
+    ...(listsSelf && { listsSelf }),
+  };
 }

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import {
+  answerWith,
   nodesAt,
   nodeSources,
 } from "../../../src/protocol/distribution/node_sources.ts";
@@ -7,10 +8,12 @@ import { resolveDistribution } from "../../../src/protocol/distribution/settings
 
 Deno.test("a node runs at each address, except this one", () => {
   const addresses = ["10.0.0.3", "10.0.0.1", "10.0.0.2", "10.0.0.3"];
-  assert.deepEqual(nodesAt(addresses, "web", "web@10.0.0.1"), [
-    "web@10.0.0.2",
-    "web@10.0.0.3",
-  ]);
+  const own = "web@10.0.0.1";
+  assert.deepEqual(answerWith(nodesAt(addresses, "web", own), own), {
+    type: "lookup.answered",
+    nodes: ["web@10.0.0.2", "web@10.0.0.3"],
+    listsSelf: true,
+  });
   assert.deepEqual(
     nodesAt(["10.0.0.1"], "web", "rookery@10.0.0.1"),
     ["web@10.0.0.1"],
