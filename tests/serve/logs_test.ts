@@ -225,7 +225,11 @@ Deno.test("nothing queues up for a slow reader, which gets all entries once it r
   await world.pass();
   const { promise, resolve } = Promise.withResolvers<void>();
   world.reading = promise;
-  for (const text of numbers(15)) await world.say(text);
+  // Quickly, since the client replaces a stream that is silent for 15 s.
+  for (const text of numbers(15)) {
+    await world.settle(world.own.ask({ type: "say", text }));
+    await world.pass(500);
+  }
   assert.ok(viewed < 10, `${viewed} entries were read`);
   resolve();
   await world.pass();

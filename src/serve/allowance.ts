@@ -1,0 +1,90 @@
+/**
+ * Limits the calls and events that come in batches or on sockets, where no proxy can count them.
+ *
+ * @module
+ */
+import type { Clock } from "../ports/world.ts";
+import { Refusal } from "./refusal.ts";
+import type { ServeLimits } from "./types.ts";
+
+/** A user may send this much ahead of the rate, in ms. */
+const BURST_MS = 1_000;
+
+/** Longest wait for the rate, in ms. It is well below the time after which a client repeats an event. */
+const WAIT_MS_MAX = 5_000;
+
+/** A user's unanswered events may fill the windows of so many pages or actors. */
+const WINDOWS_MAX = 8;
+
+type Limits = Required<
+  Pick<ServeLimits, "eventsPerSecond" | "unansweredEvents">
+>;
+
+interface Use {
+  unanswered: number;
+  /** When the events so far would have been over at the allowed rate. */
+  busyUntilMs: number;
+}
+
+export class Allowances {
+  /** How many unanswered events a page may have for one actor. It is small enough that none waits too long for the rate. */
+  readonly window: number;
+  readonly #clock: Clock;
+  readonly #limits: Limits;
+  readonly #uses = new Map<unknown, Use>();
+  #sweepAt = 0;
+
+  constructor(clock: Clock, limits: Limits) {
+    this.#clock = clock;
+    this.#limits = limits;
+    this.window = Math.min(limits.unansweredEvents, 2 * limits.eventsPerSecond);
+  }
+
+  /**
+   * Counts an event of this user until {@linkcode answered}. Returns the time at which it may go on.
+   *
+   * @throws {Refusal} If the user has too many. Clients repeat the event later.
+   */
+  take(user: unknown): number {
+    const { eventsPerSecond, unansweredEvents } = this.#limits;
+    const nowMs = this.#clock.nowMs();
+    const use = this.#uses.get(user) ?? this.#add(user, nowMs);
+    const untilMs = Math.max(use.busyUntilMs, nowMs) + 1_000 / eventsPerSecond;
+    if (
+      untilMs - BURST_MS > nowMs + WAIT_MS_MAX ||
+      use.unanswered >= WINDOWS_MAX * unansweredEvents
+    ) {
+      throw new Refusal(
+        "unavailable",
+        "This user has sent too many events",
+        429,
+      );
+    }
+    use.unanswered++;
+    use.busyUntilMs = untilMs;
+    return untilMs - BURST_MS;
+  }
+
+  answered(user: unknown): void {
+    this.#uses.get(user)!.unanswered--;
+  }
+
+  /** Undefined if that time has come. */
+  until(atMs: number): Promise<void> | undefined {
+    const ms = Math.round(atMs - this.#clock.nowMs());
+    if (ms <= 0) return undefined;
+    return new Promise((resolve) => this.#clock.setTimeout(resolve, ms));
+  }
+
+  #add(user: unknown, nowMs: number): Use {
+    const uses = this.#uses, use = { unanswered: 0, busyUntilMs: nowMs };
+    if (uses.size > this.#sweepAt) {
+      for (const [other, { unanswered, busyUntilMs }] of uses) {
+        if (unanswered === 0 && busyUntilMs <= nowMs) uses.delete(other);
+      }
+      this.#sweepAt = 2 * uses.size;
+    }
+    uses.set(user, use);
+    return use;
+  }
+}
