@@ -156,19 +156,20 @@ async function play(url: string, key: string): Promise<void> {
   });
   try {
     const room = client.actor("room", key), text = "<b>é\n🐦\u2028";
-    const inputs = () => Reflect.get(room.getSnapshot()!, "inputs");
+    const inputs = () =>
+      Reflect.get(room.getSnapshot()!, "inputs") as Record<string, unknown>[];
     room.subscribe({});
     await room.waitFor(() => true);
     await eventually(async () => {
       await room.ask({ type: "input" });
-      assert.equal(inputs().at(-1).path, "/api/socket");
+      assert.equal(inputs().at(-1)!.path, "/api/socket");
     });
     const events = Array.from(
       { length: 50 },
       (_, n) => ({ type: "input", n, text }),
     );
     await Promise.all(events.map((event) => room.send(event)));
-    await room.waitFor(() => inputs().at(-1).n === 49);
+    await room.waitFor(() => inputs().at(-1)!.n === 49);
     assert.deepEqual(
       inputs().slice(-50),
       events.map((event) => ({ ...event, caller: "ann", path: "/api/socket" })),

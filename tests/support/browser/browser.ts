@@ -57,6 +57,7 @@ export function whereIsChromium(): string {
 
 export function launchChromium(
   executablePath: string = whereIsChromium(),
+  ignoreDefaultArgs: string[] = [],
 ): Promise<Browser> {
-  return chromium.launch({ executablePath, args: options });
+  return chromium.launch({ executablePath, args: options, ignoreDefaultArgs });
 }

@@ -27,8 +27,8 @@ export interface FirefoxPage extends AsyncDisposable {
   readonly errors: readonly string[];
   /** Evaluates an expression in the page, and resolves to its text. */
   evaluate(expression: string): Promise<string>;
-  /** Opens another tab in front of the page. */
-  hide(): Promise<void>;
+  /** Opens another tab in front of the page, which is empty without an address. */
+  hide(address?: string): Promise<void>;
 }
 
 export async function openFirefox(address: string): Promise<FirefoxPage> {
@@ -77,7 +77,16 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
   });
   return {
     errors,
-    hide: () => send("browsingContext.create", { type: "tab" }),
+    async hide(url) {
+      const tab = await send("browsingContext.create", { type: "tab" });
+      if (url) {
+        await send("browsingContext.navigate", {
+          context: tab.context,
+          url,
+          wait: "none",
+        });
+      }
+    },
     async evaluate(expression) {
       const { result, exceptionDetails } = await send("script.evaluate", {
         expression,
