@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
-import { Hosts, MEET_MS, type Status } from "../../src/protocol/keyed/hosts.ts";
+import { Hosts, MEET_MS } from "../../src/protocol/keyed/hosts.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
+import type { Status } from "../../src/protocol/keyed/status.ts";
 import {
   Receipts,
   RECEIPTS_MAX,

@@ -41,8 +41,8 @@ export function isSame(
   one: readonly string[],
   other: readonly string[],
 ): boolean {
-  return one.length === other.length &&
-    one.every((text, at) => text === other[at]);
+  return one === other || one.length === other.length &&
+      one.every((text, at) => text === other[at]);
 }
 
 /** FNV-1a over UTF-16 code units. */
