@@ -24,6 +24,8 @@ export interface StepStatus {
   readonly isFinal?: true;
   /** `retry({ step })` accepts it now. */
   readonly canRetry?: true;
+  /** The copy of its error has made the function take another way, which `retry({ accept })` can allow. */
+  readonly canAccept?: true;
 }
 
 /** An actor has these fields only while it has a function that has not finished. */

@@ -375,3 +375,51 @@ Deno.test("durable why lists the steps, and durable retry repeats those that it 
   await node.actor("ship", "1").result({ timeoutMs: 60_000 });
   assert.deepEqual(attempts, ["a", odd, "a", odd]);
 });
+
+Deno.test("durable retry accepts the new way of a function that the copy of an error has parked", async () => {
+  using stack = new DisposableStack();
+  const folder = Deno.makeTempDirSync(), store = `${folder}/a.db`;
+  stack.defer(() => Deno.removeSync(folder, { recursive: true }));
+  const accept = (name: string) =>
+    ran(
+      ["durable", "retry", "ship/1", "--accept", name, "--store", store],
+      () => assert.fail("a request"),
+    );
+  class Declined extends Error {}
+  const ship = fromSteps(async ({ step }) => {
+    try {
+      return await step("pay", () => Promise.reject(new Declined()));
+    } catch (error) {
+      if (!(error instanceof Declined)) return "the new way";
+      await step("refund", () => Promise.reject(new Error("down")));
+    }
+  });
+  const start = async () => {
+    const node = await startNode({
+      topologies: {},
+      warnings: false,
+      durable: { store, lease_ms: 60_000 },
+    });
+    node.host("ship", ship, { work: { ship: { attempts: 1 } } });
+    return node;
+  };
+  {
+    await using node = await start();
+    const actor = node.actor("ship", "1");
+    const parked = (text: RegExp) =>
+      eventually(async () => assert.match((await actor.waiting()).text, text));
+    await actor.create();
+    await parked(/^Parked.*down/);
+    await actor.retry();
+    await parked(/^Parked.*another way/);
+  }
+  const refused = await accept("refund");
+  assert.equal(refused.code, 1);
+  assert.match(refused.err, /Cannot accept a new way after the step "refund"/);
+  assert.equal((await accept("pay")).code, 0);
+  await using node = await start();
+  assert.equal(
+    await node.actor("ship", "1").result({ timeoutMs: 60_000 }),
+    "the new way",
+  );
+});

@@ -24,14 +24,23 @@ export function isRetried(failures: Failures | undefined): boolean {
   return failures?.count === 0;
 }
 
-/** Records a call of `retry()`. */
+/** Records a call of `retry()`, with the steps that it repeats and the one that it accepts. */
 export function retried(
   failures: Failures,
   wallMs: number,
   steps?: readonly string[],
+  accept?: string,
 ): Failures {
   const named = steps && [...new Set([...failures.named ?? [], ...steps])];
-  return { ...failures, count: 0, retryAtMs: wallMs, ...(named && { named }) };
+  const accepted = accept !== undefined &&
+    [...new Set([...failures.accepted ?? [], accept])];
+  return {
+    ...failures,
+    count: 0,
+    retryAtMs: wallMs,
+    ...(named && { named }),
+    ...(accepted && { accepted }),
+  };
 }
 
 /** A stamp identifies one append, so that its writer recognises it if the store's answer is lost. */

@@ -22,18 +22,19 @@ export function parkedReason(
   return isParked(failures) ? failures!.reason : undefined;
 }
 
-/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. `steps` run again too. */
+/** Returns what makes an actor due at once; undefined unless it is parked or waits for another attempt. `steps` and `accept` are as in `retry()`. */
 export function retryOf(
   id: string,
   stored: StoredActor,
   wallMs: number,
   steps?: readonly string[],
+  accept?: string,
 ): Append | undefined {
   const { machine, bookkeeping } = JSON.parse(stored.state) as Parsed;
   const before = bookkeeping.failures;
   if (!before || before.retryAtMs === TRYING) return undefined;
-  if (isRetried(before) && !steps) return undefined;
-  const failures = retried(before, wallMs, steps);
+  if (isRetried(before) && !steps && accept === undefined) return undefined;
+  const failures = retried(before, wallMs, steps, accept);
   const state = { machine, bookkeeping: { ...bookkeeping, failures } };
   return {
     id,

@@ -8,9 +8,12 @@ import { decodeValue } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { encodeEntry } from "../format/logs.ts";
 import { type Result, type Step, triedOf } from "./attempts.ts";
-import { isWholeCopy } from "./error_copies.ts";
+import { gapsOf } from "./gaps.ts";
 import type { Journal } from "./journal.ts";
 import type { Outcome } from "./record.ts";
+
+/** A longer list of what the copy of an error lacks isn't stored, and counts as unknown. */
+const GAPS_CHARS_MAX = 4_000;
 
 export interface OutcomeParts {
   readonly journal: Journal;
@@ -53,10 +56,14 @@ async function storeFailure(
     value = new Error(`${message}. It threw: ${reasonOf(value)}`);
     text = encodeEntry(value, place, references);
   }
+  const gaps = journal.isStored
+    ? gapsOf(decodeValue(text, references), value)
+    : "none";
   const about = {
     ...triedOf(policy, { ...result, value }),
-    isLossy: journal.isStored &&
-      !isWholeCopy(decodeValue(text, references), value),
+    isLossy: gaps !== "none",
+    ...(typeof gaps === "object" &&
+      JSON.stringify(gaps).length <= GAPS_CHARS_MAX && { gaps }),
     isSpent: policy.attempts !== undefined,
   };
   const at = await journal.store(name, "failed", text, about);

@@ -162,9 +162,9 @@ function summaryOf(
 
 function blamedIn({ record, hasFailed }: Standing): string | undefined {
   if (!hasFailed) return undefined;
-  return record.closing
-    ? record.closing.blamed
-    : record.forgotten.keys().next().value;
+  if (record.closing) return record.closing.blamed;
+  // Earlier releases forgot a failure as soon as the function failed.
+  return record.strayed ?? record.forgotten.keys().next().value;
 }
 
 function statusesOf(
@@ -173,23 +173,27 @@ function statusesOf(
   const { closing, outcomes, forgotten, pauses } = record;
   const open = new Set(closing?.open);
   const repair = hasFailed && { canRetry: true } as const;
-  // Earlier releases forgot a failure as soon as the function failed.
-  const escaped = hasFailed && !closing ? forgotten.values() : [];
-  const ended = [...outcomes.values(), ...escaped].map((each): StepStatus => {
-    const { name, kind: status } = each;
-    if (status === "done") return { name, work, status };
-    const isFinal = hasFailed && closing !== undefined && !open.has(name);
-    const { about = { failures: 1, reason: reasonOf(each.value) } } = each;
-    const tried = attemptOf(about);
-    return {
-      name,
-      work,
-      status,
-      ...tried,
-      ...(isFinal && { isFinal }),
-      ...repair,
-    };
-  });
+  // A run may have failed before it could repeat these.
+  const unrepeated = hasFailed ? forgotten.values() : [];
+  const ended = [...outcomes.values(), ...unrepeated].map(
+    (each): StepStatus => {
+      const { name, kind: status } = each;
+      if (status === "done") return { name, work, status };
+      const isFinal = hasFailed && closing !== undefined && !open.has(name) &&
+        outcomes.has(name);
+      const { about = { failures: 1, reason: reasonOf(each.value) } } = each;
+      const tried = attemptOf(about);
+      return {
+        name,
+        work,
+        status,
+        ...tried,
+        ...(isFinal && { isFinal }),
+        ...repair,
+        ...(hasFailed && name === record.strayed && { canAccept: true }),
+      };
+    },
+  );
   const pausing = [...pauses].filter(([name]) => !running.has(name))
     .map(([name, pause]): StepStatus => {
       const known = { name, work, ...attemptOf(pause) };

@@ -1,6 +1,7 @@
 /**
  * Rule 1: every run sees the same. The function gets the outcomes of its steps one at a time, in the order of the journal, and
- * steps without an outcome wait until the replay is over.
+ * steps without an outcome wait until the replay is over. The turn of an outcome lasts until the microtasks that it has caused
+ * are done, so one branch of the function has reacted before the next one gets anything.
  *
  * @module
  */
@@ -9,10 +10,10 @@ import type { Timers } from "../logs/waits.ts";
 import { firstMissing, type Names, type StrayWatch } from "./error_copies.ts";
 import type { Call, Outcome } from "./record.ts";
 
-/** How long a replay waits for a call that an earlier run has made, in ms. It gives up once for the loose calls, and once for all. */
+/** How long a replay waits for a call that an earlier run has made, in ms. Then it goes on without that step. */
 const GRACE_MS = 1_000;
 
-/** The same if the copy of an error may be the cause. Then the actor is parked. */
+/** How long it waits if the function has read what the copy of an error lacks, in ms. Then the actor is parked. */
 const STRAY_MS = 10_000;
 
 export interface TurnParts {
@@ -37,7 +38,7 @@ export class Turns {
   readonly #held: { readonly name: string; start(): void }[] = [];
   /** Whether the function may still be doing what follows directly from the latest outcome or call. */
   #isTurn = false;
-  /** The outcome whose turn it is. A step that is called meanwhile answers it. */
+  /** The outcome whose turn it is. A step that is called meanwhile is the function's reaction to it. */
   given: Outcome | undefined;
   #isReplaying: boolean;
   #isClosed = false;
@@ -74,6 +75,11 @@ export class Turns {
     this.#beginTurn();
   }
 
+  /** The function has called a step that starts without `admit`. The replay may have waited for that call. */
+  afterCall(): void {
+    this.#beginTurn();
+  }
+
   close(): void {
     this.#isClosed = true;
     this.#clearTimer();
@@ -89,27 +95,56 @@ export class Turns {
     });
   }
 
+  /** After a turn: waits for a call that is due, or else gives the next outcome, or else starts the held steps. */
   #continue(): void {
-    const { called, watch, strayed } = this.#parts, next = this.#ready.at(-1);
+    const next = this.#ready.at(-1);
+    // The function awaits a running step or something else, so there is nothing to hold back.
     if (!next && this.#held.length === 0) return;
-    const missing = firstMissing(this.#way, called);
-    const isMissed = missing !== undefined &&
-      missing.before <= (next?.outcome.at ?? Infinity);
-    if ((isMissed ? !missing.isLoose : !next) && watch.missing) {
-      return this.#wait(STRAY_MS, strayed);
-    }
-    if (isMissed) return this.#wait(GRACE_MS, () => this.#giveUp(missing));
+    const due = this.#callDueBefore(next?.outcome.at ?? Infinity);
+    if (due) return this.#waitFor(due);
+    if (next) return this.#giveNext();
+    // The replay has given up on a call, and the function has read what a copy lacks only afterwards.
+    const owed = this.#parts.watch.missing;
+    if (owed) return this.#waitFor(owed);
+    this.#endReplay();
+  }
+
+  /** A call that an earlier run had made before it got the outcome at this place, and that this run has yet to make. */
+  #callDueBefore(place: number): Call | undefined {
+    const call = firstMissing(this.#way, this.#parts.called);
+    return call && call.before <= place ? call : undefined;
+  }
+
+  #waitFor(call: Call): void {
+    const { watch, strayed } = this.#parts;
+    const mayHaveStrayed = (): boolean =>
+      !call.isLoose && watch.missing !== undefined;
+    if (mayHaveStrayed()) return this.#wait(STRAY_MS, strayed);
+    this.#wait(GRACE_MS, () => {
+      // The function may have read a copy meanwhile.
+      if (mayHaveStrayed()) this.#wait(STRAY_MS, strayed);
+      else this.#giveUp(call);
+    });
+  }
+
+  #giveNext(): void {
     this.#clearTimer();
-    if (next) {
-      this.given = this.#ready.pop()!.outcome;
-      next.give();
-      return this.#beginTurn();
-    }
+    const { outcome, give } = this.#ready.pop()!;
+    this.given = outcome;
+    give();
+    this.#beginTurn();
+  }
+
+  #endReplay(): void {
+    this.#clearTimer();
     this.#isReplaying = false;
     for (const { start } of this.#held.splice(0)) start();
   }
 
-  /** A deployment may have removed many steps, so the replay waits for no other call of that kind. */
+  /**
+   * A deployment may have removed many steps, and a second for each would add up. So the replay stops waiting for all calls,
+   * or for all loose ones if this one is loose.
+   */
   #giveUp(missing: Call): void {
     if (missing.isLoose) {
       this.#way = this.#way.filter(({ isLoose }) => !isLoose);
@@ -120,7 +155,7 @@ export class Turns {
     this.#beginTurn();
   }
 
-  /** Any call of a step starts the time anew. */
+  /** Replaces the timer, so each call of a step gives the function the whole time again. */
   #wait(ms: number, expired: () => void): void {
     this.#clearTimer();
     this.#timer = this.#parts.clock.setTimeout(() => {
