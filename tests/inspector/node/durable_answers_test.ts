@@ -18,6 +18,8 @@ import type {
   NoPreview,
   Preview,
 } from "../../../src/inspector/watch/source.ts";
+import { stepsMachine } from "../../../src/statecharts/steps_machine.ts";
+import { Shop } from "../../durable/steps_shop.ts";
 import { bank, openShop } from "../../support/orders.ts";
 import type { DurableHandle } from "../../../src/durable/caller/handle.ts";
 
@@ -232,6 +234,50 @@ Deno.test("only the detail of an actor has all steps, and a retry of an unknown 
     step: "pay",
   });
   assert.match(reason, /"pay".*"charge"/);
+});
+
+Deno.test("a parked function isn't labelled running, and a viewer can accept its new way", async () => {
+  class Declined extends Error {}
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("pay", () => Promise.reject(new Declined())).catch((error) =>
+      error instanceof Declined ? step("refund", shop.work("refund")) : ""
+    );
+    await step("mail", shop.work("mail"));
+  });
+  shop.failing.add("mail");
+  const node = await shop.open({ attempts: 1 }), id = "ship/1";
+  const ship = await shop.create(node, "ship", 1_000);
+  const answer = durableAnswers(() => ({
+    store: shop.store,
+    types: new Map([[
+      "ship",
+      hostedType("ship", stepsMachine("ship", shop.logic), undefined),
+    ]]),
+    references: { write: () => undefined, read: () => ({}) },
+    actor: () => ship as unknown as DurableHandle,
+    waiting: () => ship.waiting(),
+    logs: () => Promise.resolve([]),
+  }));
+  const ask = async (request: DurableRequest) =>
+    JSON.parse(
+      JSON.stringify(await shop.sim.settle(answer(request, () => "a chart"))),
+    );
+  const rows = [
+    (await ask({ what: "types" }))[0].counts[0],
+    (await ask({ what: "list", type: "ship" }))[0],
+    await ask({ what: "actor", id }),
+  ];
+  for (const { status, value } of rows) {
+    assert.deepEqual([status, value], ["parked", ""]);
+  }
+  const accept = { what: "retry", id, accept: "pay" } as const;
+  assert.match((await ask(accept)).reason, /Cannot accept/);
+  shop.failing.clear();
+  await ask({ what: "retry", id });
+  await shop.sim.advanceAsync(15_000);
+  assert.equal(await ask(accept), null);
+  await shop.sim.settle(ship.result());
+  assert.equal((await ask({ what: "actor", id })).value, "done");
 });
 
 Deno.test("a parent has the ids that it gave to its children, and the digits of a child's key find it", async () => {
