@@ -207,7 +207,7 @@ Deno.test("each way out that the error of a parked function names works, and a p
   }
 });
 
-Deno.test("an accepted way outlasts a crash, and doesn't repeat the payment that was refunded", async () => {
+Deno.test("an accepted way holds in later runs, and doesn't repeat the payment that was refunded", async () => {
   await using shop: Shop = new Shop(async ({ step }) => {
     try {
       await step(
