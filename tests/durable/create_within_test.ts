@@ -4,8 +4,12 @@ import { type NodeEvent, startNode } from "rookery";
 import { type AnyEventObject, assign, createMachine } from "xstate";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
+import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { counter, Fleet, keysUpTo } from "./fleet.ts";
+
+/** No limit of time may decide these tests on a busy machine. */
+const patient = { timeoutMs: patienceMs };
 
 const signup = createMachine({
   context: ({ input }: AnyEventObject) => ({
@@ -27,7 +31,12 @@ Deno.test({
     await using node = await startNode({
       topologies: {},
       warnings: false,
-      durable: { store },
+      durable: {
+        store: `${store}?query_timeout=${patienceMs}&connect_timeout=${
+          patienceMs / 1_000
+        }`,
+        lease_ms: patienceMs,
+      },
     });
     node.events.subscribe((event) =>
       event.type === "message_dropped" && dropped.push(event)
@@ -43,7 +52,7 @@ Deno.test({
       await transaction.query(end);
     };
     const create = (type: string, key: string, name: unknown = "Ada") =>
-      node.actor(type, key).create({ name }, { transaction, timeoutMs: 5_000 });
+      node.actor(type, key).create({ name }, { transaction, ...patient });
     const note = { type: "note" };
 
     await t.step("nothing outlasts a rollback", async () => {
@@ -51,7 +60,7 @@ Deno.test({
         "ROLLBACK",
         async () => assert.equal(await create("strict", "gone"), undefined),
       );
-      await assert.rejects(node.actor("strict", "gone").snapshot(), {
+      await assert.rejects(node.actor("strict", "gone").snapshot(patient), {
         code: "noproc",
       });
     });
@@ -60,11 +69,12 @@ Deno.test({
       "every kind of call finds the actor right after the commit",
       async () => {
         const calls = {
-          snapshot: (key: string) => node.actor("strict", key).snapshot(),
-          ask: (key: string) => node.actor("strict", key).ask(note),
+          snapshot: (key: string) =>
+            node.actor("strict", key).snapshot(patient),
+          ask: (key: string) => node.actor("strict", key).ask(note, patient),
           create: async (key: string) => {
             const { existed, snapshot } = await node.actor("strict", key)
-              .create({ name: "late" });
+              .create({ name: "late" }, patient);
             return existed && snapshot;
           },
           waitFor: (key: string) =>
@@ -76,7 +86,7 @@ Deno.test({
         }
         await within("COMMIT", () => create("strict", "waiting"));
         assert.equal(
-          (await node.actor("strict", "waiting").waiting()).for,
+          (await node.actor("strict", "waiting").waiting(patient)).for,
           "event",
         );
       },
@@ -87,13 +97,16 @@ Deno.test({
       async () => {
         for (const keys of [["alone"], keysUpTo(30)]) {
           for (const key of keysUpTo(20)) {
-            await node.actor("open", `${keys.length}.${key}`).ask(note);
+            await node.actor("open", `${keys.length}.${key}`).ask(
+              note,
+              patient,
+            );
           }
           await within("COMMIT", async () => {
             for (const key of keys) await create("open", key);
           });
           const all = await Promise.all(
-            keys.map((key) => node.actor("open", key).ask(note)),
+            keys.map((key) => node.actor("open", key).ask(note, patient)),
           );
           for (const { context } of all) {
             assert.deepEqual(context, { name: "Ada", notes: 1 });
@@ -125,10 +138,10 @@ Deno.test({
       async () => {
         const actor = node.actor("strict", "quiet");
         await within("COMMIT", () => create("strict", "quiet", "other"));
-        await actor.delete();
-        await assert.rejects(actor.snapshot(), { code: "noproc" });
+        await actor.delete(patient);
+        await assert.rejects(actor.snapshot(patient), { code: "noproc" });
         await within("COMMIT", () => create("strict", "quiet", "again"));
-        assert.equal((await actor.snapshot()).context.name, "again");
+        assert.equal((await actor.snapshot(patient)).context.name, "again");
       },
     );
 

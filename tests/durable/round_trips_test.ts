@@ -3,9 +3,9 @@ import assert from "node:assert/strict";
 import pg from "pg";
 import { startNode } from "rookery";
 import { type Append, type DurableStore, PostgresStore } from "rookery/durable";
+import { simulation } from "rookery/sim";
 import { createMachine, fromPromise } from "xstate";
 import { openStore } from "../../src/durable/store/open_store.ts";
-import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { counter } from "./fleet.ts";
@@ -20,42 +20,64 @@ Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
 });
 
-/** Starts a node, and collects the statements that name the key `counted`, or write a ledger. */
+/**
+ * Starts a node, and collects the statements that name the key `counted`, or write a ledger. Its clock is virtual, so no pause of
+ * a busy machine unloads an actor or ends a reservation.
+ */
 async function countingNode(stack: AsyncDisposableStack) {
   const connectionString = await server.newDatabase();
   const pool = stack.adopt(new pg.Pool({ connectionString }), (it) => it.end());
-  const statements: string[] = [];
-  pool.on("connect", (client: pg.Client) => {
-    const query = client.query.bind(client) as (...all: unknown[]) => never;
-    client.query = (...given: [{ text?: string; values?: unknown }]) => {
-      const [{ text = given[0], values }, ...rest] = given;
-      const whole = JSON.stringify([text, values, rest]);
-      if (/\/counted|UPDATE durable_ledger/.test(whole)) statements.push(whole);
-      return query(...given);
-    };
-  });
-  const store = stack.use(new PostgresStore(pool));
-  const node = await startNode({ topologies: {}, durable: { store } });
-  return { node: stack.use(node), statements };
+  const statements: string[] = [], running = new Set<Promise<unknown>>();
+  const store = stack.use(
+    new PostgresStore({
+      query(statement) {
+        const whole = JSON.stringify(statement), result = pool.query(statement);
+        if (/\/counted|UPDATE \S*durable_ledger/.test(whole)) {
+          statements.push(whole);
+        }
+        running.add(result);
+        return result.finally(() => running.delete(result));
+      },
+      on: (event, listener) => pool.on(event, listener),
+      removeListener: (event, listener) => pool.removeListener(event, listener),
+    }),
+  );
+  await store.open();
+  const sim = simulation({ seed: 1 });
+  /** Lets time pass only while the server has no statement. */
+  async function settle<Value>(work: Promise<Value>): Promise<Value> {
+    let isOver = false;
+    void Promise.allSettled([work]).then(() => isOver = true);
+    for (let ms = 0; ms < 10_000; ms++) {
+      do {
+        await Promise.allSettled(running);
+        await new Promise(setImmediate);
+      } while (running.size > 0);
+      if (isOver) return await work;
+      await sim.advanceAsync(1);
+    }
+    assert.fail("it doesn't end");
+  }
+  const node = await settle(
+    startNode({ topologies: {}, durable: { store } }, sim.host("10.0.0.1")),
+  );
+  stack.defer(() => settle(node.stop()));
+  return { node, statements, settle };
 }
-
-// A pause of a loaded machine unloads actors and ends reservations, so these tests take the first call without one.
 
 Deno.test(
   "PostgreSQL: an ask with an id is one round trip",
   { ignore },
   async () => {
     await using stack = new AsyncDisposableStack();
-    const { node, statements } = await countingNode(stack);
+    const { node, statements, settle } = await countingNode(stack);
     node.host("counter", counter);
     const ask = (id: string) =>
-      node.actor("counter", "counted").ask({ type: "add" }, { id });
+      settle(node.actor("counter", "counted").ask({ type: "add" }, { id }));
     const first = await ask("first");
-    await eventually(async () => {
-      statements.length = 0;
-      await ask(crypto.randomUUID());
-      assert.equal(statements.length, 1);
-    });
+    statements.length = 0;
+    await ask("second");
+    assert.equal(statements.length, 1);
     assert.equal(await ask("first"), first);
   },
 );
@@ -65,7 +87,7 @@ Deno.test(
   { ignore },
   async () => {
     await using stack = new AsyncDisposableStack();
-    const { node, statements } = await countingNode(stack);
+    const { node, statements, settle } = await countingNode(stack);
     let finished = Promise.withResolvers<void>();
     const job = createMachine({
       initial: "idle",
@@ -80,13 +102,14 @@ Deno.test(
       },
     }, { actors: { run: fromPromise(() => Promise.resolve()) } });
     node.host("job", job, { work: { run: { concurrency: 10 } } } as never);
-    await eventually(async () => {
+    // The first steps make the node reserve places.
+    for (let steps = 0; steps < 4; steps++) {
       statements.length = 0;
       finished = Promise.withResolvers();
-      await node.actor("job", "counted").ask({ type: "go" });
-      await finished.promise;
-      assert.equal(statements.length, 2);
-    });
+      await settle(node.actor("job", "counted").ask({ type: "go" }));
+      await settle(finished.promise);
+    }
+    assert.equal(statements.length, 2);
   },
 );
 
