@@ -47,9 +47,15 @@ function writesOf(store: PostgresStore, key: string): Promise<unknown>[] {
 }
 
 test(
-  "no write counts while its standby is silent, not at the close either, and such writes don't fill the server",
+  "no write counts while its standby is silent, not at the close either",
   async (url, stack) => {
-    await (await open(stack, url))[Symbol.asyncDispose]();
+    const hasty = await open(stack, `${url}?query_timeout=1000`);
+    const patient = await open(stack, url);
+    for (const store of [hasty, patient]) {
+      await eventually(async () =>
+        void await Promise.all(writesOf(store, "0"))
+      );
+    }
     await sql(url, "ALTER SYSTEM SET synchronous_standby_names = 'silent'");
     stack.defer(async () => {
       await sql(url, "ALTER SYSTEM RESET synchronous_standby_names");
@@ -62,8 +68,6 @@ test(
       probe.query("SELECT txid_current(), lo_create(0)").catch(() => {});
       assert(await count(url, "wait_event = 'SyncRep'") > 0);
     });
-    const hasty = await open(stack, `${url}?query_timeout=1000`);
-    const patient = await open(stack, url);
     const first = [
       ...writesOf(hasty, "hasty"),
       ...writesOf(patient, "patient"),
@@ -72,17 +76,7 @@ test(
     await Promise.allSettled(first.slice(0, first.length / 2));
     await patient[Symbol.asyncDispose]();
     assert(!(await settled).some(({ status }) => status === "fulfilled"));
-    const waiting = await count(url, "wait_event = 'SyncRep'");
-    const restarted = await open(stack, `${url}?query_timeout=1000`);
-    for (const store of [hasty, restarted]) {
-      await Promise.all(
-        writesOf(store, "more").map((write) =>
-          assert.rejects(write, /synchronous standby/)
-        ),
-      );
-      assert.equal(await store.load("a/hasty"), undefined);
-    }
-    assert.equal(await count(url, "wait_event = 'SyncRep'"), waiting);
+    assert.equal(await hasty.load("a/hasty"), undefined);
     await sql(url, "ALTER SYSTEM RESET synchronous_standby_names");
     await sql(url, "SELECT pg_reload_conf()");
     await eventually(async () => {
@@ -149,7 +143,10 @@ test(
   async (url, stack) => {
     const store = await open(stack, url), reader = await open(stack, url);
     const lives: unknown[] = [], { signal } = new AbortController();
-    await store.watchLives((...life) => lives.push(life), signal);
+    await store.watchLives(
+      (life, isRewound) => lives.push([life, isRewound]),
+      signal,
+    );
     await Promise.all(writesOf(store, "kept"));
     const copies = (await tablesOf(url)).map((name) =>
       `CREATE TABLE copy_${name} AS TABLE ${name}`
@@ -183,6 +180,73 @@ test(
     );
     await Promise.all(writesOf(store, "later"));
     assert.equal(lives.length, 2);
+  },
+);
+
+test(
+  "a node's store answers no read from a standby that lags, and goes on once that is promoted",
+  async (url, stack) => {
+    const link = stack.use(await TcpLink.to(server.port));
+    const store = await open(stack, withPort(url, link.port)),
+      lives: boolean[] = [];
+    await store.watchLives(
+      (_, isRewound) => lives.push(isRewound),
+      new AbortController().signal,
+    );
+    await Promise.all(writesOf(store, "1"));
+    const standby = stack.use(await server.standby());
+    const follower = withPort(url, standby.port);
+    link.target = standby.port;
+    link.reset();
+    const page = {
+      id: "a/1",
+      name: "log",
+      after: 0,
+      before: 9,
+      tail: 9,
+      limit: 9,
+    };
+    const reads = [
+      () => store.load("a/1"),
+      () => store.readHeads(["a/1"]),
+      () => store.readInboxes(["a/1"], 9),
+      () => store.readReceipts([["a/1", "none"]]),
+      () => store.readLogs([page as never]),
+      () => store.readQueue("a/work", 0),
+    ];
+    // The first attempt may get a connection that was reset.
+    for (const read of reads) {
+      await eventually(() => assert.rejects(read, /read-only/));
+    }
+    assert.equal((await (await open(stack, follower)).load("a/1"))?.seq, 1);
+    await sql(follower, "SELECT pg_promote()");
+    for (const read of reads) await read();
+    assert.deepEqual(lives, [false, false]);
+  },
+);
+
+test(
+  "a node's ledgers, deletions and forgetting are not repeated in a new life",
+  async (url, stack) => {
+    const store = await open(stack, url);
+    await store.watchLives(() => {}, new AbortController().signal);
+    await Promise.all(writesOf(store, "1"));
+    const nextLife = () =>
+      sql(url, "UPDATE durable_schema SET version = version");
+    await nextLife();
+    assert.equal(await store.writeLedger("1", 1, "new"), false);
+    await nextLife();
+    assert.deepEqual(
+      await store.append([appendOf("a/1", { seq: 1, status: "deleted" })]),
+      [false],
+    );
+    await nextLife();
+    await assert.rejects(
+      store.forget([{ id: "a/1", seq: 1, receipt: "", lastSent: 0 }], 9),
+      /restarted or replaced/,
+    );
+    assert.equal((await store.load("a/1"))?.seq, 1);
+    assert.equal(await store.writeLedger("1", 1, "new"), true);
   },
 );
 

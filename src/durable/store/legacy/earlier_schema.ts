@@ -23,14 +23,14 @@ export async function appendToEarlier(
         text:
           `DELETE FROM durable_history WHERE id = (SELECT id FROM durable_actor WHERE ${isUnchanged})`,
         values: [id, seq],
-      });
+      }, "write");
     }
     const rows = await run({
       text:
         `UPDATE durable_actor SET seq = seq + 1, state = ?, status = ?, value = ?, due = ?, writer = ?
         WHERE ${isUnchanged} RETURNING id`,
       values: [state, status, value, dueOf(dueAtMs), writer, id, seq],
-    });
+    }, "write");
     accepted.push(rows.length > 0);
   }
   return accepted;

@@ -7,7 +7,7 @@
 import { digest } from "../../format/receipts.ts";
 import type { StateFilter } from "../state_filter.ts";
 import type { AppendRow } from "../append_rows.ts";
-import { type Run, sql } from "../sql/sql.ts";
+import { type Read, sql } from "../sql/sql.ts";
 
 /** An entry of an index has at most 2,704 bytes. The rest is for the status, a field and its term. */
 const BYTES_MAX = 2_300;
@@ -36,11 +36,11 @@ export function withShortened<Query extends StateFilter>(query: Query): Query {
 
 /** Returns a function that gives the whole text for each of these stored values of a type. */
 export async function lengthening(
-  run: Run,
+  read: Read,
   stored: readonly (readonly [type: string, value: string])[],
 ): Promise<(value: string) => string> {
   const short = stored.filter(([, value]) => value.startsWith(MARK, KEPT));
-  const rows = short.length === 0 ? [] : await run(
+  const rows = short.length === 0 ? [] : await read(
     sql`SELECT pair ->> 1 AS value, hit.long_value FROM json_array_elements(${
       JSON.stringify(short)
     }) AS pair, LATERAL (

@@ -53,6 +53,10 @@ export class Marks {
   #series: Series = newSeries();
   readonly #listeners = new Set<LifeListener>();
 
+  get lifeName(): string | undefined {
+    return this.#lifeName ?? undefined;
+  }
+
   /** Call it before the first read. A store that is opened again learns of another life with its next write. */
   open(lifeName: string): void {
     this.#lifeName ??= lifeName;
@@ -61,7 +65,7 @@ export class Marks {
   watch(listener: LifeListener, signal?: AbortSignal): void {
     this.#listeners.add(listener);
     signal?.addEventListener("abort", () => this.#listeners.delete(listener));
-    listener(this.life, false);
+    listener(this.life, false, this.lifeName);
   }
 
   /** Returns the mark for a write. Pass it to `acknowledged` or to `failed`. */
@@ -97,7 +101,9 @@ export class Marks {
     if (isRewound) this.#series = newSeries();
     this.#lifeName &&= detail;
     this.life++;
-    for (const listener of this.#listeners) listener(this.life, isRewound);
+    for (const listener of this.#listeners) {
+      listener(this.life, isRewound, this.lifeName);
+    }
   }
 }
 

@@ -30,7 +30,7 @@ export async function findTables(
       to_regclass(concat(quote_ident($1) || '.', 'durable_schema'))::text AS existing,
       current_setting('synchronous_commit') AS commits, getdatabaseencoding() AS encoding`,
     values: [named ?? null],
-  });
+  }, "read");
   const schema = found.named ?? found.on_path ?? found.current;
   if (typeof schema !== "string") {
     throw new Error(
@@ -42,7 +42,7 @@ export async function findTables(
       text:
         `SELECT max(version) AS version, to_regclass($1)::text AS additions FROM ${schema}.durable_schema`,
       values: [`${schema}.durable_addition`],
-    })
+    }, "read")
     : [];
   const version = Number(row?.version ?? 0);
   if (version > migrations.length) {
@@ -59,7 +59,10 @@ export async function findTables(
     `The schema ${schema} has no actors yet. Those in the schema ${found.on_path} are not used. To use them, don't set "schema"`,
   ].filter((warning) => typeof warning === "string");
   const made = row?.additions
-    ? await execute({ text: `SELECT name FROM ${schema}.durable_addition` })
+    ? await execute(
+      { text: `SELECT name FROM ${schema}.durable_addition` },
+      "read",
+    )
     : [];
   const missing = wanted.filter(({ name }) =>
     !made.some((row) => row.name === name)
@@ -82,7 +85,7 @@ export async function grantWarnings(
           AND NOT (pg_has_role(has.grantee, 'USAGE') AND NOT pg_has_role(relowner, 'USAGE')) END
       ORDER BY 1`,
     values: [schema],
-  });
+  }, "read");
   const roles = rows.map(({ role }) => role).join(", ");
   return rows.length === 0 ? [] : [
     `Default privileges have given ${roles} access to the tables durable_* in the schema ${schema}, which hold all states and events. Unless these roles run Rookery, revoke that access`,

@@ -12,7 +12,7 @@ import {
   PAGE_ENTRIES,
   STEPS_PREFIX,
 } from "../../format/logs.ts";
-import { raw, type Run, sql } from "./sql.ts";
+import { raw, type Read, sql } from "./sql.ts";
 
 /** A range, so that it uses the index. `0` follows `/`. */
 export const isStepLog: string = `(name >= '${STEPS_PREFIX}' AND name < '${
@@ -41,10 +41,10 @@ export const deleteRuns: string =
 export const forgetRuns: string = "DELETE FROM durable_run WHERE id = OLD.id;";
 
 export async function listLogs(
-  run: Run,
+  read: Read,
   id: string,
 ): Promise<readonly ListedLog[]> {
-  const rows = await run(
+  const rows = await read(
     sql`SELECT name, first, last, lease FROM durable_log WHERE id = ${id} AND first <= last
       AND NOT ${raw(isStepLog)} ORDER BY name LIMIT ${PAGE_ENTRIES}`,
   );

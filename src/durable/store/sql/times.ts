@@ -10,9 +10,6 @@
 /** The `expires` of the receipts whose senders are actors. */
 export const NEVER: number = Number.MAX_SAFE_INTEGER;
 
-/** Rows that one statement copies. */
-const COPIED_MAX = 5_000;
-
 const actorIndex = "(type, status, value, since, id)";
 const termIndex = "(type, field, term, status, value, since, id)";
 /** With only the key, SQLite would prefer the index of `expires`, and read all these receipts for each sender. */
@@ -25,6 +22,7 @@ const timed = (term: string, actors = "durable_actor"): string =>
 
 export const times = {
   name: "times",
+  postgresLocks: ["durable_actor", "durable_term IN SHARE ROW EXCLUSIVE MODE"],
   // The triggers act only within procedures, which set the search path. A restore brings the rows of both tables.
   postgres: `
     ALTER TABLE durable_actor ADD since bigint NOT NULL DEFAULT 0;
@@ -53,7 +51,7 @@ export const times = {
   // The lock makes the deletion of a term wait until its copy can be seen.
   postgresFill: (schema: string): string =>
     `WITH page AS (SELECT * FROM ${schema}.durable_term WHERE (id, field) > ($1::json ->> 0, $1::json ->> 1)
-      ORDER BY id, field LIMIT ${COPIED_MAX} FOR KEY SHARE),
+      ORDER BY id, field LIMIT $2 FOR KEY SHARE NOWAIT),
     copied AS (INSERT INTO ${schema}.durable_timed_term ${
       timed("page", `${schema}.durable_actor`)
     } FROM page ON CONFLICT DO NOTHING)

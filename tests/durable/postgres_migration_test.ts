@@ -1,0 +1,186 @@
+/** The locks that a migration holds while it waits or pauses. */
+import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
+import pg from "pg";
+import { openStore } from "../../src/durable/store/open_store.ts";
+import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import { eventually } from "../support/eventually.ts";
+import { needs, whereIs } from "../support/needs.ts";
+import { PostgresServer, sql } from "../support/postgres.ts";
+
+const ignore = needs("postgres");
+
+let server: PostgresServer;
+Deno.test.beforeAll(async () => {
+  if (!ignore) server = await PostgresServer.start();
+});
+Deno.test.afterAll(async () => {
+  await server?.[Symbol.asyncDispose]();
+});
+
+async function connect(stack: AsyncDisposableStack, url: string) {
+  const client = stack.adopt(new pg.Client(url), (client) => client.end());
+  await client.connect();
+  return client;
+}
+
+/**
+ * Migrates, and resolves to the tables that it was seen to hold while it waited for another one, or paused. `onPause` is called
+ * during each pause. `pg_locks` shows one moment, so only the pause needs a second look.
+ */
+async function migrateWatched(
+  stack: AsyncDisposableStack,
+  url: string,
+  onPause = () => Promise.resolve(),
+) {
+  const watcher = await connect(stack, url), held = new Set<string>();
+  const look = async () =>
+    (await watcher.query(
+      `SELECT pid, query_start::text AS start, wait_event = 'PgSleep' AS pauses FROM pg_stat_activity
+      WHERE application_name = 'migration' AND query ~ 'advisory'`,
+    )).rows[0];
+  let isOver = false;
+  const opened = openStore(`${url}?application_name=migration`).finally(() =>
+    isOver = true
+  );
+  const watch = async () => {
+    while (!isOver) {
+      const before = await look();
+      const { rows } = await watcher.query(
+        "SELECT granted, relation::regclass::text AS name FROM pg_locks WHERE pid = $1 AND relation::regclass::text ~ 'durable_'",
+        [before?.pid],
+      );
+      const after = await look();
+      if (!before || before.start !== after?.start) continue;
+      const pauses = before.pauses && after.pauses;
+      if (
+        pauses || rows.some(({ granted }: { granted: boolean }) => !granted)
+      ) {
+        for (const { granted, name } of rows) if (granted) held.add(name);
+      }
+      if (pauses) await onPause();
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+  };
+  const [store] = await Promise.all([opened, watch()]);
+  stack.use(store);
+  return [...held];
+}
+
+for (
+  const [release, tables] of [
+    ["64a7c458", ["history"]],
+    ["1d90da6a", ["inbox", "term"]],
+    ["7b9f72ef", ["floor", "actor"]],
+  ] as const
+) {
+  Deno.test(
+    `PostgreSQL: a migration from ${release} holds no table while others are in use`,
+    { ignore },
+    async () => {
+      await using stack = new AsyncDisposableStack();
+      const url = await server.newDatabase("", "search_path = s1");
+      await sql(url, "CREATE SCHEMA IF NOT EXISTS s1");
+      execFileSync(whereIs("psql")!, ["--set=ON_ERROR_STOP=1", url], {
+        input: await Deno.readFile(
+          new URL(`../compat/stored/${release}.pgdump`, import.meta.url),
+        ),
+      });
+      const users: pg.Client[] = [];
+      for (const table of tables) {
+        users.push(await connect(stack, url));
+        await users.at(-1).query(
+          `BEGIN; LOCK durable_${table} IN ROW EXCLUSIVE MODE`,
+        );
+      }
+      const held = await migrateWatched(stack, url, async () => {
+        await users.shift()?.query("COMMIT");
+        await eventually(async () =>
+          assert.deepEqual(
+            await sql(
+              url,
+              "SELECT FROM pg_stat_activity WHERE wait_event = 'PgSleep'",
+            ),
+            [],
+          )
+        );
+      });
+      assert.deepEqual([held, users.length], [[], 0]);
+    },
+  );
+}
+
+Deno.test(
+  "PostgreSQL: a migration passes beside replicas of 0.2.0 that create actors",
+  { ignore: ignore || needsRelease("7b9f72ef") },
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const folder = stack.adopt(
+      await Deno.makeTempDir(),
+      (path) => Deno.remove(path, { recursive: true }),
+    );
+    checkOutRelease(folder, "7b9f72ef");
+    await Deno.copyFile(
+      new URL("creating_replica.ts", import.meta.url),
+      `${folder}/replica.ts`,
+    );
+    const url = await server.newDatabase();
+    const replicas = ["a", "b"].map((name) =>
+      stack.use(new Deno.Command(Deno.execPath(), {
+        args: ["run", "-A", "--no-check", "--quiet", "replica.ts", url, name],
+        cwd: folder,
+        stdin: "piped",
+        stdout: "piped",
+      }).spawn())
+    );
+    const outputs = replicas.map(({ stdout }) => new Response(stdout).text());
+    const created = async () =>
+      Number((await sql(url, "SELECT count(*) FROM durable_actor"))[0]);
+    try {
+      await eventually(async () =>
+        assert.equal(
+          (await sql(
+            url,
+            "SELECT FROM durable_actor WHERE id IN ('order/a', 'order/b')",
+          )).length,
+          2,
+        )
+      );
+      // Each creation now keeps its row for a moment before it reads the floor, as on a busy server.
+      await sql(
+        url,
+        `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.005); RETURN NEW; END';
+      CREATE TRIGGER slow BEFORE INSERT ON durable_actor FOR EACH ROW EXECUTE FUNCTION slow()`,
+      );
+      assert.deepEqual(await migrateWatched(stack, url), []);
+      const before = await created();
+      await eventually(async () => assert.ok(await created() > before + 20));
+    } finally {
+      await Promise.all(replicas.map(({ stdin }) => stdin.close()));
+    }
+    assert.deepEqual(await Promise.all(outputs), ["ready\n0\n", "ready\n0\n"]);
+  },
+);
+
+Deno.test(
+  "PostgreSQL: filling a new table keeps no row locked while another one is in use",
+  { ignore },
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const url = await server.newDatabase();
+    stack.use(await openStore(url));
+    await sql(
+      url,
+      `INSERT INTO durable_term SELECT 'a/' || n, 'f', '', '', '' FROM generate_series(1, 9) AS n;
+    DELETE FROM durable_addition WHERE name = 'times filled'`,
+    );
+    const user = await connect(stack, url);
+    await user.query("BEGIN; DELETE FROM durable_term WHERE id = 'a/9'");
+    const opened = openStore(url),
+      copied = async () => (await sql(url, "TABLE durable_timed_term")).length;
+    await eventually(async () => assert.equal(await copied(), 8));
+    await user.query("ROLLBACK");
+    stack.use(await opened);
+    assert.equal(await copied(), 9);
+  },
+);
