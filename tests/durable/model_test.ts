@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { scenario } from "../support/sim_scenario.ts";
 import { violationsOf } from "./model.ts";
+import { relativeViolationsOf } from "./model_relatives.ts";
 import { rewindViolationsOf } from "./model_rewinds.ts";
 import { applicationViolationsOf } from "./model_application.ts";
 
@@ -12,6 +13,14 @@ scenario("durable actors lose nothing and do nothing twice", async (seed) => {
 scenario("a store that goes back loses only what it had lost", async (seed) => {
   assert.deepEqual(await rewindViolationsOf(seed), []);
 }, { count: 24 });
+
+scenario(
+  "a rewind of one node's writes leaves no relative stuck",
+  async (seed) => {
+    assert.deepEqual(await relativeViolationsOf(seed), []);
+  },
+  { count: 24 },
+);
 
 scenario(
   "an application's attempts, limits, schedules and fields hold",

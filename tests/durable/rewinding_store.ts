@@ -14,6 +14,7 @@ interface Write {
   readonly given: unknown[];
   accepted?: readonly Append[];
   isLost?: true;
+  writer?: object;
 }
 
 const writing =
@@ -36,6 +37,13 @@ export class RewindingStore {
     return this.#writes.flatMap(({ accepted = [] }) => accepted);
   }
 
+  /** How many of the latest writes come from one connection. */
+  get writesOfLatest(): number {
+    const { writer } = this.#writes.at(-1) ?? {};
+    return this.writes - 1 -
+      this.#writes.findLastIndex((write) => write.writer !== writer);
+  }
+
   goBack(writes: number): void {
     const kept = Math.max(0, this.writes - writes);
     for (const write of this.#writes.splice(kept)) write.isLost = true;
@@ -55,13 +63,13 @@ export class RewindingStore {
     let life = this.life, latest: Write | undefined;
     const watchLives = (listener: LifeListener) => {
       listeners.push(listener);
-      return Promise.resolve(listener(life, false));
+      return Promise.resolve(listener(life, false, `${life}`));
     };
     return this.#proxy({ watchLives }, async (method, given) => {
       if (life !== this.life) {
         const isRewound = latest?.isLost === true;
         [life, latest] = [this.life, undefined];
-        for (const listener of listeners) listener(life, isRewound);
+        for (const listener of listeners) listener(life, isRewound, `${life}`);
         if (isRewound) throw new Rewound("The database has gone back in time");
       }
       const batch = method === "append" ? given[0] as Append[] : undefined;
@@ -69,7 +77,7 @@ export class RewindingStore {
         (commit?.life ?? life) === life
       );
       const [write, result] = this.#write(method, current ? [current] : given);
-      latest = write;
+      latest = Object.assign(write, { writer: listeners });
       await result;
       return batch?.map((each) => write.accepted!.includes(each)) ?? result;
     });

@@ -88,11 +88,14 @@ export class Watchers {
     }
   }
 
-  /** Makes all subscribers read again, since the same `seq` may now be another state. */
-  wentBack(): void {
+  /** Makes all subscribers and followers read again, since the same `seq` may now be another state. `isRewound` if a loss is known. */
+  reread(isRewound: boolean): void {
     for (const all of this.#waiting.values()) {
-      for (const { settle } of all) settle({ type: "done", isRewound: true });
+      for (const { settle } of all) {
+        settle(isRewound ? { type: "done", isRewound } : { type: "done" });
+      }
     }
+    this.logs?.wentBack();
   }
 
   /** Ends all requests, so that they are made again at the right node. */

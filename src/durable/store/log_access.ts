@@ -133,7 +133,7 @@ export class LogAccess {
     }
   }
 
-  /** The store has gone back in time. Followers get `TryAgain`, after which they compare what they have with the store. */
+  /** The store may have gone back in time. Followers get `TryAgain`, after which they compare what they have with the store. */
   wentBack(): void {
     this.#runs.forgetAll();
     for (const all of this.#followers.values()) {
