@@ -81,3 +81,15 @@ export class Nodes {
     await this.settle(Promise.all(this.#nodes.map((node) => node.stop())));
   }
 }
+
+/** Makes all keys move to a new node with this machine. */
+export async function handOver(
+  all: Nodes,
+  from: any,
+  machine: any,
+  options = {},
+) {
+  const next = await all.host(machine, options);
+  await all.settle(from.stop());
+  return next;
+}
