@@ -48,7 +48,7 @@ const telling: [Look, string][] = [
   [(error) => (inspect(error), error instanceof Declined), "the class"],
   [(error) => error.isFinal, '"isFinal"'],
   [(error) => "isFinal" in error, '"isFinal"'],
-  [(error) => error.socket, '"socket"'],
+  [(error) => [error.socket, error.isFinal], '"socket"'],
   [(error) => ({ ...error }), '"socket"'],
   [(error) => error.response.json, '"response.json"'],
   [(error) => error.cause instanceof Declined, '"cause.constructor"'],
@@ -253,4 +253,48 @@ Deno.test("a copy that can't be watched counts as read", () => {
   watch.add(Object.defineProperty({}, "a", { value: 1 }), gaps, report);
   assert.deepEqual(read, ["", "", "a"]);
   assert.equal(gapsOf({}, Object.create(null)), "unknown");
+});
+
+Deno.test("a step that is omitted between two errors parks a function that reads both only later", async () => {
+  let isOld = true;
+  await using shop: Shop = new Shop(async ({ step }) => {
+    const failure = (name: string) =>
+      step(name, () => Promise.reject(declined())).catch((error) => error);
+    const first = await failure("pay");
+    if (isOld) await step("refund", shop.work("refund"));
+    const errors = [first, await failure("notify")];
+    await step(
+      "ship",
+      shop.work(
+        "ship",
+        isOld && errors.every((error) => error.isFinal) ? HOUR_MS : 1,
+      ),
+    );
+    return errors.map((error) => error.isFinal);
+  });
+  const { text } = await handedOver(shop, () => isOld = false);
+  assert.match(await text(), /^Parked.*step "pay" .* it called "refund"/);
+});
+
+Deno.test("Error is left as it was once the last replay has repeated its calls", async () => {
+  const isHooked = () => Object.hasOwn(Error, Symbol.hasInstance);
+  const hooked: boolean[] = [];
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("pay", () => Promise.reject(declined())).catch(() =>
+      hooked.push(isHooked())
+    );
+    await step(
+      "ship",
+      () => (hooked.push(isHooked()), shop.work("ship", HOUR_MS)()),
+    );
+  });
+  await (await handedOver(shop)).text();
+  assert.deepEqual(hooked, [false, false, true, false]);
+
+  const watches = [new GapWatch(), new GapWatch()];
+  for (const watch of watches) watch.add(new Error(), undefined, assert.fail);
+  assert.deepEqual(watches.map((watch) => (watch.close(), isHooked())), [
+    true,
+    false,
+  ]);
 });

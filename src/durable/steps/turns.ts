@@ -117,14 +117,8 @@ export class Turns {
 
   #waitFor(call: Call): void {
     const { watch, strayed } = this.#parts;
-    const mayHaveStrayed = (): boolean =>
-      !call.isLoose && watch.missing !== undefined;
-    if (mayHaveStrayed()) return this.#wait(STRAY_MS, strayed);
-    this.#wait(GRACE_MS, () => {
-      // The function may have read a copy meanwhile.
-      if (mayHaveStrayed()) this.#wait(STRAY_MS, strayed);
-      else this.#giveUp(call);
-    });
+    if (!call.isLoose && watch.missing) this.#wait(STRAY_MS, strayed);
+    else this.#wait(GRACE_MS, () => this.#giveUp(call));
   }
 
   #giveNext(): void {
