@@ -1,69 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { startNode } from "rookery";
-import { connect } from "rookery/client";
-import { serve } from "rookery/serve";
-import { simulation } from "rookery/sim";
-import { createMachine } from "xstate";
-
-/** A room in memory behind two handlers, and pages whose requests pass `network`. */
-async function room(options: object = {}) {
-  const sim = simulation({ seed: 1 }), { clock } = sim.host("10.0.0.9");
-  const node = await sim.settle(
-    startNode<any>({ topologies: {} }, sim.host("10.0.0.1")),
-  );
-  const clients: { close(): void }[] = [];
-  const world = {
-    sim,
-    clock,
-    taken: [] as number[],
-    present: [] as string[],
-    paths: [] as string[],
-    servers: 1,
-    network: (_path: string, pass: () => Promise<Response>) => pass(),
-    page(more: object = {}) {
-      const client = connect<any>("http://localhost/api", {
-        clock,
-        fetch(url, init) {
-          const path = url.split("/").at(-1)!;
-          const api = apis[world.paths.push(path) % world.servers]!;
-          return world.network(path, () => api(new Request(url, init)));
-        },
-        ...more,
-      });
-      clients.push(client);
-      return client.actor("room", "1") as any;
-    },
-    async [Symbol.asyncDispose]() {
-      for (const client of clients) client.close();
-      await sim.settle(node.stop());
-    },
-  };
-  const machine = createMachine({
-    on: {
-      move: { actions: ({ event }) => void world.taken.push(event.n) },
-      "rookery.presence": {
-        actions: ({ event }) => void (world.present = event.present),
-      },
-    },
-  });
-  node.host("room", machine, { store: false });
-  const exposed = {
-    events: ["move"],
-    authorize: () => true,
-    presence: () => "ann",
-    view: () => ({}),
-  };
-  const apis = [0, 1].map(() =>
-    serve(node, { room: exposed } as any, { clock, ...options })
-  );
-  return world;
-}
-
-const numbers = (length: number) => Array.from({ length }, (_, n) => n);
-
-const moves = (page: any, count: number) =>
-  Promise.all(numbers(count).map((n) => page.send({ type: "move", n })));
+import { moves, numbers, room } from "./room.ts";
 
 for (const batches of [false, true]) {
   Deno.test(`events share a request only after an announcement (batches: ${batches})`, async () => {
@@ -161,4 +98,248 @@ Deno.test("a page whose answers to keep-alives are refused keeps its stream, and
     "stream",
     "alive",
   ]]);
+});
+
+Deno.test("a page stays present if its answers to keep-alives are refused only later", async () => {
+  await using world = await room();
+  world.page().subscribe({});
+  await world.pass(12_000);
+  world.network = async (path, pass) =>
+    path === "alive" ? new Response("", { status: 429 }) : await pass();
+  for (const _ of numbers(40)) {
+    await world.pass(1_000);
+    assert.deepEqual(world.present, ["ann"]);
+  }
+});
+
+Deno.test("a client of an earlier release stays present without answering", async () => {
+  await using world = await room();
+  const response = await world.post("stream", {
+    revision: 2,
+    subscriptions: [{ type: "room", key: "1" }],
+  });
+  const text = response.text();
+  await world.pass(40_000);
+  assert.deepEqual(world.present, ["ann"]);
+  world.apis[0].close();
+  assert.doesNotMatch(await text, /data: "/);
+});
+
+Deno.test("another server keeps only a page present that may read the actor", async () => {
+  await using world = await room({}, {
+    authorize: ({ key }: any) => key === "1",
+  });
+  for (const [key, present] of [["2", []], ["1", ["ann"]]]) {
+    await world.post("alive", {
+      stream: "elsewhere",
+      subscriptions: [{ type: "room", key }],
+    });
+    await world.pass(100);
+    assert.deepEqual(world.present, present);
+  }
+});
+
+Deno.test("the error of a stream that a proxy holds back names the cure", async () => {
+  await using world = await room();
+  world.network = () => new Promise(() => {});
+  world.page().subscribe({});
+  await world.pass(12_100);
+  assert.match(
+    world.clients[0].connection.getSnapshot().error.message,
+    /proxy holds it back.*proxy_buffering off/,
+  );
+});
+
+Deno.test("pagehide ends the stream, and pageshow opens it again", async () => {
+  await using world = await room();
+  world.page().subscribe({});
+  for (
+    const [type, present] of [["pagehide", []], ["pageshow", ["ann"]]] as const
+  ) {
+    await world.pass(100);
+    dispatchEvent(new Event(type));
+    await world.pass(12_000);
+    assert.deepEqual(world.present, present);
+  }
+});
+
+for (const batches of [false, true]) {
+  Deno.test(`a client whose events fall behind warns once, unless it has batches (${batches})`, async () => {
+    await using world = await room({ batches });
+    const { warn } = console, warnings: string[] = [];
+    world.network = (_, pass) => world.sleep(100).then(pass);
+    console.warn = (text) => warnings.push(text);
+    try {
+      const page = world.page();
+      await world.sim.settle(moves(page, 8));
+      assert.deepEqual(warnings, []);
+      await world.sim.settle(moves(page, 30));
+    } finally {
+      console.warn = warn;
+    }
+    assert.deepEqual(
+      warnings.map((text) => text.includes("batches: true")),
+      batches ? [] : [true],
+    );
+  });
+}
+
+Deno.test("without the option, authorize runs once for each event, and sees those before it", async () => {
+  const seen: number[] = [];
+  await using world = await room({}, {
+    authorize: async ({ snapshot }: any) =>
+      seen.push((await snapshot()).context.moves) > 0,
+  });
+  await world.sim.settle(moves(world.page(), 4));
+  assert.deepEqual(seen, numbers(4));
+  assert.equal((await world.post("events", {})).status, 404);
+});
+
+Deno.test("an open ask holds nothing up, even as a page's first call", async () => {
+  await using world = await room({ batches: true });
+  const page = world.page(), asked = page.ask({ type: "search" });
+  page.send({ type: "cancel" });
+  await world.pass(2_000);
+  assert.equal(await Promise.race([asked, "open"]), "cancelled");
+});
+
+Deno.test("the id of an error repeats an event safely, also after later events", async () => {
+  await using world = await room();
+  const page = world.page(), { network } = world;
+  const failed = async (n: number, fault: typeof network) => {
+    world.network = fault;
+    const error = await world.sim.settle<any>(
+      page.send({ type: "move", n }, { timeoutMs: 100 }).catch((error: any) =>
+        error
+      ),
+    );
+    world.network = network;
+    return { n, id: error.id };
+  };
+  const refused = await failed(
+    -1,
+    () => Promise.resolve(new Response("", { status: 401 })),
+  );
+  await world.sim.settle(moves(page, 2));
+  const lost = await failed(
+    -2,
+    (_, pass) => pass().then(() => new Promise(() => {})),
+  );
+  await world.sim.settle(moves(page, 2));
+  for (const { n, id } of [refused, lost, refused, lost]) {
+    await world.sim.settle(page.send({ type: "move", n }, { id }));
+  }
+  assert.deepEqual(world.taken, [0, 1, -2, 0, 1, -1]);
+});
+
+for (const batches of [false, true]) {
+  Deno.test(`an event that a crash cuts off is uncertain, and isn't repeated (batches: ${batches})`, async () => {
+    await using world = await room({ batches });
+    const page = world.page();
+    await world.sim.settle(page.snapshot());
+    await assert.rejects(world.sim.settle(page.send({ type: "crash" })), {
+      code: "exit",
+      isUncertain: true,
+    });
+    assert.deepEqual(world.taken, [NaN]);
+  });
+}
+
+Deno.test("a batch that is too large or malformed is refused as a whole", async () => {
+  await using world = await room({ batches: true, limits: { batchEvents: 2 } });
+  const entry = (n: number) => [n, 0, 0, 0, { type: "move", n }];
+  for (
+    const [events, status] of [[[1, 2, 3].map(entry), 413], [[
+      entry(1),
+      entry(0),
+    ], 400]] as const
+  ) {
+    const response = await world.post("events", {
+      type: "room",
+      key: "1",
+      lane: "first-lane",
+      events,
+    });
+    assert.equal(response.status, status);
+  }
+  assert.deepEqual(world.taken, []);
+});
+
+Deno.test("a view that throws for a newcomer doesn't keep the page from becoming present", async () => {
+  await using world = await room({}, {
+    view: () => ({ length: world.present[0]!.length }),
+  }) as any;
+  const page = world.page();
+  page.subscribe({});
+  await world.pass(3_000);
+  assert.equal(page.getSnapshot().length, 3);
+});
+
+Deno.test("an outage of 5 s takes no page off the list", async () => {
+  await using world = await room();
+  const { network } = world, realRandom = Math.random;
+  // The client's longest pauses.
+  Math.random = () => 0;
+  try {
+    world.page().subscribe({});
+    await world.pass(22_400);
+    world.network = () => Promise.reject(new TypeError("No network"));
+    world.apis.shift().close();
+    await world.pass(5_000);
+    world.network = network;
+    for (const _ of numbers(40)) {
+      await world.pass(250);
+      assert.deepEqual(world.present, ["ann"]);
+    }
+  } finally {
+    Math.random = realRandom;
+  }
+});
+
+Deno.test("patches don't let a view grow past the limit of one update", async () => {
+  await using world = await room();
+  const page = world.page();
+  page.subscribe({});
+  const codes = [];
+  for (const _ of numbers(4)) {
+    world.own.send({ type: "add", text: "x".repeat(300_000) });
+    await world.pass(100);
+    codes.push(page.error?.code);
+  }
+  assert.deepEqual(codes, [undefined, undefined, undefined, "internal"]);
+  assert.match(
+    String(world.errors[0]),
+    /Cannot send a view of 12\d+ characters/,
+  );
+});
+
+Deno.test("with batches, a server ends a dead event stream that makes nobody present", async () => {
+  await using world = await room({ batches: true, limits: { streams: 1 } }, {
+    presence: undefined,
+  });
+  const status = async () => {
+    const response = await world.post("stream", {
+      subscriptions: [{ type: "room", key: "1" }],
+    });
+    await response.body!.cancel();
+    return response.status;
+  };
+  let isCut = false;
+  world.network = async (_, pass) => {
+    if (isCut) return await new Promise(() => {});
+    const response = await pass();
+    const link = new TransformStream({
+      transform: (chunk, to) => void (isCut || to.enqueue(chunk)),
+    });
+    return new Response(
+      response.body!.pipeThrough(link, { preventCancel: true }),
+      response,
+    );
+  };
+  world.page().subscribe({});
+  await world.pass(31_000);
+  assert.equal(await status(), 503);
+  isCut = true;
+  await world.pass(15_000);
+  assert.equal(await status(), 200);
 });

@@ -1,0 +1,134 @@
+/**
+ * A room in memory behind two handlers, and pages whose requests pass `network`, on the simulated clock.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import { startNode } from "rookery";
+import { connect } from "rookery/client";
+import { serve } from "rookery/serve";
+import { simulation } from "rookery/sim";
+import { assign, createMachine } from "xstate";
+
+export const numbers = (length: number) => Array.from({ length }, (_, n) => n);
+
+export const moves = (page: any, count: number) =>
+  Promise.all(numbers(count).map((n) => page.send({ type: "move", n })));
+
+/** `changes` replace options of the type. With `isFar`, the room runs on another node. */
+export async function room(
+  options: object = {},
+  changes: object = {},
+  isFar = false,
+) {
+  const sim = simulation({ seed: 1 }), { clock } = sim.host("10.0.0.9");
+  const start = (address: string) =>
+    sim.settle(startNode<any>({
+      name: `web@${address}`,
+      topologies: {},
+      warnings: false,
+      ...(isFar &&
+        { distribution: { cookie: "biscuit", connect: ["web@10.0.0.1"] } }),
+    }, sim.host(address)));
+  const node = await start("10.0.0.1"), nodes = [node];
+  let waiting: ((text: string) => void) | undefined;
+  const machine = createMachine({
+    context: { moves: 0, texts: [] as string[] },
+    on: {
+      move: {
+        actions: [
+          ({ event }) => world.taken.push(event.n),
+          assign({ moves: ({ context }) => context.moves + 1 }),
+        ],
+      },
+      add: {
+        actions: assign({
+          texts: ({ context, event }) => [...context.texts, event.text],
+        }),
+      },
+      search: { actions: ({ event }) => void (waiting = event.reply) },
+      keep: { actions: assign(({ event }) => ({ kept: event.reply }) as any) },
+      cancel: {
+        actions: ({ context }: any) => (context.kept ?? waiting)?.("cancelled"),
+      },
+      crash: {
+        actions() {
+          world.taken.push(NaN);
+          throw new Error("crash");
+        },
+      },
+      "rookery.presence": {
+        actions: ({ event }) => void (world.present = event.present),
+      },
+    },
+  });
+  const exposed = {
+    events: ["move", "search", "keep", "cancel", "crash"],
+    authorize: () => true,
+    presence: () => "ann",
+    view: {
+      snapshot: ({ context: { moves, texts } }: any) => ({ moves, texts }),
+      replies: { search: (text: string) => text, keep: (text: string) => text },
+    },
+    ...changes,
+  };
+  const errors: unknown[] = [], clients: any[] = [];
+  const apis: any[] = [0, 1].map(() =>
+    serve(node, { room: exposed } as any, {
+      clock,
+      onError: (error) => errors.push(error),
+      ...options,
+    })
+  );
+  const world = {
+    sim,
+    clock,
+    nodes,
+    apis,
+    clients,
+    errors,
+    own: node.actor("room", "1") as any,
+    taken: [] as number[],
+    present: [] as string[],
+    paths: [] as string[],
+    /** How many handlers take requests in turn. */
+    servers: 1,
+    network: (_path: string, pass: () => Promise<Response>) => pass(),
+    pass: (ms: number) => sim.advanceAsync(ms),
+    sleep: (ms: number) => new Promise<void>((go) => clock.setTimeout(go, ms)),
+    post: (path: string, body: object): Promise<Response> =>
+      sim.settle(apis[0](
+        new Request(`http://localhost/api/${path}`, {
+          method: "POST",
+          headers: { "content-type": "application/json" },
+          body: JSON.stringify(body),
+        }),
+      )),
+    async addHost(): Promise<void> {
+      const host = await start(`10.0.0.${nodes.length + 1}`);
+      nodes.push(host);
+      host.host("room", machine, { store: false });
+      await world.pass(4_000);
+    },
+    page(more: object = {}): any {
+      const client = connect<any>("http://localhost/api", {
+        clock,
+        fetch(url, init) {
+          const path = url.split("/").at(-1)!;
+          const api = apis[world.paths.push(path) % world.servers];
+          return world.network(path, () => api(new Request(url, init)));
+        },
+        ...more,
+      });
+      clients.push(client);
+      return client.actor("room", "1");
+    },
+    async [Symbol.asyncDispose](): Promise<void> {
+      for (const client of clients) client.close();
+      for (const each of nodes) await sim.settle(each.stop());
+    },
+  };
+  if (isFar) await world.addHost();
+  else node.host("room", machine, { store: false });
+  return world;
+}
