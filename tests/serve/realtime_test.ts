@@ -172,7 +172,7 @@ for (const batches of [false, true]) {
     try {
       const page = world.page();
       await world.sim.settle(moves(page, 8));
-      assert.deepEqual(warnings, []);
+      assert.equal(warnings.length, 0);
       await world.sim.settle(moves(page, 30));
     } finally {
       console.warn = warn;
