@@ -62,7 +62,10 @@ const servers = {
   "Bun.serve": ["Bun", /^Bun\.serve\([^`]+/m.exec(guide)![0]],
 } as const;
 
-/** One caller has only one connection, so a second client gets its socket only if the server has noticed the end of the first. */
+/**
+ * A client has a stream while its socket opens. So with room for two, a second client gets its socket only if the server
+ * has noticed the end of the first.
+ */
 const apiOn = (runtime: string) => `
   import process from "node:process";
   import { startNode } from "rookery";
@@ -81,7 +84,7 @@ const apiOn = (runtime: string) => `
     ${codeAfter(`**On ${runtime}**`)},
     identify: (request) => request.headers.get("x-user"),
     socketHeaders: ["x-user"],
-    limits: { streamsPerCaller: 1 },
+    limits: { streamsPerCaller: 2 },
     onError() {},
   });
 `;
