@@ -173,3 +173,28 @@ Deno.test("a socket ends when its user has logged out", async () => {
   await world.pass(1_000);
   assert.equal(socket.isClosed, true);
 });
+
+Deno.test("a client closes its socket with its last subscription, also soon after an event", async () => {
+  await using world = await room({ socket: true });
+  const types: string[] = [];
+  class Linked extends EventTarget {
+    readonly #server = world.apis[0].accept({
+      send: (data: string) =>
+        world.sleep(1).then(() =>
+          this.dispatchEvent(new MessageEvent("message", { data }))
+        ),
+      close() {},
+    }, new Request("http://localhost/api/socket"));
+    send = (data: string) => this.#server.message(data);
+    close = () => (types.push("close"), this.#server.close());
+  }
+  const page = world.page({ WebSocket: Linked }),
+    { unsubscribe } = page.subscribe({});
+  await world.pass(1_000);
+  world.paths.length = 0;
+  await world.sim.settle(page.send({ type: "move", n: 7 }));
+  await world.pass(10);
+  assert.deepEqual([world.taken, world.paths, types], [[7], [], []]);
+  unsubscribe();
+  assert.deepEqual(types, ["close"]);
+});
