@@ -111,6 +111,21 @@ Deno.test("a handover that makes progress ends after a minute, and says what is 
   assert.match(lost.message, /\d+ keys had not moved in time\. Set drain_ms/);
 });
 
+Deno.test("a handover gets no further time if drain_ms is set, even to its default", async () => {
+  await using all = new Nodes();
+  const { old, begin } = await slowHandover(
+    all,
+    25,
+    () => ({ drain_ms: 5_000 }),
+  );
+  begin();
+  assert.ok(await all.timeOf(old.stop()) < 5_050);
+  assert.match(
+    all.seen("state_lost")[0].message,
+    /within drain_ms \(5000 ms\)/,
+  );
+});
+
 Deno.test("a node without keys to move gets no further time", async () => {
   await using all = new Nodes();
   const old = await all.host();

@@ -138,51 +138,60 @@ Deno.test("long replies that keys remember don't make a batch too large", async 
   ]);
 });
 
-for (const kind of ["key in memory", "durable actor"]) {
-  Deno.test(`events that actions send to a ${kind} with a handle keep their order through a move`, async () => {
-    await using all = new Nodes();
-    const got: number[] = [], { network } = all.sim;
-    const old = await all.start(), next = await all.start();
-    const home = await all.start({
-      ...connecting(),
-      durable: { store: new MemoryStore() },
+for (const kind of ["key in memory", "durable actor", "named actor"]) {
+  for (
+    const way of kind === "named actor" ? ["sendTo"] : ["sendTo", "a handle"]
+  ) {
+    Deno.test(`events that a key sends to a ${kind} with ${way} keep their order through a move`, async () => {
+      assert.deepEqual(await notesAroundMove(kind, way), [1, 2]);
     });
-    home.host(
-      "hall",
-      createMachine({
-        on: { note: { actions: ({ event }) => void got.push(event.n) } },
-      }),
-      kind === "durable actor" ? {} : { store: false },
-    );
-    const host = (node: any) =>
-      node.host(
-        "room",
-        createMachine({
-          on: {
-            pass: {
-              actions: ({ event: { n } }) =>
-                void node.actor("hall", "1").send({ type: "note", n }),
-            },
-          },
-        }),
-        { store: false },
-      );
-    host(old);
-    await all.pass(3_000);
-    await contextOf(all, old);
-    network.setLink("10.0.0.1", "10.0.0.3", {
-      delayMsMin: 500,
-      delayMsMax: 500,
-    });
-    old.actor("room", "1").send({ type: "pass", n: 1 });
-    host(next);
-    const stopped = old.stop();
-    await all.until(() => next.keyed.count("room") === 1);
-    next.actor("room", "1").send({ type: "pass", n: 2 });
-    await all.settle(stopped);
-    await all.until(() => got.length === 2);
-    assert.deepEqual(got, [1, 2]);
+  }
+}
+
+/** Lets a key send one note over a slow link, and after its move one over a fast link. Returns them as they arrive. */
+async function notesAroundMove(kind: string, way: string): Promise<number[]> {
+  await using all = new Nodes();
+  const got: number[] = [], old = await all.start(), next = await all.start();
+  const home = await all.start({
+    ...connecting(),
+    durable: { store: new MemoryStore() },
   });
+  const hall = createMachine({
+    on: { note: { actions: ({ event }) => void got.push(event.n) } },
+  });
+  if (kind === "named actor") home.spawn("hall", hall);
+  else {home.host(
+      "hall",
+      hall,
+      kind === "durable actor" ? {} : { store: false },
+    );}
+  const host = (node: any) => {
+    const handle = kind === "named actor"
+      ? node.actor("hall")
+      : node.actor("hall", "1");
+    const note = ({ event: { n } }: any) => ({ type: "note", n });
+    const actions: any = way === "sendTo"
+      ? sendTo(handle.ref, note)
+      : (given: any) => void handle.send(note(given));
+    node.host("room", createMachine({ on: { pass: { actions } } }), {
+      store: false,
+    });
+  };
+  host(old);
+  await all.pass(3_000);
+  await contextOf(all, old);
+  all.sim.network.setLink("10.0.0.1", "10.0.0.3", {
+    delayMsMin: 500,
+    delayMsMax: 500,
+  });
+  old.actor("room", "1").send({ type: "pass", n: 1 });
+  host(next);
+  const stopped = old.stop();
+  await all.until(() => next.keyed.count("room") === 1);
+  next.actor("room", "1").send({ type: "pass", n: 2 });
+  await all.settle(stopped);
+  await all.until(() => got.length === 2);
+  return got;
 }
 
 Deno.test("keys stay where they run if their new owner can't run them, and go to any host at a stop", async () => {
