@@ -77,6 +77,46 @@ for (const trouble of ["isFailing", "isLosing"] as const) {
   });
 }
 
+Deno.test("a pass that a new life of the database interrupts fills no field in", async () => {
+  const { world, indexer } = setUp(), round = indexer.continue();
+  indexer.interrupt();
+  await round;
+  assert.equal(await indexer.isFilled("m", "a"), false);
+  await indexer.continue();
+  indexer.interrupt();
+  await indexer.continue();
+  assert.deepEqual([await indexer.isFilled("m", "a"), world.passes], [true, 2]);
+});
+
+Deno.test("a round that a new life of the database interrupts writes no ledger", async () => {
+  let writes = 0;
+  const grants = [{ id: "m/1", work: "w", key: "null", lease: "gone" }];
+  const state = {
+    nowMs: 0,
+    leases: [],
+    running: new Map(),
+    text: JSON.stringify({ grants }),
+  };
+  const store = {
+    findQueues: () => [],
+    readQueue: () => (isInterrupted && dispatcher.interrupt(), state),
+    writeLedger: () => ++writes,
+  };
+  const dispatcher: Dispatcher = new Dispatcher({
+    clock: new VirtualClock(),
+    store: store as never,
+    lease: { id: "a.1", others: [], isSure: true },
+    host: { isTaking: true } as never,
+    hurry: () => {},
+  });
+  dispatcher.add("m", { pay: { concurrency: 1 } });
+  let isInterrupted = true;
+  assert.deepEqual([await dispatcher.dispatch(300), writes], [0, 0]);
+  isInterrupted = false;
+  await dispatcher.dispatch(300);
+  assert.equal(writes, 1);
+});
+
 /** A dispatcher on a store in which nothing waits, and which has the queue `m/former`. */
 function dispatcherOf() {
   const log: string[] = [];

@@ -154,6 +154,14 @@ Deno.test("an actor that was read as done is not deleted in a life in which it i
   assert.ok(!has("order", "deleted"));
 });
 
+Deno.test("a new life makes subscribers read again, and tells them of no loss", async () => {
+  const { clock, past, start } = setUp(), a = start("a", order);
+  await clock.advanceAsync(1_000);
+  const watch = a.node.host.watch("order/1", 0, 20_000);
+  past.goBack(0);
+  assert.deepEqual(await clock.settle(watch), { type: "done" });
+});
+
 /** Only `b` loses a write, and it doesn't notice that for this time. `c` starts meanwhile. */
 async function rewindsAfter(silentMs: number) {
   const { clock, past, start } = setUp();
