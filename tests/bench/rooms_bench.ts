@@ -3,7 +3,7 @@
  * and the time until a player sees the effect of an input. The systems play in turns, and each player must end with the
  * server's state. Also compares the memory of an idle connection and the size of the client with the latest release.
  *
- * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 8 minutes. Variables:
+ * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 5 minutes. Variables:
  *
  * - `PARTS` selects some of `arena`, `board`, `idle` and `size`, and `ONLY` some of the `systems` below.
  * - `ROOMS` (4), `ROUNDS` (5), `ROUND_S` of play in each (4), and `WARM_S` of play before them (15).
