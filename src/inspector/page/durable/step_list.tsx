@@ -84,7 +84,9 @@ export function StepList({ actor, onChange }: StepListProps): JSX.Element {
               <span class="step-error">{step.error}</span>
             )}
             {step.canRetry && <Retry id={id} step={step} onChange={onChange} />}
-            {step.canAccept && <Retry id={id} step={step} onChange={onChange} accepts />}
+            {step.canAccept && (
+              <Retry id={id} step={step} onChange={onChange} accepts />
+            )}
           </li>
         ))}
       </ol>
@@ -121,7 +123,9 @@ function Retry(
 ): JSX.Element | null {
   const isAsking = useSignal(false);
   if (!about.value?.viewer.may.restart || link.value !== "live") return null;
-  const { label, verb, title, warning, done: doneText } = accepts ? accepting : repeating;
+  const { label, verb, title, warning, done: doneText } = accepts
+    ? accepting
+    : repeating;
   const retry = async (): Promise<void> => {
     isAsking.value = false;
     const done = await askForDurable<{ reason: string } | null>(node.peek(), {
