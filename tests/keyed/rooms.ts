@@ -14,10 +14,14 @@ import { room } from "./room.ts";
 export { add, keysUpTo, room } from "./room.ts";
 
 export class Nodes {
-  readonly sim = simulation({ seed: 1 });
+  readonly sim: ReturnType<typeof simulation>;
   /** Of all nodes. */
   readonly events: NodeEvent[] = [];
   readonly #nodes: any[] = [];
+
+  constructor(seed = 1) {
+    this.sim = simulation({ seed });
+  }
 
   /** Starts the next node, with a cookie unless the settings say otherwise. */
   async start(settings: NodeSettings = connecting()): Promise<any> {

@@ -25,7 +25,7 @@ import { toneOf } from "../words/tone.ts";
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 250;
 
-interface Whereabouts extends Pick<LiveKey, "node" | "cursor"> {
+interface Whereabouts extends Pick<LiveKey, "node" | "cursor" | "saved"> {
   readonly from?: { readonly node: string; readonly atMs: number } | undefined;
 }
 
@@ -57,7 +57,8 @@ export function KeyView(
         : before?.from;
       batch(() => {
         problem.value = undefined;
-        place.value = { node: live.node, cursor: live.cursor, from };
+        const { cursor, saved } = live;
+        place.value = { node: live.node, cursor, saved, from };
         show(id, type, live, reader);
       });
     },
@@ -65,7 +66,7 @@ export function KeyView(
     pauseMs,
   );
   const row = stored.value?.row, value = valueShown.value;
-  const { node: host, from } = place.value ?? {};
+  const { node: host, from, saved } = place.value ?? {};
   return (
     <section class="chart-pane" aria-label="Statechart">
       <header class="actor-head">
@@ -89,6 +90,13 @@ export function KeyView(
                 {stateOf(value === undefined ? row : { ...row, value })}
               </span>
               <span>{problem.value ? "last seen on" : "on"} {host}</span>
+              {saved && (
+                <span>
+                  {saved.atMs === undefined
+                    ? "not saved yet"
+                    : `saved ${agoText(nowSlow.value - saved.atMs)}`}
+                </span>
+              )}
               {from && (
                 <span>
                   moved from {from.node}, {agoText(nowSlow.value - from.atMs)}

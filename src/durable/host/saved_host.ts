@@ -1,0 +1,15 @@
+/**
+ * The host of a saved type, as the replica sees it.
+ *
+ * @module
+ */
+import type { HostedType } from "../actor/hosted_type.ts";
+
+export interface SavedHost {
+  readonly type: HostedType;
+  /** Leases have come or gone, this node's included. */
+  review(): void;
+  /** Someone else has written the row of a key. */
+  check(id: string): void;
+  wakeForInbox(id: string): void;
+}

@@ -1,0 +1,234 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { MemoryStore } from "rookery/durable";
+import { createMachine, fromPromise } from "xstate";
+import { encodeInboxEvent } from "../../../src/durable/format/inbox_event.ts";
+import { append } from "../../../src/durable/mod.ts";
+import { KeyWatches } from "../../../src/inspector/node/key_watches.ts";
+import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
+import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
+
+const durable = { store: undefined };
+
+Deno.test("host refuses what a saved type can't have, and says why", async () => {
+  await using all = new SavingNodes();
+  const node = await all.withStore();
+  const refuses = (options: object, why: RegExp, on = node) =>
+    assert.throws(() => on.host("room", room, { ...saved, ...options }), why);
+  for (const everyMs of [0, NaN, "1", undefined, Infinity]) {
+    refuses({ store: { everyMs } }, /store.everyMs: expected milliseconds/);
+  }
+  refuses({ store: { everyMs: 1, url: "" } }, /store.url: unknown option/);
+  for (const name of ["requireCreate", "work", "logs"]) {
+    refuses(
+      { [name]: {} },
+      new RegExp(`${name}: needs a write for each event`),
+    );
+  }
+  refuses({ deleteDoneAfterMs: 1 }, /only durable actors are cleaned up/);
+  refuses({}, /Cannot save room without a store/, await all.start());
+  const store = Object.assign(new MemoryStore(), { renewLease: undefined });
+  const plain = await all.start({ durable: { store } });
+  refuses({}, /this store has no leases/, plain);
+  node.host("room", room, saved);
+  refuses({ store: false, replace: true }, /its option store has changed/);
+});
+
+Deno.test("other values of store still mean durable", async () => {
+  await using all = new SavingNodes();
+  const node = await all.withStore();
+  for (const [at, store] of [true, null, {}, "yes"].entries()) {
+    node.host(`room${at}`, room, { store });
+    await all.settle(node.actor(`room${at}`, "1").enqueue(add));
+  }
+  assert.deepEqual(node.keyed.types(), []);
+});
+
+Deno.test("any node deletes a saved key, and none enqueues for it", async () => {
+  await using all = new SavingNodes();
+  const [host, caller] = [await all.saving(), await all.withStore()];
+  await all.ask(caller, "1", add);
+  for (const node of [host, caller]) {
+    await assert.rejects(
+      node.actor("room", "1").enqueue(add),
+      /enqueue needs a write for each event, but room is saved/,
+    );
+  }
+  await all.ask(caller, "1", add);
+  await all.settle(caller.actor("room", "1").delete());
+  await all.pass(2_000);
+  assert.equal(await all.settle(caller.count("room")), 0);
+  assert.equal(await all.ask(caller, "1", add), 1);
+});
+
+Deno.test("a new field of the index is filled in when its key is loaded, and one that fails doesn't prevent saves", async () => {
+  await using all = new SavingNodes();
+  const first = await all.saving();
+  for (const key of "12") await all.ask(first, key, add);
+  await all.settle(first.stop());
+  const index = { n: ({ context }: any) => context.n, bad: () => ({}) };
+  const [node, other] = [
+    await all.saving(room, { index }),
+    await all.withStore(),
+  ];
+  await all.contextOf(node, "1");
+  await all.pass(1_000);
+  for (const each of [node, other]) {
+    const page = await all.settle<any>(each.list("room", { where: { n: 1 } }));
+    assert.deepEqual(page.actors.map(({ key }: any) => key), ["1"]);
+  }
+  assert.match(all.seen("state_warning")[0].message, /index.bad/);
+});
+
+Deno.test("a deployment from store: false to saved loses no room, even one that passes through old hosts again", async () => {
+  await using all = new SavingNodes();
+  const keys = keysUpTo(30), old = [await all.host(), await all.host()];
+  let rounds = 0;
+  async function play(node: any): Promise<void> {
+    await all.pass(500);
+    const asked = keys.map((key) => node.actor("room", key).ask(add));
+    const answers = await all.settle(Promise.all(asked));
+    assert.deepEqual(new Set(answers), new Set([++rounds]));
+  }
+  await play(old[0]);
+  const first = await all.saving();
+  await play(first);
+  await all.settle(first.stop());
+  await play(old[0]);
+  const last = await all.saving();
+  for (const node of old) await all.settle(node.stop()), await play(last);
+  await all.settle(last.stop());
+  await play(await all.saving());
+  assert.deepEqual(all.losses, []);
+});
+
+Deno.test("beside a durable host, both warn, and no event that it has acknowledged is overwritten", async () => {
+  await using all = new SavingNodes();
+  const a = await all.saving();
+  await all.contextOf(a, "1");
+  const b = await all.saving(room, durable);
+  await all.pass(1_000);
+  assert.deepEqual(
+    all.seen("store_warning").map(({ message }) => message.split(". ")[0])
+      .sort(),
+    [
+      `${a.name} saves room, and this node hosts it as durable`,
+      `${b.name} hosts room as durable, and this node saves it`,
+    ],
+  );
+  await all.ask(b, "1", { type: "keep", value: "acknowledged" });
+  await all.ask(a, "1", add);
+  await all.pass(2_000);
+  assert.equal((await all.storedOf("1")).kept, "acknowledged");
+  assert.deepEqual(all.losses, ["room/1 superseded"]);
+});
+
+Deno.test("a durable actor with parts that a save lacks is kept until it is durable again, or deleted", async () => {
+  await using all = new SavingNodes();
+  const machine: any = createMachine({
+    on: {
+      say: { actions: append("chat", () => "hello") },
+      add: { actions: () => {} },
+    },
+  });
+  const first = await all.saving(machine, durable);
+  const actor = (key: string) => first.actor("room", key);
+  await all.ask(first, "logs", { type: "say" });
+  await all.ask(first, "enqueued events", add);
+  await all.ask(first, "plain", add);
+  await all.settle(
+    actor("schedules").schedule("daily", { cron: "0 0 * * *" }, add),
+  );
+  await all.settle(first.stop());
+  const body = encodeInboxEvent("enqueue", JSON.stringify(add));
+  await all.store.addLetter({ to: "room/enqueued events", body });
+  const node = await all.saving(machine);
+  await all.ask(node, "plain", add);
+  for (const part of ["logs", "enqueued events", "schedules"]) {
+    const before = await all.store.load(`room/${part}`);
+    await assert.rejects(
+      all.ask(node, part, add),
+      new RegExp(`it was durable, and has ${part}`),
+    );
+    assert.deepEqual(await all.store.load(`room/${part}`), before);
+    await all.settle(node.actor("room", part).delete());
+    await all.ask(node, part, add);
+  }
+  assert.deepEqual(await all.store.readInboxes(["room/enqueued events"], 9), [
+    [],
+  ]);
+});
+
+Deno.test("what another node has enqueued is processed once, also if saves fail, and a harmful event is reported", async () => {
+  await using all = new SavingNodes();
+  const enqueue = (type: string) =>
+    all.store.addLetter({
+      to: "room/1",
+      body: encodeInboxEvent("enqueue", JSON.stringify({ type })),
+    });
+  for (const type of ["add", "crash", "add"]) await enqueue(type);
+  const node = await all.saving();
+  await all.pass(3_000);
+  assert.equal((await all.storedOf("1")).n, 2);
+  const [dropped, ...more] = all.seen("message_dropped");
+  assert.deepEqual([dropped.to, more], ["room/1", []]);
+  const { store } = all, { append } = store;
+  store.append = (batch: unknown[]) =>
+    batch.length ? Promise.reject(new Error("full")) : Promise.resolve([]);
+  await enqueue("add");
+  await all.pass(3_000);
+  store.append = append;
+  await all.pass(3_000);
+  assert.equal((await all.contextOf(node, "1")).n, 3);
+  assert.deepEqual(await store.readInboxes(["room/1"], 9), [[]]);
+  assert.match(
+    all.seen("store_warning")[0].message,
+    /Cannot save room\/1: full/,
+  );
+});
+
+Deno.test("the inspector learns when a key was last saved, also after it was loaded", async () => {
+  await using all = new SavingNodes();
+  const { clock } = all.sim;
+  async function savedOn(node: any): Promise<unknown> {
+    const watches = new KeyWatches(clock, () => "watch");
+    const answers = withKeyedAnswers(
+      () => ({ name: node.name, view: node.keyed, clock, watches } as any),
+      () => assert.fail("the type isn't durable"),
+    );
+    const live: any = await answers({ what: "key", id: "room/1" }, () => "");
+    return live.saved;
+  }
+  const first = await all.saving();
+  await all.contextOf(first, "1");
+  assert.deepEqual(await savedOn(first), { atMs: undefined });
+  await all.ask(first, "1", add);
+  const atMs = Math.floor(clock.wallMs());
+  await all.settle(first.stop());
+  const second = await all.saving();
+  await all.contextOf(second, "1");
+  await all.pass(2_000);
+  assert.deepEqual(await savedOn(second), { atMs });
+});
+
+Deno.test("a node with saved and durable types saves the first, and hands the work of the second over", async () => {
+  await using all = new SavingNodes();
+  let starts = 0;
+  const job = room.provide({
+    actors: { work: fromPromise(() => new Promise(() => starts++)) },
+  });
+  const [a, b] = [await all.saving(), await all.withStore()];
+  a.host("job", job);
+  await all.settle(a.actor("job", "1").ask({ type: "work" }));
+  b.host("job", job);
+  const to = a.actor("room", "1").ref, events = [add, add];
+  await all.settle(a.actor("job", "1").ask({ type: "tell", to, events }));
+  await all.settle(a.stop());
+  await all.pass(2_000);
+  assert.equal((await all.storedOf("1")).n, 2);
+  assert.deepEqual([starts, all.losses, all.seen("lease_revoked")], [
+    2,
+    [],
+    [],
+  ]);
+});
