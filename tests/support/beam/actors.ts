@@ -216,3 +216,20 @@ function numberOf(term: Term | undefined): number {
 }
 
 export { account, accountEvents } from "../account.ts";
+
+/** Keeps the numbers that it gets with `note`. */
+export const notesMachine = setup({
+  types: {
+    context: {} as { notes: number[] },
+    events: {} as { type: "note"; note: number },
+  },
+}).createMachine({
+  context: { notes: [] },
+  on: {
+    note: {
+      actions: assign({
+        notes: ({ context, event }) => [...context.notes, event.note],
+      }),
+    },
+  },
+});

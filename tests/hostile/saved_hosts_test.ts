@@ -1,0 +1,195 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
+import { fileURLToPath } from "node:url";
+import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { eventually } from "../support/eventually.ts";
+import { needs } from "../support/needs.ts";
+import { segment } from "../support/netns.ts";
+import { PostgresServer } from "../support/postgres.ts";
+
+const everyMs = 500;
+
+/** For the writes of a save, and for the way of an answer to this test, on a busy machine. */
+const slackMs = 2_500;
+
+const keys = Array.from({ length: 18 }, (_, key) => `${key}`);
+const driver = new URL("../support/beam/driver.ts", import.meta.url);
+const command = [Deno.execPath(), "run", "-A", fileURLToPath(driver)];
+
+/** Writes notes to all boards, and knows which ones were acknowledged, and when. */
+class Writers {
+  /** The nodes that get the calls. */
+  nodes: readonly RookeryNode[] = [];
+  #last = 0;
+
+  /** Returns the acknowledged notes that no board has after `fault`, with their times. */
+  async during(fault: () => Promise<void>) {
+    const acknowledged: { key: string; note: number; atMs: number }[] = [];
+    let isOn = true;
+    const writing = keys.map(async (key) => {
+      while (isOn) {
+        const note = ++this.#last, node = this.nodes[note % this.nodes.length]!;
+        // A call may fail during a fault, and so may the node that makes it.
+        await node.run(
+          ({ node }, key, note) =>
+            node.actor("board", key).ask({ type: "note", note }, {
+              timeoutMs: 2_000,
+            }).then(() => true, () => false),
+          key,
+          note,
+        ).then(
+          (isDone) =>
+            isDone && acknowledged.push({ key, note, atMs: Date.now() }),
+          () => {},
+        );
+        await sleep(400);
+      }
+    });
+    try {
+      await sleep(everyMs + slackMs + 1_000);
+      await fault();
+      const overAtMs = Date.now() + 1_000;
+      await eventually(async () => {
+        await this.boards();
+        const later = acknowledged.filter(({ atMs }) => atMs > overAtMs);
+        assert.equal(new Set(later.map(({ key }) => key)).size, keys.length);
+      });
+    } finally {
+      isOn = false;
+      await Promise.all(writing);
+    }
+    const boards = await this.boards();
+    for (const notes of boards) assert.equal(new Set(notes).size, notes.length);
+    return acknowledged.filter(({ key, note }) =>
+      !boards[+key]!.includes(note)
+    );
+  }
+
+  boards(): Promise<number[][]> {
+    return this.nodes[0]!.run(
+      ({ node }, keys) =>
+        Promise.all(keys.map(async (key) => {
+          const board: any = await node.actor("board", key).snapshot();
+          return board.context.notes;
+        })),
+      keys,
+    );
+  }
+}
+
+Deno.test("three processes that save boards in PostgreSQL", {
+  ignore: needs("ip", "postgres"),
+}, async (t) => {
+  await using database = await PostgresServer.start();
+  await using lan = await segment(3);
+  await using stack = new AsyncDisposableStack();
+  const store = await database.newSchema(database.folder);
+  const writers = new Writers(), all: RookeryNode[] = [];
+  async function start(at: number): Promise<RookeryNode> {
+    const connect = writers.nodes.map(({ node }) => node);
+    const node = stack.use(
+      await RookeryNode.start(lan.host(at), {
+        ...{ command, name: `n${all.length}`, distribution: { connect } },
+        // A busy machine must not end a lease.
+        durable: { store, lease_ms: 10_000 },
+      }),
+    );
+    all.push(node);
+    await node.run(({ node, actors }, everyMs) => {
+      node.host("board", actors.notesMachine, { store: { everyMs } });
+    }, everyMs);
+    await eventually(async () =>
+      assert.ok(await node.run(({ node }) => node.health().isReady))
+    );
+    writers.nodes = [...writers.nodes, node];
+    return node;
+  }
+  const without = (node: RookeryNode) =>
+    writers.nodes = writers.nodes.filter((other) => other !== node);
+  const meshed = (others = 2) =>
+    eventually(async () => {
+      for (const each of writers.nodes) {
+        assert.equal(await each.run(({ node }) => node.nodes().length), others);
+      }
+    });
+  const reported = (key: string, sinceMs: number) =>
+    all.flatMap(({ events }) => events).some(({ type, actor, atMs }: any) =>
+      type === "state_lost" && atMs >= sinceMs &&
+      [`board/${key}`, "board/*"].includes(actor)
+    );
+  /** `fault` returns when its node stopped working, and from when on that could acknowledge nothing more. */
+  async function losesLittle(fault: () => Promise<[number, number]>) {
+    let fromMs = 0, untilMs = 0;
+    const lost = await writers.during(async () => {
+      [fromMs, untilMs] = await fault();
+    });
+    const wrong = lost.filter(({ key, atMs }) =>
+      atMs < fromMs - everyMs - slackMs || atMs > untilMs + slackMs ||
+      !reported(key, fromMs)
+    );
+    assert.deepEqual(wrong, [], `The fault was from ${fromMs} to ${untilMs}`);
+  }
+  const [killed, paused] = [await start(0), await start(1), await start(2)];
+
+  await t.step(
+    "lose only the last changes in kill -9, and report that",
+    () =>
+      losesLittle(async () => {
+        const atMs = Date.now();
+        without(killed);
+        await killed.kill();
+        await meshed(1);
+        await start(0);
+        return [atMs, atMs];
+      }),
+  );
+
+  await t.step(
+    "overwrite no newer save after a pause of 15 s",
+    () =>
+      losesLittle(async () => {
+        const atMs = Date.now(), before = writers.nodes;
+        without(paused);
+        // Calls that wait for this node would keep their keys from being written to.
+        await sleep(300);
+        paused.process.kill("SIGSTOP");
+        await sleep(15_000);
+        paused.process.kill("SIGCONT");
+        await paused.waitFor("lease_lost");
+        await meshed();
+        writers.nodes = before;
+        // What the others have acknowledged meanwhile must stay.
+        return [atMs, atMs + 300];
+      }),
+  );
+
+  await t.step("lose nothing in a split", async () => {
+    const lost = await writers.during(async () => {
+      await lan.host(2).interfaceDown();
+      await sleep(12_000);
+      await lan.host(2).interfaceUp();
+      await meshed();
+    });
+    assert.deepEqual(lost, []);
+  });
+
+  await t.step("lose nothing in a restart of the database", async () => {
+    const lost = await writers.during(async () => {
+      await database.stop();
+      await sleep(3_000);
+      await database.resume();
+    });
+    assert.deepEqual(lost, []);
+  });
+
+  await t.step("have everything after all have stopped", async () => {
+    const before = await writers.boards();
+    await Promise.all(
+      writers.nodes.map((each) => each.run(({ node }) => node.stop())),
+    );
+    writers.nodes = [];
+    await start(0);
+    assert.deepEqual(await writers.boards(), before);
+  });
+});
