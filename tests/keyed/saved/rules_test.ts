@@ -295,3 +295,16 @@ Deno.test("a saved singleton starts from its save without a caller", async () =>
   await all.pass(100);
   assert.equal(second.keyed.actor("room", "main").getSnapshot().context.n, 1);
 });
+
+Deno.test("a key doesn't start from a state that is older than its row", async () => {
+  await using all = new SavingNodes();
+  const first = await all.saving(), { store } = all, { load } = store;
+  await all.ask(first, "1", add);
+  await all.pass(10);
+  // A subclass may leave the head out, which is then read after the state.
+  const { head: _, ...older } = await store.load("room/1");
+  await all.ask(first, "1", add);
+  await all.settle(first.stop());
+  store.load = () => (store.load = load, Promise.resolve(older));
+  assert.equal(await all.ask(await all.saving(), "1", add), 3);
+});
