@@ -62,7 +62,12 @@ function shareTypes(root: string): void {
       /^(import [^;]*)"[^"]*\/actor_types.ts"/gm,
       `$1"${actorTypes}"`,
     );
-    writeFileSync(path, `// @ts-nocheck\n${shared}`);
+    // The reason of `state_lost` is an error code, but its union has no name.
+    const grown = shared.replace(
+      '"stopped" | "unfit";',
+      '"stopped" | "unfit" | "crashed";',
+    );
+    writeFileSync(path, `// @ts-nocheck\n${grown}`);
   }
 }
 
