@@ -1,7 +1,8 @@
 /**
  * A node for keyed_test.ts, which hosts rooms or calls them. The `deno.json` that runs it decides which release it uses.
  *
- * Its arguments are its name, `host` or `caller`, the port of EPMD, and the nodes to connect to. It stops on SIGTERM.
+ * Its arguments are its name, its role, the port of EPMD, and the nodes to connect to. The role is `caller`, `host`, or `saved=` or
+ * `durable=` and a SQLite file. It stops on SIGTERM.
  *
  * @module
  */
@@ -16,7 +17,8 @@ import {
 } from "rookery";
 import { assign, sendTo, setup } from "xstate";
 
-const [name, role, port, ...connect] = Deno.args as [string, string, string];
+const [name, given, port, ...connect] = Deno.args as [string, string, string];
+const [role, store] = given.split("=");
 const patient = { timeoutMs: 60_000 };
 const keys = Array.from({ length: 60 }, (_, key) => `${key}`);
 
@@ -79,6 +81,7 @@ const room = setup({
 const node = await startNode<{ room: ByKey<typeof room> }>({
   name,
   topologies: {},
+  ...store && { durable: { store } },
   // Generous limits, for a busy machine.
   drain_ms: 60_000,
   distribution: {
@@ -97,8 +100,9 @@ await waitForNodes(node, connect.length + 1, patient);
 let isStopping = false;
 process.on("SIGTERM", () => isStopping = true);
 
-if (role === "host") {
-  node.host("room", room, { store: false });
+if (role !== "caller") {
+  if (role === "durable") node.host("room", room);
+  else node.host("room", room, { store: role === "saved" && { everyMs: 200 } });
   while (!node.health().isReady) await sleep(20);
   console.log("ready");
   while (!isStopping) await sleep(20);
