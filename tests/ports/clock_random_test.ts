@@ -76,6 +76,7 @@ Deno.test("the real world implements all ports", () => {
     "interfaceName",
     "random",
     "readFile",
+    "runtimeProblem",
     "storeAccess",
     "tcp",
     "udp",
