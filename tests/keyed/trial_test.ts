@@ -23,6 +23,7 @@ async function watchedTrial(kind: Kind, seed: number) {
 }
 
 const known: Partial<Record<Kind, number[]>> = {
+  change: [2080406594],
   loss: [1639],
   split: [1, 376103510],
 };

@@ -87,7 +87,8 @@ export class Cluster {
     this.#stops.set(on, stopped);
     await stopped;
     this.#stops.delete(on);
-    if (isChecked && world.now - at > 4_000) {
+    // A key that no host can run waits 4 s for one that can, and is then offered once more.
+    if (isChecked && world.now - at > (on.wasRefused ? 5_000 : 4_000)) {
       world.fault("stop", `${on.id} needs ${world.now - at} ms to stop`);
     }
     if (on.state === "stopping") on.state = "stopped";

@@ -30,6 +30,8 @@ export interface Member {
   joinedAt: number;
   /** The number of events that it has sent. */
   sent: number;
+  /** Whether another host has refused one of its keys. */
+  wasRefused?: boolean;
 }
 
 /** A life begins with `input`, and continues through moves. `n` counts its events. */
@@ -241,6 +243,10 @@ export class Referee {
     const world = this.#world, text = `${on.id} ${JSON.stringify(event)}`;
     if (on.state === "dead" || world.isOver) return;
     switch (event.type) {
+      case "state_warning":
+        world.say(text);
+        if (world.kind === "change") on.wasRefused = true;
+        return;
       case "state_lost":
         world.say(text);
         world.count(`reports of ${event.reason}`);
