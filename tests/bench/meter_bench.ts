@@ -43,10 +43,9 @@ export async function run(): Promise<readonly Row[]> {
 
   const rows: Row[] = [];
   for (const name of names) {
-    const { needs, isNew, window } = loads[name]!;
+    const { needs, window } = loads[name]!;
     const counts = new Map<string, number>();
     for (const [version, script] of scripts) {
-      if (isNew && version === "released") continue;
       const place = needs === "database"
         ? await server!.newDatabase()
         : String(freePort());

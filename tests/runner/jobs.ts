@@ -26,12 +26,13 @@ const jobMsMax = 30 * 60_000;
 export const cores = Math.min(navigator.hardwareConcurrency, 8);
 
 /**
- * Calls `run` for each job. One job more than there are cores is always running. Many tests mostly wait, so further jobs start
- * while processors are idle, one a second. A fixed higher number would starve tests that have real time limits.
+ * Calls `run` for each job. `atLeast` jobs are always running. Many tests mostly wait, so further jobs start while processors
+ * are idle, one a second. A fixed higher number would starve tests that have real time limits.
  */
 export async function sideBySide(
   jobs: readonly Job[],
   run: (job: Job) => Promise<void>,
+  atLeast: number,
   idleCores: () => number = idleMeter(),
 ): Promise<void> {
   const waiting = [...jobs], running = new Set<Promise<void>>();
@@ -46,7 +47,7 @@ export async function sideBySide(
   }, 1_000);
   try {
     while (waiting.length > 0 || running.size > 0) {
-      while (waiting.length > 0 && running.size <= cores) start();
+      while (waiting.length > 0 && running.size < atLeast) start();
       await Promise.race(running);
     }
   } finally {

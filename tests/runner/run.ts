@@ -1,16 +1,18 @@
 /**
  * Runs tiers of tests, and prints a short report. Failures go to standard error.
  *
- *     run.ts TIER,TIER [PATH...] [--filter NAME] [--times]
+ *     run.ts TIER,TIER [PATH...] [--filter NAME] [--times] [--beside]
  *
  * Paths select files and folders within the tiers. `--times` prints the duration of each process.
+ * `--beside` is for a run that shares the processors with another one: it begins with the tests that mostly wait, and runs
+ * more than one at a time only while processors are idle.
  *
  * @module
  */
 import { parseArgs } from "node:util";
 import { filesUnder, root } from "../architecture/source.ts";
-import { type Result, runJob, sideBySide, sum } from "./jobs.ts";
-import { folderOf, type Job, jobsOf, tiers } from "./tiers.ts";
+import { cores, type Result, runJob, sideBySide, sum } from "./jobs.ts";
+import { folderOf, type Job, jobsOf, tiers, waitingFirst } from "./tiers.ts";
 
 const { values, positionals: [chosen = "", ...places] } = parseArgs({
   args: Deno.args,
@@ -18,6 +20,7 @@ const { values, positionals: [chosen = "", ...places] } = parseArgs({
   options: {
     filter: { type: "string" },
     times: { type: "boolean" },
+    beside: { type: "boolean" },
     // Has no effect: types are checked by `deno task check`.
     "no-check": { type: "boolean" },
   },
@@ -41,12 +44,12 @@ const options = values.filter === undefined ? [] : ["--filter", values.filter];
 const results: Result[] = [];
 
 console.log(`Running ${filesText(jobs)} of tests`);
-await sideBySide(jobs, async (job) => {
+await sideBySide(values.beside ? waitingFirst(jobs) : jobs, async (job) => {
   const result = await runJob(job, options);
   results.push(result);
   if (values.times) console.log(`${result.seconds} s  ${job.name}`);
   printIfLast(folderOf(job.name));
-});
+}, values.beside ? 1 : cores + 1);
 
 for (const { job, output } of results.filter(({ failed }) => failed > 0)) {
   const passing = /^.*\.\.\. (ok|ignored) \(.*\n/gm;

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
 import { filesUnder, root } from "../architecture/source.ts";
-import { cores, runJob, sideBySide } from "./jobs.ts";
-import { jobsOf, slow } from "./tiers.ts";
+import { runJob, sideBySide } from "./jobs.ts";
+import { jobsOf, slow, waitingFirst } from "./tiers.ts";
 
 const runner = ["run", "--allow-all", "tests/runner/run.ts"];
 
@@ -27,6 +27,16 @@ Deno.test("each file is in one job, and a new folder is in the tier main", () =>
   ]);
 });
 
+Deno.test("beside another run, the tests that wait come first", () => {
+  const names = ["npm/a", "interop/b", "browser/c", "interop/a"];
+  const jobs = names.map((name) => ({
+    name: `tests/${name}`,
+    tier: "rest" as const,
+    paths: [],
+  }));
+  assert.deepEqual(waitingFirst(jobs), [jobs[1], jobs[3], jobs[0], jobs[2]]);
+});
+
 Deno.test("the list of slow files names none that is gone", () => {
   const files = filesUnder(["tests"]);
   assert.deepEqual(slow.filter((path) => !files.includes(path)), []);
@@ -37,15 +47,20 @@ Deno.test("further jobs start only while processors are idle", async () => {
   const idle = [0, 1, 0], startedAtLook: number[] = [];
   const end = Promise.withResolvers<void>();
   let started = 0;
-  await sideBySide(Array(cores + 9).fill(job), () => {
-    started++;
-    return end.promise;
-  }, () => {
-    if (startedAtLook.push(started) === idle.length) end.resolve();
-    return idle[startedAtLook.length - 1] ?? 0;
-  });
-  assert.deepEqual(startedAtLook, [cores + 1, cores + 1, cores + 2]);
-  assert.equal(started, cores + 9);
+  await sideBySide(
+    Array(9).fill(job),
+    () => {
+      started++;
+      return end.promise;
+    },
+    1,
+    () => {
+      if (startedAtLook.push(started) === idle.length) end.resolve();
+      return idle[startedAtLook.length - 1] ?? 0;
+    },
+  );
+  assert.deepEqual(startedAtLook, [1, 1, 2]);
+  assert.equal(started, 9);
 });
 
 Deno.test("a job counts the tests of all its files", async () => {

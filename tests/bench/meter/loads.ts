@@ -13,8 +13,6 @@ export type Operation = (n: number) => Promise<void>;
 interface Load {
   /** What `start` gets: the URL of an empty database, or a free port for EPMD. */
   readonly needs: "database" | "port";
-  /** Whether the latest release lacks it. */
-  readonly isNew?: boolean;
   /** Operations that are counted. Ten times as many precede them, while V8 compiles. */
   readonly window: number;
   /** The time that an operation stands for, in ms. */
