@@ -9,11 +9,15 @@ import { reply } from "rookery";
 import { effectId, MemoryStore, refTo } from "rookery/durable";
 import {
   assign,
+  createActor,
   createMachine,
+  fromCallback,
   fromPromise,
   fromTransition,
   sendTo,
   setup,
+  spawnChild,
+  stopChild,
 } from "xstate";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, handOver, keysUpTo, Nodes, room } from "./rooms.ts";
@@ -77,6 +81,70 @@ Deno.test("a child that fails as it is created leads to onError", async () => {
   const actor = (await all.host(game, {}, {})).actor("room", "1");
   await all.settle(actor.ask({ type: "join" }));
   assert.equal((await all.settle<any>(actor.snapshot())).value, "refused");
+});
+
+Deno.test("an actor that ends stops a child that it no longer lists, which plain XState leaves running", async () => {
+  await using all = new Nodes();
+  let running = 0;
+  const watch = fromCallback(() => {
+    running++;
+    return () => running--;
+  });
+  // The second child takes the place of the first among the children.
+  const spawnWatch = spawnChild("watch", { id: "watch" });
+  const guard = createMachine({ entry: [spawnWatch, spawnWatch] }, {
+    actors: { watch },
+  });
+  const door = setup({ actors: { guard } }).createMachine({
+    initial: "locked",
+    states: {
+      locked: { invoke: { src: "guard" }, on: { open: "open" } },
+      open: {},
+    },
+  });
+  const old = await all.host(door);
+  await all.settle(old.actor("room", "stays").ask({ type: "open" }));
+  assert.equal(running, 0);
+  await contextOf(all, old);
+  const next = await handOver(all, old, door);
+  assert.equal(running, 2);
+  await all.settle(next.actor("room", "1").ask({ type: "open" }));
+  assert.equal(running, 0);
+  createActor(door).start().send({ type: "open" });
+  assert.equal(running, 1);
+});
+
+Deno.test("an actor that ends before its start frees the system ids below it, which plain XState keeps taken", async () => {
+  await using all = new Nodes();
+  const idle = createMachine({});
+  // XState removes `voice` from the children at once, but would stop it only when `player` starts.
+  const player = setup({ actors: { idle } }).createMachine({
+    entry: [
+      spawnChild("idle", { id: "voice", systemId: "voice" }),
+      stopChild("voice"),
+    ],
+  });
+  const look = assign(({ system }) => ({ isTaken: !!system.get("voice") }));
+  const game = createMachine({
+    context: { isTaken: false },
+    initial: "waiting",
+    states: {
+      waiting: { on: { join: "joining" } },
+      joining: { invoke: { src: "player" }, always: "refused" },
+      refused: { on: { look: { actions: look } } },
+    },
+  }, { actors: { player } });
+  const isTakenOn = async (node: any) => {
+    node.actor("room", "1").send({ type: "look" });
+    return (await contextOf(all, node)).isTaken;
+  };
+  const old = await all.host(game);
+  old.actor("room", "1").send({ type: "join" });
+  assert.equal(await isTakenOn(old), false);
+  assert.equal(await isTakenOn(await handOver(all, old, game)), false);
+  const plain = createActor(game).start();
+  for (const type of ["join", "look"]) plain.send({ type });
+  assert.equal(plain.getSnapshot().context.isTaken, true);
 });
 
 Deno.test("a kept reply moves under any name, whether or not its caller still waits", async () => {

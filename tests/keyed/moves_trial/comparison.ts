@@ -6,6 +6,7 @@
 // deno-lint-ignore-file no-explicit-any
 import { VirtualClock } from "rookery/sim";
 import { createActor } from "xstate";
+import { ended, isRunning } from "../../../src/statecharts/xstate_internals.ts";
 import { Cluster } from "./cluster.ts";
 import { Dice } from "./dice.ts";
 import { Outside } from "./outside.ts";
@@ -47,7 +48,14 @@ function take({ what, type, index }: Step, actor: any, outside: Outside): void {
 /** Returns what is seen after each step, for as long as the machine is active. */
 async function runPlain(seed: number, steps: Step[]): Promise<string[][]> {
   const outside = new Outside(), clock = new VirtualClock();
-  const actor = createActor(randomMachine(seed, outside), { clock });
+  // XState may leave an actor behind when an ancestor ends, which a key never does. The comparison ends there.
+  const actors: any[] = [];
+  const actor = createActor(randomMachine(seed, outside), {
+    clock,
+    inspect: ({ type, actorRef }) => {
+      if (type === "@xstate.actor") actors.push(actorRef);
+    },
+  });
   actor.subscribe({ error: () => {} });
   // XState may enter a state that it hasn't left, and then loses track of that state's delay. The comparison ends there.
   const system = actor.system as any, { schedule } = system.scheduler;
@@ -64,9 +72,19 @@ async function runPlain(seed: number, steps: Step[]): Promise<string[][]> {
     take(step, actor, outside);
     await clock.advanceAsync(STEP_MS);
     if (isConfused || actor.getSnapshot().status !== "active") break;
+    if (actors.some(isLeftBehind)) break;
     seen.push(outside.seen(actor.getSnapshot()));
   }
   return seen;
+}
+
+/** Whether an actor still runs, or holds its system id, although an ancestor has ended. */
+function isLeftBehind(actor: any): boolean {
+  const hasEndedAncestor = ({ _parent: parent }: any): boolean =>
+    !!parent &&
+    (parent._processingStatus === ended || hasEndedAncestor(parent));
+  return hasEndedAncestor(actor) &&
+    (isRunning(actor) || actor.system.get(actor.systemId) === actor);
 }
 
 async function runKey(
