@@ -25,7 +25,7 @@ async function watchedTrial(kind: Kind, seed: number) {
 const known: Partial<Record<Kind, number[]>> = {
   change: [2080406594],
   loss: [1639],
-  split: [1, 376103510],
+  split: [1, 106, 376103510],
 };
 
 for (const [kind, what] of Object.entries(worlds)) {

@@ -51,6 +51,8 @@ export interface Stamp {
 /** What has been seen of a key. */
 export class Key {
   readonly lives: number[] = [];
+  /** The lives that have processed an event. */
+  readonly usedLives = new Set<number>();
   readonly running = new Set<{ readonly on: Member }>();
   /** The latest `seq` of each sender. */
   readonly order = new Map<string, number>();
@@ -153,6 +155,7 @@ export class Referee {
     }
     this.processed.set(serial, { life, n: n + 1 });
     this.owed.delete(serial);
+    key.usedLives.add(life);
     const isSplit = world.kind === "split";
     const isExpected = life === key.lives.at(-1) && n === key.n;
     if (!isSplit && !isExpected && !key.mayReset) {

@@ -113,7 +113,7 @@ async function checkKeys(
   ]);
 
   const checkLives = (id: string, life: number) => {
-    const { lives, deaths, crashes } = referee.keyOf(id);
+    const { lives, usedLives, deaths, crashes } = referee.keyOf(id);
     const all = id.replace(/\/.*/, "/*");
     const own = referee.reports.filter(({ actor, reason }) =>
       actor === id || actor === all && reason !== "lost"
@@ -126,7 +126,8 @@ async function checkKeys(
     }
     const hasEnded = deaths + crashes > 0 ||
       own.some(({ reason }) => reason !== "superseded");
-    if (!hasEnded && life !== lives[0]) {
+    const winner = lives.find((each) => usedLives.has(each)) ?? lives[0];
+    if (!hasEnded && life !== winner) {
       world.fault("oldest", `of the lives ${lives} of ${id}, ${life} is left`);
     }
   };

@@ -42,7 +42,8 @@ export const rules = {
   changed:
     "Another version of a machine continues with the migrated state, and starts what it has added.",
   report: "What is lost is reported, and nothing else is.",
-  oldest: "Of several copies, the oldest stays.",
+  oldest:
+    "Of several copies, the oldest that has processed an event stays, or else the oldest.",
   agree: "In the end, all nodes reach the same copy.",
   idle: "An idle key stops and leaves the memory, and no other key does.",
   stop: "A node stops soon, and leaves no key running.",
