@@ -147,6 +147,24 @@ Deno.test("an actor that ends before its start frees the system ids below it, wh
   assert.equal(plain.getSnapshot().context.isTaken, true);
 });
 
+Deno.test("an open ask that has waited behind the event of a key on its own node holds no later message up", async () => {
+  await using all = new Nodes();
+  const gate = createMachine({
+    context: { waiting: undefined as any },
+    on: {
+      greet: { actions: sendTo(refTo("room", "2"), { type: "hello" }) },
+      wait: { actions: assign(({ event }) => ({ waiting: event.reply })) },
+      open: { actions: ({ context }) => context.waiting("open") },
+    },
+  });
+  const node = await all.host(gate), actor = node.actor("room", "1");
+  await contextOf(all, node);
+  actor.send({ type: "greet" });
+  const answer = actor.ask({ type: "wait" });
+  actor.send({ type: "open" });
+  assert.equal(await all.settle(answer), "open");
+});
+
 Deno.test("a kept reply moves under any name, whether or not its caller still waits", async () => {
   await using all = new Nodes();
   const channel = createMachine({
