@@ -1,5 +1,5 @@
 /**
- * The copies on a host that belong to one other host, and what that host has been told of them.
+ * The copies on a host that belong to one other host, and the listings that tell that host which of its keys are still here.
  *
  * @module
  */
@@ -10,12 +10,12 @@ import type { Copy } from "./copy.ts";
 const LISTED_MAX = 5_000;
 
 export class Departures {
-  /** Those whose actor runs. One that works goes to the end. */
+  /** The copies whose actor still runs. One that is found working goes to the end, so that all get their turn. */
   readonly running: Set<Copy> = new Set();
   readonly packed: Set<Copy> = new Set();
-  /** Those for which callers wait at the other host. They are packed first. */
+  /** The copies for which callers wait at the other host. They are packed first. */
   readonly wanted: Set<Copy> = new Set();
-  /** What the other host has yet to learn: for each key, whether this one has it. */
+  /** The changes that no listing has contained yet: for each key, whether this host has it now. */
   readonly #changes = new Map<string, boolean>();
   #isFirst = true;
 
@@ -23,7 +23,7 @@ export class Departures {
     return this.running.size + this.packed.size;
   }
 
-  /** Whether the listings so far say everything. */
+  /** Whether the listings so far cover all changes. */
   get isListed(): boolean {
     return this.#changes.size === 0 && !this.#isFirst;
   }
@@ -49,7 +49,7 @@ export class Departures {
     }
   }
 
-  /** Returns the next changes, and takes them for known. */
+  /** Returns the next changes, and forgets them. If they don't reach the other host, call `relist`. */
   nextListing(): Listing {
     const added: string[] = [], removed: string[] = [], isFirst = this.#isFirst;
     this.#isFirst = false;

@@ -1,8 +1,9 @@
 /**
  * Where a copy goes that belongs elsewhere.
  *
- * Its host gives it up only to one that runs it. If the owner refuses it, or its state can't be sent, it continues where it
- * is. When its node stops, it is offered to the other hosts in turn, and at its deadline once more to all.
+ * A host gives a copy up only when the receiver runs it. If the owner refuses the copy, or its state can't be sent, the copy
+ * continues where it is. When its node stops, a refused copy is offered to the other hosts in turn, and at its deadline
+ * once more to all of them.
  *
  * @module
  */
@@ -42,7 +43,7 @@ export class Plan {
     return next === undefined ? undefined : others.get(next);
   }
 
-  /** Whether packing the copy now would be in vain. */
+  /** Whether packing the copy now would be in vain: its state recently couldn't be sent, or no host is left to offer it to. */
   isStuck(hosts: Hosts, isStopping: boolean, nowMs: number): boolean {
     const { isUnsendable, refusedBy } = this.#copy, atMs = this.#repackAtMs;
     return atMs !== undefined &&
@@ -64,7 +65,7 @@ export class Plan {
     this.#copy.isUnsendable = true;
   }
 
-  /** Forgets the failures so far, since the state may have changed. */
+  /** Gives the copy one more try at its deadline. Earlier failures are forgotten, since the state may have changed. */
   beginLastTry(): void {
     this.isLastTry = true;
     this.#repackAtMs = this.#copy.refusedBy = undefined;

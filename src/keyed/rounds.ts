@@ -1,5 +1,7 @@
 /**
- * Connects a host with its machine in the tree: rounds run only while that does, and an error in one crashes it.
+ * Schedules the rounds of a host. In a round, the host does a part of its background work, such as moves and idle checks.
+ *
+ * Rounds run only while the host's machine runs in the supervision tree, and an error in a round crashes that machine.
  *
  * @module
  */
@@ -12,10 +14,10 @@ import { outsideTraces } from "../protocol/tracing.ts";
 /** Timers of runtimes overflow after 24 days. */
 const PAUSE_MS_MAX = 86_400_000;
 
-/** A round that is planned at most this much later than wanted stays as it is, in ms. Each new key asks for a sweep. */
+/** How much later than requested a round may run, in ms. Each new key requests one, and would otherwise reset the timer. */
 const SLACK_MS = 20;
 
-/** An incarnation of the machine. */
+/** The host's machine, from one start until it crashes or stops. */
 interface Incarnation {
   phase: Phase;
   show(phase: Phase): void;
