@@ -7,10 +7,12 @@
  * 4. A page with subscriptions uses the socket if it gets through.
  * 5. Both ends notice a dead connection.
  *
+ * `TRIAL_SEEDS=101-200` runs this range of seeds.
+ *
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, type Seeds } from "../support/sim_scenario.ts";
 import { type Cluster, clusterOf, users } from "./trial/cluster.ts";
 import { LATENCY_MS, type Network, networkOf } from "./trial/network.ts";
 import { type Pages, pagesOf } from "./trial/pages.ts";
@@ -32,7 +34,7 @@ scenario(
     try {
       const cluster = await clusterOf(trial),
         network = networkOf(trial, cluster.servers);
-      const pages = pagesOf(trial, cluster, network);
+      using pages = pagesOf(trial, cluster, network);
       for (const scene of [storm, play, readSlowly, cutSilently]) {
         await scene({ trial, cluster, network, pages });
         await pages.checkAll();
@@ -42,8 +44,18 @@ scenario(
       Math.random = realRandom;
     }
   },
-  { count: Number(Deno.env.get("TRIAL_SEEDS") ?? 32) },
+  seedsIn(Deno.env.get("TRIAL_SEEDS")),
 );
+
+function seedsIn(range: string | undefined): Seeds {
+  if (range === undefined) return { count: 32 };
+  const [first, last] = /^(\d+)-(\d+)$/.exec(range)?.slice(1).map(Number) ?? [];
+  if (!(first! <= last!)) {
+    throw new Error(`TRIAL_SEEDS=${range}: give a range, such as 1-100`);
+  }
+  const length = last! - first! + 1;
+  return { count: 0, known: Array.from({ length }, (_, at) => first! + at) };
+}
 
 async function storm({ trial, cluster, network, pages }: World): Promise<void> {
   const { random, chance, pass } = trial, { cuts } = network;

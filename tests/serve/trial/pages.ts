@@ -176,5 +176,15 @@ export function pagesOf(trial: Trial, cluster: Cluster, network: Network) {
     await trial.pass(0);
   }
 
-  return { all, calls, call, checkAll, any: () => all[random(all.length)]! };
+  return {
+    all,
+    calls,
+    call,
+    checkAll,
+    any: () => all[random(all.length)]!,
+    /** An open client listens for `pagehide` on the global object, which would keep the whole simulation in memory. */
+    [Symbol.dispose](): void {
+      for (const { client } of all) client.close();
+    },
+  };
 }
