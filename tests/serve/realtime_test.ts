@@ -150,6 +150,28 @@ Deno.test("the error of a stream that a proxy holds back names the cure", async 
   );
 });
 
+Deno.test("a page whose stream dies in silence has a new one within 15 s", async () => {
+  await using world = await room({}, { presence: undefined });
+  const { network } = world, page = world.page();
+  let isCut = false;
+  world.network = async (_, pass) => {
+    world.network = network;
+    const response = await pass();
+    const link = new TransformStream({
+      transform: (chunk, to) => void (isCut || to.enqueue(chunk)),
+    });
+    return new Response(response.body!.pipeThrough(link), response);
+  };
+  page.subscribe({});
+  await world.pass(10_001);
+  isCut = true;
+  world.own.send({ type: "move" });
+  await world.pass(11_000);
+  assert.equal(page.getSnapshot().moves, 0);
+  await world.pass(2_000);
+  assert.equal(page.getSnapshot().moves, 1);
+});
+
 Deno.test("pagehide ends the stream, and pageshow opens it again", async () => {
   await using world = await room();
   world.page().subscribe({});
