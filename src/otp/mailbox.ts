@@ -43,12 +43,17 @@ export function mailboxDepth(ref: AnyRef): number {
 export function keepLastEvents({ scheduler }: TimerSystem): void {
   const { cancelAll } = scheduler;
   scheduler.cancelAll = (source) => {
-    const { mailbox } = source as unknown as WithMailbox;
-    if (mailbox?._active && mailbox._current) {
-      lastEvents.set(source, mailbox._current.value);
-    }
+    noteLastEvent(source);
     cancelAll(source);
   };
+}
+
+/** For a system with a scheduler of its own, whose `cancelAll` must call this. */
+export function noteLastEvent(ref: AnyRef): void {
+  const { mailbox } = ref as unknown as WithMailbox;
+  if (mailbox?._active && mailbox._current) {
+    lastEvents.set(ref, mailbox._current.value);
+  }
 }
 
 /** The event that an actor was handling when it ended; undefined if it ended by itself or while it started. */

@@ -28,6 +28,7 @@ import type { CrossingCounts } from "../../protocol/overlay/crossings.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { partsOf } from "../../durable/format/message.ts";
 import type { KeyedView } from "../../keyed/view.ts";
+import type { ProcessAccess } from "../../processes/access.ts";
 import type { Crashes } from "../watch/crashes.ts";
 
 /** Length of the ids of viewers from other nodes, in bytes. */
@@ -58,6 +59,8 @@ export interface NodeInspectorParts {
   readonly crossings: (overlay: string) => CrossingCounts;
   /** The durable actors of this node; undefined without any. */
   readonly durable: () => DurableNode | undefined;
+  /** Has the directory, which says which nodes host which types. */
+  readonly access?: () => Pick<ProcessAccess, "directory" | "registry">;
   /** The schema with which an actor was spawned. */
   readonly acceptsOf: (ref: AnyRef) => StandardSchema | undefined;
   /** Turns debug events of a topology on or off. Returns whether the topology exists. */

@@ -4,6 +4,7 @@
  * @module
  */
 import { inspectorMachine } from "../../../actors/distribution/inspector.ts";
+import type { KeyCrash } from "../../keyed/view.ts";
 import {
   type AnyRef,
   type ChildSpec,
@@ -22,6 +23,9 @@ import { inspectorPath, inspectorProcess } from "./request.ts";
 export class LazyInspector {
   readonly #parts: NodeInspectorParts;
   readonly #crashes: Crashes;
+  /** Apart from the others, so that keys that crash all the time don't push those out. */
+  readonly #keyCrashes = new Crashes();
+  #keyCrashCount = 0;
   #loading: Promise<NodeInspector> | undefined;
   #inspector: NodeInspector | undefined;
   /** Calls of other nodes that wait until the inspector is loaded. */
@@ -35,6 +39,12 @@ export class LazyInspector {
 
   load(): Promise<NodeInspector> {
     return this.#loading ??= this.#start();
+  }
+
+  keyCrashed({ id: path, ref, ...crash }: KeyCrash): void {
+    const atMs = this.#parts.world.clock.wallMs();
+    const sequence = ++this.#keyCrashCount;
+    this.#keyCrashes.add({ ...crash, sequence, atMs, path }, ref);
   }
 
   /** Whether other nodes inspect this one. */

@@ -7,7 +7,6 @@ import {
   type AnyRef,
   lastEventOf,
   type Lifecycle,
-  type LifecycleEvent,
   type Logic,
   logicOf,
 } from "../../otp/mod.ts";
@@ -27,23 +26,36 @@ const stackLinesMax = 30;
 const stackLineCharsMax = 300;
 const sourceCharsMax = 4_000;
 
-type Crashed = Extract<LifecycleEvent, { readonly type: "crashed" }>;
+type Crashed =
+  & Pick<CrashReport, "sequence" | "atMs" | "path" | "isLate">
+  & { readonly error: unknown };
 
 interface Kept {
-  readonly logic: Logic;
+  readonly logic: Logic | undefined;
   readonly report: Omit<CrashReport, "chart">;
 }
 
 export class Crashes {
   readonly #kept: Kept[] = [];
-  readonly #forget: () => void;
+  readonly #forget: (() => void) | undefined;
 
-  constructor(lifecycle: Lifecycle) {
-    this.#forget = lifecycle.subscribe((event, ref) => {
-      if (event.type === "crashed" && this.#hasTime(event)) {
-        this.#keep(event, ref);
-      }
+  /** Without a lifecycle, it keeps only what is passed to `add`. */
+  constructor(lifecycle?: Lifecycle) {
+    this.#forget = lifecycle?.subscribe((event, ref) => {
+      if (event.type === "crashed") this.add(event, ref);
     });
+  }
+
+  /** Without the actor, the report has only the error. */
+  add(event: Crashed, ref: AnyRef | undefined): void {
+    if (!this.#hasTime(event)) return;
+    try {
+      const logic = ref && logicOf(ref);
+      this.#kept.push({ logic, report: reportOf(event, ref) });
+      if (this.#kept.length > crashesMax) this.#kept.shift();
+    } catch {
+      // Snapshots of custom logic can be anything.
+    }
   }
 
   /** Reports after this sequence number. */
@@ -53,14 +65,14 @@ export class Crashes {
   ): readonly CrashReport[] {
     return this.#kept.filter(({ report }) => report.sequence > sequence)
       .map(({ report, logic }) => {
-        const chart = chartOf(logic);
+        const chart = logic && chartOf(logic);
         return chart === undefined ? report : { ...report, chart };
       });
   }
 
   /** Stops recording. */
   close(): void {
-    this.#forget();
+    this.#forget?.();
   }
 
   /** Whether there were few crashes lately. */
@@ -68,36 +80,34 @@ export class Crashes {
     const earlier = this.#kept.at(-perSecondMax)?.report.atMs ?? -Infinity;
     return atMs - earlier >= 1_000;
   }
-
-  #keep(event: Crashed, ref: AnyRef): void {
-    try {
-      this.#kept.push({ logic: logicOf(ref), report: reportOf(event, ref) });
-      if (this.#kept.length > crashesMax) this.#kept.shift();
-    } catch {
-      // Snapshots of custom logic can be anything.
-    }
-  }
 }
 
 function reportOf(
-  { sequence, atMs, path, error }: Crashed,
-  ref: AnyRef,
+  { sequence, atMs, path, error, isLate }: Crashed,
+  ref: AnyRef | undefined,
 ): Omit<CrashReport, "chart"> {
-  const { value, context } = stateOf(ref);
-  const event = lastEventOf(ref);
+  const { value, context } = ref ? stateOf(ref) : {};
+  const event = ref && lastEventOf(ref);
   const stack = stackOf(error);
-  const action = actionIn(stack, logicOf(ref));
+  const action = ref && actionIn(stack, logicOf(ref));
   return {
     sequence,
     atMs: Math.round(atMs),
     path,
     ...(value !== undefined && { value }),
     context: jsonOf(context),
-    ...(event && { event: payloadOf(event) }),
+    ...(event && { event: payloadOf(withoutReply(event)) }),
     causes: causesOf(error),
     stack,
     ...(action && { action }),
+    ...(isLate && { isLate }),
   };
+}
+
+/** Reading the `reply` of a request would count as the machine's promise to answer. */
+function withoutReply(event: object): object {
+  const { reply: _, ...fields } = Object.getOwnPropertyDescriptors(event);
+  return Object.create(null, fields);
 }
 
 /** The lines of a stack trace, without the message. */

@@ -101,7 +101,7 @@ export interface Step {
 
 /** A changed part of a context. */
 export interface Change {
-  /** Keys that lead to it, outermost first. */
+  /** Keys that lead to it, outermost first. In a list or a set, the key is the position after the step's earlier changes. */
   readonly path: readonly string[];
   /** Missing if it was added. */
   readonly before?: Json;
@@ -130,6 +130,8 @@ export interface CrashReport {
   readonly stack: readonly string[];
   /** The action that threw, if its name is in the stack. */
   readonly action?: { readonly name: string; readonly source: string };
+  /** The error comes from an action or a cleanup of a key whose actor had ended, so no state is known. */
+  readonly isLate?: true;
 }
 
 /** A change in an actor's lifecycle. These are recorded even without viewers. */
@@ -235,6 +237,8 @@ export interface NodeFacts {
   readonly overlays: readonly OverlayFacts[];
   readonly topologies: readonly TopologyFacts[];
   readonly connections: readonly ConnectionFacts[];
+  /** Nodes that have stopped in order while this one was watched. Earlier releases don't send it. */
+  readonly stopped?: readonly string[];
 }
 
 export interface OverlayFacts {
