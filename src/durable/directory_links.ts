@@ -16,13 +16,16 @@ import type { LocalActor } from "../api/erlang.ts";
 import type { RunningActors } from "../processes/actors.ts";
 import { processLogic } from "../processes/logic.ts";
 import { ActorHandle } from "../processes/typed/actor_handle.ts";
+import type {
+  ErlangCall,
+  ErlangCalls,
+} from "../processes/typed/erlang_calls.ts";
 import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../protocol/messaging/directory.ts";
 import { Atom, format, type Pid } from "../wire/etf/mod.ts";
 import type { Links } from "./cluster/links.ts";
-import type { ErlangCalls, KeyedEvent } from "./erlang_calls.ts";
 import {
   type Batch,
   type Outcome,
@@ -72,7 +75,7 @@ export class DirectoryLinks implements Links {
         const { batch, reply } = event as unknown as Delivery;
         reply(
           erlang && event.type === "erlang"
-            ? erlang.answer(event as KeyedEvent)
+            ? erlang.answer(event as ErlangCall)
             : handle(batch),
         );
       });

@@ -6,7 +6,7 @@ import { MemoryStore, refTo } from "rookery/durable";
 import { t } from "rookery/erlang";
 import { Atom, Tuple } from "rookery/etf";
 import { serve } from "rookery/serve";
-import { LANE_MAX } from "../../src/keyed/router.ts";
+import { QUEUE_MAX } from "../../src/keyed/router.ts";
 import { as, RestWorld, users } from "../http/rest_world.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { add, keysUpTo, Nodes, room } from "./rooms.ts";
@@ -146,10 +146,10 @@ Deno.test("a caller keeps a limited number of messages for a key, and reports th
   const node = await all.start();
   node.host("room", room, { store: false });
   const actor = node.actor("room", "1");
-  const mayGoOn = keysUpTo(LANE_MAX + 1).map(() =>
+  const mayGoOn = keysUpTo(QUEUE_MAX + 1).map(() =>
     actor.send({ type: "keep" })
   );
-  assert.equal(mayGoOn.indexOf(false), LANE_MAX / 2 - 1);
+  assert.equal(mayGoOn.indexOf(false), QUEUE_MAX / 2 - 1);
   await assert.rejects(actor.ask(add), { code: "busy" });
   await all.pass(2_500);
   assert.deepEqual(all.seen("message_dropped"), [{

@@ -85,7 +85,7 @@ Deno.test("a request that fails for lack of hosts doesn't blame the last one", (
 Deno.test("the events of an actor that is about to move stay with it, and others pass them", () => {
   const { router, route, log, ask } = rig();
   const author = { isPacked: true, sending: undefined };
-  router.send(route, "room/1", "1", "1", author);
+  router.send(route, "room/1", "1", "1", { author });
   ask("2");
   assert.deepEqual(log, ["2 to a"]);
   assert.deepEqual(router.reclaim(author).map(({ content }) => content), ["1"]);

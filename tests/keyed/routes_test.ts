@@ -1,8 +1,6 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { VirtualClock } from "../../src/sim/clock.ts";
 import { Route, Routes } from "../../src/keyed/routes.ts";
-import { KeyedSender } from "../../src/keyed/sender.ts";
 import { hostsEntry } from "../../src/protocol/keyed/entries.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
 import { keysOf } from "./one_host.ts";
@@ -24,31 +22,6 @@ function rig() {
   return { routes: new Routes(directory, "a"), list };
 }
 
-/** Sends an event to `room/1` the durable way. `requests` are those for actors in memory. */
-function sendEvent(routes: Routes, storeNode: string | undefined) {
-  const clock = new VirtualClock();
-  const requests: any[] = [], outcomes: unknown[] = [];
-  const router: any = {
-    request(...given: unknown[]) {
-      requests.push(given.at(-1));
-      return () => {};
-    },
-  };
-  const durable: any = {
-    entryOf: () => storeNode,
-    hostAt: () => ({ accept() {} }),
-  };
-  new KeyedSender(durable, { clock, routes, router, flush: () => undefined })
-    .send({
-      from: "a",
-      to: "room/1",
-      message: { n: 1, event: { type: "add" } } as any,
-      timeoutMs: 1_000,
-      done: (outcome) => outcomes.push(outcome),
-    });
-  return { requests, outcomes };
-}
-
 Deno.test("if hosts disagree about the store, a node goes by its own choice, or else by the store", () => {
   const { routes, list } = rig();
   list(hostsEntry("room"), "b");
@@ -57,26 +30,6 @@ Deno.test("if hosts disagree about the store, a node goes by its own choice, or 
   assert.equal(routes.isInMemory("room"), false);
   list(hostsEntry("room"), "a");
   assert.equal(routes.isInMemory("room"), true);
-});
-
-Deno.test("an event that a durable actor may have got doesn't also go to one in memory", async () => {
-  const { routes, list } = rig();
-  list("room", "b");
-  const { requests } = sendEvent(routes, "b");
-  await Promise.resolve();
-  list(hostsEntry("room"), "a");
-  assert.equal(requests.length, 0);
-});
-
-Deno.test("an event that has waited for the first host tells its sender why it didn't arrive", async () => {
-  for (const code of ["closed", "timeout", "noproc"]) {
-    const { routes, list } = rig();
-    const { requests, outcomes } = sendEvent(routes, undefined);
-    list(hostsEntry("room"), "b");
-    requests[0].settle({ ok: false, code });
-    await Promise.resolve();
-    assert.deepEqual(outcomes, [code]);
-  }
 });
 
 Deno.test("a key that was at its owner is looked for at the next owner", () => {

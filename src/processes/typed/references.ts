@@ -2,7 +2,7 @@
  * References to actors within events, replies and snapshots.
  *
  * A reference is encoded as `["counter"]` for an actor with that name on any node, as `["counter", "web@10.0.0.1"]` for
- * one on that node, or as the node and the three numbers of a pid. `["order", null, "42"]` is a durable actor. After a
+ * one on that node, or as the node and the three numbers of a pid. `["order", null, "42"]` is an actor by key. After a
  * node, the `spawn` of `spawn_name.ts` may follow, which earlier releases ignore.
  *
  * @module
@@ -36,7 +36,7 @@ export class ActorReferences implements References {
     const [first, node, ...numbers] = address as [string, string?, ...number[]];
     if (typeof first !== "string") throw new TypeError("Cannot read an actor");
     const handles = this.#handles();
-    if (node === null) return handles.durable?.(first, String(numbers[0]));
+    if (node === null) return handles.byKey?.(first, String(numbers[0]));
     if (typeof node === "number") {
       const [serial = 0, creation = 0] = numbers;
       const pid = new Pid(first, node, serial, creation);

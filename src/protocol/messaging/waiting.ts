@@ -26,8 +26,8 @@ export interface Waiting {
   readonly wanted: Wanted;
   readonly deadlineMs: number;
   run(address: Address): void;
-  /** `error` lists the nodes if the name is ambiguous. */
-  fail(code: RequestFailure, error?: unknown): void;
+  /** `nodes` is given if the name is ambiguous. */
+  fail(code: RequestFailure, nodes?: readonly string[]): void;
 }
 
 interface Queue {

@@ -1,21 +1,24 @@
 /**
- * Passes messages of Erlang and Elixir processes on to durable actors: `{key, event}`, or `{key, event, request_id}`.
+ * Passes messages of Erlang and Elixir processes on to actors by key: `{key, event}`, or `{key, event, request_id}`.
  *
  * @module
  */
 import type { EventObject } from "xstate";
-import { ActorError } from "../api/actor_error.ts";
+import { ActorError } from "../../api/actor_error.ts";
 import {
   type EventReader,
   type EventShapes,
   EventTerms,
-} from "../protocol/erlang/event_terms.ts";
-import { type AnyTermType, t } from "../protocol/erlang/term_type.ts";
-import { reasonOf } from "../protocol/reason.ts";
-import { Atom, type Encodable, type Term, Tuple } from "../wire/etf/mod.ts";
-import type { DurableHandle, DurableHandles } from "./caller/handle.ts";
+} from "../../protocol/erlang/event_terms.ts";
+import { type AnyTermType, t } from "../../protocol/erlang/term_type.ts";
+import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
+import { reasonOf } from "../../protocol/reason.ts";
+import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
+import type { ObservableHandle } from "./observable_handle.ts";
 
-export interface KeyedEvent {
+type Handle = Pick<ObservableHandle<never>, "answer">;
+
+export interface ErlangCall {
   readonly type: "erlang";
   readonly key: string;
   readonly event: EventObject;
@@ -26,14 +29,14 @@ export interface KeyedEvent {
 export class ErlangCalls implements EventReader {
   readonly #type: string;
   readonly #events: EventTerms;
-  readonly #actor: (key: string) => DurableHandle;
-  readonly #dropped: DurableHandles["dropped"];
+  readonly #actor: (key: string) => Handle;
+  readonly #dropped: MessagingHost["dropped"];
 
   constructor(
     type: string,
     shapes: object,
-    actor: (key: string) => DurableHandle,
-    dropped: DurableHandles["dropped"],
+    actor: (key: string) => Handle,
+    dropped: MessagingHost["dropped"],
   ) {
     this.#type = type;
     this.#events = new EventTerms(shapes as EventShapes);
@@ -41,7 +44,7 @@ export class ErlangCalls implements EventReader {
     this.#dropped = dropped;
   }
 
-  read(term: Term, isCall: boolean): KeyedEvent | undefined {
+  read(term: Term, isCall: boolean): ErlangCall | undefined {
     if (!(term instanceof Tuple) || term.elements.length > 3) return undefined;
     const [first, second, third] = term.elements;
     if (first === undefined || second === undefined) return undefined;
@@ -57,8 +60,8 @@ export class ErlangCalls implements EventReader {
     return t.term;
   }
 
-  /** Resolves to the answer once the effect of the event is stored. */
-  async answer({ key, event, id, isCall }: KeyedEvent): Promise<Encodable> {
+  /** Resolves to the term that answers the process, once the actor has answered. */
+  async answer({ key, event, id, isCall }: ErlangCall): Promise<Encodable> {
     const reply = isCall && this.#events.replyTo(event.type);
     try {
       const { value, isReply } = await this.#actor(key).answer(

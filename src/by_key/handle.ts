@@ -1,0 +1,380 @@
+/**
+ * What `node.actor(type, key)` returns. It passes each call on to the handle for keyed or for durable actors. While no host
+ * of the type is known, the call first waits in `ways.ts`.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any -- src/api/durable.ts has the types
+import type { EventObject } from "xstate";
+import { ActorError } from "../api/actor_error.ts";
+import type { AskOptions } from "../api/actors.ts";
+import type {
+  DurableActor,
+  DurableAskOptions,
+  EnqueueOptions,
+  Recurrence,
+  Schedule,
+} from "../api/durable.ts";
+import type { Waiting } from "../api/durable_waiting.ts";
+import { declared } from "../durable/actor/schedules.ts";
+import {
+  ASK_MS,
+  DurableHandle,
+  type DurableHandles,
+  readRetry,
+  type RetryOptions,
+} from "../durable/caller/handle.ts";
+import { KeyedHandle, type KeyedHandles } from "../keyed/handle.ts";
+import { notDurable, type Routes } from "../keyed/routes.ts";
+import { checkOptions } from "../processes/call_options.ts";
+import { checkType, eventText } from "../processes/typed/actor_handle.ts";
+import type { DurableTarget } from "../processes/typed/actor_reference.ts";
+import {
+  type Answered,
+  type FromPage,
+  type Interest,
+  ObservableHandle,
+  type ReportOptions,
+} from "../processes/typed/observable_handle.ts";
+import type { Observation } from "../processes/typed/observation.ts";
+import type { PresentId } from "../protocol/messaging/presence.ts";
+import { steppingKey } from "../statecharts/live_actor.ts";
+import { decodeValue } from "../wire/values/decode.ts";
+import { encodeValue } from "../wire/values/encode.ts";
+import type { Found, Purpose, Way, Ways } from "./ways.ts";
+
+/** Shared by all such handles of a node. */
+export interface ByKeyHandles {
+  readonly durable: DurableHandles;
+  readonly keyed: KeyedHandles;
+  readonly routes: Routes;
+  readonly ways: Ways;
+}
+
+type Delegate = KeyedHandle | DurableHandle;
+
+/** Makes a call, and must not throw. After a wait, `options` has the time limit that this handle needs. */
+type Call<Result> = (
+  handle: Delegate,
+  options: DurableAskOptions | undefined,
+) => Promise<Result>;
+
+type Observing = Parameters<KeyedHandle["observations"]>;
+type Observations = AsyncGenerator<Observation, void, void>;
+
+export class ByKeyHandle extends ObservableHandle<DurableTarget>
+  implements DurableActor<any, any> {
+  readonly #parts: ByKeyHandles;
+  #keyed: KeyedHandle | undefined;
+  #durable: DurableHandle | undefined;
+
+  constructor(type: string, key: string, parts: ByKeyHandles) {
+    super(`${type}/${key}`, { type, key }, parts.durable);
+    this.#parts = parts;
+  }
+
+  /** Whether the actor is keyed. Undefined while no host of its type is known. */
+  get isInMemory(): boolean | undefined {
+    return this.#parts.routes.isInMemory(this.target.type);
+  }
+
+  protected get askMs(): number {
+    return ASK_MS;
+  }
+
+  send(event: EventObject, options?: unknown): boolean {
+    const handle = this.#known();
+    if (handle instanceof KeyedHandle) return handle.send(event, options);
+    checkOptions(options, this.#parts.durable);
+    // A key whose action sends this event must not move until the event has arrived.
+    const arrived = steppingKey()?.sendsByHandle();
+    try {
+      return handle
+        ? handle.sendThen(event, arrived)
+        : this.#sendLater(event, arrived);
+    } catch (error) {
+      arrived?.();
+      throw error;
+    }
+  }
+
+  /** Sends an event. Calls `settled` once it has arrived, or was dropped. */
+  sendThen(event: EventObject, settled: () => void): boolean {
+    return this.#known()?.sendThen(event, settled) ??
+      this.#sendLater(event, settled);
+  }
+
+  ask(event: EventObject, options?: DurableAskOptions): Promise<any> {
+    return this.#known()?.ask(event, options) ??
+      this.#answerLater(event, options).then(({ value }) => value);
+  }
+
+  answer(
+    event: EventObject,
+    options?: DurableAskOptions,
+    page?: FromPage,
+  ): Promise<Answered> {
+    return this.#known()?.answer(event, options, page) ??
+      this.#answerLater(event, options, page);
+  }
+
+  snapshot(options?: AskOptions): Promise<any> {
+    return this.#call(options, (handle, given) => handle.snapshot(given));
+  }
+
+  observe(interest: Interest, options?: AskOptions): Promise<Observation> {
+    return this.#call(
+      options,
+      (handle, given) => handle.observe(interest, given),
+    );
+  }
+
+  observations(...given: Observing): Observations {
+    return this.#known()?.observations(...given) ?? this.#observeLater(given);
+  }
+
+  reportPresent(
+    ids: readonly PresentId[],
+    options?: ReportOptions,
+  ): Promise<void> {
+    return this.#call(
+      options,
+      (handle, given) => handle.reportPresent(ids, given),
+    );
+  }
+
+  delete(options?: AskOptions): Promise<void> {
+    return this.#call(options, (handle, given) => handle.delete(given));
+  }
+
+  async result(
+    { timeoutMs = Infinity, ...options }: AskOptions = {},
+  ): Promise<any> {
+    let known = Infinity;
+    const last = await this.waitChecking(
+      ({ status }) => status === "done",
+      { ...options, timeoutMs },
+      ({ deletions, snapshot }) => {
+        if (deletions === undefined) return;
+        // Without a snapshot, the error is `noproc`.
+        if (snapshot && deletions > known) {
+          const message = `${this.name} was deleted before it had finished`;
+          throw new ActorError(message, "exit");
+        }
+        known = deletions;
+      },
+    );
+    return last.output;
+  }
+
+  async create(
+    given?: unknown,
+    options?: AskOptions & EnqueueOptions,
+  ): Promise<any> {
+    if (this.#known() || options && "transaction" in options) {
+      return await this.#inStore("create").create(given, options);
+    }
+    const input = this.#copyOf(given);
+    return await this.#callDurable(
+      "create",
+      options,
+      (handle) => handle.create(input, options),
+    );
+  }
+
+  async enqueue(event: EventObject, options?: EnqueueOptions): Promise<void> {
+    await this.#inStore("enqueue").enqueue(event, options);
+  }
+
+  log(name: string): ReturnType<DurableHandle["log"]> {
+    return this.#inStore("log").log(name);
+  }
+
+  async schedule(
+    name: string,
+    when: Recurrence,
+    event: EventObject,
+    options?: AskOptions,
+  ): Promise<void> {
+    this.#needDurable("schedule");
+    const { references } = this.#parts.durable;
+    const set = declared(name, when, eventText(event, references));
+    await this.#callDurable(
+      "schedule",
+      options,
+      (handle) => handle.schedule(set, options),
+    );
+  }
+
+  schedules(options?: AskOptions): Promise<readonly Schedule<any>[]> {
+    return this.#callDurable(
+      "schedules",
+      options,
+      (handle) => handle.schedules(options),
+    );
+  }
+
+  unschedule(name: string, options?: AskOptions): Promise<boolean> {
+    return this.#callDurable(
+      "unschedule",
+      options,
+      (handle) => handle.unschedule(name, options),
+    );
+  }
+
+  waiting(options?: AskOptions): Promise<Waiting> {
+    return this.#callDurable(
+      "waiting",
+      options,
+      (handle) => handle.waiting(options),
+    );
+  }
+
+  async retry(given?: RetryOptions): Promise<any> {
+    this.#needDurable("retry");
+    const { options } = readRetry(given, this.#parts.durable);
+    return await this.#callDurable(
+      "retry",
+      options,
+      (handle) => handle.retry(given),
+    );
+  }
+
+  /** Undefined while no host is known. */
+  #known(): Delegate | undefined {
+    const way = this.#parts.ways.find(this.target.type, this.name);
+    return way && this.#delegateFor(way);
+  }
+
+  #delegateFor(way: Way): Delegate {
+    const { durable, keyed } = this.#parts;
+    return way === "durable"
+      ? this.#durable ??= new DurableHandle(this, durable)
+      : this.#keyed ??= new KeyedHandle(this.name, way, keyed);
+  }
+
+  /** @throws {TypeError} If the type is known to be keyed, and so lacks this method. */
+  #needDurable(method: string): void {
+    const route = this.#parts.routes.find(this.target.type);
+    if (route?.isInMemory) throw notDurable(method, route);
+  }
+
+  /** The handle for a method that only durable actors have, and that works without a host. */
+  #inStore(method: string): DurableHandle {
+    this.#needDurable(method);
+    return this.#delegateFor("durable") as DurableHandle;
+  }
+
+  #call<Result>(
+    options: DurableAskOptions | undefined,
+    call: Call<Result>,
+  ): Promise<Result> {
+    const handle = this.#known();
+    return handle ? call(handle, options) : this.#later("call", options, call);
+  }
+
+  /** Calls a method that only durable actors have. */
+  #callDurable<Result>(
+    method: string,
+    options: AskOptions | undefined,
+    call: (handle: DurableHandle) => Promise<Result>,
+  ): Promise<Result> {
+    return this.#call(options, async (handle) => {
+      this.#needDurable(method);
+      return await call(handle as DurableHandle);
+    });
+  }
+
+  /** Makes a call once a host is known. */
+  #later<Result>(
+    purpose: Purpose,
+    options: DurableAskOptions | undefined,
+    call: Call<Result>,
+  ): Promise<Result> {
+    return new Promise((resolve, reject) => {
+      const { durable } = this.#parts, sinceMs = durable.nowMs();
+      checkOptions(options, durable);
+      const { timeoutMs = ASK_MS, signal } = options ?? {};
+      if (!(timeoutMs >= 0)) {
+        throw new RangeError(`Cannot wait ${timeoutMs} ms`);
+      }
+      signal?.throwIfAborted();
+      const abort = (): void => {
+        cancel();
+        if (purpose === "event") {
+          const tookMs = durable.nowMs() - sinceMs;
+          durable.counters?.asked(this.target.type, tookMs, "aborted");
+        }
+        reject(signal!.reason);
+      };
+      signal?.addEventListener("abort", abort, { once: true });
+      const cancel = this.#wait(purpose, timeoutMs, (handle, found) => {
+        signal?.removeEventListener("abort", abort);
+        const left = { ...options, timeoutMs: found.leftMs };
+        resolve(call(handle, found.way === "durable" ? options : left));
+      });
+    });
+  }
+
+  /** A durable handle is told when the wait began, and counts its time limit from then. A keyed one needs `leftMs`. */
+  #wait(
+    purpose: Purpose,
+    timeoutMs: number,
+    then: (handle: Delegate, found: Found) => void,
+  ): () => void {
+    const { ways, durable } = this.#parts, { type } = this.target;
+    return ways.wait(type, this.name, purpose, timeoutMs, (found) => {
+      const handle = found.way === "durable"
+        ? new DurableHandle(this, durable, found)
+        : this.#delegateFor(found.way);
+      then(handle, found);
+    });
+  }
+
+  #sendLater(event: EventObject, settled: (() => void) | undefined): boolean {
+    checkType(event);
+    const copy = this.#copyOf(event);
+    // Only an event that is refused gets its handle before this returns.
+    let isFree = true;
+    this.#wait("event", ASK_MS, (handle, { leftMs }) => {
+      isFree = handle.sendThen(copy, settled, leftMs);
+    });
+    return isFree;
+  }
+
+  async #answerLater(
+    event: EventObject,
+    options: DurableAskOptions | undefined,
+    page?: FromPage,
+  ): Promise<Answered> {
+    checkType(event);
+    const copy = this.#copyOf(event);
+    return await this.#later(
+      "event",
+      options,
+      (handle, given) => handle.answer(copy, given, page),
+    );
+  }
+
+  /** Makes the first request as soon as a host is known, so that it comes before the events that were sent after this call. */
+  async *#observeLater(given: Observing): Observations {
+    const [, endMs, signal] = given;
+    const leftMs = Math.max(0, endMs - this.#parts.durable.nowMs());
+    const timeoutMs = Math.min(ASK_MS, leftMs);
+    let all!: Observations;
+    const first = await this.#later(
+      "observer",
+      signal ? { timeoutMs, signal } : { timeoutMs },
+      (handle) => (all = handle.observations(...given)).next(),
+    );
+    if (first.done) return;
+    yield first.value;
+    yield* all;
+  }
+
+  /** The caller may change a value while its call waits. */
+  #copyOf<Value>(value: Value): Value {
+    const { references } = this.#parts.durable;
+    return decodeValue(encodeValue(value, { references }), references) as Value;
+  }
+}

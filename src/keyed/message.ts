@@ -1,0 +1,85 @@
+/**
+ * A message for a keyed actor, from the call until its outcome. It may be sent several times, and to several hosts.
+ *
+ * @module
+ */
+import { Kind } from "../protocol/messaging/keyed_address.ts";
+import type {
+  OutgoingRequest,
+  RequestOutcome,
+} from "../protocol/messaging/outcome.ts";
+import type { Route } from "./routes.ts";
+
+/** A keyed actor as the sender of events. When it moves, it takes those along that haven't left. */
+export interface Author {
+  /** Whether it is about to move. Its further events then don't leave from this node. */
+  readonly isPacked: boolean;
+  /** Its events that have no outcome yet. */
+  sending: Set<Message> | undefined;
+}
+
+interface Router {
+  /** Receives the outcome of one attempt. */
+  answered(message: Message, outcome: RequestOutcome): void;
+}
+
+/** `Messaging` gets it as the request of each attempt. The caller's own `request` only learns the last outcome. */
+export class Message implements OutgoingRequest {
+  readonly subject: OutgoingRequest["subject"];
+  content: OutgoingRequest["content"];
+  readonly deadlineMs: number;
+  readonly isWork: boolean;
+  readonly needsLanes: boolean | undefined;
+  /** Where the latest attempt went. */
+  node: string | undefined;
+  /** The actor's id: `type/key`. */
+  readonly to: string;
+  readonly route: Route;
+  /** The kind and the tag of its address, as `keyed_address.ts` describes them. */
+  label: string;
+  readonly request: OutgoingRequest;
+  /** Set if a keyed actor has sent it with `sendTo`. */
+  author: Author | undefined;
+  /** Set together with `author`, whose parcel needs it. */
+  eventType: string | undefined;
+  /** During an attempt, the `n` of its address, which is at least 1. Otherwise 0. */
+  n = 0;
+  /** Cancels the current attempt. */
+  giveUp: (() => void) | undefined;
+  /** Whether it has its outcome, or was cancelled. */
+  isOver = false;
+  readonly #router: Router;
+
+  constructor(
+    router: Router,
+    route: Route,
+    to: string,
+    label: string,
+    request: OutgoingRequest,
+  ) {
+    this.#router = router;
+    this.route = route;
+    this.to = to;
+    this.label = label;
+    this.request = request;
+    this.subject = request.subject;
+    this.content = request.content;
+    this.deadlineMs = request.deadlineMs;
+    this.isWork = request.isWork;
+    this.needsLanes = request.needsLanes;
+  }
+
+  /** Whether it is an event that wants no reply. A host confirms those as soon as they arrive. */
+  get isEvent(): boolean {
+    return this.label[0] === Kind.SEND || this.isFromOutbox;
+  }
+
+  /** Whether a durable actor has sent it. Hosts recognise a repetition of those. */
+  get isFromOutbox(): boolean {
+    return this.label[0] === Kind.SEND_ONCE;
+  }
+
+  settle(outcome: RequestOutcome): void {
+    this.#router.answered(this, outcome);
+  }
+}
