@@ -15,6 +15,7 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../protocol/messaging/directory.ts";
+import { keyAdvice } from "../protocol/messaging/key_advice.ts";
 import { Messaging } from "../protocol/messaging/messaging.ts";
 import type { MessagingHost } from "../protocol/messaging/messaging_host.ts";
 import type { RecipientEnd } from "../protocol/messaging/recipient.ts";
@@ -148,6 +149,7 @@ export class ProcessAccess {
       nowMs,
       listenerFailed,
       unreachable: parts.unreachable,
+      keyAdvice: (id) => keyAdvice(this.directory, id),
     };
   }
 

@@ -32,7 +32,10 @@ export function callError(
     readonly timeoutMs: number;
     readonly cause: unknown;
   },
-  { references, unreachable }: Pick<Handles, "references" | "unreachable">,
+  { references, unreachable, keyAdvice }: Pick<
+    Handles,
+    "references" | "unreachable" | "keyAdvice"
+  >,
 ): Error {
   const [type] = partsOf(name);
   const why = cause === undefined
@@ -48,9 +51,10 @@ export function callError(
     );
   }
   if (outcome === "noproc") {
+    const advice = keyAdvice(name);
     return new ActorError(
       `No connected node hosts ${type} (waited ${timeoutMs} ms)${
-        textOf(unreachable())
+        advice ? `. ${advice}` : textOf(unreachable())
       }${why}`,
       "noproc",
       undefined,
