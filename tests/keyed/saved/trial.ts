@@ -1,6 +1,7 @@
 /**
  * The specification of saved actors, as a seeded random trial on the simulated network. Each `fault(rule, …)` is one of its
- * rules. In all worlds, nodes join and stop, requests are repeated, and subscribers watch.
+ * rules. In all worlds, nodes join and stop, requests are repeated, subscribers watch, and pages come and go. The rules
+ * for pages are in `trial_pages.ts`.
  *
  * A state is the number of its latest step, and the trial knows each step's parent. So it knows what any state descends from.
  * A step is _safe_ once a running copy has had it for `everyMs` and a few writes while the store worked for that node.
@@ -10,8 +11,9 @@
 // deno-lint-ignore-file no-explicit-any
 import { startNode } from "rookery";
 import { simulation } from "rookery/sim";
-import { enqueueActions, fromCallback, setup } from "xstate";
+import { assign, enqueueActions, fromCallback, setup } from "xstate";
 import { KeepingStore } from "./keeping_store.ts";
+import { pagesOf, QUIET_KEY } from "./trial_pages.ts";
 
 export const worlds = {
   calm: "all nodes stop at once, and keys are deleted",
@@ -175,6 +177,19 @@ export async function trial(
   const storeReturns = (all: Member[]) =>
     all.forEach((on) => on.goodFrom = now() + RETURN_MS + 4 * writeMs);
 
+  const pages = pagesOf({
+    ...{ sim, now, sleep, below, say, fault, count, trailOf },
+    servers: awake,
+    nextSerial: () => ++lastSerial,
+    mayFail: (at) => at <= troubleUntil,
+    contextOf: (wanted) =>
+      [...copies].find(({ key }) => key === wanted)?.self.getSnapshot().context,
+    async storedOf(key) {
+      const row = await database.load(`board/${key}`);
+      return row && JSON.parse(row.state).machine?.snapshot.context;
+    },
+  });
+
   function stepped(
     on: Member,
     { key, step }: any,
@@ -198,6 +213,7 @@ export async function trial(
     if (trail.some((each) => each.serial === serial)) {
       fault("once", `board/${key} has event ${serial} twice`);
     }
+    pages.processed(serial, trail);
     if (now() < dueAt - 100) {
       fault("timer", `a timer of board/${key} rings ${dueAt - now()} ms early`);
     }
@@ -258,11 +274,11 @@ export async function trial(
       enqueue(() => event.reply?.(step));
     });
     const fail = ({ context }: any) => {
-      excuse(context.key);
+      excuse(context.key), pages.disturb()();
       throw new Error("a bug in the machine");
     };
     return setup({ actors: { probe } }).createMachine({
-      context: ({ input }: any) => ({ key: input, step: 0 }),
+      context: ({ input }: any) => ({ key: input, step: 0, present: [] }),
       invoke: {
         src: "probe",
         input: ({ context, self }: any) => ({ key: context.key, self }),
@@ -270,6 +286,9 @@ export async function trial(
       on: {
         add: { actions: add },
         fail: { actions: fail },
+        "rookery.presence": {
+          actions: assign({ present: ({ event }: any) => event.present }),
+        },
         read: {
           actions: ({ context, event }: any) => event.reply(context.step),
         },
@@ -336,6 +355,7 @@ export async function trial(
       idleMs,
       input: (key: string) => key,
     });
+    pages.serveOn(on);
     on.state = "up";
     for (
       let left = 200;
@@ -363,8 +383,10 @@ export async function trial(
     for (const copy of copies) if (copy.on === on) copies.delete(copy);
     excuse("*"), trouble(RECOVER_MS), count("deaths");
     if (up().length === 0) silentAt = now(); // nobody is left to report it
-    const host = sim.network.host(on.address);
-    if (chance(0.5)) host.setInterface("down");
+    const host = sim.network.host(on.address), isSilent = chance(0.5);
+    if (isSilent) host.setInterface("down");
+    pages.serverDies(on, isSilent), pages.disturb()();
+    if (chance(0.3)) pages.leaveAll();
     host.kill();
     sim.clock.setTimeout(() => sim.host(on.address).clock.sleep(), 0);
   }
@@ -420,9 +442,13 @@ export async function trial(
     const at = now();
     say(`${on.id} deletes board/${key}`);
     deletingUntil.set(key, at + 25_000); // if the call fails, it may still take effect
-    if (
-      !await call(on, key, "delete", (board) => board.delete().then(() => true))
-    ) return void excuse(key);
+    const isDeleted = await call(
+      on,
+      key,
+      "delete",
+      (board) => board.delete().then(() => true),
+    ).finally(pages.disturb());
+    if (!isDeleted) return void excuse(key);
     deletedAt.set(key, at), deletingUntil.set(key, now()), count("deletions");
   }
   function watch(on: Member, key: string) {
@@ -443,7 +469,7 @@ export async function trial(
 
   async function outage() {
     say("the store is down"), count("outages");
-    const at = now(), ms = pick([300, 3_000, 12_000]);
+    const at = now(), ms = pick([300, 3_000, 12_000]), ends = pages.disturb();
     isDown = true, trouble(ms + 8_000);
     await sleep(Math.min(ms, 1_500));
     const running = [...copies].map(({ key }) => key);
@@ -469,6 +495,7 @@ export async function trial(
       storeReturns(members),
       trouble(8_000),
       say("the store is back");
+    ends();
   }
   async function split() {
     const on = pick(up()),
@@ -480,6 +507,7 @@ export async function trial(
         "only the store",
       ]);
     say(`${on.id}: ${kind}`), count(kind), excuse("*");
+    const ends = pages.disturb();
     troubleUntil = splitUntil = Infinity;
     const stopped = kind !== "pause" && up().length > 2 && chance(0.3) &&
       stop(on); // in the middle of its handover
@@ -504,7 +532,7 @@ export async function trial(
       }
     }
     if (on.isPaused || on.isCut) storeReturns([on]);
-    on.isPaused = on.isCut = false;
+    on.isPaused = on.isCut = false, ends();
     troubleUntil = splitUntil = now() + RECOVER_MS;
     await Promise.all([stopped, sleep(7_000)]); // until the nodes have met again
   }
@@ -520,13 +548,14 @@ export async function trial(
         )
       );
     say(`links fail: ${links.join(" ")}`), count("failed links"), excuse("*");
+    const ends = pages.disturb();
     troubleUntil = splitUntil = Infinity;
     for (const [from, to] of links) {
       sim.network.setLink(from!, to!, { lossRate: 1 });
     }
     await sleep(pick([3_000, 9_000, 22_000]));
     for (const [from, to] of links) sim.network.setLink(from!, to!, null);
-    say("heal");
+    say("heal"), ends();
     troubleUntil = splitUntil = now() + RECOVER_MS;
     await sleep(7_000);
   }
@@ -537,7 +566,7 @@ export async function trial(
     say(`the database goes back to ${at} ms`), count("rewinds");
     journal = journal.filter((entry) => entry.at <= at);
     for (const { name, given } of journal) void restored[name](...given);
-    database = restored, trouble(15_000);
+    database = restored, trouble(15_000), pages.disturb()();
     for (const on of members) on.goodFrom = now() + 9_000; // leases from the past must run out
     for (const step of steps) if (step) step.goodMs = 0; // only those that a copy still has become safe again
     excuse("*"), deletedAt.clear(), silentAt = now();
@@ -546,11 +575,13 @@ export async function trial(
   }
   async function restartAll() {
     say("all stop"), count("stops of all"), trouble(Infinity);
+    const ends = pages.disturb();
+    if (chance(0.3)) pages.leaveAll();
     if (is("death") && chance(0.3)) up().forEach(die);
     else if (chance(0.5)) await Promise.all(up().map(stop));
     else for (const on of up()) await stop(on), await sleep(pick([0, 1_500]));
     restartedAt = now();
-    await join();
+    await join().finally(ends);
     await join();
     troubleUntil = now() + (is("calm") ? 0 : RECOVER_MS);
   }
@@ -581,6 +612,7 @@ export async function trial(
         if (on.state !== "stopped") die(on);
         await sleep(below(7_000));
         for (let left = 2; left > 0 && up().length < 3; left--) await join();
+        if (chance(0.5)) await sleep(15_000); // pages must be right by then
       });
       moves.push(
         () => (trouble(3_000),
@@ -602,13 +634,19 @@ export async function trial(
       for (let left = 12_000; left > 0; left--) await sleep(50), age();
     })();
     await Promise.all([join(), join(), join()]);
-    let isLoaded = true;
+    let isLoaded = true, hasPages = true;
+    void (async () => {
+      for (let left = 1_200; hasPages && left > 0; left--) {
+        await sleep(500), await pages.check();
+      }
+    })();
     const load = (async () => {
       for (let left = 3_000; isLoaded && left > 0; left--) {
         const on = pick(awake()),
-          key = `${below(chance(0.7) ? 2 : 14)}`,
+          key = `${below(chance(0.7) ? 2 : +QUIET_KEY)}`,
           what = dice.next(); // two keys are busy, the others go idle
         if (on && what < 0.04 && watchers.size < 8) watch(on, `${below(8)}`);
+        else if (what > 0.85) pages.act();
         else if (on) void (what < 0.15 ? read : add)(on, key);
         await sleep(below(240));
       }
@@ -622,9 +660,12 @@ export async function trial(
     await load;
     for (
       let left = 300;
-      left > 0 && (open > 0 || now() <= Math.max(troubleUntil, splitUntil));
+      left > 0 &&
+      (open > 0 || pages.isBusy || now() <= Math.max(troubleUntil, splitUntil));
       left--
     ) await sleep(200);
+    pages.leaveAll();
+    await sleep(1_000);
 
     say("all is quiet");
     const keys = Array.from({ length: 14 }, (_, n) => `${n}`),
@@ -675,6 +716,7 @@ export async function trial(
       }
     }
     for (const watcher of [...watchers]) watcher.end();
+    pages.checkOutcomes(), hasPages = false;
 
     say("many changes");
     const start = { ...written }, startAt = now();
@@ -746,6 +788,10 @@ export async function trial(
     await stop(fresh);
   }
 
+  // Clients spread their attempts by chance, and warn if their events have to wait.
+  const { random } = Math, { warn } = console;
+  Math.random = () => dice.next();
+  console.warn = say;
   try {
     let isDone = false;
     const done = story().finally(() => isDone = true);
@@ -757,8 +803,10 @@ export async function trial(
     fault("throws", error?.stack ?? String(error));
   }
   const found = [...faults];
+  pages.leaveAll();
   // A node that died while it stopped holds a real timer, which would outlive the test.
   for (const on of stops.keys()) sim.host(on.address).clock.wake();
   await sim.clock.runUntilAsync(() => stops.size === 0, 70_000);
+  Math.random = random, console.warn = warn;
   return { faults: found, counts };
 }
