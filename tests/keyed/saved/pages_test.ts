@@ -58,7 +58,7 @@ async function served(seed = 1, batches = true) {
     clock.setTimeout(() => all.sim.host("10.0.0.1").clock.sleep(), 0);
   }
   return {
-    ...{ all, server, key, enter, kill },
+    ...{ all, holder, server, key, enter, kill },
     async [Symbol.asyncDispose]() {
       for (const client of clients) client.close();
       all.sim.host("10.0.0.1").clock.wake();
@@ -120,6 +120,18 @@ Deno.test("15 s after a power failure, nobody is present if all have left", asyn
   page.leave();
   await all.pass(15_000);
   assert.deepEqual((await all.contextOf(server, key)).present, []);
+});
+
+Deno.test("after a stop of all hosts, the save learns who has left, without a call", async () => {
+  await using world = await served();
+  const { all, holder, server, key } = world, page = world.enter("ann");
+  await all.pass(2_000);
+  page.leave();
+  await all.settle(Promise.all([holder.stop(), server.stop()]));
+  assert.deepEqual((await all.storedOf(key)).present, ["ann"]);
+  await all.saving(board);
+  await all.pass(10_000);
+  assert.deepEqual((await all.storedOf(key)).present, []);
 });
 
 Deno.test("a save doesn't grow with the number of events that a page has sent", async () => {
