@@ -22,9 +22,12 @@ const board = createMachine({
 });
 
 /** Two hosts, and pages whose server runs on the one that doesn't have their key. */
-async function served(seed = 1, batches = true) {
+async function served(seed = 1, batches = true, options = {}) {
   const all = new SavingNodes(seed), { clock } = all.sim.host("10.0.0.99");
-  const [holder, server] = [await all.saving(board), await all.saving(board)];
+  const [holder, server] = [
+    await all.saving(board, options),
+    await all.saving(board, options),
+  ];
   const key = await all.keyOn(holder), clients: { close(): void }[] = [];
   const api = serve(server, {
     room: {
@@ -38,16 +41,21 @@ async function served(seed = 1, batches = true) {
     batches,
     identify: (request: Request) => request.headers.get("user"),
   });
-  function enter(user: string) {
+  /** `pass` gets each request on its way. */
+  function open(user: string, pass = (request: Request) => api(request)) {
     const client: any = connect("http://localhost/api", {
       clock,
       headers: () => ({ user }),
-      fetch: (url, init) => api(new Request(url, init)),
+      fetch: (url, init) => pass(new Request(url, init)),
     });
-    const actor = client.actor("room", key);
-    actor.subscribe({});
     clients.push(client);
+    const actor = client.actor("room", key);
     return { user, actor, leave: () => client.close() };
+  }
+  function enter(user: string) {
+    const page = open(user);
+    page.actor.subscribe({});
+    return page;
   }
   /** Without `isSilent`, the other node learns of it at once. */
   function kill(isSilent: boolean): void {
@@ -58,7 +66,7 @@ async function served(seed = 1, batches = true) {
     clock.setTimeout(() => all.sim.host("10.0.0.1").clock.sleep(), 0);
   }
   return {
-    ...{ all, holder, server, key, enter, kill },
+    ...{ all, holder, server, key, api, open, enter, kill },
     async [Symbol.asyncDispose]() {
       for (const client of clients) client.close();
       all.sim.host("10.0.0.1").clock.wake();
@@ -152,4 +160,66 @@ Deno.test("a save doesn't grow with the number of events that a page has sent", 
   const early = await sizeAfter(50), late = await sizeAfter(500);
   assert.equal((await all.storedOf(key)).count, 550);
   assert.ok(late < early + 100, `${early}, then ${late}`);
+});
+
+/** Lets new pages send one event each, and returns the size of the save. */
+async function sizeAfterVisits(world: any, pages: number): Promise<number> {
+  const { all, key, open } = world;
+  const visit = () => open("visitor").actor.send({ type: "count" });
+  await all.settle(Promise.all(Array.from({ length: pages }, visit)));
+  await all.pass(1_100);
+  return (await all.store.load(`room/${key}`)).state.length;
+}
+
+function setClocksAhead({ all }: any, minutes: number): void {
+  for (const host of ["10.0.0.1", "10.0.0.2"]) {
+    all.sim.host(host).clock.aheadMs += minutes * 60_000;
+  }
+}
+
+for (const [what, idleMs] of [["runs on", Infinity], ["goes idle", 300]]) {
+  Deno.test(`the save of a key that ${what} doesn't grow with the number of its visitors`, async () => {
+    await using world = await served(1, false, { idleMs });
+    const sizes: number[] = [];
+    for (let round = 0; round < 4; round++) {
+      sizes.push(await sizeAfterVisits(world, 70));
+      setClocksAhead(world, 6);
+    }
+    assert.equal((await world.all.storedOf(world.key)).count, 280);
+    assert.ok(sizes[3]! < sizes[0]! + 200, `${sizes}`);
+  });
+}
+
+Deno.test("a repeated event of a page counts once, also if the key has forgotten the page", async () => {
+  for (
+    const [minutes, visitors, outcome] of [
+      [4, 70, "confirmed"],
+      [6, 60, "confirmed"],
+      [6, 70, "uncertain"],
+    ] as const
+  ) {
+    await using world = await served(1, false);
+    const { all, key, api } = world, held = Promise.withResolvers<void>();
+    let requests = 0;
+    const { actor } = world.open("ann", async (request) => {
+      if (++requests === 3) await held.promise;
+      const response = await api(request);
+      if (requests === 2) throw new TypeError("The answer is lost");
+      return response;
+    });
+    // The silence counts from the latest event.
+    await all.settle(actor.send({ type: "count" }));
+    await all.pass(1_100);
+    setClocksAhead(world, 60);
+    const sent = actor.send({ type: "note", text: "once" }).then(
+      () => "confirmed",
+      (error: any) => error.isUncertain ? "uncertain" : error,
+    );
+    await all.pass(1_100);
+    setClocksAhead(world, minutes);
+    await sizeAfterVisits(world, visitors);
+    held.resolve();
+    assert.equal(await all.settle(sent), outcome);
+    assert.deepEqual((await all.storedOf(key)).notes, ["once"]);
+  }
 });
