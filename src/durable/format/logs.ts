@@ -160,6 +160,8 @@ export interface LogChanges {
 /** `Commit` is public, and only Rookery's own stores have logs. */
 export interface LoggedCommit extends Commit {
   readonly logs?: LogChanges | undefined;
+  /** For lists: the time of a change that has no steps, as the save of a saved actor. A whole number. */
+  readonly changedAtMs?: number | undefined;
 }
 
 /** A log in the list of an actor's logs. */

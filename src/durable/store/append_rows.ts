@@ -53,7 +53,7 @@ export function rowOf(append: Append, leases: Leases): AppendRow {
     value,
     writer,
     due: dueOf(append.dueAtMs),
-    changed: last ? Math.floor(last.atMs) : null,
+    changed: last ? Math.floor(last.atMs) : commit?.changedAtMs ?? null,
     sinceUs: append.sinceUs,
     count: steps.length,
     steps: JSON.stringify(

@@ -61,10 +61,16 @@ async function lifeIn(store: unknown): Promise<void> {
       Object.fromEntries(actors.map(({ key, fields }: any) => [key, fields])),
       { 1: { n: 3, kept: null }, 2: { n: 1, kept: note } },
     );
+    await room("2").snapshot();
     await room("1").ask(add);
     await eventually(async () =>
       assert.equal(await node.count("room", { where: { n: 4 } }), 1)
     );
+    const timesOf = (all: readonly any[]) =>
+      Object.fromEntries(all.map(({ key, changedAtMs }) => [key, changedAtMs]));
+    const before = timesOf(actors);
+    const after = timesOf((await node.list("room")).actors);
+    assert.ok(after[1] > before[1] && after[2] === before[2]);
   }
   {
     await using durable = await start(store);

@@ -15,6 +15,7 @@ import {
   type StoredActor,
   type StoreOptions,
 } from "../../../ports/store.ts";
+import type { LoggedCommit } from "../../format/logs.ts";
 import type { DuePage, FreeActor, Terms } from "../../../ports/coordination.ts";
 import { CHECKS_UNSEEN, dueOf } from "../append_rows.ts";
 import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
@@ -75,7 +76,7 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
   #append(append: Append): boolean {
     const { id, state, status, value, writer, dueAtMs, steps } = append;
     const before = this.#rows.get(id);
-    const commit = commitOf(append, this.takenLeases);
+    const commit: LoggedCommit | undefined = commitOf(append, this.takenLeases);
     if (!this.commitAppend(append, commit)) return false;
     const history = before?.history ?? [];
     history.push(...steps);
@@ -84,7 +85,7 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
       history.splice(0, history.length - this.#history);
     }
     const changedAtMs = steps.findLast(({ isNote }) => !isNote)?.atMs ??
-      before?.changedAtMs ?? Date.now();
+      commit?.changedAtMs ?? before?.changedAtMs ?? Date.now();
     this.#rows.set(id, {
       id,
       seq: this.headOf(id)!.seq,
