@@ -232,3 +232,48 @@ Deno.test("a node with saved and durable types saves the first, and hands the wo
     [],
   ]);
 });
+
+for (const isAbandoned of [true, false]) {
+  const what = isAbandoned
+    ? "releases the durable work that it abandons after 5 s"
+    : "keeps its lease if it abandons no durable work";
+  Deno.test(`a stopping node ${what}, while its last saves go on`, async () => {
+    await using all = new SavingNodes();
+    let starts = 0;
+    const job = room.provide({
+      actors: { work: fromPromise(() => new Promise(() => starts++)) },
+    });
+    const [a, b] = [await all.saving(), await all.withStore()];
+    a.host("job", job);
+    if (isAbandoned) {
+      await all.settle(a.actor("job", "1").ask({ type: "work" }));
+    }
+    b.host("job", job);
+    const keys = keysUpTo(800), { store } = all, { append } = store;
+    const addAll = () =>
+      all.settle(Promise.all(keys.map((key) => a.actor("room", key).ask(add))));
+    await addAll();
+    await all.pass(100);
+    store.append = async (batch: { id: string }[]) => {
+      if (batch[0]?.id.startsWith("room/")) {
+        await new Promise<void>((end) => all.sim.clock.setTimeout(end, 900));
+      }
+      return append.call(store, batch);
+    };
+    const leases = store.takenLeases.size;
+    let isStopped = false;
+    const stopped = a.stop().then(() => isStopped = true);
+    if (isAbandoned) {
+      await all.pass(4_900);
+      assert.equal(starts, 1);
+      await addAll();
+      await all.pass(1_300);
+      assert.deepEqual([starts, isStopped], [2, false]);
+    }
+    await all.settle(stopped);
+    const saves = await Promise.all(keys.map((key) => all.storedOf(key)));
+    assert.ok(saves.every(({ n }) => n === (isAbandoned ? 2 : 1)));
+    assert.equal(store.takenLeases.size - leases, isAbandoned ? 1 : 0);
+    assert.deepEqual([all.losses, all.seen("lease_lost")], [[], []]);
+  });
+}
