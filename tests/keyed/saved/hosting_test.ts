@@ -61,25 +61,6 @@ Deno.test("any node deletes a saved key, and none enqueues for it", async () => 
   assert.equal(await all.ask(caller, "1", add), 1);
 });
 
-Deno.test("a new field of the index is filled in when its key is loaded, and one that fails doesn't prevent saves", async () => {
-  await using all = new SavingNodes();
-  const first = await all.saving();
-  for (const key of "12") await all.ask(first, key, add);
-  await all.settle(first.stop());
-  const index = { n: ({ context }: any) => context.n, bad: () => ({}) };
-  const [node, other] = [
-    await all.saving(room, { index }),
-    await all.withStore(),
-  ];
-  await all.contextOf(node, "1");
-  await all.pass(1_000);
-  for (const each of [node, other]) {
-    const page = await all.settle<any>(each.list("room", { where: { n: 1 } }));
-    assert.deepEqual(page.actors.map(({ key }: any) => key), ["1"]);
-  }
-  assert.match(all.seen("state_warning")[0].message, /index.bad/);
-});
-
 Deno.test("a deployment from store: false to saved loses no room, even one that passes through old hosts again", async () => {
   await using all = new SavingNodes();
   const keys = keysUpTo(30), old = [await all.host(), await all.host()];

@@ -14,14 +14,17 @@ const index = {
   kept: ({ context }: any) => context.kept?.slice(0, 300),
 };
 
-async function start(store: any, everyMs?: number) {
+async function start(store: any, everyMs?: number, fields = {}) {
   const losses: unknown[] = [];
   const node = await startNode<any>(
     { topologies: {}, durable: { store } },
     undefined,
     (event) => void (event.type === "state_lost" && losses.push(event)),
   );
-  node.host("room", room, { index, ...everyMs && { store: { everyMs } } });
+  node.host("room", room, {
+    index: { ...index, ...fields },
+    ...everyMs && { store: { everyMs } },
+  });
   return {
     node,
     room: (key: string): any => node.actor("room", key),
@@ -76,7 +79,9 @@ async function lifeIn(store: unknown): Promise<void> {
     await using durable = await start(store);
     assert.equal(await durable.room("1").ask(add), 5);
   }
-  await using last = await start(store, 20);
+  const isOpen = (snapshot: any) => snapshot.matches("open");
+  await using last = await start(store, 20, { isOpen });
+  assert.equal(await last.node.count("room", { where: { isOpen: true } }), 2);
   assert.equal(await last.room("1").ask(add), 6);
   assert.equal(await last.room("large").ask(add), 1);
 }

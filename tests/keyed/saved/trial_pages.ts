@@ -208,7 +208,8 @@ export function pagesOf(parts: PagesParts) {
   function checkPage({ user, key, actor }: Page, { step }: any) {
     const shown = actor.getSnapshot(), trail = parts.trailOf(step);
     const oldest = trail.find(({ at }) => at <= now() - LAG_MS)?.n ?? 0;
-    const isKept = shown?.step === 0 || trail.some(({ n }) => n === shown?.step);
+    const isKept = shown?.step === 0 ||
+      trail.some(({ n }) => n === shown?.step);
     if (!isKept || shown.step < oldest) {
       return fault("page", `${user} shows step ${shown?.step}, not ${step}`);
     }

@@ -1,0 +1,57 @@
+/**
+ * Adds the fields that are new in `index` to saves whose keys don't run. It computes them from the stored state, since a
+ * start would run the key's callbacks and fire its timers. A key that runs brings its own fields up to date.
+ *
+ * @module
+ */
+import type { AnyMachineSnapshot } from "xstate";
+import { parseRecord } from "../../durable/format/record.ts";
+import type { SavingStore } from "../../durable/saving_store.ts";
+import { fitState, snapshotOf } from "../../statecharts/stored_fit.ts";
+import type { StoredMachine } from "../../statecharts/stored_machine.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import type { Copies } from "../copies.ts";
+import { durablePartOf, indexed, rewritten } from "./row.ts";
+import type { Saves } from "./saves.ts";
+
+export interface NewFieldsParts {
+  readonly store: SavingStore;
+  readonly copies: Copies;
+  readonly saves: Saves;
+}
+
+/** Resolves to false if another write of the row got in the way. Rejects if the store fails. */
+export async function fillIn(
+  id: string,
+  { store, copies, saves }: NewFieldsParts,
+): Promise<boolean> {
+  const { access, lease, references } = store, { life } = access;
+  const row = await access.load(id);
+  if (!row || row.head.holder !== null) return true;
+  const { machine, bookkeeping } = parseRecord(row.state);
+  if (!machine || durablePartOf(bookkeeping)) return true;
+  let snapshot: AnyMachineSnapshot;
+  try {
+    const stored = decodeValue(JSON.stringify(machine), references);
+    const { type } = copies, { version } = bookkeeping;
+    const fit = fitState(id, type, stored as StoredMachine, version);
+    snapshot = snapshotOf(id, type, fit);
+  } catch (error) {
+    copies.warnings.kept(id, error);
+    return true;
+  }
+  const index = indexed(id, bookkeeping, snapshot, copies);
+  // Parsing the text as a record has dropped parts that earlier releases need.
+  const record = JSON.parse(row.state);
+  record.bookkeeping.indexed = index.bookkeeping.indexed;
+  const same = rewritten(id, row, lease.id, life);
+  if (saves.isBusy(id)) return false;
+  const result = await saves.exclusively(id, () =>
+    saves.append({
+      ...same,
+      state: JSON.stringify(record),
+      commit: { ...same.commit, terms: index.terms },
+    }));
+  if ("error" in result) throw result.error;
+  return result.type === "accepted";
+}
