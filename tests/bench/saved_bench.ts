@@ -1,6 +1,9 @@
 /**
- * Compares an `ask` to a busy saved key with one to a key with `store: false`, in alternating rounds. Two processes on Deno
- * have 100 keys and 64 callers, and every answer is checked. The processor time is that of both, without PostgreSQL's.
+ * Compares an `ask` to a busy saved key with one to a key with `store: false`. Each round measures both, in alternating order,
+ * and the result is the median of the rounds' ratios, so that a change in the machine's speed affects few of them.
+ *
+ * Two processes on Deno have 100 keys and 64 callers, and every answer is checked. The processor time is that of both,
+ * without PostgreSQL's.
  *
  * @module
  */
@@ -14,8 +17,11 @@ import { PostgresServer, sql } from "../support/postgres.ts";
 import { median, type Row } from "./table.ts";
 import { processorMs } from "./usage.ts";
 
-const keys = 100, callers = 64, everyMs = 1_000;
-const rounds = 7, warmUpRounds = 1, forMs = 3_000;
+const keys = 100, fewKeys = 10, callers = 64, everyMs = 1_000;
+const rounds = 16, warmUpRounds = 4;
+
+/** The asks of a measurement end just before their saves are due, and the pause covers these. So it pays for one save of each key. */
+const forMs = 950, pauseMs = 200;
 
 const driver = new URL("../support/beam/driver.ts", import.meta.url);
 const command = [Deno.execPath(), "run", "-A", fileURLToPath(driver)];
@@ -39,19 +45,24 @@ export async function run(): Promise<readonly Row[]> {
     processorMs(caller.process) + processorMs(callee.process);
   const writes = async () =>
     Number((await sql(store, "SELECT sum(seq) FROM durable_actor"))[0]![0]);
-  async function measured(type: string) {
+  async function measured(type: string, used = keys) {
     const writesBefore = await writes(), beforeMs = spentMs();
-    const asks = await caller.run(callKeys, type, keys, callers, forMs);
-    // The last saves belong to this round.
-    await sleep(everyMs + 200);
+    const asks = await caller.run(callKeys, type, used, callers, forMs);
+    await sleep(pauseMs);
     const costUs = (spentMs() - beforeMs) * 1_000 / asks;
     return { asks, costUs, writes: await writes() - writesBefore };
   }
   const samples: Record<string, Awaited<ReturnType<typeof measured>>>[] = [];
+  const order = ["memory", "saved"];
   for (let round = -warmUpRounds; round < rounds; round++) {
-    const memory = await measured("memory"), saved = await measured("saved");
-    if (round >= 0) samples.push({ memory, saved });
+    const sample: typeof samples[number] = {};
+    for (const type of order.reverse()) sample[type] = await measured(type);
+    if (round >= 0) samples.push(sample);
   }
+  const few = await measured("saved", fewKeys);
+  const ratios = samples
+    .map(({ saved, memory }) => saved!.costUs / memory!.costUs)
+    .sort((a, b) => a - b);
   const row = (
     name: string,
     unit: string,
@@ -60,17 +71,24 @@ export async function run(): Promise<readonly Row[]> {
   return [
     row("ask, store: false: processor", "µs", ({ memory }) => memory!.costUs),
     row("ask, saved: processor", "µs", ({ saved }) => saved!.costUs),
-    row(
-      "ask, saved: times store: false",
-      "",
-      ({ saved, memory }) => saved!.costUs / memory!.costUs,
-    ),
+    { name: "ask, saved: times store: false", unit: "", value: median(ratios) },
+    { name: "the same, lower quartile", unit: "", value: ratios[rounds / 4]! },
+    {
+      name: "the same, upper quartile",
+      unit: "",
+      value: ratios.at(-1 - rounds / 4)!,
+    },
     row(`saved: asks in ${forMs} ms`, "", ({ saved }) => saved!.asks),
     row(
       `saved: writes for them, on ${keys} keys`,
       "",
       ({ saved }) => saved!.writes,
     ),
+    {
+      name: `saved: writes for ${few.asks} asks on ${fewKeys} keys`,
+      unit: "",
+      value: few.writes,
+    },
   ];
 }
 
