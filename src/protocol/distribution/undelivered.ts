@@ -57,7 +57,7 @@ export function needsReport(message: OutgoingMessage<Term>): boolean {
         !isDiscovery(message.message);
     case "actor_messages":
       // An event, not a request: see ../messaging/peer.ts.
-      return message.json.startsWith("[0,");
+      return JSON.parse(message.json)[0] === 0;
     default:
       return message.type === "exit2";
   }
