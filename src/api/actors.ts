@@ -41,7 +41,7 @@ export type AnyActors = Record<string, any>;
 
 /** How long to wait for an answer. */
 export interface AskOptions {
-  /** In ms; 5,000. The actor may start during this time. */
+  /** In ms; 5,000, and 10,000 for an actor with a key. The actor, or a host of its type, may start during this time. */
   readonly timeoutMs?: number;
   /** Stops waiting when it aborts. */
   readonly signal?: AbortSignal;
@@ -64,7 +64,7 @@ export interface Possibilities<Type extends string = string> {
 
 /** What a listener learns besides events. */
 export interface ListenOptions {
-  /** Events may be missing: the listener was too far behind, or a spawned actor has restarted. Later ones still arrive. */
+  /** Events may be missing: the listener was too far behind, or an actor in memory has restarted. Later ones still arrive. */
   readonly onMissed?: () => void;
   /** No events arrive because of this error. */
   readonly onError?: (error: unknown) => void;
@@ -81,10 +81,12 @@ export interface Actor<
   /** The name of the actor, or its pid as text. */
   readonly name: string;
   /**
-   * Sends an event. Events arrive in order, and at most once. If no actor has the name yet, the event waits up to 5 s for one.
+   * Sends an event. The events of one node arrive in order, and at most once. An event waits up to 5 s for an actor with its
+   * name, or 10 s for a host of its key. If it can't be delivered, the node publishes `message_dropped`. Only `ask` tells you
+   * that an event was processed.
    *
    * @returns Whether you may send more at once. `false` means that the receiver is behind: wait before you send more, because
-   * beyond 1,024 waiting events the node drops them and reports `message_dropped`.
+   * the node drops events beyond 1,024 that wait, or 8,192 for a key in memory.
    * @throws {TypeError} If the event contains something that can't be sent, such as a function.
    */
   send<Type extends StatementType<Event>>(
@@ -100,11 +102,15 @@ export interface Actor<
     event: Written<Event, Type>,
     options?: AskOptions,
   ): Promise<Answer<Event, Type, State>>;
-  /** Resolves to the actor's snapshot. */
+  /**
+   * Resolves to the actor's snapshot. That of a durable actor is stored, and reading it doesn't create the actor. A key in
+   * memory starts if it doesn't run, and its snapshot may not be saved yet.
+   */
   snapshot(options?: AskOptions): Promise<State>;
   /**
    * Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. Without
-   * `error`, `listener_failed` reports the error that ends the subscription.
+   * `error`, `listener_failed` reports the error that ends the subscription. It follows an actor with a key from node to node.
+   * Of a durable actor, it shows only stored states. A key in memory starts if it doesn't run, and isn't idle meanwhile.
    */
   subscribe(
     observer:

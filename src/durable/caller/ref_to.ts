@@ -1,5 +1,5 @@
 /**
- * References to durable actors that need no node.
+ * References to actors by key that need no node.
  *
  * @module
  */
@@ -10,7 +10,7 @@ import { ActorReference } from "../../processes/typed/actor_reference.ts";
 const ID_CHARS_MAX = 512;
 
 /**
- * Returns a reference to the durable actor with this type and key, for `sendTo` and for the contexts and events of hosted and
+ * Returns a reference to the keyed or durable actor with this type and key, for `sendTo` and for the contexts and events of hosted and
  * spawned machines. Pass the type of its machine to check the events.
  *
  * @throws {TypeError} If the key is invalid.

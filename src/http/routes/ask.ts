@@ -31,18 +31,18 @@ const timeoutMsMax = 600_000;
 const timeout = {
   name: "timeout_ms",
   description:
-    `How long to wait, up to ${timeoutMsMax}. The default is 5000, and 10000 for a durable actor.`,
+    `How long to wait, up to ${timeoutMsMax}. The default is 5000, and 10000 for an actor with a key.`,
 };
 
-const keyed = {
+const byKey = {
   query: [{
     name: "key",
-    description: "The key of a durable actor, whose type is the name.",
+    description: "The key of a keyed or durable actor, whose type is the name.",
   }, timeout],
   headers: [{
     name: "Idempotency-Key",
     description:
-      "A durable actor processes requests with the same value once. Other actors ignore it.",
+      "An actor with a key processes requests with the same value once. Other actors ignore it.",
   }],
 };
 
@@ -121,7 +121,7 @@ export const askRoutes: readonly Route[] = [
     summary: "Says what a durable actor waits for.",
     tag: "v1",
     scope: "read",
-    query: keyed.query,
+    query: byKey.query,
     answers: {
       200: {
         description:
@@ -155,7 +155,7 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
   return [
     route({
       ...shared,
-      ...(isActor ? keyed : { query: [timeout] }),
+      ...(isActor ? byKey : { query: [timeout] }),
       path: `/v1/${kind}s/:name/ask`,
       operation: `ask_${kind}`,
       summary: `Sends an event to ${title}, and waits for the reply.`,
@@ -177,7 +177,7 @@ function routesTo({ kind, title, find }: Recipients): readonly Route[] {
     }),
     route({
       ...shared,
-      ...(isActor && keyed),
+      ...(isActor && byKey),
       path: `/v1/${kind}s/:name/send`,
       operation: `send_to_${kind}`,
       summary:
