@@ -50,7 +50,7 @@ export function isSameStatus(one: Status, other: Status): boolean {
     isSame(one.doubles, other.doubles);
 }
 
-/** Returns a status for a host that has `known`. */
+/** Returns a status with only the differences of its lists, for a host that has the earlier status `known`. */
 export function abridged(status: Status, known: Status): SentStatus {
   return {
     ...status,
