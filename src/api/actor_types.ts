@@ -44,6 +44,22 @@ export type PlainEntries<Actors> = {
   ]: Actors[Name];
 };
 
+/** No name fits this type. As an alternative for a name, it makes the compiler's error say which actors need a key. */
+export type KeyMissing<Actors> =
+  NamesOnlyIn<DurableEntries<Actors>, PlainEntries<Actors>> extends infer Names
+    ? [Names] extends [never] ? never
+    : string & { "pass a key as the second argument for": Names }
+    : never;
+
+/** The same where a type with keys is expected, for the actors that have none. */
+export type ByKeyMissing<Actors> =
+  NamesOnlyIn<PlainEntries<Actors>, DurableEntries<Actors>> extends infer Names
+    ? [Names] extends [never] ? never
+    : string & { "to give it keys, wrap its type in ByKey": Names }
+    : never;
+
+type NamesOnlyIn<Entries, Others> = Exclude<keyof Entries, keyof Others>;
+
 type IsAny<T> = 0 extends 1 & T ? true : false;
 
 /** The events of an actor. `Entry` is what `Actors` has for it: the type of its logic, or its events. */
