@@ -19,6 +19,7 @@ function withHandles() {
     ...node,
     listenerFailed: (error: unknown) => void errors.push(error),
     unreachable: () => [],
+    keyAdvice: () => undefined,
   };
   const handleOf = (name: string, target: Target = { name, node: "a@h" }) =>
     new ActorHandle(name, target, handles);
