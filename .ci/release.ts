@@ -1,5 +1,5 @@
 /**
- * Prepares a release: `deno task release`. It changes the README and the changelog, runs all checks and builds the npm package.
+ * Prepares a release: `deno task release`. It changes docs/start.md and the changelog, runs all checks and builds the npm package.
  * A person publishes the result.
  *
  * @module
@@ -10,18 +10,19 @@ const { version } = config;
 const root = new URL("../", import.meta.url);
 
 /** Replaces the installation from git, which people need until the package is on npm. */
-export function publishedReadme(readme: string): string {
-  return readme
+export function publishedStart(start: string): string {
+  return start
     .replace(
       /JSR has no release yet, so .*?\n\n/s,
-      "In a **Deno** project, run `deno add jsr:@rookery/rookery npm:xstate`, and import\n`@rookery/rookery` where the examples import `rookery`.\n\n",
+      "In an existing Deno project, run `deno add jsr:@rookery/rookery npm:xstate`, and\nimport `@rookery/rookery` where the examples import `rookery`.\n\n",
     )
-    .replace(", with the address of this repository as `URL`", "")
-    .replace("npm install git+URL", "npm install rookery");
+    .replace("npm install git+URL", "npm install rookery")
+    .replace(/(\*\*Bun\*\* [\d.]+) doesn't build .*/, "With $1:")
+    .replace('"./$(npm pack --silent git+URL)"', "rookery");
 }
 
 if (import.meta.main) {
-  await change("README.md", publishedReadme);
+  await change("docs/start.md", publishedStart);
   const today = new Date().toISOString().slice(0, 10);
   await change("CHANGELOG.md", (text) =>
     text.replace(

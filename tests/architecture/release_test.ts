@@ -1,14 +1,21 @@
 import assert from "node:assert/strict";
-import { publishedReadme } from "../../.ci/release.ts";
+import { publishedStart } from "../../.ci/release.ts";
 import { root } from "./source.ts";
 
-Deno.test("a release replaces the README's installation from git", () => {
-  const readme = Deno.readTextFileSync(new URL("README.md", root));
-  const published = publishedReadme(readme);
-  assert.match(published, /^npm install rookery xstate$/m);
-  assert.doesNotMatch(published, /\bURL\b|no release yet/);
+const read = (path: string) => Deno.readTextFileSync(new URL(path, root));
+
+Deno.test("a release replaces the installation from git", () => {
+  const start = read("docs/start.md");
+  const published = publishedStart(start);
+  assert.match(published, /^npm install rookery xstate /m);
+  assert.match(published, /^bun add rookery xstate$/m);
+  assert.match(published, /`deno add jsr:@rookery\/rookery npm:xstate`/);
+  assert.doesNotMatch(
+    published + read("README.md"),
+    /git\+URL|no release yet|tarball/,
+  );
   // The programs and the sections after them stay.
   const headings = (text: string) => text.match(/^(?:#|```ts).*$/gm);
-  assert.deepEqual(headings(published), headings(readme));
-  assert.equal(publishedReadme(published), published);
+  assert.deepEqual(headings(published), headings(start));
+  assert.equal(publishedStart(published), published);
 });

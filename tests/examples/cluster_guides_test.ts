@@ -57,9 +57,10 @@ Deno.test({
   await using host = await loneHost();
   await host.ip("route", "del", "224.0.0.0/4");
   const { text } = documents().find(({ path }) => path === "README.md")!;
-  const [typed, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
+  const [typed, moving, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
     .map(([, command]) => command!);
   assert.equal(await terminal.run(host, typed!), "paid\n");
+  assert.equal(await terminal.run(host, moving!), "paid\n");
   assert.equal(await terminal.run(host, durable!), "open\n");
   assert.equal(await terminal.run(host, durable!), "paid\n");
 });
@@ -84,14 +85,16 @@ Deno.test({
   await using terminal = await terminals();
   await using host = await loneHost();
   const { text } = documents().find(({ path }) => path === "README.md")!;
+  const [, command] = /^\$ (deno .+)$/m.exec(text)!;
+  const [, cookie] = /`(--cookie .+?)`/.exec(text)!;
   for (
-    const [command, report] of [
-      [/^\$ (deno .+)$/m, / is reachable at /],
-      [/^(deno .+ --cookie .+)$/m, / is up$/],
-    ] as const
+    const [options, report] of [["", / is reachable at /], [
+      cookie,
+      / is up$/,
+    ]] as const
   ) {
     const nodes = [1, 2].map(() =>
-      terminal.spawn(host, command.exec(text)![1]!)
+      terminal.spawn(host, `${command} ${options}`)
     );
     for (const node of nodes) await node.waitFor(report);
     for (const node of nodes) await node.stop();
