@@ -168,6 +168,18 @@ Deno.test("what another node has enqueued is processed once, also if saves fail,
   );
 });
 
+Deno.test("an event that was enqueued for a finished key is reported", async () => {
+  await using all = new SavingNodes();
+  await all.ask(await all.saving(), "1", { type: "close" });
+  const body = encodeInboxEvent("enqueue", JSON.stringify(add));
+  await all.store.addLetter({ to: "room/1", body });
+  await all.pass(1_000);
+  assert.deepEqual(all.seen("message_dropped"), [
+    { to: "room/1", event: "add", reason: "noproc", count: 1 },
+  ]);
+  assert.deepEqual(await all.store.readInboxes(["room/1"], 9), [[]]);
+});
+
 Deno.test("the inspector learns when a key was last saved, also after it was loaded", async () => {
   await using all = new SavingNodes();
   const { clock } = all.sim;
