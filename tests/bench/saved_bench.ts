@@ -7,6 +7,7 @@
  *
  * @module
  */
+import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import type { Scope } from "../support/beam/driver.ts";
@@ -15,7 +16,6 @@ import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { median, type Row } from "./table.ts";
-import { processorMs } from "./usage.ts";
 
 const keys = 100, fewKeys = 10, callers = 64, everyMs = 1_000;
 const rounds = 16, warmUpRounds = 4;
@@ -41,15 +41,15 @@ export async function run(): Promise<readonly Row[]> {
     node.host("memory", actors.doublerMachine, { store: false });
     node.host("saved", actors.doublerMachine, { store: { everyMs } });
   }, everyMs);
-  const spentMs = () =>
-    processorMs(caller.process) + processorMs(callee.process);
+  const spentUs = async () =>
+    await caller.run(usedUs) + await callee.run(usedUs);
   const writes = async () =>
     Number((await sql(store, "SELECT sum(seq) FROM durable_actor"))[0]![0]);
   async function measured(type: string, used = keys) {
-    const writesBefore = await writes(), beforeMs = spentMs();
+    const writesBefore = await writes(), beforeUs = await spentUs();
     const asks = await caller.run(callKeys, type, used, callers, forMs);
     await sleep(pauseMs);
-    const costUs = (spentMs() - beforeMs) * 1_000 / asks;
+    const costUs = (await spentUs() - beforeUs) / asks;
     return { asks, costUs, writes: await writes() - writesBefore };
   }
   const samples: Record<string, Awaited<ReturnType<typeof measured>>>[] = [];
@@ -90,6 +90,12 @@ export async function run(): Promise<readonly Row[]> {
       value: few.writes,
     },
   ];
+}
+
+/** The processor time of the process that runs it. The ticks in `/proc` are too coarse for so short a measurement. */
+function usedUs(): number {
+  const { user, system } = process.cpuUsage();
+  return user + system;
 }
 
 /** Returns the number of calls. Runs in the process of the calling node. */
