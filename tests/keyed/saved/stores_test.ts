@@ -3,6 +3,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { startNode } from "rookery";
 import { type Append, MemoryStore, SqliteStore } from "rookery/durable";
+import { createMachine } from "xstate";
 import { ran } from "../../cli/client_world.ts";
 import { eventually } from "../../support/eventually.ts";
 import { needs } from "../../support/needs.ts";
@@ -124,6 +125,20 @@ Deno.test("saved actors keep their state in a store that encrypts it", () =>
     const { state } = (await SqliteStore.prototype.load.call(store, "room/1"))!;
     assert.doesNotMatch(state, /context/);
   }));
+
+Deno.test("on a real clock, a timer doesn't make a key that is only read look changed", async () => {
+  const store = new MemoryStore();
+  {
+    await using host = await start(store, 1);
+    const machine = createMachine({
+      after: { 3_600_000: {} },
+      on: { read: { actions: ({ event }) => event.reply(1) } },
+    });
+    host.node.host("timed", machine, { store: { everyMs: 1 } });
+    await host.node.actor("timed", "1").ask({ type: "read" });
+  }
+  assert.equal(await store.load("timed/1"), undefined);
+});
 
 Deno.test("the commands list, count, check and delete saved actors, and a running one notices its deletion", () =>
   inFolder(async (file) => {
