@@ -1,6 +1,6 @@
 /**
- * Answers the keep-alives of an event stream, with requests, so that a page that is cut off stops being present. Until an
- * answer has got through, the server keeps the page present by itself.
+ * Answers the keep-alives of an event stream with requests, so that the server notices when the page is cut off. The server
+ * expects answers only once one has got through, since middleware may refuse them all.
  *
  * @module
  */
@@ -8,8 +8,8 @@ import type { Answers, Wanted } from "../protocol/served.ts";
 import { clientErrorOf, mayPass } from "./error.ts";
 import type { Transport } from "./transport.ts";
 
-/** Time for one attempt at an answer, and the attempts that fit between two keep-alives. */
-const ANSWER_MS = 2_000, ATTEMPTS = 2;
+/** Time limit of an answer, in ms. After two that have failed, a new stream must arrive while the page is still present. */
+const ANSWER_MS = 1_500;
 
 export class KeepAlive {
   /** What the next stream announces. */
@@ -29,34 +29,33 @@ export class KeepAlive {
     answers: Answers,
     signal: AbortSignal,
   ): (stream: string) => Promise<void> {
-    let isExpected = answers === "anywhere", isRefused = false;
-    const replace = (next: Answers): void => {
-      this.answers = next;
-      if (!signal.aborted) this.#renew();
-    };
+    const transport = this.#transport;
+    const subscriptions = answers === "here"
+      ? undefined
+      : wanted.filter(({ log }) => !log).map(({ type, key }) => ({
+        type,
+        key,
+      }));
+    /** How many answers in a row may still fail before the server would take the page for dead. */
+    let spare = subscriptions ? 0 : Infinity, isRefused = false;
+    // The replicas may reach each other again by the time of the next stream.
+    this.answers = "here";
     return async (stream) => {
       if (isRefused) return;
-      const subscriptions = wanted.filter(({ log }) => !log).map((
-        { type, key },
-      ) => ({ type, key }));
       const body = JSON.stringify({ stream, subscriptions });
-      for (let left = ATTEMPTS; left > 0 && !signal.aborted; left--) {
-        try {
-          const { isHere } = await this.#transport.within(
-            { timeoutMs: ANSWER_MS, signal },
-            async (stop) =>
-              await (await this.#transport.post("alive", body, stop)).json(),
-          );
-          isExpected = true;
-          // The stream's server would miss the answers that others get.
-          return void (!isHere && answers === "here" && replace("anywhere"));
-        } catch (error) {
-          isRefused = !isExpected && !mayPass(clientErrorOf(error));
-          if (!isExpected) return;
-        }
+      try {
+        const { isHere } = await transport.within(
+          { timeoutMs: ANSWER_MS, signal },
+          async (stop) => (await transport.post("alive", body, stop)).json(),
+        );
+        if (subscriptions) return;
+        if (isHere) return void (spare = 1);
+        this.answers = "anywhere";
+      } catch (error) {
+        isRefused = spare === Infinity && !mayPass(clientErrorOf(error));
+        if (spare-- > 0) return;
       }
-      // On a new stream, the server expects no answers again.
-      if (!signal.aborted) replace("here");
+      if (!signal.aborted) this.#renew();
     };
   }
 }

@@ -15,11 +15,11 @@ export const numbers = (length: number) => Array.from({ length }, (_, n) => n);
 export const moves = (page: any, count: number) =>
   Promise.all(numbers(count).map((n) => page.send({ type: "move", n })));
 
-/** `changes` replace options of the type. With `isFar`, the room runs on another node. */
+/** `changes` replace options of the type. With `far`, the room runs on another node; it may hold settings of the distribution. */
 export async function room(
   options: object = {},
   changes: object = {},
-  isFar = false,
+  far: boolean | object = false,
 ) {
   const sim = simulation({ seed: 1 }), { clock } = sim.host("10.0.0.9");
   const start = (address: string) =>
@@ -27,8 +27,13 @@ export async function room(
       name: `web@${address}`,
       topologies: {},
       warnings: false,
-      ...(isFar &&
-        { distribution: { cookie: "biscuit", connect: ["web@10.0.0.1"] } }),
+      ...(far && {
+        distribution: {
+          cookie: "biscuit",
+          connect: ["web@10.0.0.1"],
+          ...Object(far),
+        },
+      }),
     }, sim.host(address)));
   const node = await start("10.0.0.1"), nodes = [node];
   let waiting: ((text: string) => void) | undefined;
@@ -73,13 +78,14 @@ export async function room(
     ...changes,
   };
   const errors: unknown[] = [], clients: any[] = [];
-  const apis: any[] = [0, 1].map(() =>
+  const apiOf = (node: any): any => (
     serve(node, { room: exposed } as any, {
       clock,
       onError: (error) => errors.push(error),
       ...options,
     })
   );
+  const apis = [apiOf(node), apiOf(node)];
   const world = {
     sim,
     clock,
@@ -110,6 +116,33 @@ export async function room(
       host.host("room", machine, { store: false });
       await world.pass(4_000);
     },
+    /** Moves the second handler to a node of its own, and lets both take requests. */
+    async addReplica(): Promise<void> {
+      const replica = await start(`10.0.0.${nodes.length + 1}`);
+      nodes.push(replica);
+      apis[1] = apiOf(replica);
+      world.servers = 2;
+      await world.pass(4_000);
+    },
+    /** Returns a function after which nothing travels between pages and handlers, and neither learns of that. */
+    cutter(): () => void {
+      let isCut = false;
+      world.network = async (_, pass) => {
+        if (isCut) return await new Promise(() => {});
+        const response = await pass(), reader = response.body!.getReader();
+        const body = new ReadableStream({
+          async pull(to) {
+            const { done, value } = await reader.read();
+            if (isCut) await new Promise(() => {});
+            else if (done) to.close();
+            else to.enqueue(value);
+          },
+          cancel: () => isCut ? undefined : reader.cancel(),
+        });
+        return new Response(body, response);
+      };
+      return () => isCut = true;
+    },
     page(more: object = {}): any {
       const client = connect<any>("http://localhost/api", {
         clock,
@@ -128,7 +161,7 @@ export async function room(
       for (const each of nodes) await sim.settle(each.stop());
     },
   };
-  if (isFar) await world.addHost();
+  if (far) await world.addHost();
   else node.host("room", machine, { store: false });
   return world;
 }
