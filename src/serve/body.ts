@@ -13,6 +13,8 @@ import { Refusal, within } from "./refusal.ts";
 export interface Arrival {
   readonly request: Request;
   readonly context: unknown;
+  /** The body, if `request` has none. An event stream keeps its request, and with it a body that was read long ago. */
+  readonly body?: ReadableStream<Uint8Array<ArrayBuffer>>;
   readonly taken?: Taken | undefined;
 }
 
@@ -32,9 +34,13 @@ export async function bodyOf(
   return body;
 }
 
-/** The request, or a copy with the body that middleware has kept. */
-async function unread({ request, context, taken }: Arrival): Promise<Request> {
-  if (!taken && !request.bodyUsed && !request.body?.locked) return request;
+/** The body that has yet to be read, or a copy of what middleware has kept. */
+async function unread(
+  { request, context, taken, body: apart }: Arrival,
+): Promise<Pick<Request, "headers" | "body">> {
+  if (!taken && !request.bodyUsed && !request.body?.locked) {
+    return { headers: request.headers, body: apart ?? request.body };
+  }
   const kept = taken ? taken.body : await keptByHono(context);
   if (kept === undefined) throw consumed();
   const sent = sentBytes(request);

@@ -18,7 +18,7 @@ export const largeBodyBytesMax = 1_048_576;
  * quotes the text and could reveal a key.
  */
 export async function readJson(
-  request: Request,
+  request: Pick<Request, "headers" | "body">,
   bytesMax: number,
 ): Promise<unknown> {
   const text = await readText(request, bytesMax);
@@ -33,7 +33,7 @@ export async function readJson(
 }
 
 async function readText(
-  { headers, body }: Request,
+  { headers, body }: Pick<Request, "headers" | "body">,
   bytesMax: number,
 ): Promise<string> {
   const announced = Number(headers.get("content-length") ?? 0);

@@ -41,10 +41,11 @@ export interface Exchange {
   readonly outgoing: ServerResponse;
 }
 
-/** Answers an invalid request with 400, and returns undefined then. */
+/** Answers an invalid request with 400, and returns undefined then. Without `hasBody`, the body is left in `incoming`. */
 export function exchangeOf(
   given: object,
   response: object,
+  { hasBody }: { readonly hasBody: boolean },
 ): Exchange | undefined {
   const [incoming, outgoing] = "hijack" in response
     ? takeOver(response as FastifyReply)
@@ -62,7 +63,7 @@ export function exchangeOf(
   const request = requestOf(incoming, {
     ...(url !== undefined && { url }),
     isSecure: protocol === "https" || socket.encrypted === true,
-    read: () => {},
+    read: hasBody ? () => {} : undefined,
     signal: left.signal,
   });
   if (!request) return void outgoing.writeHead(400).end();
@@ -83,7 +84,7 @@ export function nodeListener(
   respond: (request: Request) => Promise<Response>,
 ): (request: object, response: object) => void {
   return (request, response) => {
-    const exchange = exchangeOf(request, response);
+    const exchange = exchangeOf(request, response, { hasBody: true });
     if (!exchange) return;
     // Rejects only if the client is gone.
     answer(respond, exchange).catch(() => exchange.outgoing.destroy());

@@ -16,7 +16,8 @@ export function requestOf(
     /** The requested path, if `incoming.url` is only a part of it. */
     readonly url?: string;
     readonly isSecure: boolean;
-    readonly read: (bytes: number) => void;
+    /** Gets the size of each part of the body. Without it, the request has no body. */
+    readonly read?: ((bytes: number) => void) | undefined;
     /** Aborts when the client disconnects. */
     readonly signal: AbortSignal;
   },
@@ -32,7 +33,7 @@ export function requestOf(
     // Otherwise `host` could contain other parts of the URL.
     if (target.username !== "" || !isHost(host)) return undefined;
     const mayHaveBody = method !== "GET" && method !== "HEAD";
-    const body = mayHaveBody ? bodyOf(incoming, read) : null;
+    const body = mayHaveBody && read ? bodyOf(incoming, read) : null;
     // Node requires `duplex` for a body that is a stream.
     const init = { method, headers, body, signal, duplex: "half" };
     return new Request(target, init);
@@ -65,15 +66,15 @@ function isHost(host: string): boolean {
 }
 
 /** The body. It is read only as fast as its consumer reads, and small chunks are joined. */
-function bodyOf(
+export function bodyOf(
   incoming: IncomingMessage,
-  read: (bytes: number) => void,
-): ReadableStream<Uint8Array> {
-  return new ReadableStream<Uint8Array>({
+  read?: (bytes: number) => void,
+): ReadableStream<Uint8Array<ArrayBuffer>> {
+  return new ReadableStream({
     async pull(controller) {
       const bytes = await nextBytes(incoming);
       if (!bytes) return controller.close();
-      read(bytes.length);
+      read?.(bytes.length);
       controller.enqueue(new Uint8Array(bytes));
     },
   }, { highWaterMark: 0 });
