@@ -44,8 +44,15 @@ const systems: Readonly<Record<string, System>> = {
   released: { file: "rookery", options: {}, isSlow: true, isReleased: true },
 };
 
-/** Idle connections that are measured. As many precede them, while V8 compiles. */
+/** Idle connections that are measured. As many precede them, so that what a server needs only once doesn't count. */
 const IDLE = 300;
+
+/** V8 adds and drops compiled code at any time, which would change the memory of a connection by up to 2 kB. */
+const interpreted = [
+  "--max-opt=0",
+  "--no-flush-bytecode",
+  "--no-lazy-feedback-allocation",
+];
 
 const installed = `${root}dist/rooms`, library = "tests/bench/rooms/library";
 const setting = (name: string, usual: number): number =>
@@ -64,6 +71,7 @@ type Start = (
   name: string,
   load: string,
   made: AsyncDisposableStack,
+  serverFlags?: readonly string[],
 ) => Promise<Running>;
 
 export async function run(): Promise<readonly Row[]> {
@@ -78,7 +86,7 @@ export async function run(): Promise<readonly Row[]> {
   await using copy = await releasedCopy("tests/bench/rooms");
   await using today = await bundle([`${library}.ts`]);
   await using released = await bundle([`${copy.folder}/${library}.ts`]);
-  const start: Start = (name, load, made) => {
+  const start: Start = (name, load, made, serverFlags = []) => {
     const folder = systems[name]!.isReleased
       ? `${released.folder}/${copy.folder}`
       : today.folder;
@@ -86,6 +94,7 @@ export async function run(): Promise<readonly Row[]> {
       name,
       { load, library: `${folder}/${library}.js` },
       made,
+      serverFlags,
     );
   };
   const playing = names.filter((name) =>
@@ -217,7 +226,7 @@ async function idleMemory(
 ): Promise<readonly Row[]> {
   await using made = new AsyncDisposableStack();
   return await Promise.all(names.map(async (name) => {
-    const { servers, players } = await start(name, "arena", made);
+    const { servers, players } = await start(name, "arena", made, interpreted);
     const withMore = async (): Promise<number> => {
       await players("watch", IDLE);
       const each = await Promise.all(
@@ -258,6 +267,7 @@ async function startSystem(
   name: string,
   given: object,
   made: AsyncDisposableStack,
+  serverFlags: readonly string[],
 ): Promise<Running> {
   const config = {
     ...systems[name],
@@ -267,7 +277,14 @@ async function startSystem(
   };
   const servers: Call[] = [];
   for (const role of config.isFar ? ["host", "pages"] : [undefined]) {
-    servers.push(startProcess(name, { ...config, isServer: true, role }, made));
+    servers.push(
+      startProcess(
+        name,
+        { ...config, isServer: true, role },
+        made,
+        serverFlags,
+      ),
+    );
     await servers.at(-1)!("counts");
   }
   return { name, servers, players: startProcess(name, config, made) };
@@ -277,9 +294,11 @@ function startProcess(
   name: string,
   config: object,
   made: AsyncDisposableStack,
+  flags: readonly string[] = [],
 ): Call {
   const child = spawn("node26", [
     "--expose-gc",
+    ...flags,
     "process.js",
     JSON.stringify(config),
   ], {

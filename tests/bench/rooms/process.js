@@ -34,11 +34,13 @@ process.on("message", async ([method, argument]) => {
 });
 
 async function server(system) {
-  const { state } = await system.serve(config);
+  const { state, server } = await system.serve(config);
   return {
     state,
     counts: () => ({ serverMs: processorMs() }),
     async memory() {
+      // How many connections the players' shared pool keeps for further requests is chance.
+      server?.closeIdleConnections();
       // Some objects are freed only after a finalizer has run.
       for (let round = 0; round < 3; round++) {
         globalThis.gc();

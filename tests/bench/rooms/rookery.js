@@ -19,6 +19,7 @@ export async function serve({ load, port, epmdPort, library, role, options }) {
       store: false,
       idleMs: 600_000,
     });}
+  let server;
   if (role !== "host") {
     const api = rookery.serve(node, {
       room: {
@@ -36,7 +37,7 @@ export async function serve({ load, port, epmdPort, library, role, options }) {
     }, { identify: (request) => request.headers.get("x-player"), ...options });
     // Waits until this node knows the host.
     await node.actor("room", "r0").snapshot();
-    const server = createServer({ keepAliveTimeout: 600_000 }, api.listener);
+    server = createServer({ keepAliveTimeout: 600_000 }, api.listener);
     if (options.socket) {
       new WebSocketServer({ server, path: "/api/socket", maxPayload: 131_072 })
         .on("connection", api.accept);
@@ -44,6 +45,7 @@ export async function serve({ load, port, epmdPort, library, role, options }) {
     await once(server.listen(port, "127.0.0.1"), "listening");
   }
   return {
+    server,
     state: async (key) =>
       (await node.actor("room", key).snapshot()).context.world,
   };
