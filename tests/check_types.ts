@@ -44,8 +44,10 @@ try {
 }
 
 /** An error has its message, more lines that explain it, the code, and a mark below that. */
-function lineAndText(error: string): [string, string] {
+function lineAndText(error: string): [string, string | RegExp] {
   const [, message = error, line = error] =
     /^TS\d+ \[ERROR\]: (\S.*)\n(?: .*\n)*(\S.*)\n *[~^]/.exec(error) ?? [];
-  return [line, message];
+  const wanted = mistakes[line];
+  if (!(wanted instanceof RegExp)) return [line, message];
+  return [line, wanted.test(error) ? wanted : error];
 }

@@ -5,8 +5,8 @@
  */
 import { root } from "../architecture/source.ts";
 
-/** Mistakes, and the first line of what the compiler says. */
-export const mistakes: Readonly<Record<string, string>> = {
+/** Mistakes, and the first line of what the compiler says, or something in its whole text. */
+export const mistakes: Readonly<Record<string, string | RegExp>> = {
   'counter.send({ type: "ad", n: 1 });':
     `Type '"ad"' is not assignable to type '"add"'.`,
   'counter.send({ type: "add", n: "1" });':
@@ -30,18 +30,30 @@ export const mistakes: Readonly<Record<string, string>> = {
     `Object literal may only specify known properties, and 'ad' does not exist in type 'ErlangShapes<{ type: "add"; n: number; } | { type: "get"; reply: Reply<number>; }>'.`,
   'stock.ask({ type: "lefd", article: "tea" });':
     `Type '"lefd"' is not assignable to type '"left"'.`,
+  'rooms.actor("room");': /"pass a key as the second argument for": "room"/,
+  'rooms.actor("counter", "1");': /wrap its type in ByKey": "counter"/,
+  'rooms.list("counter");': /wrap its type in ByKey": "counter"/,
+  'rooms.host("counter", sized);': /wrap its type in ByKey": "counter"/,
+  'rooms.host("room", sized, { store: false });': /Property 'input' is missing/,
+  "serve(rooms, { counter: { events: [], authorize: () => true, view: () => ({}) } });":
+    /SpawnedUnlessDeclaredByKey/,
+  'void ({ bye: "ann" } satisfies Partial<EventOf<typeof sized>>);':
+    /'bye' does not exist/,
   "setup({ types }).createMachine({ on: { close: { actions: reply(() => 1) } } });":
     "Type 'number' is not assignable to type '\"this event has no `reply`\"'.",
 };
 
 /** A program with all the mistakes, each on a line of its own. */
 export const mistakenProgram = `
-  import { type Node, reply } from "rookery";
+  import { type ByKey, type EventOf, type Node, reply } from "rookery";
   import { t } from "rookery/erlang";
+  import { serve } from "rookery/serve";
   import { setup } from "xstate";
   import * as logic from "${new URL("tests/processes/typed/actors.ts", root)}";
   declare const node: Node<Pick<logic.Actors, "counter" | "jobs" | "pinger">>;
   const types = { events: {} as { type: "close" } };
+  const sized = setup({ types: { input: 0, events: {} as { type: "move"; by: string } } }).createMachine({});
+  declare const rooms: Node<{ room: ByKey<typeof sized>; counter: typeof sized }>;
   const counter = node.actor("counter"), jobs = node.actor("jobs");
   const stock = node.process("stock@shop@10.0.0.1", { left: { article: t.text } });
 ${Object.keys(mistakes).join("\n")}
