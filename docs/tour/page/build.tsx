@@ -17,6 +17,7 @@ import { Cluster } from "../cluster.ts";
 import { grinderMachine } from "../grinder.ts";
 import { orderMachine } from "../order.ts";
 import { warmUpMs } from "../warm_up.ts";
+import { placeOf } from "./chart.tsx";
 import { firstRun } from "./first_run.ts";
 import type { FirstView } from "./first_view.ts";
 import { type Picture, pictureOf } from "./picture.ts";
@@ -107,6 +108,13 @@ await esbuild.build({
   assetNames: "[name]",
 });
 await esbuild.stop();
+// The page's policy allows no style in its HTML.
+const place = placeOf(firstView.pictures.order, firstView.view.order!.state);
+await Deno.writeTextFile(
+  new URL("tour/main.css", target),
+  `.tour-chart{--first-place:${place.toFixed(3)}}`,
+  { append: true },
+);
 
 const page = await Deno.readTextFile(new URL("index.html", here));
 const html = renderToString(

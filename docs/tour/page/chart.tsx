@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { JSX } from "preact";
+import type { JSX, RefObject } from "preact";
 import { useEffect, useLayoutEffect, useRef, useState } from "preact/hooks";
 import { glyphs } from "../../../src/inspector/page/chart/glyphs.ts";
 import { noteGap } from "../../../src/inspector/page/chart/measures.ts";
@@ -49,16 +49,7 @@ export function Chart(
     before.current = state;
   }, [state]);
   const crashed = useCrash(before.current, restarts);
-  const pane = useRef<HTMLDivElement>(null);
-  const innermost = picture.states.findLast(({ path }) => active.has(path));
-  // Where the chart is wider than the page, it follows the active state.
-  useLayoutEffect(() => {
-    const box = pane.current!;
-    const scale = box.scrollWidth / (picture.width + 2 * margin);
-    if (!innermost) return;
-    const middle = (innermost.x + innermost.width / 2 + margin) * scale;
-    box.scrollTo({ left: middle - box.clientWidth / 2, behavior: "smooth" });
-  }, [innermost]);
+  const pane = useFollowing(placeOf(picture, state));
   return (
     <div class="tour-chart" ref={pane}>
       <svg
@@ -117,6 +108,34 @@ export function Chart(
     if (one === taken.current) return "taken";
     return active.has(one.from) && !isStopped ? "possible" : "";
   }
+}
+
+/** Where the middle of the innermost active state is, from 0 at the chart's left edge to 1 at its right one. */
+export function placeOf({ states, width }: Picture, state: string): number {
+  const active = activePaths(state);
+  const innermost = states.findLast(({ path }) => active.has(path));
+  if (!innermost) return 0;
+  return (innermost.x + innermost.width / 2 + margin) / (width + 2 * margin);
+}
+
+/** Where the chart is wider than the page, keeps that place in view. Until this runs, the style sheet does that. */
+function useFollowing(place: number): RefObject<HTMLDivElement | null> {
+  const pane = useRef<HTMLDivElement>(null);
+  useLayoutEffect(() => {
+    const box = pane.current!, isFirst = !box.dataset["follows"];
+    box.dataset["follows"] = "true";
+    const follow = (behavior: ScrollBehavior): void =>
+      box.scrollTo({
+        left: place * box.scrollWidth - box.clientWidth / 2,
+        behavior,
+      });
+    follow(isFirst ? "instant" : "smooth");
+    // A phone that is turned has another width.
+    const onResize = (): void => follow("smooth");
+    addEventListener("resize", onResize);
+    return () => removeEventListener("resize", onResize);
+  }, [place]);
+  return pane;
 }
 
 /** The state in which the actor has just crashed. */
