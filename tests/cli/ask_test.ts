@@ -104,3 +104,22 @@ Deno.test("with --key and --id, a durable actor gets the event once", async () =
   assert.match(late.err, /waited 70 ms/);
   await world.done(world.node.stop());
 });
+
+Deno.test("ask, send and chart take the names that the inspector shows", async () => {
+  await using world = await RestWorld.start();
+  world.node.host("tally", counter, { store: false });
+  world.node.spawn("counter", counter);
+  const run = (...args: string[]) => asked(world, ...args, ...root);
+  await run("send", "tally/a/b", '{"type": "add", "n": 5}');
+  assert.deepEqual((await run("ask", "tally/a/b", "get")).out, ["5"]);
+  assert.deepEqual((await run("ask", "tally", "get", "--key", "a/b")).out, [
+    "5",
+  ]);
+  const child = await run("ask", "tally/098ee91c", "get");
+  assert.equal(child.code, 2);
+  assert.match(child.err, /may be the short name of a child/);
+  assert.deepEqual(
+    await run("chart", "counter"),
+    await run("chart", "actors/counter"),
+  );
+});

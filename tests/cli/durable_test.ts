@@ -1,13 +1,15 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
-import { createMachine, fromPromise } from "xstate";
-import { fromDurable, SqliteStore } from "rookery/durable";
+import { startNode } from "rookery";
+import { createMachine, fromPromise, setup } from "xstate";
+import { fromDurable, fromSteps, SqliteStore } from "rookery/durable";
 import { stepLines } from "../../src/cli/step_lines.ts";
 import type { Waiting } from "../../src/api/durable_waiting.ts";
 import type { Append } from "../../src/ports/store.ts";
 import { appendOf } from "../durable/append_of.ts";
 import { World } from "../durable/world.ts";
+import { eventually } from "../support/eventually.ts";
 import { ran } from "./client_world.ts";
 
 const order = createMachine({
@@ -197,6 +199,75 @@ Deno.test("durable why and delete reach the descendants without a node, and dele
   assert.deepEqual((await store.run("delete", "top/1")).out, ["1 of 1 actors"]);
   assert.equal(await counts(), 0);
   assert.match((await store.run("delete", "top/1")).err, /doesn't exist/);
+});
+
+Deno.test("commands take the short name of a child, and tables don't call a parked function running", async () => {
+  const folder = await Deno.makeTempDir(), file = `${folder}/a.db`;
+  await using undo = new AsyncDisposableStack();
+  undo.defer(() => Deno.remove(folder, { recursive: true }));
+  const node = await startNode({ topologies: {}, durable: { store: file } });
+  undo.defer(() => node.stop());
+  const fail = () => Promise.reject(new Error("busy"));
+  const work = { ship: { attempts: 1 } }, invoke = { src: "ship" } as const;
+  node.host("ship", fromSteps(({ step }) => step("mail", fail)), { work });
+  node.host(
+    "top",
+    createMachine({ invoke }, { actors: { ship: fromDurable("ship") } }),
+  );
+  node.host(
+    "own",
+    setup({ actors: { ship: fromPromise(fail) } })
+      .createMachine({ initial: "running", states: { running: { invoke } } }),
+    { work },
+  );
+  for (const type of ["top", "own"]) await node.actor(type, "1").create();
+  await eventually(async () => {
+    for (const type of ["ship", "own"]) {
+      assert.equal(await node.count(type, { status: "parked" }), 1);
+    }
+  });
+  await node.stop();
+  const run = (...args: readonly string[]) =>
+    ran(["durable", ...args, "--store", file], fail);
+  const [{ id, state }] = JSON.parse(
+    (await run("list", "ship", "--json")).out[0]!,
+  );
+  const key = id.slice(-36, -28), name = `ship/${key}`;
+  assert.equal(state, "running");
+  assert.match(
+    (await run("list", "ship", "--key", key)).out[1]!,
+    /^ship\S+ +parked +(now|\d+ s ago) +busy$/,
+  );
+  assert.match((await run("list", "own")).out[1]!, /parked +running/);
+  assert.deepEqual(
+    (await run("counts")).out.slice(1, 3).map((line) => line.split(/ +/)),
+    [["own", "parked", "running", "1"], ["ship", "parked", "1"]],
+  );
+  assert.match((await run("why", name)).out[0]!, /^Parked .*busy/);
+  assert.match((await run("history", name)).out[0]!, /^Parked: busy/);
+  assert.match(
+    (await run("why", "ship/00000000")).err,
+    /00000000 doesn't exist/,
+  );
+
+  const add = async (id: string) => {
+    await using store = new SqliteStore(file);
+    await store.open();
+    await store.append([
+      appendOf(id, { state: (await store.load("top/1"))!.state }),
+    ]);
+  };
+  assert.deepEqual((await run("retry", name, "--json")).out, [`["${id}"]`]);
+  await add(`${id}0`);
+  const unclear = await run("delete", name);
+  assert.equal(unclear.code, 2);
+  assert.match(unclear.err, /fits several actors/);
+  await add(name);
+  assert.match((await run("why", name)).out[0]!, /^Waits for its child/);
+  assert.match(
+    (await run("list", "--key", key)).out[1]!,
+    new RegExp(`^${name} `),
+  );
 });
 
 Deno.test("durable check finds the actors that a new version can't continue", async () => {

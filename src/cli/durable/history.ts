@@ -8,6 +8,7 @@ import { printable } from "../../protocol/reason.ts";
 import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
+import { idOf } from "./names.ts";
 import { printError, storeCodes, useStore } from "./store.ts";
 import { printLines } from "./text.ts";
 import { waitingOf } from "../../durable/operate/waiting.ts";
@@ -15,10 +16,11 @@ import { waitingOf } from "../../durable/operate/waiting.ts";
 const limitDefault = 20;
 
 export async function history(
-  id: string,
+  given: string,
   { before, limit = limitDefault, json, ...source }: HistoryOptions,
 ): Promise<number> {
   return await useStore(source, async (store) => {
+    const id = await idOf(store, given);
     const stored = await store.load(id);
     const steps = await store.history(id, {
       ...(before !== undefined && { before }),

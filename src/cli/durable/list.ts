@@ -3,11 +3,14 @@
  *
  * @module
  */
+import { partsOf } from "../../durable/format/message.ts";
+import { parseRecord } from "../../durable/format/record.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
 import type {
   DurableStore,
   Listed,
   ListQuery,
+  StoredActor,
   StoredStatus,
 } from "../../ports/store.ts";
 import { storedTypes } from "../../durable/operate/stored_check.ts";
@@ -16,6 +19,7 @@ import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
 import { shellWord } from "../shell_word.ts";
 import { tableLines } from "../table.ts";
+import { keyPrefixOf } from "./names.ts";
 import { storeCodes, useStore } from "./store.ts";
 import { printLines, timeText } from "./text.ts";
 import type { Waiting } from "../../api/durable_waiting.ts";
@@ -43,7 +47,8 @@ export async function list(
       ...(type !== undefined && { type }),
       ...(state !== undefined && { value: state }),
       ...(status !== undefined && { status: status as StoredStatus }),
-      ...(key !== undefined && { keyPrefix: key }),
+      ...(key !== undefined &&
+        { keyPrefix: await keyPrefixOf(store, type, key) }),
       ...start,
       limit,
     }).catch((cause) => {
@@ -63,7 +68,12 @@ export async function list(
       const columns = ["actor", "status", "state", "changed", "next"];
       const nowMs = Date.now();
       const rows = actors.map(({ id, value, changedAtMs, ...actor }) => [
-        ...[id, actor.status, value, timeText(changedAtMs, nowMs)],
+        ...[
+          id,
+          actor.status,
+          actor.isParkedFunction ? "" : value,
+          timeText(changedAtMs, nowMs),
+        ],
         actor.reason ??
           (["nothing", "event"].includes(actor.waiting.for)
             ? ""
@@ -107,6 +117,7 @@ function placeOf({ id, sinceUs }: Pick<Listed, "id" | "sinceUs">): string {
 type Actor = Listed & {
   readonly reason: string | undefined;
   readonly waiting: Waiting;
+  readonly isParkedFunction: boolean;
 };
 
 /** Adds what an actor waits for, and why it is parked. */
@@ -116,7 +127,35 @@ async function withReason(store: DurableStore, actor: Listed): Promise<Actor> {
     ...actor,
     reason: stored && parkedReason(stored),
     waiting: waitingOf(actor.id, stored, Date.now()),
+    isParkedFunction: isParkedFunction(actor, stored),
   };
+}
+
+/** A hosted function is stored in the state `running` until it is done. Tables leave that out once it is parked. */
+function isParkedFunction(
+  { id, status, value }: Listed,
+  stored: StoredActor | undefined,
+): boolean {
+  if (status !== "parked" || value !== "running" || !stored) return false;
+  // The command has no machines. That of a function has one child, whose id and logic are named after the type.
+  const [type] = partsOf(id);
+  const { children = {} } = parseRecord(stored.state).machine?.snapshot ?? {};
+  return Object.keys(children).length === 1 && children[type]?.src === type;
+}
+
+async function stateOf(
+  store: DurableStore,
+  { type, status, state }: {
+    type: string;
+    status: StoredStatus;
+    state: string;
+  },
+): Promise<string> {
+  if (status !== "parked") return state;
+  const [actor] = await store.list({ type, status, value: state, limit: 1 });
+  return actor && isParkedFunction(actor, await store.load(actor.id))
+    ? ""
+    : state;
 }
 
 function jsonOf({ id, status, value, reason, ...actor }: Actor) {
@@ -150,9 +189,9 @@ export async function counts(
     if (options.json) printJson(rows);
     else {
       const columns = ["type", "status", "state", "actors"];
-      const cells = rows.map(({ type, status, state, count }) => [
-        ...[type, status, state, count],
-      ]);
+      const cells = await Promise.all(rows.map(async (row) => [
+        ...[row.type, row.status, await stateOf(store, row), row.count],
+      ]));
       printLines(tableLines(columns, cells));
     }
     return storeCodes.ok;

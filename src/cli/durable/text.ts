@@ -1,5 +1,5 @@
 /**
- * How the commands for durable actors print times and long lines.
+ * How the commands for durable actors write times, keys and long lines.
  *
  * @module
  */
@@ -17,6 +17,11 @@ export function timeText(atMs: number, nowMs: number): string {
   if (!unit) return "now";
   const text = `${Math.floor(awayMs / unit[1])} ${unit[0]}`;
   return atMs > nowMs ? `in ${text}` : `${text} ago`;
+}
+
+/** Whether the inspector may have shortened the generated key of a child to this. */
+export function isShortKey(key: string): boolean {
+  return /^[0-9a-f]{8}$/.test(key);
 }
 
 /** Prints lines, each cut off at the edge of a terminal. */

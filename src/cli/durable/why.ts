@@ -15,18 +15,19 @@ import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";
 import { stepLines, waitingIn } from "../step_lines.ts";
 import { typesOf } from "./check.ts";
+import { idOf } from "./names.ts";
 import { printError, printWarning, storeCodes, useStore } from "./store.ts";
 import { waitingJson } from "../../http/bodies/waiting_json.ts";
 
 export async function why(
-  id: string,
+  given: string,
   file: string | undefined,
   options: StoreOptions,
 ): Promise<number> {
-  if (!id.includes("/")) {
+  if (!given.includes("/")) {
     throw new UsageError("Name the type and the key, such as order/42");
   }
-  const [name] = partsOf(id);
+  const [name] = partsOf(given);
   const types = file === undefined ? undefined : await typesOf(file);
   if (types && !types.has(name)) {
     throw new UsageError(`${file} has no machine for ${name}`);
@@ -36,6 +37,7 @@ export async function why(
     return type && { type, references: unlinked };
   };
   return await useStore(options, async (store) => {
+    const id = await idOf(store, given);
     const own = await waitingIn(store, id, hostingOf(id));
     const hosted = own.children && await hostedTypes(store);
     const waiting = await withStuck(own, await store.load(id), {

@@ -12,6 +12,7 @@ export function chartAt(
   root: AnyRef,
   path: string,
 ): ChartNode | "missing" | "chartless" {
-  const ref = actorAt(root, path);
+  // The inspector names the program's actors without their supervisor.
+  const ref = actorAt(root, path) ?? actorAt(root, `actors/${path}`);
   return ref ? chartOf(logicOf(ref)) ?? "chartless" : "missing";
 }
