@@ -1,20 +1,17 @@
 /**
- * Finds what changed in a context. Unchanged parts are the same objects before and after, since `assign` replaces what
- * it changes.
+ * Lists what changed in a context, within the limits of a step.
  *
  * @module
  */
+import { type Difference, differencesWithin } from "./differences.ts";
 import type { Change } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
 
 /** Changes listed for one step. */
 const changesMax = 20;
 
-/** Keys that lead to a change. Deeper ones are shown as a change of the object around them. */
-const pathMax = 4;
-
-/** Keys compared in each object. */
-const keysMax = 200;
+/** Values compared for one step. If all are copies, the others count as a change of the value around them. */
+const comparedMax = 5_000;
 
 /** Size of each value, in characters of JSON. */
 const valueCharsMax = 2_000;
@@ -24,47 +21,41 @@ export function changesBetween(
   before: unknown,
   after: unknown,
 ): readonly Change[] {
+  if (Object.is(before, after)) return [];
+  const whole = {
+    path: [],
+    ...before !== undefined && { before },
+    ...after !== undefined && { after },
+  };
+  return changesOf(whole, { left: comparedMax }).slice(0, changesMax);
+}
+
+function changesOf(
+  difference: Difference,
+  budget: { left: number },
+): readonly Change[] {
+  const parts = differencesWithin(difference);
+  if (!parts) return asWhole(difference);
   const changes: Change[] = [];
-  collect(before, after, [], changes);
+  for (const part of parts) {
+    if (changes.length > changesMax || budget.left-- <= 0) {
+      // A part of the changes would let the page compute a list that the actor never had.
+      const whole = difference.path.length > 0 ? asWhole(difference) : [];
+      return whole.length > 0 ? whole : changes;
+    }
+    changes.push(...changesOf(part, budget));
+  }
   return changes;
 }
 
-function collect(
-  before: unknown,
-  after: unknown,
-  path: readonly string[],
-  changes: Change[],
-): void {
-  if (Object.is(before, after) || changes.length >= changesMax) return;
-  if (path.length < pathMax && isRecord(before) && isRecord(after)) {
-    const keys = new Set([...Object.keys(before), ...Object.keys(after)]);
-    for (const key of [...keys].slice(0, keysMax)) {
-      collect(
-        valueOf(before, key),
-        valueOf(after, key),
-        [...path, key],
-        changes,
-      );
-    }
-    return;
-  }
+function asWhole(difference: Difference): readonly Change[] {
+  const { path, before, after } = difference;
   const change = {
     path,
-    ...(before !== undefined && { before: jsonOf(before, valueCharsMax) }),
-    ...(after !== undefined && { after: jsonOf(after, valueCharsMax) }),
+    ..."before" in difference && { before: jsonOf(before, valueCharsMax) },
+    ..."after" in difference && { after: jsonOf(after, valueCharsMax) },
   };
   // A copy with the same content is no change.
   const isSame = JSON.stringify(change.before) === JSON.stringify(change.after);
-  if (!isSame) changes.push(change);
-}
-
-function isRecord(value: unknown): value is Record<string, unknown> {
-  if (typeof value !== "object" || value === null) return false;
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
-}
-
-/** Calls no getter. */
-function valueOf(record: Record<string, unknown>, key: string): unknown {
-  return Object.getOwnPropertyDescriptor(record, key)?.value;
+  return isSame ? [] : [change];
 }

@@ -3,7 +3,9 @@
  *
  * @module
  */
-import type { Change, StateValue, Step } from "../../watch/frame.ts";
+import { differencesWithin } from "../../watch/differences.ts";
+import type { Change, Json, StateValue, Step } from "../../watch/frame.ts";
+import { collectionOf, entriesOf } from "./json_text.ts";
 import { leavesOf } from "../words/state_text.ts";
 
 /** Values in a sparkline. */
@@ -42,6 +44,29 @@ export function movesOf(
     ...sameRegion.map(({ from, to }) => ({ from, to })),
     ...from !== "" || to !== "" ? [{ from, to }] : [],
   ];
+}
+
+/**
+ * Takes changes of whole lists and records apart. Earlier releases send all changes of a list that way, and this one those
+ * that are too many, or within an object of a class.
+ */
+export function innermostChanges(
+  changes: readonly Change[] = [],
+): readonly Change[] {
+  return changes.flatMap((change) => {
+    const [before, after] = [change.before, change.after].map(contentOf);
+    const parts = differencesWithin({ path: change.path, before, after });
+    if (parts) return innermostChanges(parts as readonly Change[]);
+    const isSame =
+      JSON.stringify(change.before) === JSON.stringify(change.after);
+    return isSame ? [] : [change];
+  });
+}
+
+/** What holds the entries of a value; undefined if it has none, as a placeholder. */
+function contentOf(value: Json | undefined): Json | undefined {
+  if (value === undefined || !entriesOf(value)) return undefined;
+  return collectionOf(value)?.entries ?? value;
 }
 
 /** The last values of a number in the context, oldest first; empty if it has always been the same. */

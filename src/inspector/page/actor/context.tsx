@@ -7,7 +7,7 @@ import type { JSX } from "preact";
 import type { ActorRow } from "../../watch/frame.ts";
 import { detail, past, stored } from "../model.ts";
 import { crashShown, stepsShown } from "../timeline/steps.ts";
-import { valuesOf } from "./changes.ts";
+import { innermostChanges, valuesOf } from "./changes.ts";
 import { contextShown } from "./context_shown.ts";
 import { entriesOf, withoutFunctions } from "./json_text.ts";
 import { JsonTree } from "./json_tree.tsx";
@@ -32,7 +32,7 @@ export function Context({ row }: { readonly row: ActorRow }): JSX.Element {
         : (
           <JsonTree
             value={withoutFunctions(context)}
-            changes={crash ? [] : steps.at(-1)?.changes}
+            changes={crash ? [] : innermostChanges(steps.at(-1)?.changes)}
             beside={(key) => <Sparkline values={valuesOf(steps, key)} />}
           />
         )}

@@ -17,7 +17,7 @@ import { stopAt } from "../timeline/playhead.ts";
 import { countText, dateText, timeText, zoneText } from "../words/durations.ts";
 import { eventText, isOwnEvent } from "../words/event_text.ts";
 import { failureText } from "../words/failure_text.ts";
-import { movesOf } from "./changes.ts";
+import { innermostChanges, movesOf } from "./changes.ts";
 import type { EventRow } from "./event_rows.ts";
 import { changeText, foldedOf } from "./json_text.ts";
 import { Before, JsonTree } from "./json_tree.tsx";
@@ -145,7 +145,7 @@ function Origin(
 function Effects({ row }: { readonly row: EventRow }): JSX.Element {
   const { step, before, crash } = row;
   const moves = movesOf(before, step?.value);
-  const changes = step?.changes ?? [];
+  const changes = innermostChanges(step?.changes);
   // A crash has the same error.
   const failure = step && !crash ? failureText(step) : undefined;
   return (
@@ -162,8 +162,8 @@ function Effects({ row }: { readonly row: EventRow }): JSX.Element {
       ))}
       {changes.length > 0 && (
         <span class="event-effect">
-          {changes.slice(0, changesMax).map((change) => (
-            <Changed key={change.path.join("\n")} {...change} />
+          {changes.slice(0, changesMax).map((change, at) => (
+            <Changed key={at} {...change} />
           ))}
           {changes.length > changesMax && "…"}
         </span>

@@ -5,9 +5,13 @@
  */
 import type { Json } from "../../watch/frame.ts";
 import { wordsOf } from "../../watch/json_placeholder.ts";
+import { textStart } from "../words/short_text.ts";
 
 /** Longer texts are folded. This is about five lines. */
 export const foldedCharsMax = 200;
+
+/** Room for the entries of a value in a change. */
+const entriesCharsMax = 28;
 
 /** The entries of an object, array, map or set; undefined for other values. */
 export function entriesOf(value: Json): readonly [string, Json][] | undefined {
@@ -33,8 +37,26 @@ export function summaryOf(value: Json): string {
   return entries.length > 3 ? `${keys}, …` : keys;
 }
 
-/** As {@linkcode summaryOf}, but with only the first digits of a long fraction, so that a change fits into a line. */
+/** A value in a change, which must fit into a line: the first entries of a record or a list, or the first digits of a fraction. */
 export function changeText(value: Json): string {
+  const entries = entriesOf(value);
+  if (!entries?.length || collectionOf(value)) return shortText(value);
+  const isList = Array.isArray(value);
+  const texts = entries.map(([key, inner]) => {
+    const text = entriesOf(inner)?.length
+      ? "…"
+      : textStart(shortText(inner), entriesCharsMax);
+    return isList ? text : `${key}: ${text}`;
+  });
+  const over = texts.findIndex((_, at) =>
+    at > 0 && texts.slice(0, at + 1).join(", ").length > entriesCharsMax
+  );
+  const cut = (over < 0 ? texts : [...texts.slice(0, over), "…"]).join(", ");
+  const isPlain = texts.some((text) => text !== "…");
+  return !isList ? `{${cut}}` : isPlain ? `[${cut}]` : summaryOf(value);
+}
+
+function shortText(value: Json): string {
   const text = summaryOf(value);
   return typeof value === "number"
     ? text.replace(/(\.0*[1-9]\d{3})\d{3,}$/, "$1…")
@@ -72,6 +94,16 @@ function isOnlyFunctions(value: Json): boolean {
   return entries.length > 0 && !Array.isArray(value) &&
     !isCollection(entries) &&
     entries.every(([, inner]) => isOnlyFunctions(inner));
+}
+
+/** The parts of a map or a set; undefined for other values. */
+export function collectionOf(
+  value: Json,
+): { kind: string; size: number; entries: Json } | undefined {
+  const own = Object.entries(Object(value) as Readonly<Record<string, Json>>);
+  if (!isCollection(own)) return undefined;
+  const [name, entries] = own[0]!;
+  return { kind: name.slice(0, 3), size: Number(name.slice(4, -1)), entries };
 }
 
 /** Whether this is a map or a set, which is an object with one key such as `Map(3)`. */

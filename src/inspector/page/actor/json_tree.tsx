@@ -59,7 +59,7 @@ function Entries(
             label={key}
             value={inner}
             depth={depth}
-            changes={changes.filter(({ path }) => path[0] === key)}
+            changes={changes.filter((change) => isAt(key, change))}
           />
           {beside?.(key)}
         </li>
@@ -79,6 +79,11 @@ function Entries(
   );
 }
 
+/** In a list, another entry has taken the position of one that was removed. */
+function isAt(key: string, { path, after }: Change): boolean {
+  return path[0] === key && (path.length > 1 || after !== undefined);
+}
+
 interface EntryProps extends EntriesProps {
   readonly label: string;
 }
@@ -92,7 +97,10 @@ function Entry({ label, value, depth, changes }: EntryProps): JSX.Element {
     return (
       <span class="json-entry">
         <span class="json-key">{label}</span>
-        <Leaf value={value} change={changes[0]} />
+        <Leaf
+          value={value}
+          change={changes.find(({ path }) => path.length === 1)}
+        />
       </span>
     );
   }

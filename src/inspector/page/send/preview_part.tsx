@@ -7,7 +7,7 @@ import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { NoPreview, Preview, SentEvent } from "../../watch/source.ts";
 import { Changed } from "../actor/event_item.tsx";
-import { movesOf } from "../actor/changes.ts";
+import { innermostChanges, movesOf } from "../actor/changes.ts";
 import { branchesOf } from "../actor/next.ts";
 import { preview } from "../chart/chart_state.ts";
 import { useChart } from "../chart/use_chart.ts";
@@ -97,8 +97,8 @@ function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
           {from} <span class="hint">→</span> <strong>{to}</strong>
         </p>
       ))}
-      {changes.map((change) => (
-        <p key={change.path.join("\n")}>
+      {innermostChanges(changes).map((change, at) => (
+        <p key={at}>
           <Changed {...change} />
         </p>
       ))}
