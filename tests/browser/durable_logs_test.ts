@@ -97,6 +97,9 @@ Deno.test({
   );
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
+  await page.getByRole("button", { name: /^boss.*1 stuck/ }).click();
+  await page.getByRole("button", { name: /^Stuck/ }).click();
+  await page.getByText(/^no · held up by helper\/\w{8}$/).waitFor();
   await openOnly(page, /^boss/);
   const link = (name: string) =>
     page.getByRole("navigation", { name }).getByRole("button");

@@ -50,6 +50,7 @@ Deno.test({
     "payattempt 1 of 1 failed, and the function went onno <b>money</b>Retry step",
     "releasedone",
   ]);
+  await page.locator(".film-bar.shown").getByText("parked").waitFor();
   assert.equal(await page.locator(".chart, .actor-card").count(), 0);
   assert.equal(await overflowPx(page), 0);
   await resize(page, 1_366, 768);

@@ -30,12 +30,13 @@ export class Charts {
     if (!chart) return undefined;
     const known = this.#keys.get(chart);
     if (known !== undefined) return known;
-    const key = this.#add(chart);
+    const key = this.add(chart);
     if (key !== undefined) this.#keys.set(chart, key);
     return key;
   }
 
-  #add(chart: ChartNode): string | undefined {
+  /** Returns the key of a chart, which may come from another node; undefined when full. */
+  add(chart: ChartNode): string | undefined {
     const text = JSON.stringify(chart);
     const alike = this.#keysByText.get(text);
     if (alike !== undefined || this.#charts.size >= chartsMax) return alike;

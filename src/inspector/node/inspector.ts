@@ -28,8 +28,13 @@ import type { CrossingCounts } from "../../protocol/overlay/crossings.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { partsOf } from "../../durable/format/message.ts";
 import type { KeyedView } from "../../keyed/view.ts";
-import type { ProcessAccess } from "../../processes/access.ts";
 import type { Crashes } from "../watch/crashes.ts";
+import { Charts } from "../chart/charts.ts";
+import { countPages } from "../../processes/typed/watching_pages.ts";
+import type { ProcessAccess } from "../../processes/access.ts";
+import { DIRECTORY_SCOPE } from "../../protocol/messaging/directory.ts";
+import { type ClusterNode, withClusterTypes } from "./cluster_types.ts";
+import { StoppedNodes } from "./stopped_nodes.ts";
 
 /** Length of the ids of viewers from other nodes, in bytes. */
 const idBytes = 8;
@@ -60,7 +65,7 @@ export interface NodeInspectorParts {
   /** The durable actors of this node; undefined without any. */
   readonly durable: () => DurableNode | undefined;
   /** Has the directory, which says which nodes host which types. */
-  readonly access?: () => Pick<ProcessAccess, "directory" | "registry">;
+  readonly access: () => Pick<ProcessAccess, "directory" | "registry">;
   /** The schema with which an actor was spawned. */
   readonly acceptsOf: (ref: AnyRef) => StandardSchema | undefined;
   /** Turns debug events of a topology on or off. Returns whether the topology exists. */
@@ -72,13 +77,19 @@ export class NodeInspector {
   readonly remoteViewers: RemoteViewers;
   readonly #parts: NodeInspectorParts;
   readonly #crashes: Crashes;
+  readonly #keyCrashes: Crashes;
   readonly #allows: InspectorAllows;
   readonly #watches: KeyWatches;
   #hub: Hub | undefined;
 
-  constructor(parts: NodeInspectorParts, crashes: Crashes) {
+  constructor(
+    parts: NodeInspectorParts,
+    crashes: Crashes,
+    keyCrashes: Crashes,
+  ) {
     this.#parts = parts;
     this.#crashes = crashes;
+    this.#keyCrashes = keyCrashes;
     const { settings: { allow_chaos: crash, http } } = parts;
     // Viewers may send events if no other computer reaches the page.
     const send = crash || !http || isLoopback(http.address);
@@ -139,8 +150,16 @@ export class NodeInspector {
     const { node, root, crossings } = this.#parts;
     const { clock } = this.#parts.world;
     const { crash, send } = this.#allows;
+    const charts = new Charts();
+    const stopped = new StoppedNodes((name) =>
+      node.erlang.actor({ name: inspectorProcess, node: name }).monitor()
+    );
     const facts = new PacedFacts(
-      () => nodeFacts(node, crossings),
+      () => ({
+        ...nodeFacts(node, crossings),
+        stopped: stopped.among(node.nodes()),
+        keyCrashedAtMs: this.#keyCrashes.since(0, () => undefined).at(-1)?.atMs,
+      }),
       () => clock.nowMs(),
     );
     return new Hub(root, {
@@ -156,21 +175,47 @@ export class NodeInspector {
       schemaOf: (ref) => eventSchema(this.#parts.acceptsOf(ref)),
       ownPath: inspectorPath,
       crashes: this.#crashes,
-      durable: withKeyedAnswers(
-        () => this.#keyed(),
-        durableAnswers(this.#parts.durable),
+      charts,
+      durable: withClusterTypes(
+        () => this.#cluster(charts),
+        withKeyedAnswers(
+          () => this.#keyed(),
+          durableAnswers(this.#parts.durable),
+        ),
       ),
       facts: () => facts.now(),
     });
   }
 
+  #cluster(charts: Charts): ClusterNode {
+    const { node, access, world: { clock } } = this.#parts;
+    return {
+      name: node.name,
+      clock,
+      directory: access().directory,
+      ask: (name, request) => this.#remote(name).durable(request),
+      adoptChart: async (name, key) => {
+        const chart = await this.#remote(name).chart(key);
+        return chart && charts.add(chart);
+      },
+    };
+  }
+
   #keyed(): KeyedNode | undefined {
-    const { node, world: { clock } } = this.#parts;
+    const { node, root, world: { clock } } = this.#parts;
     return node.keyed && {
       name: node.name,
       view: node.keyed,
       clock,
       watches: this.#watches,
+      crashes: this.#keyCrashes,
+      connected: () => {
+        // Only nodes of Rookery share the directory.
+        const groups = this.#parts.access().registry.groups(DIRECTORY_SCOPE);
+        return node.nodes().map(({ node }) => node)
+          .filter((name) => groups.hasHeard(name));
+      },
+      countPages: (id) => countPages(root, id),
       ask: (name, request) => this.#remote(name).durable(request),
       send: (id, event) =>
         (node.actor(...partsOf(id)) as unknown as ReturnType<

@@ -92,7 +92,11 @@ export class LazyInspector {
 
   async #start(): Promise<NodeInspector> {
     const { NodeInspector } = await import("./inspector.ts");
-    this.#inspector = new NodeInspector(this.#parts, this.#crashes);
+    this.#inspector = new NodeInspector(
+      this.#parts,
+      this.#crashes,
+      this.#keyCrashes,
+    );
     if (this.#hasEnded) this.#inspector.end();
     return this.#inspector;
   }

@@ -13,7 +13,12 @@ import {
 import type { About } from "../server/about.ts";
 import type { ChartNode } from "../chart/chart.ts";
 import type { DurableLog } from "../watch/durable.ts";
-import type { ActorDetail, ActorRow, Frame } from "../watch/frame.ts";
+import type {
+  ActorDetail,
+  ActorRow,
+  CrashReport,
+  Frame,
+} from "../watch/frame.ts";
 import type { ActionOutcome, ActorAction } from "../watch/source.ts";
 import { Names } from "./names.ts";
 import type { ActorHistory } from "./timeline/actor_history.ts";
@@ -60,6 +65,8 @@ interface StoredActor {
   readonly detail: ActorDetail | undefined;
   readonly history: ActorHistory;
   readonly logs: readonly DurableLog[];
+  /** The crash after which a key in memory hasn't been seen to run again. */
+  readonly crash?: CrashReport;
 }
 
 /** The selected durable actor, such as `order/42`, or a type of them. No other actor is selected meanwhile. */

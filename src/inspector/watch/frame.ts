@@ -239,6 +239,8 @@ export interface NodeFacts {
   readonly connections: readonly ConnectionFacts[];
   /** Nodes that have stopped in order while this one was watched. Earlier releases don't send it. */
   readonly stopped?: readonly string[];
+  /** Of the latest crash of a key in memory, which has no row, in ms since the Unix epoch. */
+  readonly keyCrashedAtMs?: number | undefined;
 }
 
 export interface OverlayFacts {

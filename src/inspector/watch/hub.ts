@@ -65,6 +65,8 @@ export interface HubOptions {
   readonly ownPath?: string;
   /** Crashes since the start of the system; by default, since the hub was created. */
   readonly crashes?: Crashes;
+  /** Where it keeps charts, if others add some too. */
+  readonly charts?: Charts;
   /** Answers requests about durable actors. There are none by default. */
   readonly durable?: DurableAnswers;
   /** Collects what the node knows. Called at most once a second, and only with viewers. */
@@ -75,7 +77,7 @@ export class Hub implements InspectorSource {
   readonly #options: HubOptions;
   readonly #root: AnyRef;
   readonly #lifecycle: Lifecycle;
-  readonly #charts = new Charts();
+  readonly #charts: Charts;
   readonly #viewings = new Set<HubViewing>();
   readonly #crashes: Crashes;
   readonly #forget: () => void;
@@ -88,6 +90,7 @@ export class Hub implements InspectorSource {
   /** @param ref Any actor of the system. */
   constructor(ref: AnyRef, options: HubOptions) {
     this.#options = options;
+    this.#charts = options.charts ?? new Charts();
     this.#root = rootOf(ref);
     this.#lifecycle = lifecycle(ref);
     this.#crashes = options.crashes ?? new Crashes(this.#lifecycle);

@@ -116,6 +116,15 @@ export class Directory {
     return this.#entries.get(`hosts ${type}`)?.members.values() ?? [];
   }
 
+  /** The names for which `hosts` has actors. */
+  hosted(): readonly string[] {
+    return [...this.#entries].flatMap(([key, { members }]) =>
+      key.startsWith("hosts ") && members.size > 0
+        ? [key.slice("hosts ".length)]
+        : []
+    );
+  }
+
   /** Calls `onChange` after each change of a name or group. Returns a function that stops this. */
   watch(kind: Kind, name: string, onChange: () => void): () => void {
     const key = `${kind} ${name}`;

@@ -7,6 +7,7 @@ import {
   watchMs,
 } from "../../../src/inspector/node/key_watches.ts";
 import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
+import { Crashes } from "../../../src/inspector/watch/crashes.ts";
 import type {
   DurableAnswers,
   DurableRequest,
@@ -58,6 +59,9 @@ async function hostRooms(keys: readonly string[], idleMs?: number) {
           view: node.keyed!,
           clock: sim.clock,
           watches,
+          crashes: new Crashes(),
+          connected: () => [],
+          countPages: () => 0,
           ask: (host, request) => {
             asked.push(host);
             return silent.has(host)

@@ -99,6 +99,19 @@ Deno.test("a node that disconnected stays for a while as disconnected, without l
   assert.deepEqual(links, [{ from: "north@h", to: "south@h" }]);
 });
 
+Deno.test("a node that has stopped is no trouble", () => {
+  const { nodes } = mapOf(sights({
+    glances: new Map([
+      ["north@h", well(factsOf([], { stopped: ["west@h"] }))],
+      ["west@h", well(factsOf(["north@h"]))],
+    ]),
+    lookable: [],
+    met: new Map([["west@h", nowMs - 12_000]]),
+  }));
+  assert.equal(fares(nodes).at(-1), "west@h stopped: stopped 12 s ago");
+  assert.equal(nodes.at(-1)!.actors, undefined);
+});
+
 Deno.test("trouble is told before a crash, and a crash for a minute only", () => {
   const wordsOf = (glance: Partial<Glance>) => {
     const own = { ...well(factsOf([])), ...glance };
@@ -110,7 +123,9 @@ Deno.test("trouble is told before a crash, and a crash for a minute only", () =>
   assert.deepEqual(wordsOf({ troubled: 1_200, crashedAtMs }), [
     "quarantine: 1,200 need attention",
   ]);
-  assert.deepEqual(wordsOf({ crashedAtMs }), ["crashed: crash 30 s ago"]);
+  assert.deepEqual(wordsOf({ crashedAtMs }), [
+    "crashed: an actor crashed 30 s ago",
+  ]);
   assert.deepEqual(wordsOf({ crashedAtMs: nowMs - 60_000 }), [
     "reachable: healthy",
   ]);

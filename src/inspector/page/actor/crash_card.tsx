@@ -21,7 +21,9 @@ interface CrashCardProps {
 
 export function CrashCard({ crash, chart }: CrashCardProps): JSX.Element {
   const [error, ...causes] = crash.causes;
-  const test = chart && crashTestText(crash, chart.id);
+  const test = crash.isLate
+    ? undefined
+    : chart && crashTestText(crash, chart.id);
   return (
     <section class="crash" aria-label="Crash">
       <div class="crash-head">
@@ -36,6 +38,8 @@ export function CrashCard({ crash, chart }: CrashCardProps): JSX.Element {
                 </span>
               </>
             )
+            : crash.isLate
+            ? "Failed after it had ended"
             : "Crashed when it started"}
         </p>
         <h2>{error}</h2>

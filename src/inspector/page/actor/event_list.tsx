@@ -7,6 +7,7 @@ import { type Signal, signal, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
+import { keyedTypeOf } from "../durable/type_state.ts";
 import { durableId, nameOf, past, stored } from "../model.ts";
 import { addCommands } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
@@ -67,7 +68,9 @@ export function EventList(
           {filter.value
             ? "No event matches."
             : durableId.value !== undefined && !stored.value
-            ? "They are not loaded."
+            ? keyedTypeOf(durableId.value)
+              ? "None, since it doesn't run."
+              : "They are not loaded."
             : "None yet. Each event appears here with its payload and what it changed."}
         </p>
       )}

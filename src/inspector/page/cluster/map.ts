@@ -49,6 +49,7 @@ export interface MapNode {
     | "crashed"
     | "quarantine"
     | "unreachable"
+    | "stopped"
     | "silent";
   /** The state as text. */
   readonly words: string;
@@ -72,7 +73,7 @@ export function glanceOf(
   rows: Iterable<ActorRow>,
   facts: NodeFacts | undefined,
 ): Glance {
-  let actors = 0, troubled = 0, crashedAtMs = 0;
+  let actors = 0, troubled = 0, crashedAtMs = facts?.keyCrashedAtMs ?? 0;
   for (const row of rows) {
     actors++;
     if (isTroubled(row)) troubled++;
@@ -112,7 +113,7 @@ export function mapOf(sights: Sights): ClusterMap {
 export function drawnOf(nodes: readonly MapNode[]): readonly MapNode[] {
   if (nodes.length <= drawnMax) return nodes;
   const worth = ({ isShown, state }: MapNode) =>
-    isShown ? 0 : state === "reachable" ? 2 : 1;
+    isShown ? 0 : state === "reachable" ? 2 : state === "stopped" ? 3 : 1;
   return nodes.toSorted((a, b) => worth(a) - worth(b)).slice(0, drawnMax)
     .sort((a, b) => a.name < b.name ? -1 : 1);
 }
@@ -123,7 +124,7 @@ function nodeOf(name: string, sights: Sights): MapNode {
   const fare = fareOf(name, sights);
   // The result of an earlier visit no longer applies.
   const isSeen = glance !== undefined && glance.refusal === undefined &&
-    fare.state !== "unreachable";
+    fare.state !== "unreachable" && fare.state !== "stopped";
   return {
     name,
     isShown: name === shown,
@@ -142,8 +143,10 @@ function fareOf(
   const metAtMs = met.get(name);
   const isHere = name === shown || isConnected(own, name);
   if (!isHere && metAtMs !== undefined) {
-    const words = `disconnected ${agoText(nowMs - metAtMs)}`;
-    return { state: "unreachable", words };
+    const ago = agoText(nowMs - metAtMs);
+    return own?.stopped?.includes(name)
+      ? { state: "stopped", words: `stopped ${ago}` }
+      : { state: "unreachable", words: `disconnected ${ago}` };
   }
   const peer = peersOf(own).find(({ node }) => node === name);
   if (!isHere && peer) {
@@ -169,7 +172,7 @@ function fareOf(
   // Tenths of a second would flicker.
   const ago = agoText(crashedMs).replace(/\.\d/, "");
   return crashedMs < crashToldMs
-    ? { state: "crashed", words: `crash ${ago}` }
+    ? { state: "crashed", words: `an actor crashed ${ago}` }
     : { state: "reachable", words: "healthy" };
 }
 

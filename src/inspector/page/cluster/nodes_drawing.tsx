@@ -131,7 +131,8 @@ function NodeMark(
           : `translate(0 ${radius + 15})`}
       >
         <text class="map-name">{textStart(short, lettersMax)}</text>
-        <text y={13}>{words}</text>
+        {/* With its time, the text would run into the lines on a phone. */}
+        <text y={13}>{state === "crashed" ? "an actor crashed" : words}</text>
       </g>
     </g>
   );

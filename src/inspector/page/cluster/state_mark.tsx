@@ -34,6 +34,7 @@ export function StateShape(
         />
       );
     case "dropped":
+    case "stopped":
     case "silent":
       return <circle class="shape hollow" r={3.9} />;
     default:

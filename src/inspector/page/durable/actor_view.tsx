@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import type { DurableActor, DurableDetail } from "../../watch/durable.ts";
+import type { DurableDetail } from "../../watch/durable.ts";
 import { stateText } from "../../watch/frame.ts";
 import { ChartView } from "../chart/chart_view.tsx";
 import { chartOf, durableId, node, selectDurable, stored } from "../model.ts";
@@ -18,6 +18,7 @@ import { valueShown } from "../timeline/steps.ts";
 import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
 import { isTroubled, Key, WaitsFor } from "./durable_row.tsx";
+import { Pages } from "./pages.tsx";
 import { Relatives } from "./relatives.tsx";
 import { StepList } from "./step_list.tsx";
 import { storedActorOf } from "./stored_actor.ts";
@@ -110,8 +111,10 @@ function hasSteps({ isFunction, waiting }: DurableDetail): boolean {
   return (isFunction ?? waiting?.steps ?? waiting?.stepsError) !== undefined;
 }
 
-function State({ actor }: { readonly actor: DurableActor }): JSX.Element {
-  const { status, value, changedAtMs } = actor;
+function State({ actor }: { readonly actor: DurableDetail }): JSX.Element {
+  const { id, status, changedAtMs, isFunction } = actor;
+  // Nodes of earlier releases say `running`.
+  const value = isFunction && status === "parked" ? "" : actor.value;
   const isPast = playhead.value !== undefined;
   const shown = isPast ? stateText(valueShown.value ?? "") : value;
   const tone = isTroubled(actor) ? "troubled" : "plain";
@@ -119,6 +122,7 @@ function State({ actor }: { readonly actor: DurableActor }): JSX.Element {
     <p>
       <span class={`actor-state state-${tone}`}>{shown || status}</span>
       {!isPast && <span>changed {agoText(nowSlow.value - changedAtMs)}</span>}
+      {!isPast && <Pages id={id} />}
     </p>
   );
 }

@@ -46,7 +46,8 @@ export function DurableList({ query }: { readonly query: Query }): JSX.Element {
       what: "list",
       ...wanted,
       after,
-      ...(into === stuck && { status: "parked", orFailing: true }),
+      ...(into === stuck &&
+        { status: "parked", orFailing: true, orHeldUp: true }),
     });
     problem.value = "answer" in found ? undefined : found.reason;
     if ("answer" in found) {

@@ -43,7 +43,7 @@ export function DurableRow(props: {
       <span role="cell" title={state}>{state}</span>
       <span role="cell">{agoText(nowSlow.value - changedAtMs)}</span>
       <span role="cell" title={waitingText(actor)}>
-        <WaitsFor actor={actor} isBrief={isNarrow.value} />
+        <WaitsFor actor={actor} text={listedText(actor)} />
       </span>
       <span role="cell">
         <Changes actor={actor} onChange={onChange} />
@@ -79,12 +79,12 @@ export function isTroubled({ status, reason, waiting }: DurableActor): boolean {
 }
 
 export function WaitsFor(
-  { actor, isBrief }: {
+  { actor, text: given = waitingText(actor) }: {
     readonly actor: DurableActor;
-    readonly isBrief?: boolean;
+    readonly text?: string;
   },
 ): JSX.Element {
-  const text = withShortIds(isBrief ? briefText(actor) : waitingText(actor));
+  const text = withShortIds(given);
   if (!isTroubled(actor)) return <span>{text}</span>;
   return (
     <span class="durable-reason">
@@ -104,9 +104,20 @@ function waitingText(actor: DurableActor): string {
     : `${waiting.text}. ${reason}`;
 }
 
+/** A row cuts its text off, so the error comes first. */
+function listedText(actor: DurableActor): string {
+  const { waiting, reason } = actor, stuck = waiting?.stuck;
+  if (reason === undefined && stuck) {
+    return `${stuck.error ?? stuck.text} · held up by ${stuck.path.at(-1)}`;
+  }
+  if (isNarrow.value) return briefText(actor);
+  return reason === undefined || !waiting
+    ? waitingText(actor)
+    : `${reason} · ${waiting.text.replace(`: ${reason}`, "")}`;
+}
+
 function briefText({ waiting, reason, dueAtMs, status }: DurableActor): string {
   if (reason !== undefined) return reason;
-  if (waiting?.stuck) return waiting.stuck.text;
   if (waiting?.for === "limit" || waiting?.for === "node") {
     return `Waits for a ${waiting.for}`;
   }

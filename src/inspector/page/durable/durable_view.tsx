@@ -10,7 +10,7 @@ import { KeysView } from "../keyed/keys_view.tsx";
 import { durableId, node, stored } from "../model.ts";
 import { goLive } from "../timeline/playhead.ts";
 import { ActorView } from "./actor_view.tsx";
-import { keyedTypes } from "./type_state.ts";
+import { keyedTypeOf } from "./type_state.ts";
 import { TypeView } from "./type_view.tsx";
 
 export function DurableView(): JSX.Element {
@@ -24,7 +24,7 @@ export function DurableView(): JSX.Element {
       stored.value = undefined;
     };
   }, [place]);
-  const keyed = keyedTypes.value.find(({ name }) => name === id.split("/")[0]);
+  const keyed = keyedTypeOf(id);
   if (keyed) {
     return id.includes("/")
       ? <KeyView key={place} id={id} type={keyed} />

@@ -15,7 +15,10 @@ export function storedActorOf(
   chart: ChartNode | undefined,
 ): NonNullable<typeof stored.value> {
   const { id, status, context, timers } = actor;
-  const valueOf = (text: string) => chart ? stateValueOf(chart, text) : text;
+  const valueOf = (text: string) =>
+    chart && !actor.isFunction ? stateValueOf(chart, text) : text;
+  // A function is in the state `running` until it is done, also after the failure that has parked it.
+  const isParked = actor.isFunction && status === "parked";
   const row: ActorRow = {
     id,
     name: id,
@@ -23,14 +26,16 @@ export function storedActorOf(
     ...(actor.chart !== undefined && !actor.isFunction &&
       { chart: actor.chart }),
     status: status === "done" ? "done" : "active",
-    value: valueOf(actor.value),
+    value: isParked ? status : valueOf(actor.value),
     events: 0,
     restarts: 0,
   };
   const steps = actor.steps.toReversed().map(({ value, ...step }) => ({
     ...step,
     to: id,
-    value: valueOf(value),
+    value: isParked && step.number === actor.steps[0]!.number
+      ? status
+      : valueOf(value),
     trace: step.number,
     // The store doesn't have its transitions.
     fired: [],

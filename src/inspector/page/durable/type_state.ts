@@ -1,5 +1,5 @@
 /**
- * The types of actors by key that the shown node hosts, with and without a store.
+ * The types of actors by key in the cluster of the shown node, with and without a store.
  *
  * @module
  */
@@ -19,7 +19,7 @@ const hostedTypes = computed(() => {
   return latest.value?.node === node.value ? latest.value?.types : undefined;
 });
 
-/** The durable types that the shown node hosts; undefined until they are loaded. */
+/** The durable types; undefined until they are loaded. */
 export const durableTypes: ReadonlySignal<readonly DurableType[] | undefined> =
   computed(() =>
     hostedTypes.value?.filter(({ keyCount }) => keyCount === undefined)
@@ -30,9 +30,15 @@ export const keyedTypes: ReadonlySignal<readonly DurableType[]> = computed(() =>
   hostedTypes.value?.filter(({ keyCount }) => keyCount !== undefined) ?? []
 );
 
+/** The type of a key without a store, from its id or the type's name; undefined for a durable one. */
+export function keyedTypeOf(id: string): DurableType | undefined {
+  return keyedTypes.value.find(({ name }) => name === id.split("/")[0]);
+}
+
 /** Ids of the actors that receive messages for a type. The page shows the type instead. */
 export const typeActors: ReadonlySignal<ReadonlySet<string>> = computed(() => {
-  const names = new Set(hostedTypes.value?.map(({ name }) => name));
+  const hosted = hostedTypes.value?.filter(({ isRemote }) => !isRemote);
+  const names = new Set(hosted?.map(({ name }) => name));
   const { actors, children } = moment.value;
   const own = children.get(ownSupervisor(moment.value)) ?? [];
   return new Set(own.filter((id) => names.has(actors.get(id)!.name)));
@@ -43,11 +49,12 @@ export async function loadTypes(): Promise<void> {
   const found = await askForDurable<DurableType[]>(asked, {
     what: "types",
     withKeyed: true,
+    inCluster: true,
   });
   if ("answer" in found) latest.value = { node: asked, types: found.answer };
 }
 
-/** The number of actors, and of those that are failing or parked. */
+/** The number of actors, and of those that are failing, parked or held up. */
 export function totalsOf(
   { counts, keyCount = 0 }: DurableType,
 ): { readonly all: number; readonly stuck: number } {

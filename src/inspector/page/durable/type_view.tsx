@@ -70,7 +70,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
   if (!type) {
     return (
       <div class="empty">
-        {durableTypes.value ? `This node doesn't host ${name}.` : "Loading…"}
+        {durableTypes.value ? `No connected node hosts ${name}.` : "Loading…"}
       </div>
     );
   }
@@ -98,7 +98,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
         <div>
           <h2>{name}</h2>
           <p>
-            <span>{countOf(all, "actor")}</span>
+            <span>{type.problem ?? countOf(all, "actor")}</span>
             {stuck > 0 && (
               <span class="tally look">{countText(stuck)} stuck</span>
             )}
@@ -120,7 +120,9 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
         </div>
         <RetryAll
           scope={scope}
-          count={typed.value === "" ? chosen?.stuck ?? 0 : 0}
+          count={typed.value === "" && chosen
+            ? chosen.stuck - chosen.heldUp
+            : 0}
           onEnd={() => {
             retries.value++;
             void loadTypes();

@@ -1,5 +1,5 @@
 /**
- * The types of actors by key that the node hosts, in the left column.
+ * The types of actors by key of the cluster, in the left column.
  *
  * @module
  */
@@ -11,7 +11,9 @@ import { durableId, selectDurable, selectedRow } from "../model.ts";
 import { redirect } from "../shell/fragment.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
-import { countText } from "../words/durations.ts";
+import { nowSlow } from "../shell/ticks.ts";
+import { crashShownMs } from "../tree/tree_row.tsx";
+import { agoText, countText } from "../words/durations.ts";
 import { loadTypes, totalsOf, typeActors } from "./type_state.ts";
 import { useUpdates } from "./updates.ts";
 
@@ -59,9 +61,11 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
     >
       <Icon name={type.keyCount === undefined ? "durable" : "cluster"} />
       <span class="tree-name">{type.name}</span>
-      <span class="tree-state">
-        {countText(all)} <span class="unseen">actors</span>
+      <span class="tree-state" title={type.problem}>
+        {type.problem === undefined ? countText(all) : "?"}{" "}
+        <span class="unseen">actors</span>
       </span>
+      {type.crashes && <Crashes {...type.crashes} />}
       {stuck > 0 && (
         <span class="tally look">
           <ToneMark tone="troubled" />
@@ -69,5 +73,20 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
         </span>
       )}
     </button>
+  );
+}
+
+function Crashes(
+  { count, atMs }: NonNullable<DurableType["crashes"]>,
+): JSX.Element {
+  const sinceMs = nowSlow.value - atMs;
+  return (
+    <span
+      class={sinceMs < crashShownMs ? "tally died" : "tally"}
+      title={`A key crashed ${agoText(sinceMs)}`}
+    >
+      <Icon name="died" />
+      {countText(count)} <span class="unseen">crashed</span>
+    </span>
   );
 }

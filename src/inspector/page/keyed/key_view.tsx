@@ -5,11 +5,12 @@
  */
 import { batch, useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useMemo } from "preact/hooks";
+import { useLayoutEffect, useMemo } from "preact/hooks";
 import type { DurableType } from "../../watch/durable.ts";
-import type { ActorRow } from "../../watch/frame.ts";
-import type { LiveKey } from "../../watch/keyed.ts";
+import type { ActorRow, CrashReport } from "../../watch/frame.ts";
+import type { KeyCrashReport, LiveKey } from "../../watch/keyed.ts";
 import { ChartView } from "../chart/chart_view.tsx";
+import { Pages } from "../durable/pages.tsx";
 import { useUpdates } from "../durable/updates.ts";
 import { durableId, light, node, selectDurable, stored } from "../model.ts";
 import { askForDurable } from "../requests.ts";
@@ -17,7 +18,8 @@ import { sentToStored } from "../send/send_state.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { HistoryReader } from "../timeline/actor_history.ts";
 import { record, recording } from "../timeline/playhead.ts";
-import { valueShown } from "../timeline/steps.ts";
+import { goToCrash, valueShown } from "../timeline/steps.ts";
+import { crashShownMs } from "../tree/tree_row.tsx";
 import { agoText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
@@ -25,7 +27,13 @@ import { toneOf } from "../words/tone.ts";
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 250;
 
-interface Whereabouts extends Pick<LiveKey, "node" | "cursor" | "saved"> {
+/** The same for its crashes, for which all hosts are asked. */
+const crashesPauseMs = 2_000;
+
+interface Whereabouts
+  extends Pick<LiveKey, "node" | "atMs" | "cursor" | "saved"> {
+  /** Another one after each crash and move. */
+  readonly session: string;
   readonly from?: { readonly node: string; readonly atMs: number } | undefined;
 }
 
@@ -34,6 +42,7 @@ export function KeyView(
 ): JSX.Element {
   const place = useSignal<Whereabouts | undefined>(undefined);
   const problem = useSignal<string | undefined>(undefined);
+  const isAbsent = useSignal(false);
   const reader = useMemo(() => new HistoryReader(id, []), []);
   useUpdates(
     async () => {
@@ -45,6 +54,7 @@ export function KeyView(
         cursor: before?.cursor,
       });
       if (durableId.peek() !== id || node.peek() !== asked) return;
+      isAbsent.value = "answer" in found && !found.answer;
       if (!("answer" in found) || !found.answer) {
         problem.value = "reason" in found
           ? found.reason
@@ -57,14 +67,24 @@ export function KeyView(
         : before?.from;
       batch(() => {
         problem.value = undefined;
-        const { cursor, saved } = live;
-        place.value = { node: live.node, cursor, saved, from };
+        const { atMs, cursor, saved, row: { id: session } } = live;
+        place.value = { node: live.node, atMs, session, cursor, saved, from };
         show(id, type, live, reader);
       });
     },
     sentToStored.value,
     pauseMs,
   );
+  const crash = useCrash(
+    id,
+    reader,
+    `${isAbsent.value} ${place.value?.session}`,
+  );
+  const hasEnded = isAbsent.value && crash !== undefined &&
+    crash.atMs >= Math.floor(place.value?.atMs ?? 0);
+  useLayoutEffect(() => {
+    if (hasEnded) showEnded(type, crash, reader);
+  }, [hasEnded, crash]);
   const row = stored.value?.row, value = valueShown.value;
   const { node: host, from, saved } = place.value ?? {};
   return (
@@ -89,8 +109,10 @@ export function KeyView(
               <span class={`actor-state state-${toneOf(row)}`}>
                 {stateOf(value === undefined ? row : { ...row, value })}
               </span>
-              <span>{problem.value ? "last seen on" : "on"} {host}</span>
-              {saved && (
+              {hasEnded
+                ? <span>on {crash.node}</span>
+                : <span>{problem.value ? "last seen on" : "on"} {host}</span>}
+              {saved && !hasEnded && (
                 <span>
                   {saved.atMs === undefined
                     ? "not saved yet"
@@ -102,16 +124,77 @@ export function KeyView(
                   moved from {from.node}, {agoText(nowSlow.value - from.atMs)}
                 </span>
               )}
+              <Pages id={id} />
             </p>
           )}
         </div>
       </header>
+      {crash && (
+        <p
+          class={`durable-waiting ${
+            nowSlow.value - crash.atMs < crashShownMs ? "key-crash" : ""
+          }`}
+        >
+          <button type="button" class="link" onClick={() => goToCrash(crash)}>
+            Crashed {agoText(nowSlow.value - crash.atMs)}
+          </button>: {crash.causes[0]}
+        </p>
+      )}
       {row && problem.value && <p class="durable-waiting">{problem.value}</p>}
       {row
         ? <ChartView />
         : <div class="empty">{problem.value ?? "Loading…"}</div>}
     </section>
   );
+}
+
+/** Adds the crashes of a key to its history, and returns the latest one. It asks at once when `cue` changes. */
+function useCrash(
+  id: string,
+  reader: HistoryReader,
+  cue: string,
+): KeyCrashReport | undefined {
+  const latest = useSignal<KeyCrashReport | undefined>(undefined);
+  useUpdates(
+    async () => {
+      const found = await askForDurable<KeyCrashReport[] | null>(node.peek(), {
+        what: "crashes",
+        id,
+      });
+      // Nodes of earlier releases keep none.
+      if (!("answer" in found) || !found.answer) return;
+      // Each node has its own keys for charts.
+      const crashes = found.answer.map(({ chart: _, ...crash }) => crash);
+      reader.add({ atMs: 0, crashes });
+      latest.value = reader.history.crashes.at(-1) as KeyCrashReport;
+    },
+    cue,
+    crashesPauseMs,
+  );
+  return latest.value;
+}
+
+/** Shows a key that doesn't run as it was before its crash. */
+function showEnded(
+  { chart }: DurableType,
+  crash: CrashReport,
+  reader: HistoryReader,
+): void {
+  const { path: id, atMs, value = {} } = crash;
+  const row: ActorRow = {
+    id,
+    name: id,
+    kind: "machine",
+    ...chart !== undefined && { chart },
+    status: "error",
+    value,
+    events: 0,
+    restarts: 0,
+  };
+  // Without states, so that their bars end here.
+  reader.add({ atMs, all: [{ ...row, value: {} }] });
+  const { history } = reader;
+  stored.value = { row, detail: undefined, history, logs: [], crash };
 }
 
 function show(

@@ -11,8 +11,9 @@ import { node, selectDurable } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { shortName } from "../shell/node_menu.tsx";
+import { nowSlow } from "../shell/ticks.ts";
 import { shortState } from "../tree/tree_row.tsx";
-import { countOf, countText } from "../words/durations.ts";
+import { agoText, countOf, countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
 import { type Place, placesAfter } from "./moves.ts";
 
@@ -73,11 +74,48 @@ export function KeysView({ type }: { readonly type: string }): JSX.Element {
       {problem.value && (
         <p class="durable-problem" role="status">{problem.value}</p>
       )}
+      <Crashes type={type} hosts={hosts.value ?? []} />
       <div class="key-hosts">
         {hosts.value?.map((host) => (
           <Host key={host.node} type={type} host={host} places={places.value} />
         ))}
       </div>
+    </section>
+  );
+}
+
+/** The latest crash of each key, the last one first. */
+function Crashes(
+  { type, hosts }: {
+    readonly type: string;
+    readonly hosts: readonly KeyHost[];
+  },
+): JSX.Element | null {
+  const all = hosts.flatMap(({ crashes = [] }) => crashes)
+    .sort((a, b) => b.atMs - a.atMs);
+  if (all.length === 0) return null;
+  return (
+    <section class="key-crashes" aria-label="Crashes">
+      {Array.from(
+        Map.groupBy(all, ({ key }) => key),
+        ([key, crashes]) => (
+          <button
+            key={key}
+            type="button"
+            class="quiet"
+            title={crashes[0]!.error}
+            onClick={() => selectDurable(`${type}/${key}`)}
+          >
+            <ToneMark tone="crashed" />
+            <span class="tree-name mono">{key}</span>
+            <span class="hint">
+              crashed {crashes.length > 1 && `${crashes.length} times, last `}
+              {agoText(nowSlow.value - crashes[0]!.atMs)}
+            </span>
+            <span class="key-error">{crashes[0]!.error}</span>
+          </button>
+        ),
+      )}
     </section>
   );
 }

@@ -5,6 +5,7 @@
  */
 import type { DurableActor, DurableType } from "../../watch/durable.ts";
 import type { ActorRow } from "../../watch/frame.ts";
+import type { KeyHost } from "../../watch/keyed.ts";
 import { callers } from "../cluster/callers.ts";
 import { durableTypes, keyedTypes, totalsOf } from "../durable/type_state.ts";
 import { about, look, moment, node, select, selectDurable } from "../model.ts";
@@ -49,7 +50,7 @@ export interface PaletteSection {
   }[];
 }
 
-/** Everything that can be found now, except durable actors. */
+/** Everything that can be found now, except actors by key. */
 export function sectionsNow(): readonly PaletteSection[] {
   // Actors can stop while the palette is open.
   const opened = moment.peek();
@@ -97,27 +98,73 @@ export function find(
   }).filter(({ items }) => items.length > 0);
 }
 
-/** Durable actors whose keys begin with the query, such as `42`, `order/42` or `order 42`. */
-export async function findDurable(
+/** Actors whose keys begin with the query, such as `42`, `order/42` or `order 42`. */
+export async function findByKey(
   query: string,
-): Promise<readonly PaletteItem[]> {
-  const [, type, rest = ""] = /^(\S+)[/ ](.*)$/.exec(query) ?? [];
-  const names = (durableTypes.peek() ?? []).map(({ name }) => name);
-  const isIn = type !== undefined && names.includes(type);
+): Promise<readonly PaletteGroup[]> {
+  const [, type, rest = ""] = /^([^\s/]+)[/ ](.*)$/.exec(query) ?? [];
+  const keyed = keyedTypes.peek(), durable = durableTypes.peek() ?? [];
+  const isIn = [...keyed, ...durable].some(({ name }) => name === type);
   const keyPrefix = isIn ? rest : query;
   if (keyPrefix === "") return [];
-  const found = await Promise.all(
-    (isIn ? [type] : names).map((type) =>
-      askForDurable<DurableActor[]>(node.peek(), {
-        what: "list",
-        type,
-        keyPrefix,
-      })
+  const group = async (
+    title: string,
+    types: readonly DurableType[],
+    itemsOf: typeof keysOf,
+  ): Promise<PaletteGroup> => {
+    const found = await Promise.all(
+      types.filter(({ name }) => !isIn || name === type)
+        .map(({ name }) => itemsOf(name, keyPrefix)),
+    );
+    // Otherwise keys that only begin with the query could push out the one that is meant.
+    const isMeant = ({ text }: PaletteItem): number =>
+      Number(text.slice(text.indexOf("/") + 1) === keyPrefix);
+    const items = found.flat().sort((a, b) => isMeant(b) - isMeant(a));
+    return { title, items: items.slice(0, groupMax), more: 0 };
+  };
+  const groups = await Promise.all([
+    group("Keys", keyed, keysOf),
+    group("Durable actors", durable, durableOf),
+  ]);
+  return groups.filter(({ items }) => items.length > 0);
+}
+
+/** Those that run, and those that have crashed. */
+async function keysOf(
+  type: string,
+  keyPrefix: string,
+): Promise<readonly PaletteItem[]> {
+  const request = { what: "keys", type, keyPrefix } as const;
+  const found = await askForDurable<KeyHost[] | null>(node.peek(), request);
+  const hosts = "answer" in found ? found.answer ?? [] : [];
+  const hints = new Map([
+    ...hosts.flatMap(({ crashes = [] }) =>
+      crashes.map(({ key }) => [key, "crashed"] as const)
     ),
+    ...hosts.flatMap(({ keys }) =>
+      keys.map(({ key, row }) => [key, stateOf(row)] as const)
+    ),
+  ]);
+  return Array.from(
+    hints,
+    ([key, hint]) => ({ ...durableItem(`${type}/${key}`), hint }),
   );
-  return found.flatMap((one) => "answer" in one ? one.answer : [])
-    .slice(0, groupMax)
-    .map(({ id, value }) => ({ ...durableItem(id), hint: value }));
+}
+
+async function durableOf(
+  type: string,
+  keyPrefix: string,
+): Promise<readonly PaletteItem[]> {
+  const request = { what: "list", type, keyPrefix } as const;
+  const found = await askForDurable<DurableActor[] | null>(
+    node.peek(),
+    request,
+  );
+  return ("answer" in found ? found.answer ?? [] : [])
+    .map(({ id, value, status }) => ({
+      ...durableItem(id),
+      hint: value || status,
+    }));
 }
 
 function actorText(opened: Moment, id: string): string {
@@ -172,7 +219,10 @@ function commandItem({ name, key, run }: Command): PaletteItem {
 
 function typeItem(type: DurableType): PaletteItem {
   const { all } = totalsOf(type);
-  return { ...durableItem(type.name), hint: countOf(all, "actor") };
+  return {
+    ...durableItem(type.name),
+    hint: type.problem ?? countOf(all, "actor"),
+  };
 }
 
 /** A durable actor, or a type of them. */

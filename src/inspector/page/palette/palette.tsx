@@ -15,7 +15,13 @@ import {
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
-import { find, findDurable, type PaletteItem, sectionsNow } from "./find.ts";
+import {
+  find,
+  findByKey,
+  type PaletteGroup,
+  type PaletteItem,
+  sectionsNow,
+} from "./find.ts";
 import { isPaletteOpen } from "./palette_state.ts";
 
 /** Pause after a key before the server is asked, in ms. */
@@ -30,13 +36,11 @@ function OpenPalette(): JSX.Element {
   const query = useSignal("");
   const at = useSignal(0);
   const sections = useMemo(sectionsNow, []);
-  const durable = useDurable(query.value);
-  const groups = useMemo(() => [
-    ...find(sections, query.value),
-    ...durable.length > 0
-      ? [{ title: "Durable actors", items: durable, more: 0 }]
-      : [],
-  ], [query.value, durable]);
+  const byKey = useByKey(query.value);
+  const groups = useMemo(
+    () => [...find(sections, query.value), ...byKey],
+    [query.value, byKey],
+  );
   const items = groups.flatMap(({ items }) => items);
   const current = Math.min(at.value, items.length - 1);
   // At once, because people type before the next frame.
@@ -86,7 +90,7 @@ function OpenPalette(): JSX.Element {
           aria-activedescendant={items.length > 0
             ? optionId(current)
             : undefined}
-          placeholder="Actor, state, node or command"
+          placeholder="Actor, key, state, node or command"
           autocomplete="off"
           spellcheck={false}
           autofocus
@@ -124,14 +128,14 @@ function OpenPalette(): JSX.Element {
   );
 }
 
-/** The durable actors that a query finds. The server searches them, a moment after the last key. */
-function useDurable(query: string): readonly PaletteItem[] {
-  const [found, setFound] = useState<readonly PaletteItem[]>([]);
+/** The actors by key that a query finds. The server searches them, a moment after the last key. */
+function useByKey(query: string): readonly PaletteGroup[] {
+  const [found, setFound] = useState<readonly PaletteGroup[]>([]);
   useEffect(() => {
     let isCurrent = true;
     const timer = setTimeout(async () => {
-      const items = await findDurable(query.trim());
-      if (isCurrent) setFound(items);
+      const groups = await findByKey(query.trim());
+      if (isCurrent) setFound(groups);
     }, typingMs);
     return () => {
       isCurrent = false;

@@ -122,7 +122,7 @@ const facts = fields({
     node: text,
     about: tableOf(either("a text, a number or a flag", text, number, flag)),
   }, { path: text })),
-});
+}, { stopped: texts, keyCrashedAtMs: time });
 
 export const frameShape: Check = fields({ atMs: time }, {
   all: listOf(row),

@@ -180,18 +180,18 @@ export function CrashMarks(
   { window }: { readonly window: Window },
 ): JSX.Element {
   const { left, moving } = useMotion(window);
-  const crashes = history.peek()?.crashes ?? [];
+  const crashes = history.peek()?.crashes ?? [], { placeOf } = barTime.value;
   return (
     <div class="film-moving" key={pxPerMs(window)} style={moving}>
       {crashes.filter(({ atMs }) =>
-        atMs >= window.fromMs && atMs <= window.toMs
+        placeOf(atMs) >= window.fromMs && placeOf(atMs) <= window.toMs
       )
         .map((crash) => (
           <button
             key={crash.atMs}
             type="button"
             class="film-crash"
-            style={{ left: left(crash.atMs) }}
+            style={{ left: left(placeOf(crash.atMs)) }}
             aria-label={`Crash at ${timeText(crash.atMs)}: ${crash.causes[0]}`}
             title={`${crash.causes[0]}\nShow the moment before`}
             onClick={() => goToCrash(crash)}
@@ -223,6 +223,7 @@ function useNextBars(window: Window, nowMs: number) {
   const row = history.peek() && selectedRow.peek();
   const chart = useChart(row?.chart);
   if (!chart || playhead.value !== undefined || window.toMs <= nowMs) return [];
+  if (stored.peek()?.crash) return [];
   const timers = detail.peek()?.timers ?? [];
   return nextBars({ chart, value: row?.value, timers }, nowMs, window.toMs);
 }

@@ -35,6 +35,7 @@ export const stepsShown: ReadonlySignal<readonly Step[]> = computed(() => {
 export const crashShown: ReadonlySignal<CrashReport | undefined> = computed(
   () => {
     const atMs = past.value?.atMs;
+    if (atMs === undefined) return stored.value?.crash;
     return history.value?.crashes.find((crash) => crash.atMs === atMs);
   },
 );

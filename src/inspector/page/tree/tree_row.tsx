@@ -16,7 +16,7 @@ import { isTroubled, toneOf } from "../words/tone.ts";
 import type { ActorLine, GroupLine, TreeLine } from "./tree_lines.ts";
 
 /** How long a crash is marked, in ms. */
-const crashShownMs = 10 * 60_000;
+export const crashShownMs = 10 * 60_000;
 
 /** Indentation of each level, in px. */
 const levelPx = 14;
