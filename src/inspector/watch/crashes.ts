@@ -48,14 +48,7 @@ export class Crashes {
 
   /** Without the actor, the report has only the error. */
   add(event: Crashed, ref: AnyRef | undefined): void {
-    if (!this.#hasTime(event)) return;
-    try {
-      const logic = ref && logicOf(ref);
-      this.#kept.push({ logic, report: reportOf(event, ref) });
-      if (this.#kept.length > crashesMax) this.#kept.shift();
-    } catch {
-      // Snapshots of custom logic can be anything.
-    }
+    if (this.#hasTime(event)) this.#keep(event, ref);
   }
 
   /** Reports after this sequence number. */
@@ -79,6 +72,16 @@ export class Crashes {
   #hasTime({ atMs }: Crashed): boolean {
     const earlier = this.#kept.at(-perSecondMax)?.report.atMs ?? -Infinity;
     return atMs - earlier >= 1_000;
+  }
+
+  #keep(event: Crashed, ref: AnyRef | undefined): void {
+    try {
+      const logic = ref && logicOf(ref);
+      this.#kept.push({ logic, report: reportOf(event, ref) });
+      if (this.#kept.length > crashesMax) this.#kept.shift();
+    } catch {
+      // Snapshots of custom logic can be anything.
+    }
   }
 }
 
