@@ -18,6 +18,11 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/durable\/store\/open_store\.ts$/,
     `export function storeOf() { throw new Error("The tour has no databases"); }`,
   ],
+  // No type of the tour has schedules.
+  [
+    /\/croner\/dist\/croner\.js$/,
+    `export class Cron { constructor() { throw new Error("The tour has no schedules"); } }`,
+  ],
   [/\/deno\.json$/, `export default { version: "", imports: { xstate: "" } };`],
 ];
 
