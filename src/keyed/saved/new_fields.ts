@@ -6,12 +6,13 @@
  */
 import type { AnyMachineSnapshot } from "xstate";
 import { parseRecord } from "../../durable/format/record.ts";
+import { durablePartIn } from "../../durable/operate/durable_parts.ts";
 import type { SavingStore } from "../../durable/saving_store.ts";
 import { fitState, snapshotOf } from "../../statecharts/stored_fit.ts";
 import type { StoredMachine } from "../../statecharts/stored_machine.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import type { Copies } from "../copies.ts";
-import { durablePartOf, indexed, rewritten } from "./row.ts";
+import { indexed, rewritten } from "./row.ts";
 import type { Saves } from "./saves.ts";
 
 export interface NewFieldsParts {
@@ -29,7 +30,7 @@ export async function fillIn(
   const row = await access.load(id);
   if (!row || row.head.holder !== null) return true;
   const { machine, bookkeeping } = parseRecord(row.state);
-  if (!machine || durablePartOf(bookkeeping)) return true;
+  if (!machine || durablePartIn(bookkeeping)) return true;
   let snapshot: AnyMachineSnapshot;
   try {
     const stored = decodeValue(JSON.stringify(machine), references);

@@ -2,8 +2,10 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
+import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
 import { encodeInboxEvent } from "../../../src/durable/format/inbox_event.ts";
 import { append } from "../../../src/durable/mod.ts";
+import { checkStored } from "../../../src/durable/operate/stored_check.ts";
 import { KeyWatches } from "../../../src/inspector/node/key_watches.ts";
 import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
@@ -124,6 +126,15 @@ Deno.test("a durable actor with parts that a save lacks is kept until it is dura
   const body = encodeInboxEvent("enqueue", JSON.stringify(add));
   await all.store.addLetter({ to: "room/enqueued events", body });
   const node = await all.saving(machine);
+  const check = (options: object) =>
+    checkStored(all.store, "room", hostedType("room", machine, options));
+  assert.deepEqual(
+    (await check(saved)).reasons.map(({ reason }) => reason),
+    ["enqueued events", "logs", "schedules"].map((part) =>
+      `It was durable, and has ${part}`
+    ),
+  );
+  assert.equal((await check({})).misfits, 0);
   await all.ask(node, "plain", add);
   for (const part of ["logs", "enqueued events", "schedules"]) {
     const before = await all.store.load(`room/${part}`);
@@ -138,6 +149,30 @@ Deno.test("a durable actor with parts that a save lacks is kept until it is dura
   assert.deepEqual(await all.store.readInboxes(["room/enqueued events"], 9), [
     [],
   ]);
+});
+
+Deno.test("the check neither wakes a saved key nor minds its inbox, and says if it can't read a table", async () => {
+  await using all = new SavingNodes();
+  for (const [key, options] of Object.entries({ durable, saved })) {
+    const node = await all.saving(room, options);
+    await all.ask(node, key, add);
+    await all.settle(node.stop());
+  }
+  const body = encodeInboxEvent("enqueue", JSON.stringify(add));
+  await all.store.addLetter({ to: "room/saved", body });
+  const before = await all.store.load("room/saved");
+  const later: any = createMachine({ ...room.config, after: { 9: {} } } as any);
+  const check = () =>
+    checkStored(all.store, "room", hostedType("room", later, saved as {}), 1);
+  const { misfits, additions, doubts } = await check();
+  assert.deepEqual([misfits, additions[0]!.actors, doubts], [0, 2, []]);
+  assert.deepEqual(await all.store.load("room/saved"), before);
+  all.store.listLogs = () => Promise.reject(new Error("no such table"));
+  assert.deepEqual((await check()).doubts, [{
+    reason: "Cannot look for enqueued events and logs: no such table",
+    actors: 1,
+    examples: ["room/durable"],
+  }]);
 });
 
 Deno.test("what another node has enqueued is processed once, also if saves fail, and a harmful event is reported", async () => {
