@@ -8,6 +8,7 @@ import { append } from "../../../src/durable/mod.ts";
 import { checkStored } from "../../../src/durable/operate/stored_check.ts";
 import { KeyWatches } from "../../../src/inspector/node/key_watches.ts";
 import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
+import { connecting } from "../../support/sim_distribution.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const durable = { store: undefined };
@@ -104,6 +105,41 @@ Deno.test("beside a durable host, both warn, and no event that it has acknowledg
   await all.pass(2_000);
   assert.equal((await all.storedOf("1")).kept, "acknowledged");
   assert.deepEqual(all.losses, ["room/1 superseded"]);
+});
+
+Deno.test("hosts with different stores warn once, and not of one that has lost its lease or doesn't save", async () => {
+  await using all = new SavingNodes();
+  const [a, b] = [await all.saving(), await all.saving()];
+  await all.host();
+  await all.pass(2_000);
+  all.cut.add(b);
+  const c = await all.start({
+    ...connecting(),
+    durable: { store: new MemoryStore() },
+  });
+  c.host("room", room, saved);
+  const warnings = () =>
+    all.seen("store_warning").map(({ message }) => message.split(", ")[0])
+      .sort();
+  await all.pass(4_000);
+  assert.deepEqual(warnings(), []);
+  await all.pass(30_000);
+  assert.deepEqual(
+    warnings(),
+    [a, b, c].map(({ name }) => `${name} saves room too`),
+  );
+  await all.settle(c.stop());
+  all.cut.clear();
+  await all.pass(2_000);
+  const brief = await all.start({
+    ...connecting(),
+    durable: { store: new MemoryStore() },
+  });
+  brief.host("room", room, saved);
+  await all.pass(2_000);
+  await all.settle(brief.stop());
+  await all.pass(10_000);
+  assert.equal(warnings().length, 3);
 });
 
 Deno.test("a durable actor with parts that a save lacks is kept until it is durable again, or deleted", async () => {
