@@ -199,7 +199,12 @@ Deno.test("the check neither wakes a saved key nor minds its inbox, and says if 
   const before = await all.store.load("room/saved");
   const later: any = createMachine({ ...room.config, after: { 9: {} } } as any);
   const check = () =>
-    checkStored(all.store, "room", hostedType("room", later, saved as {}), 1);
+    checkStored(
+      all.store,
+      "room",
+      hostedType("room", later, saved as object),
+      1,
+    );
   const { misfits, additions, doubts } = await check();
   assert.deepEqual([misfits, additions[0]!.actors, doubts], [0, 2, []]);
   assert.deepEqual(await all.store.load("room/saved"), before);
