@@ -182,6 +182,19 @@ Deno.test({
     );
   });
 
+  await t.step("a name that the server would refuse isn't used", async () => {
+    const page = await browser.newPage();
+    page.setDefaultTimeout(patienceMs);
+    await page.goto("http://127.0.0.1:3000");
+    await page.getByLabel("Board").fill("  ");
+    await page.getByLabel("Your name").fill("a\tb");
+    assert.equal(await page.locator("input:invalid").count(), 2);
+    // The links to boards pass the form by.
+    await page.getByRole("link", { name: board }).click();
+    await page.getByText(/Guest \d+ \(you\)/).waitFor();
+    await page.close();
+  });
+
   await t.step("after a restart, the boards are listed and whole", async () => {
     await add(one, "last");
     await eventually(async () => assert((await texts(two)).includes("last")));

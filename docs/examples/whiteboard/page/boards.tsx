@@ -6,6 +6,14 @@ import { type ReactNode, useEffect, useState } from "react";
 import type { listBoards } from "../api.ts";
 import { me } from "./user.ts";
 
+/** What `isName` accepts, apart from names that are blank. */
+const nameRules = {
+  required: true,
+  maxLength: 40,
+  pattern: "(?=.*\\S)\\P{Cc}+",
+  title: "A name of up to 40 characters, without tabs",
+};
+
 export function Boards(): ReactNode {
   const [boards, setBoards] = useState<
     Awaited<ReturnType<typeof listBoards>>
@@ -27,7 +35,7 @@ export function Boards(): ReactNode {
           Your name
           <input
             defaultValue={me}
-            maxLength={40}
+            {...nameRules}
             onChange={({ target }) => sessionStorage.name = target.value.trim()}
           />
         </label>
@@ -36,8 +44,7 @@ export function Boards(): ReactNode {
           <input
             name="board"
             defaultValue="Launch plan"
-            maxLength={40}
-            required
+            {...nameRules}
           />
         </label>
         <button type="submit" className="primary">Open</button>
