@@ -1,5 +1,5 @@
 /**
- * Runs this node's share of the keys of a type without a store.
+ * Runs this node's share of the keys of a keyed type.
  *
  * It works in short rounds, so that thousands of keys move without blocking the event loop. The keys are kept beside this
  * machine, so a restart of the machine ends none of them.

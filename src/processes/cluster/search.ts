@@ -1,5 +1,5 @@
 /**
- * Keeps a node that hosts keys without a store from being ready until it has found the cluster that it looks up. Otherwise
+ * Keeps a node that hosts keyed actors from being ready until it has found the cluster that it looks up. Otherwise
  * a rollout would stop the old nodes, which have the keys, before the new one knows them.
  *
  * The node has found its cluster when it has met a host that is ready, or when its lookups leave no doubt. This concerns

@@ -38,7 +38,7 @@ export interface DiscoverySettings {
   readonly api?: string;
   /** The nodes' name before the `@`; default the same as this node's. */
   readonly node_basename?: string;
-  /** Time between two lookups, in ms; default 5000, and 1000 while a host of keys without a store searches for its cluster. */
+  /** Time between two lookups, in ms; default 5000, and 1000 while a host of keys in memory searches for its cluster. */
   readonly polling_interval?: number;
 }
 
