@@ -6,10 +6,14 @@
  */
 import type { Answers, Wanted } from "../protocol/served.ts";
 import { clientErrorOf, mayPass } from "./error.ts";
+import type { Receiver } from "./socket.ts";
 import type { Transport } from "./transport.ts";
 
 /** Time limit of an answer, in ms. After two that have failed, a new stream must arrive while the page is still present. */
 const ANSWER_MS = 1_500;
+
+/** On a slow link, keep-alives wait behind large updates. So this long after the last answer, any bytes get one; in ms. */
+const LATE_MS = 6_000;
 
 export class KeepAlive {
   /** What the next stream announces. */
@@ -23,12 +27,12 @@ export class KeepAlive {
     this.#renew = renew;
   }
 
-  /** Returns a function for the keep-alives of a new stream, which has announced `answers`. */
+  /** Returns a function for all that arrives on a new stream, whose request has announced `answers`. */
   of(
     wanted: readonly Wanted[],
     answers: Answers,
     signal: AbortSignal,
-  ): (stream: string) => Promise<void> {
+  ): Receiver {
     const transport = this.#transport;
     const subscriptions = answers === "here"
       ? undefined
@@ -40,8 +44,8 @@ export class KeepAlive {
     let spare = subscriptions ? 0 : Infinity, isRefused = false;
     // The replicas may reach each other again by the time of the next stream.
     this.answers = "here";
-    return async (stream) => {
-      if (isRefused) return;
+    let stream: string, dueMs = Infinity;
+    const answer = async (): Promise<void> => {
       const body = JSON.stringify({ stream, subscriptions });
       try {
         const { isHere } = await transport.within(
@@ -56,6 +60,13 @@ export class KeepAlive {
         if (spare-- > 0) return;
       }
       if (!signal.aborted) this.#renew();
+    };
+    return (message) => {
+      const nowMs = transport.clock.nowMs();
+      if (typeof message === "string") stream = message;
+      else if (nowMs < dueMs) return;
+      dueMs = nowMs + LATE_MS;
+      if (!isRefused) void answer();
     };
   }
 }

@@ -1,0 +1,39 @@
+import assert from "node:assert/strict";
+import { numbers, room } from "./room.ts";
+
+const BYTES_PER_MS = 20;
+
+/** A room whose view takes 20 s to reach a page. */
+async function slowRoom(options: object) {
+  const world = await room(options);
+  world.network = async (path, pass) => {
+    const response = await pass();
+    if (path !== "stream") return response;
+    const link = new TransformStream<Uint8Array>({
+      async transform(chunk, to) {
+        for (let at = 0; at < chunk.length; at += 4_000) {
+          const part = chunk.slice(at, at + 4_000);
+          await world.sleep(part.length / BYTES_PER_MS);
+          to.enqueue(part);
+        }
+      },
+    });
+    return new Response(response.body!.pipeThrough(link), response);
+  };
+  const text = "x".repeat(20_000 * BYTES_PER_MS);
+  await world.sim.settle(world.own.ask({ type: "add", text }));
+  return world;
+}
+
+Deno.test("a page whose keep-alives wait behind a large view keeps its stream, and stays present", async () => {
+  await using world = await slowRoom({});
+  const page = world.page();
+  page.subscribe({});
+  for (const _ of numbers(30)) {
+    await world.pass(1_000);
+    assert.deepEqual(world.present, ["ann"]);
+  }
+  assert.equal(page.getSnapshot().texts.length, 1);
+  assert.equal(world.paths.filter((path) => path === "stream").length, 1);
+  assert.ok(world.paths.length < 12, `${world.paths}`);
+});
