@@ -6,7 +6,7 @@
 import { readJson } from "../http/bodies/body.ts";
 import type { Taken } from "../ports/http/node_listener.ts";
 import type { Service } from "./access.ts";
-import { checkPlain } from "./json.ts";
+import { checkWritable } from "./json.ts";
 import { Refusal, within } from "./refusal.ts";
 
 /** A request as its server has passed it on. */
@@ -18,20 +18,18 @@ export interface Arrival {
   readonly taken?: Taken | undefined;
 }
 
-/** @throws {Refusal | Problem} Unless the body is plain JSON within the limits. */
+/** @throws {Refusal | Problem} Unless the body is JSON within the limits. */
 export async function bodyOf(
   arrival: Arrival,
   { clock, limits: { bodyBytes, bodyMs } }: Service,
 ): Promise<unknown> {
-  const body = await within(
+  return await within(
     clock,
     bodyMs,
     unread(arrival).then((request) => readJson(request, bodyBytes)),
     () =>
       new Refusal("timeout", `The body didn't arrive within ${bodyMs} ms`, 408),
   );
-  checkPlain(body);
-  return body;
 }
 
 /** The body that has yet to be read, or a copy of what middleware has kept. */
@@ -47,8 +45,7 @@ async function unread(
   // A parser returns a string for JSON that was encoded twice. Only such a string fits into the body with its quotes.
   const isRaw = kept instanceof Uint8Array ||
     (typeof kept === "string" && !(bytesIn(JSON.stringify(kept)) <= sent));
-  // `JSON.stringify` would turn 1e999 into null, and overflow the stack on a deep value.
-  if (!isRaw) checkPlain(kept);
+  if (!isRaw) checkWritable(kept);
   const body = isRaw ? kept as BodyInit : JSON.stringify(kept);
   if (typeof body === "string" && wasReplaced(body, sent)) {
     throw new Refusal("invalid", "The body is not UTF-8");

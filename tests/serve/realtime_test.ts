@@ -191,3 +191,89 @@ Deno.test("patches don't let a view grow past the limit of one update", async ()
     /Cannot send a view of 12\d+ characters/,
   );
 });
+
+for (const socket of [false, true]) {
+  const subscribed = async (limits: object) => {
+    const world = await room({ batches: true, socket, limits });
+    const page = world.page({ WebSocket: world.socketClass() });
+    page.subscribe({});
+    await world.pass(1_000);
+    world.paths.length = 0;
+    return [world, page] as const;
+  };
+
+  Deno.test(`an event that isn't plain data fails alone, not with its batch (socket: ${socket})`, async () => {
+    const [made, page] = await subscribed({});
+    await using world = made;
+    const nested = (depth: number): unknown => depth ? [nested(depth - 1)] : 0;
+    const fields = [{}, { $: 1 }, { a: nested(31) }, { a: nested(32) }, {}];
+    const codes = await world.sim.settle(Promise.all(
+      fields.map((more, n) =>
+        page.send({ type: "move", n, ...more }).catch(({ code }: any) => code)
+      ),
+    ));
+    assert.deepEqual([codes, world.taken], [
+      [undefined, "invalid", undefined, "invalid", undefined],
+      [0, 2, 4],
+    ]);
+  });
+
+  Deno.test(`long ids don't make a batch too large (socket: ${socket})`, async () => {
+    const [made, page] = await subscribed({ bodyBytes: 40_000 });
+    await using world = made;
+    const statuses: string[] = [];
+    world.clients[0].connection.subscribe(({ status }: any) =>
+      statuses.push(status)
+    );
+    await world.sim.settle(Promise.all(
+      numbers(200).map((n) =>
+        page.send({ type: "move", n }, { id: `${n}`.padEnd(250, "x") })
+      ),
+    ));
+    assert.deepEqual([world.taken, statuses], [numbers(200), []]);
+  });
+
+  Deno.test(`no call fails while the events for several actors exceed a user's limits (socket: ${socket})`, async () => {
+    const [made] = await subscribed({ eventsPerSecond: 10 });
+    await using world = made;
+    const pages = numbers(8).map((key) =>
+      world.clients[0].actor("room", `${key}`)
+    );
+    await world.sim.settle(
+      Promise.all(pages.flatMap((page) => [moves(page, 15), page.snapshot()])),
+    );
+    assert.equal(world.taken.length, 120);
+  });
+}
+
+Deno.test("a request for an upgrade that a proxy has stripped of a header gets a refusal", async () => {
+  await using world = await room({ upgrade: Deno.upgradeWebSocket });
+  for (
+    const left of [{ connection: "upgrade" }, { "sec-websocket-key": "1" }]
+  ) {
+    const headers = { upgrade: "websocket", ...left } as any;
+    const response = await world.apis[0](
+      new Request("http://localhost/api/socket", { headers }),
+    );
+    assert.equal(response.status, 404);
+  }
+});
+
+Deno.test("a client gives up a stream with an endless line", async () => {
+  await using world = await room();
+  world.network = () =>
+    Promise.resolve(
+      new Response(
+        ReadableStream.from(numbers(3).map(() => new Uint8Array(500_000))),
+        {
+          headers: { "content-type": "text/event-stream" },
+        },
+      ),
+    );
+  world.page().subscribe({});
+  await world.pass(10);
+  assert.match(
+    world.clients[0].connection.getSnapshot().error.message,
+    /more than 1048576 characters/,
+  );
+});

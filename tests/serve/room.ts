@@ -143,6 +143,22 @@ export async function room(
       };
       return () => isCut = true;
     },
+    /** A class of WebSockets that reach the first handler. `delayMs` says how long a message to the page takes. */
+    socketClass: (delayMs = (_text: string) => 1): any =>
+      class extends EventTarget {
+        #arrived: Promise<unknown> = Promise.resolve();
+        readonly #server = apis[0].accept({
+          send: (data: string) =>
+            this.#arrive(new MessageEvent("message", { data }), delayMs(data)),
+          close: () => this.#arrive(new Event("close"), 1),
+        }, new Request("http://localhost/api/socket"));
+        send = (data: string) => this.#server.message(data);
+        close = () => this.#server.close();
+        #arrive(event: Event, ms: number): void {
+          this.#arrived = this.#arrived.then(() => world.sleep(ms))
+            .then(() => this.dispatchEvent(event));
+        }
+      },
     page(more: object = {}): any {
       const client = connect<any>("http://localhost/api", {
         clock,

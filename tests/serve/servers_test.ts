@@ -171,6 +171,24 @@ for (const [name, mount] of Object.entries(servers)) {
   });
 }
 
+Deno.test("behind a parser, an event with a reserved key fails alone, not with its batch", async () => {
+  await using site = await started(inExpress(express.json()), {
+    batches: true,
+  });
+  const client = connect<Api>(site.url, { headers: { user: "ann" } });
+  using _ = { [Symbol.dispose]: client.close };
+  const actor = client.actor("account", "2");
+  await actor.create({});
+  const outcomes = await Promise.allSettled(
+    [{}, { $: 1 }, {}].map((more) => actor.send({ ...deposit, ...more })),
+  );
+  assert.deepEqual(outcomes.map(({ status }) => status), [
+    "fulfilled",
+    "rejected",
+    "fulfilled",
+  ]);
+});
+
 Deno.test("behind a parser, a body that is encoded twice or isn't UTF-8 is refused", async () => {
   const call = (text: string): string =>
     JSON.stringify({
