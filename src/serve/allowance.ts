@@ -58,7 +58,7 @@ export class Allowances {
         "unavailable",
         "This user has sent too many events",
         429,
-      );
+      ).postponed();
     }
     use.unanswered++;
     use.busyUntilMs = untilMs;
