@@ -136,8 +136,9 @@ export class Turns {
   }
 
   /**
-   * A deployment may have removed many steps, and a second for each would add up. So the replay stops waiting for all calls,
-   * or for all loose ones if this one is loose.
+   * A deployment may have removed many steps, and a second for each would add up. So once a call has failed to come,
+   * the replay waits for no further one. A _loose_ call is one that followed a failure which a retry has repeated since, so
+   * it need not come again. If such a call is missing, the replay gives up only the loose ones, and doesn't warn.
    */
   #giveUp(missing: Call): void {
     if (missing.isLoose) {
