@@ -165,6 +165,27 @@ Deno.test("a batch that is too large or malformed is refused as a whole", async 
   assert.deepEqual(world.taken, []);
 });
 
+Deno.test("the response to a batch ends at unreadBytes, and the client repeats the rest", async () => {
+  await using world = await room({
+    batches: true,
+    limits: { unreadBytes: 25_000 },
+  });
+  const page = world.page(), sizes: number[] = [];
+  await world.sim.settle(
+    world.own.ask({ type: "add", text: "x".repeat(10_000) }),
+  );
+  await world.sim.settle(page.snapshot());
+  world.network = async (_, pass) => {
+    const response = await pass(), text = await response.text();
+    sizes.push(Math.floor(text.length / 10_000));
+    return new Response(text, response);
+  };
+  await world.sim.settle(
+    Promise.all(numbers(8).map((n) => page.ask({ type: "move", n }))),
+  );
+  assert.deepEqual([sizes, world.taken], [[3, 3, 2], numbers(8)]);
+});
+
 Deno.test("a view that throws for a newcomer doesn't keep the page from becoming present", async () => {
   await using world = await room({}, {
     view: () => ({ length: world.present[0]!.length }),
