@@ -39,7 +39,10 @@ Deno.test("a host of 0.3.0 and a durable one read each reply as undefined, and a
 
 Deno.test("the replies of a save are replies again once it is loaded, and nothing else is", () => {
   assert.deepEqual(
-    decodeValue(withLoadedReplies(withSavedReplies(state)), references),
+    decodeValue(
+      withLoadedReplies(JSON.parse(withSavedReplies(state))),
+      references,
+    ),
     stateWith(["/reply", 0], ["/reply", 0], ["reply"]),
   );
 });

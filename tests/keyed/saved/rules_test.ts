@@ -227,29 +227,36 @@ Deno.test("a state of half the limit is saved, with a warning", async () => {
   assert.equal((await all.storedOf("1")).text.length, 17e6);
 });
 
-Deno.test("a reply in a loaded state is one whose caller has given up", async () => {
-  await using all = new SavingNodes();
-  const machine = createMachine({
-    context: { waiting: undefined as any },
-    on: {
-      wait: { actions: assign({ waiting: ({ event }) => event.reply }) },
-      answer: {
-        actions: ({ context: { waiting }, event }) => {
-          waiting("late");
-          event.reply(waiting.signal.aborted);
+for (const when of ["while its key ran", "at a stop"]) {
+  Deno.test(`a reply that was saved ${when} is one whose caller has given up once it is loaded`, async () => {
+    await using all = new SavingNodes();
+    const machine = createMachine({
+      context: { waiting: undefined as any },
+      on: {
+        wait: { actions: assign({ waiting: ({ event }) => event.reply }) },
+        change: { actions: assign({ waiting: null }) },
+        answer: {
+          actions: ({ context: { waiting }, event }) => {
+            waiting("late");
+            event.reply(waiting.signal.aborted);
+          },
         },
       },
-    },
+    });
+    const first = await all.saving(machine, { store: { everyMs: 60_000 } });
+    const options = { timeoutMs: 100 };
+    // Only the first change is saved at once.
+    if (when === "at a stop") await all.ask(first, "1", { type: "change" });
+    await all.pass(100);
+    await assert.rejects(all.ask(first, "1", { type: "wait" }, options));
+    await all.settle(first.stop());
+    const durable = await all.saving(machine, { store: undefined });
+    assert.deepEqual(await all.contextOf(durable, "1"), { waiting: undefined });
+    await all.settle(durable.stop());
+    const second = await all.saving(machine);
+    assert.equal(await all.ask(second, "1", { type: "answer" }), true);
   });
-  const first = await all.saving(machine), options = { timeoutMs: 100 };
-  await assert.rejects(all.ask(first, "1", { type: "wait" }, options));
-  await all.settle(first.stop());
-  const second = await all.saving(machine);
-  assert.equal(await all.ask(second, "1", { type: "answer" }), true);
-  await all.settle(second.stop());
-  const durable = await all.saving(machine, { store: undefined });
-  assert.deepEqual(await all.contextOf(durable, "1"), { waiting: undefined });
-});
+}
 
 Deno.test("the rows of a dead node don't stay due, and a node that was only cut off still saves over them", async () => {
   await using all = new SavingNodes();
