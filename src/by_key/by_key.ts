@@ -11,7 +11,7 @@ import type {
 } from "../api/durable_lists.ts";
 import { checkKey } from "../durable/caller/ref_to.ts";
 import { type DurableParts, NodeDurable } from "../durable/durable.ts";
-import { isSaved } from "../durable/saving_store.ts";
+import { isSaved } from "../durable/actor/hosted_type.ts";
 import { type KeyedParts, NodeKeyed } from "../keyed/keyed.ts";
 import { notDurable } from "../keyed/routes.ts";
 import { reasonOf } from "../protocol/reason.ts";

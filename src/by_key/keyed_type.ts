@@ -5,10 +5,13 @@
  */
 import type { AnyStateMachine } from "xstate";
 import type { AnyHostOptions } from "../api/durable.ts";
-import { type HostedType, hostedType } from "../durable/actor/hosted_type.ts";
+import {
+  type HostedType,
+  hostedType,
+  isSaved,
+} from "../durable/actor/hosted_type.ts";
 import { checkKey } from "../durable/caller/ref_to.ts";
 import { shown } from "../durable/format/term.ts";
-import { isSaved } from "../durable/saving_store.ts";
 import type { KeyedType } from "../keyed/hosted_type.ts";
 import { intensityDefault } from "../otp/mod.ts";
 import type { DurableStore } from "../ports/store.ts";
