@@ -283,6 +283,30 @@ Deno.test("the rows of a dead node don't stay due, and a node that was only cut 
   assert.deepEqual(all.losses.filter((each) => !each.endsWith("lost")), []);
 });
 
+Deno.test("a dead node's row that can't be read doesn't keep the others due", async () => {
+  await using all = new SavingNodes();
+  const first = await all.saving(), { store } = all, { load } = store;
+  for (const key of keysUpTo(40)) await all.ask(first, key, add);
+  await all.pass(10);
+  all.isolate(first);
+  store.load = (id: string) =>
+    id === "room/0"
+      ? Promise.reject(new Error("wrong key"))
+      : load.call(store, id);
+  await all.saving();
+  await all.pass(15_000);
+  const due = await store.findFree({
+    types: ["room"],
+    untilMs: Infinity,
+    limit: 99,
+  });
+  assert.deepEqual(due.map(({ id }: any) => id), ["room/0"]);
+  assert.deepEqual(all.seen("store_warning"), [{
+    message: "Cannot read room/0: wrong key",
+  }]);
+  all.cut.clear();
+});
+
 Deno.test("a row that can't be read is reported, and its key doesn't start", async () => {
   await using all = new SavingNodes();
   const node = await all.saving();
