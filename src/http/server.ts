@@ -23,6 +23,7 @@ import type { Node } from "../api/node.ts";
 import {
   type AnyRef,
   type ChildSpec,
+  type Logic,
   startChild,
   stopChild,
 } from "../otp/mod.ts";
@@ -55,6 +56,8 @@ interface HttpTreeParts {
   readonly meter: NodeMeter;
   readonly services: NodeServices;
   readonly root: AnyRef;
+  /** The machine of a type that the node hosts. */
+  readonly machineOf: (type: string) => Logic | undefined;
   /** Publishes an event. */
   readonly publish: (event: HttpNotification) => void;
 }
@@ -137,7 +140,7 @@ class RunningHttp implements HttpHandle {
   }
 
   async #restParts(earlier: RestParts["earlier"]): Promise<RestParts> {
-    const { node, root, inspector, ...parts } = this.#parts;
+    const { node, root, inspector, machineOf, ...parts } = this.#parts;
     const [{ chartAt }, loaded] = await Promise.all([
       import("../inspector/node/chart_at.ts"),
       inspector?.load(),
@@ -153,7 +156,7 @@ class RunningHttp implements HttpHandle {
       clock: parts.world.clock,
       random: parts.world.random,
       localToken: this.#localToken,
-      chart: (path) => chartAt(root, path),
+      chart: (path) => chartAt(root, path, machineOf),
       ...(loaded && { inspector: loaded.pages() }),
     };
   }

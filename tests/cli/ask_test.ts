@@ -1,5 +1,8 @@
 import assert from "node:assert/strict";
-import { MemoryStore } from "rookery/durable";
+import type { NodeSettings } from "rookery";
+import { fromDurable, MemoryStore } from "rookery/durable";
+import { createMachine } from "xstate";
+import { appendOf } from "../durable/append_of.ts";
 import { account } from "../support/account.ts";
 import { counter } from "../processes/typed/actors.ts";
 import { RestWorld } from "../http/rest_world.ts";
@@ -105,21 +108,70 @@ Deno.test("with --key and --id, a durable actor gets the event once", async () =
   await world.done(world.node.stop());
 });
 
-Deno.test("ask, send and chart take the names that the inspector shows", async () => {
-  await using world = await RestWorld.start();
-  world.node.host("tally", counter, { store: false });
-  world.node.spawn("counter", counter);
+Deno.test("ask and send take the names that the inspector shows", async () => {
+  await using world = await hosting();
   const run = (...args: string[]) => asked(world, ...args, ...root);
-  await run("send", "tally/a/b", '{"type": "add", "n": 5}');
-  assert.deepEqual((await run("ask", "tally/a/b", "get")).out, ["5"]);
-  assert.deepEqual((await run("ask", "tally", "get", "--key", "a/b")).out, [
-    "5",
-  ]);
-  const child = await run("ask", "tally/098ee91c", "get");
-  assert.equal(child.code, 2);
-  assert.match(child.err, /may be the short name of a child/);
-  assert.deepEqual(
-    await run("chart", "counter"),
-    await run("chart", "actors/counter"),
-  );
+  const add = '{"type": "add", "n": 5}';
+  for (const type of ["room", "order"]) {
+    for (const key of ["a/b", "-ä ?#%2F", "20240101x", "20240101", "1.0.4"]) {
+      await run("send", type, add, `--key=${key}`);
+      const { out } = await run("ask", `${type}/${key}`, "get");
+      assert.deepEqual(out, ["5"], key);
+    }
+    await run("send", type, add, "--key", "202401029");
+    assert.deepEqual((await run("ask", `${type}/20240102`, "get")).out, ["0"]);
+  }
+  const spawn = await run("ask", "counter/9.9.9", "get");
+  assert.match(spawn.err, /counter\/9\.9\.9 is not running/);
+  assert.match((await run("ask", "a/b", "get", "--group")).err, /group a\/b/);
+  await world.done(world.node.stop());
 });
+
+Deno.test("ask and send take the short name of a child, unless it is unclear", async () => {
+  const store = new MemoryStore();
+  await using world = await hosting({ durable: { store } });
+  const { node } = world;
+  const run = (...args: string[]) => asked(world, ...args, ...root);
+  const actors = { order: fromDurable("order") };
+  node.host("top", createMachine({ invoke: { src: "order" } }, { actors }));
+  await world.done(node.actor("top", "1").create());
+  await world.sim.advanceAsync(1_000);
+  const { id } = (await store.list({ type: "order", limit: 1 }))[0]!;
+  const name = `order/${id.slice(-36, -28)}`;
+  await run("send", name, '{"type": "add", "n": 5}');
+  assert.deepEqual((await run("ask", id, "get")).out, ["5"]);
+  const { state } = (await store.load(id))!;
+  await store.append([appendOf(`${id}0`, { state })]);
+  const unclear = await run("ask", name, "get");
+  assert.equal(unclear.code, 2);
+  assert.match(unclear.err, /fits several actors/);
+  await world.done(node.stop());
+
+  await using blind = await hosting({ inspector: false });
+  const { err } = await asked(blind, "ask", name, "get", ...root);
+  assert.match(err, /may be the short name of a child/);
+  await blind.done(blind.node.stop());
+});
+
+Deno.test("chart and actors take the names that the inspector shows", async () => {
+  await using world = await hosting();
+  const run = (...args: string[]) => asked(world, ...args, ...root);
+  const chart = await run("chart", "actors/counter");
+  for (const name of ["counter", "room", "room/a/b", "order", "order/42"]) {
+    assert.deepEqual(await run("chart", name), chart, name);
+  }
+  assert.match((await run("actors", "counter")).out[1]!, /^actors\/counter /);
+  await world.done(world.node.stop());
+});
+
+/** A node that has a counter of each kind. */
+async function hosting(more: NodeSettings = {}): Promise<RestWorld> {
+  const world = await RestWorld.start(undefined, undefined, undefined, {}, {
+    durable: { store: new MemoryStore() },
+    ...more,
+  });
+  world.node.spawn("counter", counter);
+  world.node.host("room", counter, { store: false });
+  world.node.host("order", counter);
+  return world;
+}

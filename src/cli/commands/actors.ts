@@ -33,7 +33,13 @@ export function addActors(setting: ClientSetting): void {
         .option("--watch", "update the tree live, until Ctrl+C"),
     async action(client, [path], { json = false, watch = false }) {
       const under = path === undefined ? undefined : String(path);
-      const fetchTree = () => fetchActors(client, under);
+      const fetchTree = async () => {
+        const tree = await fetchActors(client, under);
+        // The inspector names the program's actors without their supervisor.
+        return under !== undefined && tree.actors.length === 0
+          ? await fetchActors(client, `actors/${under}`)
+          : tree;
+      };
       const { clock } = setting;
       if (watch) {
         const { origin } = client;

@@ -1,9 +1,9 @@
 /**
- * Finds the chart of a running actor.
+ * Finds the chart of a running actor, or of a type of actors by key.
  *
  * @module
  */
-import { type AnyRef, logicOf } from "../../otp/mod.ts";
+import { type AnyRef, type Logic, logicOf } from "../../otp/mod.ts";
 import { type ChartNode, chartOf } from "../chart/chart.ts";
 import { actorAt } from "./actor_tree.ts";
 
@@ -11,8 +11,14 @@ import { actorAt } from "./actor_tree.ts";
 export function chartAt(
   root: AnyRef,
   path: string,
+  machineOf: (type: string) => Logic | undefined,
 ): ChartNode | "missing" | "chartless" {
-  // The inspector names the program's actors without their supervisor.
-  const ref = actorAt(root, path) ?? actorAt(root, `actors/${path}`);
-  return ref ? chartOf(logicOf(ref)) ?? "chartless" : "missing";
+  const logicAt = (path: string): Logic | undefined => {
+    const ref = actorAt(root, path);
+    return ref && logicOf(ref);
+  };
+  // The inspector writes `order/42` for an actor by key, and `counter` for `actors/counter`.
+  const logic = logicAt(path) ?? machineOf(path.split("/")[0]!) ??
+    logicAt(`actors/${path}`);
+  return logic ? chartOf(logic) ?? "chartless" : "missing";
 }
