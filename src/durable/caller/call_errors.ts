@@ -44,7 +44,9 @@ export function callError(
   const options = cause === undefined ? undefined : { cause };
   if (outcome === "timeout") {
     return new ActorError(
-      `${name} did not reply to "${subject}" within ${timeoutMs} ms. It may still process it${why}`,
+      `${name} did not reply to "${subject}" within ${
+        Math.round(timeoutMs)
+      } ms. It may still process it${why}`,
       "timeout",
       undefined,
       options,
@@ -53,7 +55,7 @@ export function callError(
   if (outcome === "noproc") {
     const advice = keyAdvice(name);
     return new ActorError(
-      `No connected node hosts ${type} (waited ${timeoutMs} ms)${
+      `No connected node hosts ${type} (waited ${Math.round(timeoutMs)} ms)${
         advice ? `. ${advice}` : textOf(unreachable())
       }${why}`,
       "noproc",
