@@ -10,6 +10,9 @@ import { jsonOf } from "./json_value.ts";
 /** Changes listed for one step. */
 const changesMax = 20;
 
+/** Keys that lead to a change. A deeper one is sent as a change of the value around it, which the page takes apart. */
+const pathMax = 8;
+
 /** Values compared for one step. If all are copies, the others count as a change of the value around them. */
 const comparedMax = 5_000;
 
@@ -34,7 +37,8 @@ function changesOf(
   difference: Difference,
   budget: { left: number },
 ): readonly Change[] {
-  const parts = differencesWithin(difference);
+  const parts = difference.path.length < pathMax &&
+    differencesWithin(difference);
   if (!parts) return asWhole(difference);
   const changes: Change[] = [];
   for (const part of parts) {

@@ -5,9 +5,6 @@
  * @module
  */
 
-/** Keys that lead to a difference. A deeper one counts as a difference of the value around it. */
-const pathMax = 8;
-
 /** A larger record or list differs as a whole. */
 const entriesMax = 10_000;
 
@@ -24,9 +21,7 @@ export function differencesWithin(
   { path, before, after }: Difference,
 ): readonly Difference[] | undefined {
   const kind = kindOf(before);
-  if (!kind || kind !== kindOf(after) || path.length >= pathMax) {
-    return undefined;
-  }
+  if (!kind || kind !== kindOf(after)) return undefined;
   const found = kind === "record" || kind === "map"
     ? inTables(tableOf(before as object), tableOf(after as object))
     : inLists(listOf(before as object), listOf(after as object));

@@ -33,6 +33,14 @@ Deno.test("a change within a list, a record, a map or a set names the entry", ()
   );
   assert.deepEqual(shown(new Set(["a", "b"]), new Set(["b"])), ['it.0 "a" -']);
   assert.deepEqual(shown([[[[[1]]]]], [[[[[2]]]]]), ["it.0.0.0.0.0 1 2"]);
+  const deep = (n: number) => [[[[[[[[[{ n }]]]]]]]]];
+  assert.deepEqual(shown(deep(1), deep(2)), [`it${".0".repeat(9)}.n 1 2`]);
+  const ring = (n: number) => {
+    const all: unknown[] = [];
+    all.push(all, n);
+    return all;
+  };
+  assert(shown(ring(1), ring(2)).includes("it.1 1 2"));
   assert.deepEqual(shown([ann], structuredClone([ann])), []);
   assert.deepEqual(shown([], [{ ...ann, id: "0123456789" }]), [
     'it.0 - {name: "ann", x: 1, …}',

@@ -48,7 +48,7 @@ export function movesOf(
 
 /**
  * Takes changes of whole lists and records apart. Earlier releases send all changes of a list that way, and this one those
- * that are too many, or within an object of a class.
+ * that are too many, too deep, or within an object of a class.
  */
 export function innermostChanges(
   changes: readonly Change[] = [],
