@@ -59,4 +59,8 @@ Deno.test({
   await page.getByRole("dialog").getByRole("button", { name: "Repeat" })
     .click();
   assert.equal(await booking.result(patiently), "paid");
+  await page.locator(".film-bar").getByText("done").waitFor({
+    state: "attached",
+  });
+  await page.locator(".film-bar").getByText("parked").waitFor();
 });

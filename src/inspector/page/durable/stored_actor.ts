@@ -5,7 +5,7 @@
  */
 import type { ChartNode } from "../../chart/chart.ts";
 import type { DurableDetail } from "../../watch/durable.ts";
-import type { ActorRow } from "../../watch/frame.ts";
+import type { ActorRow, Step } from "../../watch/frame.ts";
 import type { stored } from "../model.ts";
 import { HistoryReader } from "../timeline/actor_history.ts";
 import { stateValueOf } from "./state_value.ts";
@@ -30,12 +30,16 @@ export function storedActorOf(
     events: 0,
     restarts: 0,
   };
+  const isParkedAfter = (
+    { number, type }: Pick<Step, "number" | "type">,
+  ): boolean | undefined =>
+    number === actor.steps[0]!.number
+      ? isParked
+      : actor.isFunction && type === "rookery.parked";
   const steps = actor.steps.toReversed().map(({ value, ...step }) => ({
     ...step,
     to: id,
-    value: isParked && step.number === actor.steps[0]!.number
-      ? status
-      : valueOf(value),
+    value: isParkedAfter(step) ? "parked" : valueOf(value),
     trace: step.number,
     // The store doesn't have its transitions.
     fired: [],
