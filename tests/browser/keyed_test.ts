@@ -90,6 +90,8 @@ Deno.test({
     },
   });
   west.node.host("game", game, { store: { everyMs: 100 } });
+  west.node.host("board", game, { store: { everyMs: 100 }, idleMs: 100 });
+  await west.node.actor("board", "a b/c").ask({ type: "move" }, patiently);
   const hall = west.node.actor("game", "hall");
   await hall.snapshot(patiently);
   await assert.rejects(
@@ -120,12 +122,24 @@ Deno.test({
   await panelOf(page).getByText("Context before the crash").waitFor();
   assert.deepEqual(await violations(page, "crashed key"), []);
 
+  await page.getByRole("button", { name: /^board 0 actors/ }).click();
+  await page.getByRole("region", { name: "In the store" })
+    .getByRole("button", { name: /^a b\/c saved/ }).waitFor();
+  assert.deepEqual(await violations(page, "saved keys"), []);
+  await search(page, "a b");
+  await page.getByRole("option", { name: /^board\/a b\/c ?saved/ }).click();
+  await page.getByText(/^Not in memory.* its last save, from/).waitFor();
+
   await search(page, "ha");
   await page.getByRole("option", { name: /^game\/hall/ }).click();
   await chartOf(page).getByText("watched by 1 page").waitFor();
   for (let x = 0; x < 3; x++) await hall.ask({ type: "move" }, patiently);
   await panelOf(page).getByRole("button", { name: /players.0.x ?2 ?3$/ })
     .waitFor();
+  assert.match(
+    await panelOf(page).locator("time").first().innerText(),
+    /\.\d{3}$/,
+  );
   await chartOf(page).getByText(/^saved .* ago$/).waitFor();
   const context = page.getByRole("region", { name: "Context" });
   await waitForBoxes(

@@ -4,7 +4,7 @@
  * @module
  */
 import { partsOf } from "../../durable/format/message.ts";
-import { typeOfEntry } from "../../protocol/keyed/entries.ts";
+import { savedEntry, typeOfEntry } from "../../protocol/keyed/entries.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
@@ -43,7 +43,11 @@ export function withClusterTypes(
         own(request, chartOf),
         otherTypes(node, request.withKeyed),
       ]);
-      return types.flat() as Json;
+      return (types.flat() as DurableType[]).map((type) =>
+        hostsOf(node, savedEntry(type.name)).length > 0
+          ? { ...type, isSaved: true }
+          : type
+      ) as unknown as Json;
     }
     const host = durableHostOf(node, request);
     if (host === undefined) return await own(request, chartOf);
@@ -54,7 +58,7 @@ export function withClusterTypes(
   };
 }
 
-/** Undefined unless the request is about a durable type that only other nodes host. */
+/** Undefined unless the request is about the stored actors of a type that only other nodes host. */
 function durableHostOf(
   node: ClusterNode,
   request: DurableRequest,
@@ -62,7 +66,8 @@ function durableHostOf(
   // Each node counts its own pages.
   if (request.what === "types" || request.what === "pages") return undefined;
   const type = "id" in request ? partsOf(request.id)[0] : request.type;
-  const hosts = hostsOf(node, type);
+  const savers = request.what === "list" ? hostsOf(node, savedEntry(type)) : [];
+  const hosts = [...hostsOf(node, type), ...savers];
   return hosts.includes(node.name) ? undefined : hosts[0];
 }
 

@@ -51,18 +51,21 @@ async function viewed() {
   });
   const { sim, members } = joined, [viewer] = members;
   await sim.advanceAsync(5_000);
-  const source = new RemoteSource({
-    node: viewer.name,
-    call: (request) =>
-      viewer.node.erlang.actor({ name: inspectorProcess, node: viewer.name })
-        .call(request, { timeoutMs: 20_000 }),
-  });
+  const sourceOf = ({ name: node }: Member) =>
+    new RemoteSource({
+      node,
+      call: (request) =>
+        viewer.node.erlang.actor({ name: inspectorProcess, node })
+          .call(request, { timeoutMs: 20_000 }),
+    });
+  const source = sourceOf(viewer);
   const ask = <Answer>(request: DurableRequest) =>
     sim.settle(source.durable(request)) as Promise<Answer>;
   return {
     sim,
     members,
     source,
+    sourceOf,
     ask,
     types: () =>
       ask<DurableType[]>({ what: "types", withKeyed: true, inCluster: true }),
@@ -127,6 +130,29 @@ Deno.test("a node that hosts nothing lists the types of its cluster, and shows a
   const { name, keyCount, problem } = (await nodes.types())[1]!;
   assert.deepEqual([name, keyCount], ["room", 0]);
   assert(problem!.startsWith(third.name), problem);
+});
+
+Deno.test("a node that hosts nothing lists the saves of keys that have left the memory", async () => {
+  await using nodes = await viewed();
+  const { sim, members: [{ node }], ask } = nodes;
+  await nodes.host((node) => {
+    node.host("board", room, { store: { everyMs: 100 }, idleMs: 1_000 });
+    node.host("room", room, { store: false });
+  });
+  await sim.settle(node.actor("board", "1").ask({ type: "move" }));
+  const changedAtMs = sim.clock.wallMs();
+  await sim.advanceAsync(60_000);
+  assert.deepEqual(
+    (await nodes.types()).map((type) => [type.keyCount, type.isSaved]),
+    [[0, true], [0, undefined]],
+  );
+  const [save] = await ask<DurableActor[]>({ what: "list", type: "board" });
+  assert.equal(save!.id, "board/1");
+  assert(Math.abs(save!.changedAtMs - changedAtMs) < 200);
+  // The page asks this when it opens a link, before it knows the types.
+  const host = nodes.sourceOf(nodes.members[1]);
+  await sim.settle(host.durable({ what: "actor", id: "board/1" }));
+  assert.equal((await nodes.types())[0]!.keyCount, 0);
 });
 
 Deno.test("hosts keep the crashes of keys that nobody has watched", async () => {

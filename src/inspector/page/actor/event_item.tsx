@@ -13,6 +13,7 @@ import { nameOf, past, stored } from "../model.ts";
 import { maySend, prepare } from "../send/send_state.ts";
 import { copy } from "../shell/clipboard.ts";
 import { Icon, type IconName } from "../shell/icons.tsx";
+import { keyedTypeOf } from "../durable/type_state.ts";
 import { stopAt } from "../timeline/playhead.ts";
 import { countText, dateText, timeText, zoneText } from "../words/durations.ts";
 import { eventText, isOwnEvent } from "../words/event_text.ts";
@@ -87,7 +88,9 @@ export function EventItem(
           <Origin row={row} transitions={transitions} />
         </span>
         <time title={`${timeText(atMs)} ${zoneText(atMs)}`}>
-          {stored.value ? dateText(atMs) : timeText(atMs)}
+          {stored.value && !keyedTypeOf(stored.value.row.id)
+            ? dateText(atMs)
+            : timeText(atMs)}
         </time>
         <Effects row={row} />
       </button>

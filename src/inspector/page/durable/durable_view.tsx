@@ -28,7 +28,7 @@ export function DurableView(): JSX.Element {
   if (keyed) {
     return id.includes("/")
       ? <KeyView key={place} id={id} type={keyed} />
-      : <KeysView key={place} type={id} />;
+      : <KeysView key={place} type={keyed} />;
   }
   return id.includes("/")
     ? <ActorView key={place} id={id} />

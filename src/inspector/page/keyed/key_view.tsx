@@ -23,6 +23,7 @@ import { crashShownMs } from "../tree/tree_row.tsx";
 import { agoText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
+import { useSaves } from "./saves.ts";
 
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 250;
@@ -85,6 +86,14 @@ export function KeyView(
   useLayoutEffect(() => {
     if (hasEnded) showEnded(type, crash, reader);
   }, [hasEnded, crash]);
+  const key = id.slice(type.name.length + 1);
+  const save = useSaves(type, isAbsent.value ? key : undefined)?.saves
+    .find((one) => one.id === id);
+  const absence = save
+    ? `Not in memory. The next call loads its last save, from ${
+      agoText(nowSlow.value - save.changedAtMs)
+    }.`
+    : problem.value;
   const row = stored.value?.row, value = valueShown.value;
   const { node: host, from, saved } = place.value ?? {};
   return (
@@ -102,7 +111,7 @@ export function KeyView(
               </button>
               {" / "}
             </span>
-            {id.slice(type.name.length + 1)}
+            {key}
           </h2>
           {row && (
             <p>
@@ -112,7 +121,7 @@ export function KeyView(
               {hasEnded
                 ? <span>on {crash.node}</span>
                 : <span>{problem.value ? "last seen on" : "on"} {host}</span>}
-              {saved && !hasEnded && (
+              {saved && !isAbsent.value && (
                 <span>
                   {saved.atMs === undefined
                     ? "not saved yet"
@@ -140,10 +149,8 @@ export function KeyView(
           </button>: {crash.causes[0]}
         </p>
       )}
-      {row && problem.value && <p class="durable-waiting">{problem.value}</p>}
-      {row
-        ? <ChartView />
-        : <div class="empty">{problem.value ?? "Loading…"}</div>}
+      {row && absence && <p class="durable-waiting">{absence}</p>}
+      {row ? <ChartView /> : <div class="empty">{absence ?? "Loading…"}</div>}
     </section>
   );
 }

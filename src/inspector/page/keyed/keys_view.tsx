@@ -5,6 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
+import { durablePage, type DurableType } from "../../watch/durable.ts";
 import type { KeyHost, ListedKey } from "../../watch/keyed.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { node, selectDurable } from "../model.ts";
@@ -16,14 +17,19 @@ import { shortState } from "../tree/tree_row.tsx";
 import { agoText, countOf, countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
 import { type Place, placesAfter } from "./moves.ts";
+import { type Saves, useSaves } from "./saves.ts";
 
 /** Short enough to see keys move, in ms. */
 const pauseMs = 1_000;
 
 const byKey = new Intl.Collator("en", { numeric: true });
 
-export function KeysView({ type }: { readonly type: string }): JSX.Element {
+export function KeysView(
+  { type: described }: { readonly type: DurableType },
+): JSX.Element {
+  const type = described.name;
   const typed = useSignal("");
+  const saves = useSaves(described, typed.value);
   const hosts = useSignal<readonly KeyHost[] | undefined>(undefined);
   const places = useSignal<ReadonlyMap<string, Place>>(new Map());
   const problem = useSignal<string | undefined>(undefined);
@@ -79,7 +85,40 @@ export function KeysView({ type }: { readonly type: string }): JSX.Element {
         {hosts.value?.map((host) => (
           <Host key={host.node} type={type} host={host} places={places.value} />
         ))}
+        {saves && <Saved type={type} {...saves} />}
       </div>
+    </section>
+  );
+}
+
+function Saved(
+  { type, saves, problem }: Saves & { readonly type: string },
+): JSX.Element {
+  return (
+    <section class="key-host" aria-label="In the store">
+      <h3>In the store</h3>
+      {problem !== undefined
+        ? <p class="durable-reason">{problem}</p>
+        : saves.length === 0 && <p class="hint">No saves</p>}
+      {saves.toSorted((a, b) => byKey.compare(a.id, b.id)).map((
+        { id, changedAtMs },
+      ) => (
+        <button
+          key={id}
+          type="button"
+          class="quiet"
+          title={id}
+          onClick={() => selectDurable(id)}
+        >
+          <span class="tree-name mono">{id.slice(type.length + 1)}</span>
+          <span class="tree-state">
+            saved {agoText(nowSlow.value - changedAtMs)}
+          </span>
+        </button>
+      ))}
+      {saves.length === durablePage && (
+        <p class="hint">There may be more. Search to find them.</p>
+      )}
     </section>
   );
 }

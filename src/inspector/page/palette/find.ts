@@ -114,7 +114,7 @@ export async function findByKey(
   ): Promise<PaletteGroup> => {
     const found = await Promise.all(
       types.filter(({ name }) => !isIn || name === type)
-        .map(({ name }) => itemsOf(name, keyPrefix)),
+        .map((one) => itemsOf(one, keyPrefix)),
     );
     // Otherwise keys that only begin with the query could push out the one that is meant.
     const isMeant = ({ text }: PaletteItem): number =>
@@ -129,11 +129,13 @@ export async function findByKey(
   return groups.filter(({ items }) => items.length > 0);
 }
 
-/** Those that run, and those that have crashed. */
+/** Those that run, have crashed, or are only in the store. */
 async function keysOf(
-  type: string,
+  described: DurableType,
   keyPrefix: string,
 ): Promise<readonly PaletteItem[]> {
+  const { name: type, isSaved } = described;
+  const saves = isSaved ? durableOf(described, keyPrefix) : [];
   const request = { what: "keys", type, keyPrefix } as const;
   const found = await askForDurable<KeyHost[] | null>(node.peek(), request);
   const hosts = "answer" in found ? found.answer ?? [] : [];
@@ -145,14 +147,19 @@ async function keysOf(
       keys.map(({ key, row }) => [key, stateOf(row)] as const)
     ),
   ]);
-  return Array.from(
-    hints,
-    ([key, hint]) => ({ ...durableItem(`${type}/${key}`), hint }),
-  );
+  return [
+    ...Array.from(
+      hints,
+      ([key, hint]) => ({ ...durableItem(`${type}/${key}`), hint }),
+    ),
+    ...(await saves)
+      .filter(({ text }) => !hints.has(text.slice(type.length + 1)))
+      .map((item) => ({ ...item, hint: "saved" })),
+  ];
 }
 
 async function durableOf(
-  type: string,
+  { name: type }: DurableType,
   keyPrefix: string,
 ): Promise<readonly PaletteItem[]> {
   const request = { what: "list", type, keyPrefix } as const;
