@@ -91,7 +91,8 @@ Deno.test({
   });
   west.node.host("game", game, { store: { everyMs: 100 } });
   west.node.host("board", game, { store: { everyMs: 100 }, idleMs: 100 });
-  await west.node.actor("board", "a b/c").ask({ type: "move" }, patiently);
+  const board = west.node.actor("board", "a b/c");
+  await assert.rejects(board.ask({ type: "fall" }, patiently));
   const hall = west.node.actor("game", "hall");
   await hall.snapshot(patiently);
   await assert.rejects(
@@ -122,6 +123,7 @@ Deno.test({
   await panelOf(page).getByText("Context before the crash").waitFor();
   assert.deepEqual(await violations(page, "crashed key"), []);
 
+  await board.ask({ type: "move" }, patiently);
   await page.getByRole("button", { name: /^board 0 actors/ }).click();
   await page.getByRole("region", { name: "In the store" })
     .getByRole("button", { name: /^a b\/c saved/ }).waitFor();
@@ -129,6 +131,11 @@ Deno.test({
   await search(page, "a b");
   await page.getByRole("option", { name: /^board\/a b\/c ?saved/ }).click();
   await page.getByText(/^Not in memory.* its last save, from/).waitFor();
+  const earlier = page.getByRole("button", { name: /^Crashed / });
+  await earlier.waitFor();
+  assert.equal(await chartOf(page).locator(".actor-state").count(), 0);
+  await earlier.click();
+  await panelOf(page).getByText("Context before the crash").waitFor();
 
   await search(page, "ha");
   await page.getByRole("option", { name: /^game\/hall/ }).click();

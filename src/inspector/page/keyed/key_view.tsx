@@ -81,14 +81,16 @@ export function KeyView(
     reader,
     `${isAbsent.value} ${place.value?.session}`,
   );
-  const hasEnded = isAbsent.value && crash !== undefined &&
-    crash.atMs >= Math.floor(place.value?.atMs ?? 0);
+  const key = id.slice(type.name.length + 1);
+  const saves = useSaves(type, isAbsent.value ? key : undefined)?.saves;
+  const save = saves?.find((one) => one.id === id);
+  // A key that was seen or saved after its crash has run again, and then gone idle.
+  const ranAtMs = Math.max(place.value?.atMs ?? 0, save?.changedAtMs ?? 0);
+  const hasEnded = isAbsent.value && (!type.isSaved || saves !== undefined) &&
+    crash !== undefined && crash.atMs >= Math.floor(ranAtMs);
   useLayoutEffect(() => {
     if (hasEnded) showEnded(type, crash, reader);
   }, [hasEnded, crash]);
-  const key = id.slice(type.name.length + 1);
-  const save = useSaves(type, isAbsent.value ? key : undefined)?.saves
-    .find((one) => one.id === id);
   const absence = save
     ? `Not in memory. The next call loads its last save, from ${
       agoText(nowSlow.value - save.changedAtMs)
@@ -144,7 +146,15 @@ export function KeyView(
             nowSlow.value - crash.atMs < crashShownMs ? "key-crash" : ""
           }`}
         >
-          <button type="button" class="link" onClick={() => goToCrash(crash)}>
+          <button
+            type="button"
+            class="link"
+            onClick={() => {
+              // A key that has gone idle since has no chart yet.
+              if (!row) showEnded(type, crash, reader);
+              goToCrash(crash);
+            }}
+          >
             Crashed {agoText(nowSlow.value - crash.atMs)}
           </button>: {crash.causes[0]}
         </p>

@@ -111,7 +111,7 @@ function Saved(
           onClick={() => selectDurable(id)}
         >
           <span class="tree-name mono">{id.slice(type.length + 1)}</span>
-          <span class="tree-state">
+          <span class="tree-state key-saved">
             saved {agoText(nowSlow.value - changedAtMs)}
           </span>
         </button>

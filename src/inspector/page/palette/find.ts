@@ -131,47 +131,54 @@ export async function findByKey(
 
 /** Those that run, have crashed, or are only in the store. */
 async function keysOf(
-  described: DurableType,
+  { name: type, isSaved }: DurableType,
   keyPrefix: string,
 ): Promise<readonly PaletteItem[]> {
-  const { name: type, isSaved } = described;
-  const saves = isSaved ? durableOf(described, keyPrefix) : [];
-  const request = { what: "keys", type, keyPrefix } as const;
-  const found = await askForDurable<KeyHost[] | null>(node.peek(), request);
-  const hosts = "answer" in found ? found.answer ?? [] : [];
-  const hints = new Map([
-    ...hosts.flatMap(({ crashes = [] }) =>
-      crashes.map(({ key }) => [key, "crashed"] as const)
-    ),
-    ...hosts.flatMap(({ keys }) =>
-      keys.map(({ key, row }) => [key, stateOf(row)] as const)
-    ),
+  const [hosts, saves] = await Promise.all([
+    search<KeyHost>("keys", type, keyPrefix),
+    isSaved ? search<DurableActor>("list", type, keyPrefix) : [],
   ]);
-  return [
-    ...Array.from(
-      hints,
-      ([key, hint]) => ({ ...durableItem(`${type}/${key}`), hint }),
-    ),
-    ...(await saves)
-      .filter(({ text }) => !hints.has(text.slice(type.length + 1)))
-      .map((item) => ({ ...item, hint: "saved" })),
-  ];
+  // For a key that doesn't run, the latest thing that happened to it wins.
+  const past = [
+    ...hosts.flatMap(({ crashes = [] }) => crashes)
+      .map(({ key, atMs }) => ({
+        id: `${type}/${key}`,
+        atMs,
+        hint: "crashed",
+      })),
+    ...saves.map(({ id, changedAtMs }) => ({
+      id,
+      atMs: changedAtMs,
+      hint: "saved",
+    })),
+  ].sort((a, b) => b.atMs - a.atMs);
+  const running = hosts.flatMap(({ keys }) => keys)
+    .map(({ key, row }) => ({ id: `${type}/${key}`, hint: stateOf(row) }));
+  return Array.from(
+    Map.groupBy([...running, ...past], ({ id }) => id),
+    ([id, [first]]) => ({ ...durableItem(id), hint: first!.hint }),
+  );
 }
 
 async function durableOf(
   { name: type }: DurableType,
   keyPrefix: string,
 ): Promise<readonly PaletteItem[]> {
-  const request = { what: "list", type, keyPrefix } as const;
-  const found = await askForDurable<DurableActor[] | null>(
-    node.peek(),
-    request,
-  );
-  return ("answer" in found ? found.answer ?? [] : [])
+  return (await search<DurableActor>("list", type, keyPrefix))
     .map(({ id, value, status }) => ({
       ...durableItem(id),
       hint: value || status,
     }));
+}
+
+async function search<Found>(
+  what: "keys" | "list",
+  type: string,
+  keyPrefix: string,
+): Promise<readonly Found[]> {
+  const request = { what, type, keyPrefix };
+  const found = await askForDurable<Found[] | null>(node.peek(), request);
+  return "answer" in found ? found.answer ?? [] : [];
 }
 
 function actorText(opened: Moment, id: string): string {
