@@ -5,6 +5,7 @@
  */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
+import { isSaved } from "../../durable/actor/hosted_type.ts";
 import {
   checkStored,
   storedTypes,
@@ -37,7 +38,7 @@ export async function check(
       );
       isFitting &&= report.misfits === 0;
       reports.push(report);
-      if (!json) printReport(report, wake);
+      if (!json) printReport(report, wake, isSaved(Reflect.get(type, "store")));
     }
     const unchecked = stored.filter((type) => !types.has(type));
     if (json) printJson({ ok: isFitting, types: reports, unchecked });
@@ -61,6 +62,7 @@ export async function typesOf(
 function printReport(
   { type, actors, misfits, reasons, additions, doubts }: TypeReport,
   isWoken: boolean,
+  saves: boolean,
 ): void {
   const count = actors.toLocaleString("en");
   const summary = misfits === 0
@@ -69,7 +71,9 @@ function printReport(
   console.log(printable(`${type}: ${summary}`));
   printReasons(reasons);
   if (additions.length > 0) {
-    const when = isWoken
+    const when = saves
+      ? "these continue when they are loaded"
+      : isWoken
       ? "these continue now"
       : "these continue when they are loaded. After you deploy, run this with --wake";
     console.log(printable(`${type}: ${when}`));

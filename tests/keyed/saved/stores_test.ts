@@ -158,7 +158,10 @@ Deno.test("the commands list, count, check and delete saved actors, and a runnin
     assert.match(await run("list"), /room\/1 .*open.*\nroom\/2 /);
     assert.match(await run("counts"), /room .*open.* 2/);
     const module = fileURLToPath(new URL("hosting.ts", import.meta.url));
-    assert.match(await run("check", module), /room.* 2 /);
+    assert.match(
+      await run("check", module, "--wake"),
+      /room: 2 fit\nroom: these continue when they are loaded\n/,
+    );
     await run("delete", "room/1");
     await eventually(async () =>
       assert.equal((await host.room("1").snapshot()).context.n, 0)
