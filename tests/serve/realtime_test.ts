@@ -1,5 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { serve } from "rookery/serve";
+import { createMachine } from "xstate";
 import { moves, numbers, room } from "./room.ts";
 
 for (const batches of [false, true]) {
@@ -266,6 +268,43 @@ for (const socket of [false, true]) {
     assert.equal(world.taken.length, 120);
   });
 }
+
+Deno.test("calls to a spawned actor wait at the limits of a socket, and each counts once", async () => {
+  const limits = { eventsPerSecond: 2 }, taken: number[] = [];
+  await using world = await room();
+  const node = world.nodes[0]!;
+  node.spawn(
+    "till",
+    createMachine({
+      on: { move: { actions: ({ event }) => taken.push(event.n) } },
+    }),
+  );
+  const till = {
+    spawned: true,
+    events: ["move"],
+    authorize: () => true,
+    view: () => ({}),
+  };
+  world.apis[0] = serve(node, { till } as any, {
+    clock: world.clock,
+    socket: true,
+    limits,
+  });
+  world.page({ WebSocket: world.socketClass() });
+  const page = world.clients[0].actor("till");
+  page.subscribe({});
+  await world.pass(1_000);
+  const ask = (n: number, options?: object) =>
+    page.ask({ type: "move", n }, options);
+  const all = Promise.all(numbers(30).map((n) => ask(n)));
+  const hurried = await world.sim.settle<any>(
+    ask(30, { timeoutMs: 50 }).catch((error: unknown) => error),
+  );
+  assert.deepEqual([hurried.code, hurried.isUncertain], ["timeout", false]);
+  await world.sim.settle(all);
+  assert.deepEqual(taken.sort((a, b) => a - b), numbers(30));
+  assert.equal(world.paths.includes("ask"), false);
+});
 
 Deno.test("a request for an upgrade that a proxy has stripped of a header gets a refusal", async () => {
   await using world = await room({ upgrade: Deno.upgradeWebSocket });

@@ -1,3 +1,4 @@
+// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { numbers, room } from "./room.ts";
 
@@ -36,4 +37,14 @@ Deno.test("a page whose keep-alives wait behind a large view keeps its stream, a
   assert.equal(page.getSnapshot().texts.length, 1);
   assert.equal(world.paths.filter((path) => path === "stream").length, 1);
   assert.ok(world.paths.length < 12, `${world.paths}`);
+});
+
+Deno.test("a page goes back to requests if its view takes too long on a socket", async () => {
+  await using world = await slowRoom({ socket: true });
+  const page: any = world.page({
+    WebSocket: world.socketClass((text) => text.length / BYTES_PER_MS),
+  });
+  page.subscribe({});
+  await world.pass(80_000);
+  assert.equal(page.getSnapshot()?.texts.length, 1);
 });
