@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { Route, Routes } from "../../src/keyed/routes.ts";
-import { hostsEntry } from "../../src/protocol/keyed/entries.ts";
+import { hostsEntry, savedEntry } from "../../src/protocol/keyed/entries.ts";
 import { Placement } from "../../src/protocol/keyed/placement.ts";
 import { keysOf } from "./one_host.ts";
 
@@ -48,4 +48,12 @@ Deno.test("a route remembers the holders of 10,000 keys, and forgets the oldest 
     [0, 1, 10_000].map((at) => route.nodeOf(ids[at]!)),
     ["a", "b", "b"],
   );
+});
+
+Deno.test("a route knows whether the hosts of its type save their keys", () => {
+  const { routes, list } = rig();
+  list(hostsEntry("room"), "b");
+  assert.equal(routes.of("room").isSaved, false);
+  list(savedEntry("room"), "b");
+  assert.equal(routes.of("room").isSaved, true);
 });
