@@ -9,8 +9,8 @@ import { clientErrorOf, mayPass } from "./error.ts";
 import type { Receiver } from "./socket.ts";
 import type { Transport } from "./transport.ts";
 
-/** Time limit of an answer, in ms. After two that have failed, a new stream must arrive while the page is still present. */
-const ANSWER_MS = 1_500;
+/** Time limit of an answer, in ms: nearly until the next keep-alive, since new streams would add to a busy server's load. */
+const ANSWER_MS = 4_500;
 
 /** On a slow link, keep-alives wait behind large updates. So this long after the last answer, any bytes get one; in ms. */
 const LATE_MS = 6_000;

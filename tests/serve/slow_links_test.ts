@@ -39,6 +39,18 @@ Deno.test("a page whose keep-alives wait behind a large view keeps its stream, a
   assert.ok(world.paths.length < 12, `${world.paths}`);
 });
 
+Deno.test("a page keeps its stream while a busy server takes seconds for each answer", async () => {
+  await using world = await room();
+  world.page().subscribe({});
+  await world.pass(1_000);
+  world.network = (_, pass) => world.sleep(4_000).then(pass);
+  for (const _ of numbers(30)) {
+    await world.pass(1_000);
+    assert.deepEqual(world.present, ["ann"]);
+  }
+  assert.equal(world.paths.filter((path) => path === "stream").length, 1);
+});
+
 Deno.test("a page goes back to requests if its view takes too long on a socket", async () => {
   await using world = await slowRoom({ socket: true });
   const page: any = world.page({
