@@ -16,13 +16,15 @@ export class SocketOutput {
   readonly #owner: { end(): void };
   /** The unanswered pings, oldest first, each with the characters that were sent before it. */
   #pings: (readonly [ping: number, sent: number])[] = [];
-  /** Answers that wait for the next message, each after a comma. */
+  /** The ids and texts of the answers that wait for the next message, with commas between them. */
   #held = "";
   #holding: unknown;
   #sent = 0;
   #pinged = 0;
   #confirmed = 0;
   #updatedAtMs = -Infinity;
+  /** Until when the next update is expected, since the last two came in quick succession. */
+  #flowsUntilMs = -Infinity;
   #isClosed = false;
 
   /** It ends the owner if the socket fails, or if the page leaves too much unread. */
@@ -39,19 +41,24 @@ export class SocketOutput {
 
   /** Sends an update of the stream with this id. */
   update(id: number, text: string): void {
-    this.#updatedAtMs = this.#service.clock.nowMs();
+    this.#noteUpdate();
     this.#flush(
-      this.#held === "" && text[0] === "["
-        ? `[0,${text.slice(1)}`
-        : `[${id},${text}${this.#held}]`,
+      this.#held ? `[${id},${text},${this.#held}]` : `[${id},${text}]`,
     );
+  }
+
+  /** The same for the elements of a `ShortUpdate`. */
+  shortUpdate(id: number, elements: string): void {
+    if (this.#held) return this.update(id, `[${elements}]`);
+    this.#noteUpdate();
+    this.#flush(`[0,${elements}]`);
   }
 
   /** While updates flow, an answer that `mayWait` leaves with the next one. */
   answer(id: number, text: string, mayWait = false): void {
     const { clock, limits: { updateMs } } = this.#service;
-    this.#held += `,${id},${text}`;
-    if (mayWait && clock.nowMs() - this.#updatedAtMs < 2 * updateMs) {
+    this.#held += this.#held ? `,${id},${text}` : `${id},${text}`;
+    if (mayWait && clock.nowMs() < this.#flowsUntilMs) {
       this.#holding ??= clock.setTimeout(() => this.#flush(), 2 * updateMs);
     } else this.#flush();
   }
@@ -93,7 +100,16 @@ export class SocketOutput {
     }
   }
 
-  #flush(text = this.#held && `[${this.#held.slice(1)}]`): void {
+  #noteUpdate(): void {
+    const { clock, limits } = this.#service;
+    const nowMs = clock.nowMs(), gapMsMax = 2 * limits.updateMs;
+    if (nowMs - this.#updatedAtMs < gapMsMax) {
+      this.#flowsUntilMs = nowMs + gapMsMax;
+    }
+    this.#updatedAtMs = nowMs;
+  }
+
+  #flush(text = this.#held && `[${this.#held}]`): void {
     const { clock, limits } = this.#service;
     if (this.#holding !== undefined) clock.clearTimeout(this.#holding);
     this.#holding = undefined;
