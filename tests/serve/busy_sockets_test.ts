@@ -1,0 +1,135 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { Observation } from "../../src/processes/typed/observation.ts";
+import { EntryFlag } from "../../src/protocol/served.ts";
+import { freeze, sealed } from "../../src/serve/json.ts";
+import { changeTo } from "../../src/serve/views.ts";
+import { numbers, room } from "./room.ts";
+
+/** A page that writes the messages itself. It watches the room, and has a request open for its events. */
+async function player(world: any, name: string) {
+  const got: any[] = [], pingedAtMs: number[] = [];
+  const page = world.apis[0].accept({
+    send(text: string) {
+      const message = JSON.parse(text);
+      if (typeof message !== "number") return got.push(message);
+      pingedAtMs.push(world.clock.nowMs());
+      queueMicrotask(() => page.message(text));
+    },
+    close() {},
+  }, new Request("http://localhost/api/socket"));
+  const say = (message: unknown) => page.message(JSON.stringify(message));
+  const target = { type: "room", key: "1" };
+  say({});
+  await world.pass(1);
+  say([1, "stream", { revision: 3, subscriptions: [target] }]);
+  say([2, "events", { ...target, lane: `lane-${name}`, events: [] }]);
+  await world.pass(20);
+  const [epoch] = got.splice(0).find((each) => each[0] === 1)[1].version;
+  let last = 0;
+  const move = (n: number, flags = 0) =>
+    say([2, [++last, 0, 0, flags, { type: "move", n }, epoch]]);
+  return { got, pingedAtMs, move };
+}
+
+for (const [updateMs, gapMs] of [[50, 10], [20, 4], [1_000, 10]] as const) {
+  Deno.test(`with an updateMs of ${updateMs}, sends in quick succession leave together after ${gapMs} ms`, async () => {
+    await using world = await room({ socket: true, limits: { updateMs } });
+    const ann = await player(world, "ann"), bob = await player(world, "bob");
+    ann.move(0);
+    await world.pass(1);
+    assert.deepEqual(world.taken, [0]);
+    for (const first of [1, 3]) {
+      bob.move(first);
+      ann.move(first + 1);
+      await world.pass(gapMs - 2);
+      assert.deepEqual(world.taken, numbers(first));
+      await world.pass(2);
+      assert.deepEqual(world.taken, numbers(first + 2));
+    }
+  });
+}
+
+for (const flag of ["ASK", "AWAITED"] as const) {
+  Deno.test(`an event with the flag ${flag} waits for no group, and overtakes no send`, async () => {
+    await using world = await room({ socket: true });
+    const ann = await player(world, "ann"), bob = await player(world, "bob");
+    ann.move(0);
+    await world.pass(1);
+    ann.move(1);
+    bob.move(2, EntryFlag[flag]);
+    await world.pass(1);
+    assert.deepEqual(world.taken, [0, 1, 2]);
+  });
+}
+
+Deno.test("a send is confirmed at once in a quiet room, and with the next update in a busy one", async () => {
+  await using world = await room({ socket: true });
+  const ann = await player(world, "ann");
+  await world.pass(1_000);
+  const confirmations = () =>
+    ann.got.splice(0).filter((message) => message.at(-2) === 2);
+  ann.got.length = 0;
+  ann.move(0);
+  await world.pass(1);
+  assert.deepEqual(confirmations(), [[2, 0]]);
+  world.own.send({ type: "move" });
+  await world.pass(60);
+  ann.got.length = 0;
+  ann.move(1);
+  await world.pass(20);
+  assert.deepEqual(ann.got, []);
+  await world.pass(25);
+  assert.deepEqual(ann.got, [[1, [0, 1, { moves: 3 }], 2, 1]]);
+});
+
+Deno.test("sockets that have opened at nearly the same time get their pings together", async () => {
+  await using world = await room({ socket: true });
+  await world.pass(1_000 - world.clock.nowMs() % 1_000);
+  const ann = await player(world, "ann"), bob = await player(world, "bob");
+  await world.pass(11_000);
+  assert.equal(ann.pingedAtMs.length, 2);
+  assert.deepEqual(ann.pingedAtMs, bob.pingedAtMs);
+});
+
+Deno.test("viewers share a view and its patch only if theirs have the same parts", () => {
+  const context = { notes: { a: 1 } }, { notes } = context, own = { n: 1 };
+  freeze(context);
+  const seen = new Observation({ status: "active" }, 1), before = { notes: {} };
+  const shown = (fields: object) => ({ ...fields, possibleEvents: ["move"] });
+  const first = changeTo(seen, shown({ notes }), before);
+  assert.equal(changeTo(seen, shown({ notes }), before), first);
+  const late = changeTo(seen, shown({ notes }), shown({ notes: { a: 0 } }));
+  assert.deepEqual([late.view === first.view, late.patch], [
+    true,
+    '{"notes":{"a":1}}',
+  ]);
+  for (
+    const each of [
+      shown({ notes, me: "ann" }),
+      shown({ notes, me: "bob" }),
+      shown({ me: "bob", notes }),
+      { ...shown({ me: "bob", notes }), more: 1 },
+      shown({ me: "bob", notes }),
+      { me: "bob", notes, possibleEvents: [] },
+      shown({ own }),
+      shown({ own }),
+    ]
+  ) {
+    own.n++;
+    assert.equal(
+      JSON.stringify(changeTo(seen, each, before).view),
+      JSON.stringify(each),
+    );
+  }
+});
+
+Deno.test("a part that isn't JSON stays unsealed, although the state before has it too", () => {
+  const at = new Date(0), before = { game: { at, round: 1 } };
+  const after = { game: { at, round: 2 } };
+  freeze(before);
+  assert.deepEqual([freeze(after, before), sealed.has(after.game)], [
+    false,
+    false,
+  ]);
+});
