@@ -3,10 +3,11 @@
  * and the time until a player sees the effect of an input. The systems play in turns, and each player must end with the
  * server's state. Also compares the memory of an idle connection and the size of the client with the latest release.
  *
- * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 5 minutes. Variables:
+ * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 7 minutes. Variables:
  *
  * - `PARTS` selects some of `arena`, `board`, `idle` and `size`, and `ONLY` some of the `systems` below.
- * - `ROOMS` (4), `ROUNDS` (5), `ROUND_S` of play in each (4), and `WARM_S` of play before them (15).
+ * - `ROOMS` (4), `ROUNDS` (5), `ROUND_S` of play in each (4), and `WARM_S` of play before them (60). V8 compiles for
+ *   about that long, and its threads count as the server's time.
  * - `PROFILE` names a folder. It gets a profile of each process, from one more round.
  *
  * @module
@@ -137,7 +138,7 @@ async function play(
     });
   }
   await Promise.all(
-    all.map(({ players }) => players("play", setting("WARM_S", 15))),
+    all.map(({ players }) => players("play", setting("WARM_S", 60))),
   );
   for (let round = 0; round < setting("ROUNDS", 5); round++) {
     for (const one of round % 2 ? all.toReversed() : all) {
