@@ -70,7 +70,6 @@ function bytesIn(text: string): number {
 
 /** A decoder puts U+FFFD in place of an invalid byte, which makes the text up to two bytes longer than what was sent. */
 function wasReplaced(text: string, sent: number): boolean {
-  if (!text.includes("\uFFFD")) return false;
   return bytesIn(text) > sent &&
     bytesIn(text.replaceAll("\uFFFD", "?")) <= sent;
 }
