@@ -54,14 +54,14 @@ Deno.test("a body that doesn't arrive in time ends its connection", async () => 
   assert.match(await head, /^HTTP\/1.1 408.*connection: close/is);
 });
 
-Deno.test("a client that leaves in the middle of its body leaves no timer", async () => {
+Deno.test("a client that has left during earlier middleware leaves no timer", async () => {
   await using world = await room();
   await using link = await arrived(halfPost);
   await world.pass(1);
   const timers = world.sim.clock.timersWaiting;
-  world.apis[0].listener(link.incoming, link.outgoing);
   link.client.destroy();
   await new Promise((closed) => link.outgoing.once("close", closed));
+  world.apis[0].listener(link.incoming, link.outgoing);
   await world.pass(1);
   assert.equal(world.sim.clock.timersWaiting, timers);
 });

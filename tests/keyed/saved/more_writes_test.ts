@@ -291,3 +291,23 @@ Deno.test("a key that is only loaded or moved doesn't write its state again", as
     [0, 0],
   ]);
 });
+
+Deno.test("the change of another key doesn't postpone a save", async () => {
+  await using all = new SavingNodes();
+  const node = await withSave(all);
+  await all.ask(node, "2", add);
+  await all.pass(2_000);
+  for (const key of "12") await all.ask(node, key, add), await all.pass(550);
+  assert.equal((await all.storedOf("1")).n, 2);
+});
+
+Deno.test("a shorter everyMs leaves no timer of the longer one", async () => {
+  await using all = new SavingNodes();
+  const node = await withSave(all, rarely, { drain_ms: 0 });
+  await all.ask(node, "1", add);
+  node.host("room", room, { ...saved, replace: true });
+  await all.pass(100);
+  await all.ask(node, "1", add);
+  await all.settle(node.stop());
+  assert.equal(all.sim.clock.timersWaiting, 0);
+});
