@@ -11,6 +11,7 @@ import { runInNewContext } from "node:vm";
 import { ActorError } from "../../src/api/actor_error.ts";
 import { Allowances } from "../../src/serve/allowance.ts";
 import { Feeds } from "../../src/serve/feeds.ts";
+import { Gathering } from "../../src/serve/gathering.ts";
 import { freeze, jsonOf } from "../../src/serve/json.ts";
 import { resolve } from "../../src/serve/options.ts";
 import { Presences } from "../../src/serve/presence.ts";
@@ -76,6 +77,7 @@ Deno.test("what needs no wait gets no timer", () => {
   const clock = new VirtualClock();
   assert.equal(returned({ clock, limits }, "authorize", true), true);
   assert.equal(new Allowances(clock, limits).until(clock.nowMs()), undefined);
+  assert.equal(new Gathering(clock, limits.updateMs).join(), undefined);
   assert.equal(clock.timersWaiting, 0);
 });
 

@@ -135,3 +135,16 @@ Deno.test("streams end when the store of their node fails, so that pages try ano
   await world.pass(1);
   assert.equal(page.hasEnded, true);
 });
+
+Deno.test("a silent page is present again as soon as its server hears it, which needs no other node", async () => {
+  await using world = await room();
+  const { updates } = await follow(world, { answers: "anywhere" });
+  await world.pass(15_100);
+  assert.deepEqual(world.present, []);
+  const stream = updates.find((each) => typeof each === "string");
+  const answer = await world.post("alive", { stream, subscriptions: [] });
+  await world.pass(10);
+  assert.deepEqual([await answer.json(), world.present], [{ isHere: true }, [
+    "ann",
+  ]]);
+});
