@@ -6,8 +6,8 @@
  * connect. It also stays silent if the node doesn't know its own address: peers would connect to themselves.
  *
  * A node with a cookie announces itself only while others can connect to it. Its first heartbeats follow each other
- * quickly until it knows of another node, because one may get lost, or reach peers that still hold the connection of its
- * previous run.
+ * quickly, because one may get lost, or reach peers that still hold the connection of its previous run. They go on after it
+ * has met a node, since that one may be as new.
  *
  * @module
  */
@@ -20,8 +20,6 @@ import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
 export interface Reach {
   /** Whether the node listens, and other nodes can look up its port. */
   readonly isReachable: boolean;
-  /** Whether no other node is connected, or is a peer. */
-  readonly isAlone: boolean;
 }
 
 interface BeaconInput {
@@ -56,7 +54,7 @@ export type BeaconNotification =
 /** Longest interval between two heartbeats, in ms (libcluster: `:rand.uniform(5_000)`). */
 export const heartbeatMsMax = 5_000;
 
-/** Interval between the first heartbeats of a node that is alone, in ms. */
+/** Interval between the first heartbeats of a node with a cookie, in ms. */
 export const searchMs = 250;
 
 /** Number of such heartbeats. They outlast the second that peers need to notice that the previous run is gone. */
@@ -81,8 +79,7 @@ export const beaconMachine = setup({
     addressKnown: ({ context }) => context.isAddressKnown,
     hasCookie: ({ context }) => context.reach !== undefined,
     reachable: ({ context }) => context.reach?.isReachable ?? true,
-    stillSearching: ({ context }) =>
-      context.searches < searchesMax && context.reach?.isAlone === true,
+    stillSearching: ({ context }) => context.searches < searchesMax,
   },
   actions: {
     askSocket: effect(({ context, outbox }) =>
@@ -157,8 +154,7 @@ export const beaconMachine = setup({
       },
     },
     searching: {
-      description:
-        "Sends the first heartbeats in quick succession, until another node shows itself.",
+      description: "Sends the first heartbeats in quick succession.",
       tags: "healthy",
       entry: ["sendHeartbeat", "reportSent", "countSearch"],
       after: {

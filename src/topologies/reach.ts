@@ -11,28 +11,21 @@ import type { ResolvedDistribution } from "../protocol/distribution/settings.ts"
 export class DistributionReach implements Reach {
   /** The actors that other nodes need in order to connect, by their paths, and whether each is ready. */
   readonly #isReady = new Map([["distribution/listener", false]]);
-  readonly #isAlone: () => boolean;
   readonly #changed: () => void;
 
   /** `changed` is called after each change of `isReachable`. */
   constructor(
     { erl_epmd_port }: ResolvedDistribution,
-    isAlone: () => boolean,
     changed: () => void,
   ) {
     if (erl_epmd_port === undefined) {
       this.#isReady.set("distribution/epmd", false);
     }
-    this.#isAlone = isAlone;
     this.#changed = changed;
   }
 
   get isReachable(): boolean {
     return this.#isReady.values().every((isReady) => isReady);
-  }
-
-  get isAlone(): boolean {
-    return this.#isAlone();
   }
 
   /** Handles the start of an actor of the distribution. */

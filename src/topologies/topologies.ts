@@ -31,8 +31,6 @@ interface TopologiesHost {
   readonly supervisor: () => AnyRef | undefined;
   /** Called for each heartbeat. */
   readonly discovered: (node: string, address: string) => void;
-  /** Whether no other node is connected. */
-  readonly isAlone: () => boolean;
   /** Called when a topology's socket is bound, or refused. */
   readonly reported: (topology: string, refusal?: TopologyError) => void;
   /** Publishes an event of the node. */
@@ -54,11 +52,7 @@ export class RunningTopologies implements Topologies {
     const { distribution } = host.settings;
     this.#canBeConnectedTo = distribution !== undefined;
     this.reach = distribution &&
-      new DistributionReach(
-        distribution,
-        () => host.isAlone() && this.peers().length === 0,
-        () => this.#reachChanged(),
-      );
+      new DistributionReach(distribution, () => this.#reachChanged());
     for (const [name, settings] of Object.entries(host.settings.topologies)) {
       this.#running.set(name, this.#make(name, settings, host.loopback));
     }

@@ -23,6 +23,7 @@ async function watchedTrial(kind: Kind, seed: number) {
 }
 
 const known: Partial<Record<Kind, number[]>> = {
+  calm: [770],
   busy: [92],
   change: [2080406594],
   loss: [1639],

@@ -241,3 +241,22 @@ Deno.test("a host that needs three seconds to accept a connection is reached", a
   await nodes.sim.settle(connected);
   assert.deepEqual(nodes.eventsOf("connect_node_error"), []);
 });
+
+scenario(
+  "two new nodes that meet each other first still find the cluster at once",
+  async (seed) => {
+    await using nodes = nodesIn(seed);
+    // The old node's next heartbeat could be 5 s away.
+    const topologies = { gossip: { announce: false } };
+    void nodes.start("old@10.0.0.1", { ...connecting(), topologies });
+    await nodes.sim.advanceAsync(10_000);
+    // Their first heartbeats don't reach the old node.
+    nodes.sim.network.partition([["10.0.0.1"], ["10.0.0.2", "10.0.0.3"]]);
+    void nodes.start("b@10.0.0.2", connecting());
+    void nodes.start("c@10.0.0.3", connecting());
+    await nodes.sim.advanceAsync(400);
+    assert.equal(nodes.running.get("b@10.0.0.2")!.nodes().length, 1);
+    nodes.sim.network.heal();
+    assert.ok(await nodes.isMeshWithin(3, 400));
+  },
+);
