@@ -13,7 +13,7 @@ import {
   holdCall,
   intercept,
   lostAnswer,
-} from "./more_faults.ts";
+} from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const rarely = { store: { everyMs: 900_000 } };

@@ -12,7 +12,7 @@ import {
   holdCall,
   intercept,
   lostAnswer,
-} from "./more_faults.ts";
+} from "./faults.ts";
 import { add, keysUpTo, room, SavingNodes } from "./nodes.ts";
 
 const remove = (node: any, key = "1") => node.actor("room", key).delete();
