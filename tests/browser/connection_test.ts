@@ -23,7 +23,7 @@ const browser = openBrowser();
 
 /** Errors that Chromium logs for requests that are unauthorized, or that meet a server while or after it stops. */
 const expectedErrors =
-  /ERR_CONNECTION_(?:REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE_CHUNKED|status of 401/;
+  /ERR_CONNECTION_(?:REFUSED|RESET)|ERR_EMPTY_RESPONSE|ERR_INCOMPLETE_CHUNKED|status of (?:401|503)/;
 
 Deno.test({
   name:
