@@ -118,17 +118,17 @@ Deno.test("three processes that save boards in PostgreSQL", {
       type === "state_lost" && atMs >= sinceMs &&
       [`board/${key}`, "board/*"].includes(actor)
     );
-  /** `fault` returns when its node stopped working, and from when on that could acknowledge nothing more. */
-  async function losesLittle(fault: () => Promise<[number, number]>) {
-    let fromMs = 0, untilMs = 0;
+  /** `fault` returns the periods in which acknowledged notes may be lost. Each such loss must be reported. */
+  async function losesLittle(fault: () => Promise<[number, number][]>) {
+    let periods: [number, number][] = [];
     const lost = await writers.during(async () => {
-      [fromMs, untilMs] = await fault();
+      periods = await fault();
     });
     const wrong = lost.filter(({ key, atMs }) =>
-      atMs < fromMs - everyMs - slackMs || atMs > untilMs + slackMs ||
-      !reported(key, fromMs)
+      !periods.some(([fromMs, untilMs]) => atMs >= fromMs && atMs <= untilMs) ||
+      !reported(key, periods[0]![0] + everyMs + slackMs)
     );
-    assert.deepEqual(wrong, [], `The fault was from ${fromMs} to ${untilMs}`);
+    assert.deepEqual(wrong, [], `Losses may be in ${JSON.stringify(periods)}`);
   }
   const [killed, paused] = [await start(0), await start(1), await start(2)];
 
@@ -141,7 +141,7 @@ Deno.test("three processes that save boards in PostgreSQL", {
         await killed.kill();
         await meshed(1);
         await start(0);
-        return [atMs, atMs];
+        return [[atMs - everyMs - slackMs, atMs + slackMs]];
       }),
   );
 
@@ -155,12 +155,16 @@ Deno.test("three processes that save boards in PostgreSQL", {
         await sleep(300);
         paused.process.kill("SIGSTOP");
         await sleep(15_000);
+        const wakesAtMs = Date.now();
         paused.process.kill("SIGCONT");
         await paused.waitFor("lease_lost");
         await meshed();
         writers.nodes = before;
-        // What the others have acknowledged meanwhile must stay.
-        return [atMs, atMs + 300];
+        // What the others have acknowledged meanwhile must stay. The old copies answer until they learn of the newer ones.
+        return [
+          [atMs - everyMs - slackMs, atMs + 300 + slackMs],
+          [wakesAtMs, wakesAtMs + slackMs],
+        ];
       }),
   );
 
