@@ -105,3 +105,17 @@ Deno.test("changes lead from each context to the next, and back", () => {
     { numRuns: 500 },
   );
 });
+
+Deno.test("a node sends only the changed entry, unless the value is too large or has objects as keys", () => {
+  const paths = (before: unknown, after: unknown) =>
+    changesBetween({ it: before }, { it: after })
+      .map(({ path }) => path.join("."));
+  assert.deepEqual(paths(new Map([[7, 1]]), new Map([[7, 2]])), ["it.7"]);
+  assert.deepEqual(paths(new Set([1, 2]), new Set([1, 3])), ["it.1"]);
+  assert.deepEqual(paths(new Map([[ann, 1]]), new Map([[ann, 2]])), ["it"]);
+  for (const [length, path] of [[10_000, "it.0"], [10_001, "it"]] as const) {
+    const list = Array(length).fill(0), changed = list.with(0, 1);
+    assert.deepEqual(paths(list, changed), [path]);
+    assert.deepEqual(paths({ ...list }, { ...changed }), [path]);
+  }
+});
