@@ -184,11 +184,13 @@ function watchActions(ref: AnyRef): void {
   scope.actionExecutor = (action) => {
     const { exec } = action;
     if (exec) {
-      action.exec = (info, params) => {
+      const watched: typeof exec = (info, params) => {
         const result = exec(info, params);
         // Not any object with `then`: calling that would run the query of a query builder.
         if (result instanceof Promise) void follow(result, ref, scope.system);
       };
+      // V8 takes `object.field = () => …` for a method, and puts it among the old objects, from where it would keep the snapshot.
+      action.exec = watched;
     }
     execute(action);
   };

@@ -4,8 +4,8 @@
  * @module
  */
 import type { Observation } from "../processes/typed/observation.ts";
-import { diff, isSame } from "../wire/patch.ts";
-import { jsonOf, sealed } from "./json.ts";
+import { diff, type DiffOptions, isSame } from "../wire/patch.ts";
+import { jsonOf } from "./json.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -17,10 +17,11 @@ export interface Change {
   readonly patch: string | undefined;
 }
 
-const sharing = { sealed };
-
-/** For each state, the change of the viewer that got it last. */
-const latest = new WeakMap<Observation, Change>();
+/** What the viewers of one state share. */
+interface Shared extends DiffOptions {
+  /** The change of the viewer that got the state last. */
+  latest: Change | undefined;
+}
 
 /** `shown` is the result of `Access.shown` for this viewer and this state. */
 export function changeTo(
@@ -28,13 +29,14 @@ export function changeTo(
   shown: object,
   before: object | undefined,
 ): Change {
-  const other = latest.get(seen);
+  const shared =
+    (seen.memo ??= { known: new Map(), latest: undefined }) as Shared;
+  const other = shared.latest;
   const isShared = other && isViewOf(other.view as Fields, shown as Fields);
   if (isShared && other.before === before) return other;
   const view = isShared ? other.view : jsonOf(shown) as object;
-  const change = { view, before, patch: before && diff(before, view, sharing) };
-  latest.set(seen, change);
-  return change;
+  const patch = before && diff(before, view, shared);
+  return shared.latest = { view, before, patch };
 }
 
 /** Comparing identities is enough, since a view contains only frozen objects and copies. `possibleEvents` is new for each viewer. */
