@@ -5,7 +5,7 @@
  */
 import type { Observation } from "../processes/typed/observation.ts";
 import { diff, type DiffOptions, isSame } from "../wire/patch.ts";
-import { jsonOf } from "./json.ts";
+import { jsonOf, sealed } from "./json.ts";
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -30,7 +30,7 @@ export function changeTo(
   before: object | undefined,
 ): Change {
   const shared =
-    (seen.memo ??= { known: new Map(), latest: undefined }) as Shared;
+    (seen.memo ??= { sealed, known: new Map(), latest: undefined }) as Shared;
   const other = shared.latest;
   const isShared = other && isViewOf(other.view as Fields, shown as Fields);
   if (isShared && other.before === before) return other;

@@ -133,3 +133,18 @@ Deno.test("a part that isn't JSON stays unsealed, although the state before has 
     false,
   ]);
 });
+
+Deno.test("viewers with different views compare a part that they share only once", () => {
+  let reads = 0;
+  const notes = new Proxy({ a: 1 }, {
+    ownKeys: (all) => (reads++, Reflect.ownKeys(all)),
+  });
+  const old = { a: 0 }, seen = new Observation({ status: "active" }, 1);
+  freeze({ notes, old });
+  const patchOf = (me: string, before: object) =>
+    changeTo(seen, { me, notes }, { me, notes: before }).patch;
+  assert.equal(patchOf("ann", old), '{"notes":{"a":1}}');
+  reads = 0;
+  assert.deepEqual([patchOf("bob", old), reads], ['{"notes":{"a":1}}', 0]);
+  assert.equal(patchOf("eve", { a: 1, b: 2 }), '{"notes":{"b":[]}}');
+});

@@ -50,6 +50,20 @@ Deno.test("between nodes, a send brings no state, an ask takes one round trip, a
   ], [3, true]);
 });
 
+Deno.test("a server shares the mirror of an actor on its own node, so that no text is made of the state", async () => {
+  await using world = await room({}, { presence: undefined });
+  const page = world.page();
+  page.subscribe({});
+  await world.pass(1_000);
+  const answers = await answersIn(() => {
+    world.own.send({ type: "add", text: "ballast" });
+    return world.pass(100);
+  });
+  assert.deepEqual(page.getSnapshot().texts, ["ballast"]);
+  assert.match(answers.join(), /\{"mirror":\d+\}/);
+  assert.doesNotMatch(answers.join(), /ballast/);
+});
+
 for (const batches of [false, true]) {
   Deno.test(`a page's ask follows its reply to the next host, and is uncertain if that stays behind (batches: ${batches})`, async () => {
     await using world = await room({ batches }, {}, true);

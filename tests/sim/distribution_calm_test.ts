@@ -148,7 +148,7 @@ for (const erl_epmd_port of [undefined, 9_100]) {
       other.close();
       assert.ok(await nodes.sim.clock.runUntilAsync(() => sent() > 0, 31_000));
       await nodes.sim.advanceAsync(2_000);
-      assert.ok(sent() >= 8, "the first heartbeats of a lone node are quick");
+      assert.ok(sent() >= 8, "the first heartbeats of a node are quick");
       await nodes.sim.advanceAsync(20_000);
       assert.ok(sent() < 30, "and the later ones are not");
 

@@ -155,7 +155,7 @@ Deno.test("a node that hosts nothing lists the saves of keys that have left the 
   assert.equal((await nodes.types())[0]!.keyCount, 0);
 });
 
-Deno.test("hosts keep the crashes of keys that nobody has watched", async () => {
+Deno.test("the inspector shows a key's crashes from before anyone watched the key", async () => {
   await using nodes = await viewed();
   const { sim, members: [{ node }], ask } = nodes;
   const input = (key: string) => assert.notEqual(key, "void", "no such room");

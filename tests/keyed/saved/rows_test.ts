@@ -28,7 +28,7 @@ function rig() {
   return { a, save, head, touches };
 }
 
-Deno.test("a copy may overwrite the row from which it has started, whoever wrote that", () => {
+Deno.test("a copy may overwrite the row that it was loaded from, even if a durable host wrote it", () => {
   const first = headOf(3, "a durable host"), descent = { first, runs: ["own"] };
   assert.equal(descendsFrom(first, descent, origin), true);
   assert.equal(descendsFrom({ ...first, seq: 4 }, descent, origin), false);
