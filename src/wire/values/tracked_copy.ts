@@ -3,12 +3,11 @@
  *
  * @module
  */
-import { compacted, copied, isObject, put } from "../patch.ts";
+import { copied, isObject, put } from "../patch.ts";
 import {
   hasPlainPrototype,
   isAddedReply,
   MARK,
-  PLAIN_DEPTH_MAX,
   roomAfter,
   TEXT_CHARS_MAX,
 } from "./encode.ts";
@@ -50,45 +49,40 @@ export function trackedCopy(
   value: object,
   before?: TrackedCopy,
 ): TrackedCopy | undefined {
-  return new Copier().object(value, before, 0);
+  return new Copier().part(value, before, 0) as TrackedCopy | undefined;
 }
 
+/** Its methods return undefined where {@linkcode trackedCopy} does. */
 class Copier {
   #room = TEXT_CHARS_MAX;
 
-  object(
-    value: object,
-    before: TrackedCopy | undefined,
-    depth: number,
-  ): TrackedCopy | undefined {
-    if (depth > PLAIN_DEPTH_MAX) return undefined;
-    const copy = Array.isArray(value)
-      ? this.#list(value, before?.keys ? undefined : before, depth + 1)
-      : hasPlainPrototype(value)
-      ? this.#record(value as Fields, before?.keys && before, depth + 1)
-      : undefined;
-    if (!copy || (this.#room -= copy.chars) < 0) return undefined;
-    if (copy.source !== value) copy.source = value;
-    return copy;
-  }
-
-  #part(value: unknown, old: unknown, depth: number): unknown {
+  part(value: unknown, old: unknown, depth: number): unknown {
     if (!isObject(value)) {
+      // 0 equals -0, which JSON lacks.
       const isKnown = value === old && value !== 0;
       return isKnown || roomAfter(value, this.#room, 0) >= 0
         ? value
         : undefined;
     }
-    return this.object(value, isCopy(old) ? old : undefined, depth);
+    if (!isCopy(old) || !isOfKind(value, old)) {
+      this.#room = roomAfter(value, this.#room, depth);
+      return this.#room < 0 ? undefined : firstCopy(value);
+    }
+    const copy = old.keys
+      ? this.#record(value as Fields, old, depth + 1)
+      : this.#list(value as unknown[], old, depth + 1);
+    if (!copy || (this.#room -= copy.chars) < 0) return undefined;
+    copy.source = value;
+    return copy;
   }
 
   #list(
     list: readonly unknown[],
-    before: TrackedCopy | undefined,
+    before: TrackedCopy,
     depth: number,
   ): TrackedCopy | undefined {
-    const old = before?.parts ?? [];
-    let parts = before && list.length === old.length
+    const old = before.parts;
+    let parts = list.length === old.length
       ? undefined
       : old.slice(0, list.length);
     let bySource: Map<unknown, TrackedCopy> | undefined;
@@ -100,29 +94,25 @@ class Copier {
         bySource ??= new Map(old.filter(isCopy).map((it) => [it.source, it]));
         known = bySource.get(item) ?? known;
       }
-      const part = this.#part(item, known, depth);
+      const part = this.part(item, known, depth);
       if (part === undefined) return undefined;
       if (part !== old[at]) (parts ??= old.slice())[at] = part;
     }
-    return parts
-      ? new TrackedCopy(parts.map(valueOf), undefined, parts)
-      : before;
+    return parts ? listOf(parts) : before;
   }
 
-  /** Expects the keys that the record had before. */
   #record(
     record: Fields,
-    before: TrackedCopy | undefined,
+    before: TrackedCopy,
     depth: number,
   ): TrackedCopy | undefined {
-    const keys = before?.keys;
-    if (!keys || !hasKeys(record, keys)) {
-      return this.#otherRecord(record, before, depth);
+    const keys = before.keys!, old = before.parts;
+    if (!hasKeys(record, keys)) {
+      return this.#withOtherKeys(record, before, depth);
     }
-    const old = before.parts;
     let parts: unknown[] | undefined, value: object | undefined, at = 0;
     for (const key in record) {
-      const part = this.#part(record[key], old[at], depth);
+      const part = this.part(record[key], old[at], depth);
       if (part === undefined) return undefined;
       if (part !== old[at]) {
         (parts ??= old.slice())[at] = part;
@@ -133,25 +123,57 @@ class Copier {
     return parts ? new TrackedCopy(value!, keys, parts) : before;
   }
 
-  #otherRecord(
+  #withOtherKeys(
     record: Fields,
-    before: TrackedCopy | undefined,
+    before: TrackedCopy,
     depth: number,
   ): TrackedCopy | undefined {
     const keys = Object.keys(record), parts: unknown[] = [];
-    if (keys.some((key) => isRefused(record, key))) return undefined;
-    const old = before &&
-      new Map(before.keys!.map((key, at) => [key, before.parts[at]]));
-    const value = compacted(record);
+    const oldKeys = before.keys!;
+    let places: Map<string, number> | undefined, next = 0;
     for (const key of keys) {
-      const part = this.#part(value[key], old?.get(key), depth);
+      if (isRefused(record, key)) return undefined;
+      // Most keys still follow the one that they followed before.
+      const at = oldKeys[next] === key
+        ? next
+        : (places ??= new Map(oldKeys.map((key, at) => [key, at]))).get(key);
+      if (at !== undefined) next = at + 1;
+      const old = at === undefined ? undefined : before.parts[at];
+      const part = this.part(record[key], old, depth);
       if (part === undefined) return undefined;
       parts.push(part);
-      // The key exists already, so this also works for `__proto__`.
-      value[key] = valueOf(part);
     }
-    return new TrackedCopy(value, keys, parts);
+    return recordOf(keys, parts);
   }
+}
+
+/** Takes plain JSON. */
+function firstCopy(value: unknown): unknown {
+  if (!isObject(value)) return value;
+  const copy = Array.isArray(value)
+    ? listOf(Array.from(value, firstCopy))
+    : recordOf(Object.keys(value), Object.values(value).map(firstCopy));
+  copy.source = value;
+  return copy;
+}
+
+function listOf(parts: readonly unknown[]): TrackedCopy {
+  return new TrackedCopy(parts.map(valueOf), undefined, parts);
+}
+
+function recordOf(
+  keys: readonly string[],
+  parts: readonly unknown[],
+): TrackedCopy {
+  // As `compacted` makes it, so that `copied` is quick.
+  const value = Object.fromEntries(
+    keys.map((key, at) => [key, valueOf(parts[at])]),
+  );
+  return new TrackedCopy(value, keys, parts);
+}
+
+function isOfKind(value: object, { keys }: TrackedCopy): boolean {
+  return keys ? hasPlainPrototype(value) : Array.isArray(value);
 }
 
 const isCopy = isObject as (part: unknown) => part is TrackedCopy;
