@@ -50,6 +50,25 @@ Deno.test("between nodes, a send brings no state, an ask takes one round trip, a
   ], [3, true]);
 });
 
+for (const isFar of [false, true]) {
+  Deno.test(`changes beside fields that JSON lacks reach the right fields of a page (far: ${isFar})`, async () => {
+    const view = ({ context }: any) => ({ player: context.texts[0] });
+    await using world = await room({}, { view }, isFar);
+    const page = world.page();
+    const player = { goal: undefined, since: new Date(0), x: 1, y: 2 };
+    world.own.send({ type: "add", text: player });
+    page.subscribe({});
+    await world.pass(1_000);
+    world.own.send({ type: "change", fields: { x: 3, y: 4 } });
+    await world.pass(100);
+    assert.deepEqual(page.getSnapshot().player, {
+      since: "1970-01-01T00:00:00.000Z",
+      x: 3,
+      y: 4,
+    });
+  });
+}
+
 Deno.test("a server shares the mirror of an actor on its own node, so that no text is made of the state", async () => {
   await using world = await room({}, { presence: undefined });
   const page = world.page();

@@ -51,6 +51,13 @@ export async function room(
           texts: ({ context, event }) => [...context.texts, event.text],
         }),
       },
+      change: {
+        actions: assign({
+          texts: (
+            { context, event }: any,
+          ) => [{ ...context.texts[0], ...event.fields }],
+        }),
+      },
       search: { actions: ({ event }) => void (waiting = event.reply) },
       keep: { actions: assign(({ event }) => ({ kept: event.reply }) as any) },
       cancel: {
