@@ -189,7 +189,7 @@ function watchActions(ref: AnyRef): void {
         // Not any object with `then`: calling that would run the query of a query builder.
         if (result instanceof Promise) void follow(result, ref, scope.system);
       };
-      // V8 takes `object.field = () => …` for a method, and puts it among the old objects, from where it would keep the snapshot.
+      // V8 allocates a function among the old objects if it is written as `object.field = () => …`. This one would keep a snapshot alive.
       action.exec = watched;
     }
     execute(action);

@@ -14,7 +14,7 @@ import {
 
 type Fields = Record<string, unknown>;
 
-/** It has the fields of its value once more as lists, which are quicker to compare. */
+/** Keeps the fields of the copied value a second time, as lists, since those are quicker to compare. */
 export class TrackedCopy {
   /** JSON. Nobody may change it. */
   readonly value: object;
