@@ -55,6 +55,27 @@ type ProcessesEvent =
 /** Time between sweeps for timeouts, in ms. A timeout is up to this much late. */
 const processesSweepMs = 100;
 
+/** The same while every time limit is far off, as those of subscriptions are. */
+const processesRestMs = 1_000;
+
+type Waits = Pick<ProcessesInput, "registry" | "messaging" | "nowMs">;
+
+/** Time until something may time out, in ms. */
+function leftMs({ registry, messaging, nowMs }: Waits): number {
+  return registry.isWaiting ? 0 : messaging.dueMs - nowMs();
+}
+
+/** Whether something may time out before a rest is over. */
+export function isDueSoon(waits: Waits): boolean {
+  return leftMs(waits) < processesRestMs;
+}
+
+const afterPause = [
+  { guard: "isDue", target: "awaited", reenter: true, actions: "sweep" },
+  { guard: "hasWaiting", target: "resting", reenter: true, actions: "sweep" },
+  { target: "quiet" },
+] as const;
+
 export const processesMachine = setup({
   types: {
     context: {} as ProcessesInput,
@@ -62,8 +83,13 @@ export const processesMachine = setup({
     input: {} as ProcessesInput,
     tags: {} as "healthy",
   },
-  delays: { sweep: processesSweepMs },
+  delays: {
+    sweep: processesSweepMs,
+    rest: ({ context }) => Math.min(leftMs(context), processesRestMs),
+  },
   guards: {
+    isDue: ({ context }) => leftMs(context) <= processesSweepMs,
+    isDueSoon: ({ context }) => isDueSoon(context),
     hasWaiting: ({ context: { registry, messaging } }) =>
       registry.isWaiting || messaging.isWaiting,
   },
@@ -146,17 +172,19 @@ export const processesMachine = setup({
         "Requests wait for a reply or a connection. Each sweep ends those that have timed out.",
       tags: "healthy",
       on: { "effects.due": { actions: "perform" } },
-      after: {
-        sweep: [
-          {
-            guard: "hasWaiting",
-            target: "awaited",
-            reenter: true,
-            actions: "sweep",
-          },
-          { target: "quiet" },
+      after: { sweep: afterPause },
+    },
+    resting: {
+      description:
+        "Requests wait, but none can time out yet. So sweeps are rare.",
+      tags: "healthy",
+      on: {
+        "effects.due": [
+          { guard: "isDueSoon", target: "awaited", actions: "perform" },
+          { actions: "perform" },
         ],
       },
+      after: { rest: afterPause },
     },
   },
 });

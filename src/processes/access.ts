@@ -7,6 +7,7 @@
 import type { StandardSchema } from "../api/actors.ts";
 import { type AnyRef, crash } from "../otp/mod.ts";
 import {
+  isDueSoon,
   perform,
   type ProcessesWork,
 } from "../../actors/distribution/processes.ts";
@@ -317,8 +318,10 @@ export class ProcessAccess {
       this.#performing = undefined;
     }
     const { value } = processes.getSnapshot() as { readonly value?: unknown };
-    const isWaiting = this.registry.isWaiting || this.messaging.isWaiting;
-    if (value !== "quiet" || !isWaiting) return;
+    const needsStep = value === "quiet"
+      ? this.registry.isWaiting || this.messaging.isWaiting
+      : value === "resting" && isDueSoon(this);
+    if (!needsStep) return;
     backlog.steps++;
     processes.send({ type: "effects.due", effects: [] });
   }

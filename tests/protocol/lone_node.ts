@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { BriefSet } from "../../src/protocol/brief_map.ts";
 import { Directory } from "../../src/protocol/messaging/directory.ts";
 import { Messaging } from "../../src/protocol/messaging/messaging.ts";
 import type {
@@ -18,7 +19,7 @@ export function loneNode() {
   let snapshot = { status: "active", context: 0 }, nowMs = 0;
   const room = {
     isCompleted: false as boolean,
-    requests: new Set(),
+    requests: new BriefSet(),
     erlangCalls: 0,
     requestTypes: new Set(),
     accept: (event) => event,

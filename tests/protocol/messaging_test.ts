@@ -129,7 +129,7 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   rooms(directory, "left", "b@h");
   rooms(directory, "joined", "d@h");
   assert.deepEqual(outcomes, ["patient: c@h", "for d: d@h"]);
-  assert(room.isEmpty);
+  assert.equal(room.dueMs, Infinity);
 });
 
 Deno.test("a delayed task runs once, and not before its time", async () => {

@@ -169,6 +169,6 @@ Deno.test("a mirror is dropped when its server has stopped asking", () => {
   request.abridged({ status: "active" });
   const left = [MIRROR_MS - 1, MIRROR_MS].map((
     nowMs,
-  ) => (mirrors.sweep(nowMs), !mirrors.isEmpty));
+  ) => (mirrors.sweep(nowMs), mirrors.dueMs < Infinity));
   assert.deepEqual(left, [true, false]);
 });

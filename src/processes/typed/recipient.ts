@@ -12,6 +12,7 @@ import {
   type LogicKind,
   relay,
 } from "../../otp/mod.ts";
+import { BriefSet } from "../../protocol/brief_map.ts";
 import type {
   CopiedReply,
   Message,
@@ -23,7 +24,7 @@ import { followCopies } from "./forwarded_reply.ts";
 import { validated } from "./validated.ts";
 
 export class ActorRecipient implements Recipient {
-  readonly requests = new Set<OpenRequest>();
+  readonly requests = new BriefSet<OpenRequest>();
   readonly requestTypes = new Set<string>();
   erlangCalls = 0;
   isPermanent = false;

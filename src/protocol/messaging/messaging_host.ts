@@ -39,7 +39,7 @@ export interface MessagingHost {
   isFull(node: string): boolean;
   /** Runs `task` once the actors have handled their events. */
   later(task: () => void): void;
-  /** Starts regular calls of `sweep`, until nothing waits. */
+  /** Called when `dueMs` becomes earlier. `sweep` must be called soon after that time. */
   wake(): void;
   /** Reports a dropped event. */
   dropped(to: string, event: string, code: DropCode, details?: string): void;

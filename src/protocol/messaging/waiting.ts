@@ -5,6 +5,7 @@
  */
 import type { Address } from "../distribution/route.ts";
 import { pidKey } from "../distribution/numbering.ts";
+import { firstDeadline } from "./deadlines.ts";
 import type { Directory } from "./directory.ts";
 import type { RequestFailure } from "./outcome.ts";
 import type { NamedActor } from "./spawn_name.ts";
@@ -54,8 +55,8 @@ export class WaitingRoom {
     this.#mayBeOn = mayBeOn;
   }
 
-  get isEmpty(): boolean {
-    return this.#queues.size === 0;
+  get dueMs(): number {
+    return firstDeadline(this.#queues.values().flatMap(({ items }) => items));
   }
 
   /** The address for a message that needn't wait. */

@@ -107,6 +107,7 @@ class Copier {
     depth: number,
   ): TrackedCopy | undefined {
     const keys = before.keys!, old = before.parts;
+    if (hasOnly(record, keys, old)) return before;
     if (!hasKeys(record, keys)) {
       return this.#withOtherKeys(record, before, depth);
     }
@@ -184,6 +185,20 @@ function valueOf(part: unknown): unknown {
 
 function isRefused(record: object, key: string): boolean {
   return key === MARK || isAddedReply(record, key);
+}
+
+/** Whether the record has just these primitive values. Most have, and `Object.is` tells that without reading a string. */
+function hasOnly(
+  record: Fields,
+  keys: readonly string[],
+  values: readonly unknown[],
+): boolean {
+  let at = 0;
+  for (const key in record) {
+    if (key !== keys[at] || isAddedReply(record, key)) return false;
+    if (!Object.is(record[key], values[at++])) return false;
+  }
+  return at === keys.length;
 }
 
 function hasKeys(record: object, keys: readonly string[]): boolean {
