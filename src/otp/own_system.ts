@@ -39,6 +39,7 @@ interface View extends System {
 }
 
 interface Action {
+  info?: unknown;
   exec?: (info: unknown, params: unknown) => unknown;
 }
 
@@ -185,6 +186,8 @@ function watchActions(ref: AnyRef): void {
     const { exec } = action;
     if (exec) {
       const watched: typeof exec = (info, params) => {
+        // XState leaves a function among V8's old objects that keeps the action, which would keep this context and event.
+        action.info = undefined;
         const result = exec(info, params);
         // Not any object with `then`: calling that would run the query of a query builder.
         if (result instanceof Promise) void follow(result, ref, scope.system);

@@ -16,6 +16,9 @@ const WAIT_MS_MAX = 5_000;
 /** A user's unanswered events may fill the windows of so many pages or actors. */
 const WINDOWS_MAX = 8;
 
+/** So many quiet users are kept, since most of them go on soon. */
+const USES_MIN = 256;
+
 type Limits = Required<
   Pick<ServeLimits, "eventsPerSecond" | "unansweredEvents">
 >;
@@ -82,7 +85,7 @@ export class Allowances {
       for (const [other, { unanswered, busyUntilMs }] of uses) {
         if (unanswered === 0 && busyUntilMs <= nowMs) uses.delete(other);
       }
-      this.#sweepAt = 2 * uses.size;
+      this.#sweepAt = 2 * uses.size + USES_MIN;
     }
     uses.set(user, use);
     return use;

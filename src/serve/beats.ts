@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { afterMicrotasks } from "../ports/async_context.ts";
 import type { Clock } from "../ports/world.ts";
 
 /** Longest wait of an event, in ms. An actor with a timer of its own needs its events between two beats too. */
@@ -74,8 +75,8 @@ export class Beats {
       this.#beat = undefined;
       this.#busy = new Set();
       // The events are authorized in further microtasks, and their effects belong in this update.
-      if (this.release()) clock.setTimeout(beat.resolve, 0);
-      else beat.resolve();
+      void this.release();
+      afterMicrotasks(beat.resolve);
     }, Math.floor(this.#atMs - nowMs));
     return beat;
   }
