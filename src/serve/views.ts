@@ -41,12 +41,11 @@ export function changeTo(
 
 /** Comparing identities is enough, since a view contains only frozen objects and copies. `possibleEvents` is new for each viewer. */
 function isViewOf(view: Fields, shown: Fields): boolean {
-  const keys = Object.keys(view);
-  let at = 0;
-  for (const key in shown) {
-    const isEqual = view[key] === shown[key] ||
-      key === "possibleEvents" && isSame(view[key], shown[key]);
-    if (key !== keys[at++] || !isEqual) return false;
-  }
-  return at === keys.length;
+  const keys = Object.keys(view), shownKeys = Object.keys(shown);
+  return keys.length === shownKeys.length &&
+    keys.every((key, at) =>
+      key === shownKeys[at] &&
+      (view[key] === shown[key] ||
+        key === "possibleEvents" && isSame(view[key], shown[key]))
+    );
 }
