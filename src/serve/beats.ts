@@ -62,20 +62,24 @@ export class Beats {
   /** Call it when no feed is left. */
   stop(): void {
     this.#clock.clearTimeout(this.#beat?.timer);
+    this.#atMs = -Infinity;
+    this.#endWaits();
+  }
+
+  #endWaits(): void {
     this.#beat = undefined;
     this.#busy = new Set();
     void this.release();
   }
 
+  /** Keeps the rhythm of the beat before, unless that is long ago. */
   #plan(): Wait {
     const clock = this.#clock, beat: Wait = Promise.withResolvers();
     const nowMs = clock.nowMs(), followingMs = this.#atMs + this.#updateMs;
     this.#atMs = followingMs > nowMs ? followingMs : nowMs + this.#updateMs;
     beat.timer = clock.setTimeout(() => {
-      this.#beat = undefined;
-      this.#busy = new Set();
+      this.#endWaits();
       // The events are authorized in further microtasks, and their effects belong in this update.
-      void this.release();
       afterMicrotasks(beat.resolve);
     }, Math.floor(this.#atMs - nowMs));
     return beat;

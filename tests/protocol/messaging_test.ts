@@ -117,7 +117,7 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   const add = (who: string, wanted: Wanted) =>
     room.add({
       wanted,
-      deadlineMs: Infinity,
+      deadlineMs: 1_000,
       run: ({ node }) => outcomes.push(`${who}: ${node}`),
       fail: (code) => outcomes.push(`${who}: ${code}`),
     });
@@ -126,6 +126,7 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   add("impatient", { anywhere: "room" });
   rooms(directory, "joined", "b@h", "c@h");
   assert.deepEqual(outcomes.splice(0), ["impatient: ambiguous"]);
+  assert.equal(room.dueMs, 1_000);
   rooms(directory, "left", "b@h");
   rooms(directory, "joined", "d@h");
   assert.deepEqual(outcomes, ["patient: c@h", "for d: d@h"]);

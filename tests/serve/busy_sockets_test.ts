@@ -1,67 +1,9 @@
-// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { Observation } from "../../src/processes/typed/observation.ts";
-import { EntryFlag } from "../../src/protocol/served.ts";
 import { freeze, sealed } from "../../src/serve/json.ts";
 import { changeTo } from "../../src/serve/views.ts";
-import { numbers, room } from "./room.ts";
-
-/** A page that writes the messages itself. It watches the room, and has a request open for its events. */
-async function player(world: any, name: string) {
-  const got: any[] = [], pingedAtMs: number[] = [];
-  const page = world.apis[0].accept({
-    send(text: string) {
-      const message = JSON.parse(text);
-      if (typeof message !== "number") return got.push(message);
-      pingedAtMs.push(world.clock.nowMs());
-      queueMicrotask(() => page.message(text));
-    },
-    close() {},
-  }, new Request("http://localhost/api/socket"));
-  const say = (message: unknown) => page.message(JSON.stringify(message));
-  const target = { type: "room", key: "1" };
-  say({});
-  await world.pass(1);
-  say([1, "stream", { revision: 3, subscriptions: [target] }]);
-  say([2, "events", { ...target, lane: `lane-${name}`, events: [] }]);
-  await world.pass(20);
-  const [epoch] = got.splice(0).find((each) => each[0] === 1)[1].version;
-  let last = 0;
-  const move = (n: number, flags = 0) =>
-    say([2, [++last, 0, 0, flags, { type: "move", n }, epoch]]);
-  return { got, pingedAtMs, move };
-}
-
-for (const [updateMs, gapMs] of [[50, 10], [20, 4], [1_000, 10]] as const) {
-  Deno.test(`with an updateMs of ${updateMs}, sends in quick succession leave together after ${gapMs} ms`, async () => {
-    await using world = await room({ socket: true, limits: { updateMs } });
-    const ann = await player(world, "ann"), bob = await player(world, "bob");
-    ann.move(0);
-    await world.pass(1);
-    assert.deepEqual(world.taken, [0]);
-    for (const first of [1, 3]) {
-      bob.move(first);
-      ann.move(first + 1);
-      await world.pass(gapMs - 2);
-      assert.deepEqual(world.taken, numbers(first));
-      await world.pass(2);
-      assert.deepEqual(world.taken, numbers(first + 2));
-    }
-  });
-}
-
-for (const flag of ["ASK", "AWAITED"] as const) {
-  Deno.test(`an event with the flag ${flag} waits for no group, and overtakes no send`, async () => {
-    await using world = await room({ socket: true });
-    const ann = await player(world, "ann"), bob = await player(world, "bob");
-    ann.move(0);
-    await world.pass(1);
-    ann.move(1);
-    bob.move(2, EntryFlag[flag]);
-    await world.pass(1);
-    assert.deepEqual(world.taken, [0, 1, 2]);
-  });
-}
+import { room } from "./room.ts";
+import { player } from "./socket_player.ts";
 
 Deno.test("a send is confirmed at once in a quiet room, and with the next update in a busy one", async () => {
   await using world = await room({ socket: true });
@@ -74,12 +16,12 @@ Deno.test("a send is confirmed at once in a quiet room, and with the next update
   await world.pass(1);
   assert.deepEqual(confirmations(), [[2, 0]]);
   world.own.send({ type: "move" });
-  await world.pass(60);
+  await world.pass(1);
   ann.got.length = 0;
   ann.move(1);
   await world.pass(20);
   assert.deepEqual(ann.got, []);
-  await world.pass(25);
+  await world.pass(30);
   assert.deepEqual(ann.got, [[1, [0, 1, { moves: 3 }], 2, 1]]);
 });
 

@@ -10,8 +10,8 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import { ActorError } from "../../src/api/actor_error.ts";
 import { Allowances } from "../../src/serve/allowance.ts";
+import { Beats } from "../../src/serve/beats.ts";
 import { Feeds } from "../../src/serve/feeds.ts";
-import { Gathering } from "../../src/serve/gathering.ts";
 import { freeze, jsonOf } from "../../src/serve/json.ts";
 import { resolve } from "../../src/serve/options.ts";
 import { Presences } from "../../src/serve/presence.ts";
@@ -24,7 +24,8 @@ const { limits } = resolve({}, {});
 
 /** Feeds of an actor that has a newer state whenever it is asked, up to the fifth. */
 function busyActor() {
-  const clock = new VirtualClock(), feeds = new Feeds(clock, 50);
+  const clock = new VirtualClock();
+  const feeds = new Feeds(clock, 50, new Beats(clock, 50));
   const stateOf = (version: number) => ({ epoch: "", version, snapshot: {} });
   const actor: any = {
     name: "room/1",
@@ -52,20 +53,20 @@ Deno.test("reads that begin during a read share the next one, and its snapshot i
   assert.ok(Object.isFrozen(all[1]!.snapshot));
 });
 
-Deno.test("after its first change, a feed asks once in updateMs, and a newcomer gets its latest state at once", async () => {
+Deno.test("after two changes in quick succession, a feed asks once in updateMs, and a newcomer gets its latest state at once", async () => {
   const { clock, follow } = busyActor();
   const first: number[] = [], newcomer: number[] = [];
   follow((version) => first.push(version));
   await clock.advanceAsync(60);
   follow((version) => newcomer.push(version));
-  assert.deepEqual([first, newcomer], [[1, 2, 3], [3]]);
+  assert.deepEqual([first, newcomer], [[1, 2, 3, 4], [4]]);
 });
 
 Deno.test("a feed ends with its last follower, during an update or a pause, and leaves no timer", async () => {
   for (const isDuringUpdate of [true, false]) {
     const { clock, actor, follow } = busyActor();
     const leave: () => void = follow((version) =>
-      isDuringUpdate && version === 2 && leave()
+      isDuringUpdate && version === 3 && leave()
     );
     await clock.advanceAsync(1);
     if (!isDuringUpdate) leave();
@@ -77,14 +78,14 @@ Deno.test("what needs no wait gets no timer", () => {
   const clock = new VirtualClock();
   assert.equal(returned({ clock, limits }, "authorize", true), true);
   assert.equal(new Allowances(clock, limits).until(clock.nowMs()), undefined);
-  assert.equal(new Gathering(clock, limits.updateMs).join(), undefined);
+  assert.equal(new Beats(clock, limits.updateMs).join("room/1"), undefined);
   assert.equal(clock.timersWaiting, 0);
 });
 
 Deno.test("the allowances of users who are quiet again leave the memory", async () => {
   setFlagsFromString("--expose-gc");
   const clock = new VirtualClock(), allowances = new Allowances(clock, limits);
-  const [first] = Array.from({ length: 10 }, () => {
+  const [first] = Array.from({ length: 300 }, () => {
     const socket = {};
     allowances.take(socket);
     allowances.answered(socket);

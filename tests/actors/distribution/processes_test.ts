@@ -36,6 +36,7 @@ function start(connects = true) {
     });
   const messaging = {
     isWaiting: false,
+    dueMs: Infinity,
     connected: () => {},
     sweep: () => {},
   };
