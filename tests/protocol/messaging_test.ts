@@ -153,6 +153,36 @@ Deno.test("a node needs no more sweeps once nobody is present", async () => {
   assert(!messaging.isWaiting);
 });
 
+Deno.test("the next sweep is due at the first deadline, also of a request that has waited elsewhere", async () => {
+  const { messaging, pass } = loneNode();
+  const deadlineMs = messaging.deadline(300);
+  messaging.after(5_000, () => {});
+  assert.equal(messaging.dueMs, 300);
+  await pass(100);
+  assert.equal(messaging.dueMs, 5_000);
+  messaging.request({ anywhere: "nobody" }, {
+    subject: Subject.SNAPSHOT,
+    content: 0,
+    deadlineMs,
+    isWork: false,
+    settle() {},
+  });
+  assert.equal(messaging.dueMs, 300);
+  messaging.close();
+  messaging.deadline(0);
+  assert.equal(messaging.dueMs, 300);
+});
+
+Deno.test("a frozen actor at which somebody is present needs every sweep", async () => {
+  const { messaging, room, pass, nowMs } = loneNode();
+  messaging.receive("b@h", annIsPresent, false);
+  await pass(3_000);
+  assert.equal(messaging.dueMs, 10_000);
+  Object.assign(room, { isFrozen: true });
+  await pass(100);
+  assert(messaging.dueMs <= nowMs());
+});
+
 Deno.test("an actor that has completed isn't told who is present", () => {
   const { messaging, room, delivered } = loneNode();
   room.isCompleted = true;
