@@ -5,6 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { EntryFlag } from "../../src/protocol/served.ts";
 import { seedsOf } from "../support/sim_scenario.ts";
 import { numbers, room } from "./room.ts";
@@ -113,6 +114,35 @@ Deno.test("a send that waits goes on when the last page leaves, and the next pag
   bob.move(5);
   await world.pass(9_000);
   assert.equal(bob.updates.at(-1)!.moves, 6);
+});
+
+Deno.test("within a group and a beat, each page's functions see its own request in an AsyncLocalStorage", async () => {
+  const user = new AsyncLocalStorage<string>(), calls = new Set<string>();
+  const note = (what: string, { caller }: any) =>
+    calls.add(`${what} for ${caller} as ${user.getStore()}`);
+  await using world = await room({
+    socket: true,
+    identify: () => user.getStore(),
+    limits: { reauthorizeMs: 1_000 },
+  }, {
+    authorize: (asked: any) => !!note(asked.operation, asked),
+    view: ({ context }: any, viewer: any) => (note("view", viewer), context),
+  });
+  const pages = [];
+  for (const name of ["ann", "bob"]) {
+    pages.push(await user.run(name, () => player(world, name)));
+  }
+  calls.clear();
+  for (let turn = 0; turn < 200; turn++) {
+    user.run("eve", pages[turn % 2]!.move, turn);
+    await world.pass(7);
+  }
+  assert.deepEqual(
+    [...calls].sort(),
+    ["read", "send", "view"].flatMap((what) =>
+      ["ann", "bob"].map((name) => `${what} for ${name} as ${name}`)
+    ),
+  );
 });
 
 for (const seed of seedsOf("beats", { count: 40 })) {
