@@ -38,16 +38,19 @@ async function server(system) {
   return {
     state,
     counts: () => ({ serverMs: processorMs() }),
+    /** The lowest of several readings, since the players' answers to keep-alives come and go. */
     async memory() {
-      // How many connections the players' shared pool keeps for further requests is chance.
-      server?.closeIdleConnections();
-      // Some objects are freed only after a finalizer has run.
-      for (let round = 0; round < 3; round++) {
-        globalThis.gc();
+      let lowest = Infinity;
+      for (let round = 0; round < 20; round++) {
+        // How many connections the players' shared pool keeps for further requests is chance.
+        server?.closeIdleConnections();
+        // Some objects are freed only after a finalizer has run.
         await sleep(100);
+        globalThis.gc();
+        const { heapUsed, external } = process.memoryUsage();
+        lowest = Math.min(lowest, heapUsed + external);
       }
-      const { heapUsed, external } = process.memoryUsage();
-      return heapUsed + external;
+      return lowest;
     },
   };
 }
