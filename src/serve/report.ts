@@ -72,6 +72,18 @@ export function reporter(
   };
 }
 
+/** Warns once for each cause. A cause must contain nothing that a client chooses, since all are remembered. */
+export type Warn = (cause: string, message: string) => void;
+
+export function warner(events: EventStream<NodeEvent>, clock: Clock): Warn {
+  const causes = new Set<string>();
+  return (cause, message) => {
+    if (causes.has(cause)) return;
+    causes.add(cause);
+    events.publish({ type: "serve_warning", atMs: clock.wallMs(), message });
+  };
+}
+
 /** The stack of an `ActorError` has only Rookery's frames. That of its cause says where the actor has crashed. */
 function thrownIn(error: unknown): unknown {
   return error instanceof ActorError && error.cause instanceof Error

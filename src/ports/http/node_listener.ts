@@ -50,8 +50,7 @@ export function exchangeOf(
   const [incoming, outgoing] = "hijack" in response
     ? takeOver(response as FastifyReply)
     : [given as IncomingMessage, response as ServerResponse];
-  const { originalUrl: url, protocol, body } = given as Added;
-  const socket = incoming.socket as { readonly encrypted?: boolean };
+  const { body } = given as Added;
   const left = new AbortController();
   outgoing.once("close", () => left.abort());
   // The client may have left during middleware. Over HTTP/2, only the response's stream says so.
@@ -61,13 +60,35 @@ export function exchangeOf(
   // A logger's listener for `data` lets the body flow past, unless there is one for `readable` all the time.
   if (incoming.readableFlowing) incoming.on("readable", () => {});
   const request = requestOf(incoming, {
-    ...(url !== undefined && { url }),
-    isSecure: protocol === "https" || socket.encrypted === true,
+    ...targetOf(given, incoming),
     read: hasBody ? () => {} : undefined,
     signal: left.signal,
   });
   if (!request) return void outgoing.writeHead(400).end();
   return { request, taken: isTaken ? { body } : undefined, incoming, outgoing };
+}
+
+/** The request of node:http within that of Fastify. Returns any other as it is. */
+export function incomingOf(given: object): IncomingMessage {
+  const isWrapped = "raw" in given && !("rawHeaders" in given);
+  return (isWrapped ? given.raw : given) as IncomingMessage;
+}
+
+/** Converts the request for an upgrade, which has neither a body nor a response. Undefined if it is invalid. */
+export function upgradeRequestOf(given: object): Request | undefined {
+  const incoming = incomingOf(given), { signal } = new AbortController();
+  return requestOf(incoming, { ...targetOf(given, incoming), signal });
+}
+
+function targetOf(
+  { originalUrl: url, protocol }: Added,
+  incoming: IncomingMessage,
+): { readonly url?: string; readonly isSecure: boolean } {
+  const { encrypted } = incoming.socket as { readonly encrypted?: boolean };
+  return {
+    ...(url !== undefined && { url }),
+    isSecure: protocol === "https" || encrypted === true,
+  };
 }
 
 /** Tells Fastify not to answer, and keeps the headers that its plugins have set. */
