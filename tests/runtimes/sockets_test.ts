@@ -24,7 +24,17 @@ function codeAfter(words: string): string {
   )!;
 }
 
-const ws = `import { WebSocketServer } from "ws"; ${codeAfter("`ws`:")};`;
+const blockAfter = (words: string) =>
+  /```js\n([^`]+)/.exec(guide.slice(guide.indexOf(words)))![1]!;
+
+/** Another library's socket on the same server, which greets each client. */
+const otherSocket = (path: string) => `
+  server.on("upgrade", (request, socket, head) => request.url === "/${path}/socket" &&
+    new WebSocketServer({ noServer: true }).handleUpgrade(request, socket, head, (ws) => ws.on("message", () => ws.send("hi"))));
+`;
+
+const recipe = blockAfter("**On Node**");
+const ws = otherSocket("before") + recipe + otherSocket("after");
 const hono = `import { Hono } from "hono"; const app = new Hono(); ${
   codeAfter("| Hono")
 };`;
@@ -55,7 +65,7 @@ const servers = {
   ],
   "Hono on Node": [
     "Node",
-    `import { serve } from "@hono/node-server"; ${hono} const server = serve({ fetch: app.fetch, port, hostname }); ${ws}`,
+    `import { serve as listen } from "@hono/node-server"; ${hono} const server = listen({ fetch: app.fetch, port, hostname }); ${recipe}`,
   ],
   "Deno.serve": ["Deno", onDeno(codeAfter("| Deno"))],
   "Hono on Deno": ["Deno", onDeno(`${hono} Deno.serve(app.fetch);`)],
@@ -74,19 +84,24 @@ const apiOn = (runtime: string) => `
   const port = Number(process.env.PORT), hostname = "127.0.0.1", node = await startNode({ topologies: {} });
   const input = { actions: assign({ inputs: ({ context, event }) => [...context.inputs, event] }) };
   node.host("room", createMachine({ context: { inputs: [] }, on: { input } }), { store: false });
-  const api = rookery.serve(node, {
+  const actors = {
     room: {
       events: ["input"],
       authorize: ({ caller, request }) => ({ add: { caller, path: new URL(request.url).pathname } }),
       view: ({ context }) => context,
     },
-  }, {
-    ${codeAfter(`**On ${runtime}**`)},
-    identify: (request) => request.headers.get("x-user"),
+  };
+  const userOf = (cookie) => /^session=(\\w+)$/.exec(cookie ?? "")?.[1];
+  const serve = (node, actors, { identify, ...options }) => rookery.serve(node, actors, {
+    ...options,
+    ${runtime === "Deno" ? `${codeAfter("**On Deno**")},` : ""}
+    // Deno's remoteAddr is a getter, which throws after an upgrade.
+    identify: (request, context) => (context?.remoteAddr, request.headers.get("x-user") ?? identify(request)),
     socketHeaders: ["x-user"],
     limits: { streamsPerCaller: 2 },
     onError() {},
   });
+  ${blockAfter("**Check the login")}
 `;
 
 Deno.test({
@@ -139,6 +154,13 @@ Deno.test({
       for (const key of ["first", "second"]) await play(url, key);
       assert.equal(await isAnswered(url, "https://other.example"), false);
       assert.equal(await isAnswered(url, new URL(url).origin), true);
+      assert.equal(await canRead(url, { cookie: "session=cy" }), true);
+      assert.equal(await canRead(url, {}), false);
+      if (runtime !== "Node") return;
+      const { origin } = new URL(url), hasOthers = name !== "Hono on Node";
+      for (const path of ["before", "after"]) {
+        assert.equal(await isAnswered(`${origin}/${path}`, origin), hasOthers);
+      }
     });
   }
 });
@@ -181,6 +203,23 @@ async function play(url: string, key: string): Promise<void> {
     client.close();
     await Promise.all(closed);
   }
+}
+
+/** Whether a visitor with these headers gets a room's state on a socket. */
+function canRead(url: string, headers: object): Promise<boolean> {
+  const socket = new ForeignSocket(`${url.replace("http", "ws")}/socket`, {
+    headers,
+  });
+  const script = [{}, [1, "snapshot", { type: "room", key: "first" }]];
+  let received = "";
+  socket.on("message", (data: unknown) => {
+    received += data;
+    if (script.length > 0) socket.send(JSON.stringify(script.shift()));
+    else if (received.includes("inputs")) socket.close();
+  });
+  return new Promise((resolve) =>
+    socket.on("close", () => resolve(received.includes("inputs")))
+  );
 }
 
 /** Whether a page of this origin gets any message on a socket. */

@@ -16,4 +16,4 @@ export const api = serve(node, {
     authorize: ({ key }) => key === "front",
     view: ({ value }) => ({ value }),
   },
-}, { socket: true });
+}, { socket: true, publicSocket: true });
