@@ -54,7 +54,7 @@ Deno.test("a reason includes at most eight causes", () => {
 
 Deno.test("control characters are escaped, including bidirectional ones", () => {
   const table: [string, string][] = [
-    ["a\nb", "a\\u000ab"],
+    ["a\rb", "a\\u000db"],
     ["\x1b[2J", "\\u001b[2J"],
     ["\x7f", "\\u007f"],
     ["\x9b2J", "\\u009b2J"],
@@ -68,6 +68,18 @@ Deno.test("control characters are escaped, including bidirectional ones", () => 
     assert.equal(printable(text), shown);
     assert.equal(reasonOf(new Error(text)), shown);
   }
+});
+
+Deno.test("a reason joins the lines of a message, but a line break in a name is escaped", () => {
+  const table: [string, string][] = [
+    ["Incompatible:\n- no state a\n- no b", "Incompatible: no state a; no b"],
+    ["Not equal:\r\n\r\n\t1 !== 2\r\n", "Not equal: 1 !== 2"],
+    ["got\n-1", "got -1"],
+  ];
+  for (const [text, shown] of table) {
+    assert.equal(reasonOf(new Error(text)), shown);
+  }
+  assert.equal(printable("a\nb"), "a\\u000ab");
 });
 
 Deno.test("a reason is one line of at most 500 characters", () => {

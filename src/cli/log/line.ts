@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { printable } from "../../protocol/reason.ts";
+import { oneLine, printable } from "../../protocol/reason.ts";
 import type { LogEntry } from "./entry.ts";
 
 interface LogMoment {
@@ -23,7 +23,7 @@ export function textLogLine(
     ? ""
     : ` (repeated ${repeats} ${repeats === 1 ? "time" : "times"})`;
   const head = `${time} ${level.toUpperCase().padEnd(7)}`;
-  return printable(`${head} ${path}: ${message}${more}`);
+  return oneLine(`${head} ${path}: ${message}${more}`);
 }
 
 /** `{"at", "level", "category", "message", "repeats"?, "event", …}`. */
