@@ -2,6 +2,9 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { jsonLine, tidyLine, tidyLines } from "../../src/cli/event_text.ts";
 import type { NodeEvent, NodeNotification } from "../../src/api/events.ts";
+import { warnings } from "../../src/api/warnings.ts";
+import { entryOf } from "../../src/cli/log/entry.ts";
+import { textLogLine } from "../../src/cli/log/line.ts";
 
 const atMs = Date.UTC(2025, 0, 1, 12, 34, 56, 789);
 const at = "2025-01-01T12:34:56.789Z";
@@ -274,4 +277,17 @@ Deno.test("the first failure in each topology has a complete line", () => {
   line({ atMs, ...refusal });
   const other = line({ atMs, ...refusal, topology: "other" });
   assert.match(other, /other {2}socket failed: Cannot send: look/);
+});
+
+Deno.test("the output, the log and warnings join the lines of a message", () => {
+  const event = { atMs, type: "store_failed", reason: "a:\n- b\n- c" } as const;
+  const lines = [
+    tidyLine(event),
+    textLogLine(entryOf(event), { atMs, repeats: 0 }),
+  ];
+  warnings({ warn: (line) => lines.push(line) })(event);
+  assert.deepEqual(
+    lines.map((line) => line.slice(-7)),
+    Array(3).fill("a: b; c"),
+  );
 });
