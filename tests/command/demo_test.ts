@@ -102,6 +102,7 @@ Deno.test({
         rows.find((row) => row.parent === id && row.name === name)!.id,
       rows.find(({ parent }) => parent === undefined)!.id,
     );
+  const [first] = /ring \d+:/.exec(await demo.process.waitFor(/ ring \d+: /))!;
   const restarted = {
     "topologies/gossip/socket": "topologies/gossip/socket",
     "overlays/town/multicast/socket": "overlays/town/multicast",
@@ -114,6 +115,7 @@ Deno.test({
     ]);
     await demo.process.waitFor(new RegExp(` ${child} restarted .* on north@`));
   }
+  await demo.process.waitFor(new RegExp(` (?!${first})ring \\d+: .* back$`));
 });
 
 Deno.test({
@@ -159,7 +161,8 @@ Deno.test({
   const limit = "/proc/sys/net/ipv4/igmp_max_memberships";
   await host.run(["sh", "-c", `echo 0 > ${limit}`]);
   const demo = await started(host);
-  await seesTheOthers(host, demo);
+  await seesTheOthers(host, demo, ["south", "west"]);
+  assert.doesNotMatch(demo.text, /doorbell/);
   const actors = await actorsOf(host, demo);
   assert(actors.some(({ path }) => path === "overlays/town/unicast"));
   assert.match(demo.text, /^Multicast doesn't work .*\n.* connected directly/);
@@ -202,16 +205,20 @@ async function started(host: Host): Promise<Started> {
   return { process, text, reader: ["--token", token, "--url", origin] };
 }
 
-/** Waits until the first node sees the other two in the overlay. */
-async function seesTheOthers(host: Host, { reader }: Started): Promise<void> {
+/** Waits until the first node sees the other members of the overlay. */
+async function seesTheOthers(
+  host: Host,
+  { reader }: Started,
+  expected: readonly string[] = ["doorbell", "south", "west"],
+): Promise<void> {
   const output = await host.run([
     ...[...program, "subscribe", "town", "member_in", "--history"],
-    ...["--count", "2", "--json", ...reader],
+    ...["--count", String(expected.length), "--json", ...reader],
   ]);
   const members = output.trim().split("\n").map((line) =>
     JSON.parse(line).member
   );
-  assert.deepEqual(members.sort(), ["south", "west"]);
+  assert.deepEqual(members.sort(), expected);
 }
 
 async function actorsOf(

@@ -4,6 +4,7 @@ import { startDemo } from "../../src/demo/demo.ts";
 import { guestMs } from "../../src/demo/guest.ts";
 import { roomKeys } from "../../src/demo/rooms.ts";
 import type { RunningNode } from "../../src/node.ts";
+import { crash } from "../../src/otp/mod.ts";
 import { httpPorts } from "../../src/protocol/settings/http.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
@@ -59,4 +60,36 @@ Deno.test("rooms move to the demo's fourth node and back, and keep their rounds"
   assert.deepEqual(lost, []);
   await settled(sim, Promise.resolve(demo[Symbol.asyncDispose]()));
   assert.deepEqual(sim.network.openSockets(), [], "east stops with the demo");
+});
+
+Deno.test("each ring of the client is answered by another node, also after sockets crash", async () => {
+  const sim = simulation({ seed: 1 });
+  const answers: number[] = [], restarted: string[] = [];
+  const demo = await settled(
+    sim,
+    startDemo({
+      world: { ...sim.host("10.0.0.1"), http: new HttpPorts() },
+      cookie: "monster",
+      http: {},
+      onEvent: (event) =>
+        void (event.type === "actor_restarted" && restarted.push(event.actor)),
+      onAnswer: (ring) => answers.push(ring),
+      signal: new AbortController().signal,
+    }),
+  );
+  const north = demo.nodes[0] as RunningNode;
+  await sim.advanceAsync(6_000);
+  for (const path of ["overlays/town/multicast", "overlays/town/bridge"]) {
+    const before = answers.length;
+    crash(
+      north.root.system.get(path).getSnapshot().children.socket,
+      new Error("test"),
+    );
+    await sim.advanceAsync(10_000);
+    assert(restarted.includes(path), path);
+    assert(answers.length >= before + 2, `${answers}`);
+  }
+  assert.deepEqual(answers, answers.map((_, at) => at + 1));
+  await settled(sim, Promise.resolve(demo[Symbol.asyncDispose]()));
+  assert.deepEqual(sim.network.openSockets(), []);
 });

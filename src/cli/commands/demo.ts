@@ -17,7 +17,7 @@ import { hexOf } from "../../wire/built_ins.ts";
 import { httpOf, type HttpOption } from "../options/http.ts";
 import { invocation } from "../invocation.ts";
 import { interruption, unlessAborted } from "../interruption.ts";
-import { inspectorUrl, tidyLine } from "../event_text.ts";
+import { inspectorUrl, lineOf, tidyLine } from "../event_text.ts";
 
 /** Printed as they happen: enough to see supervision at work, but so few that the hints stay in view. */
 const printedEvents: ReadonlySet<NodeEvent["type"]> = new Set<
@@ -42,12 +42,24 @@ export async function demo(): Promise<number> {
   const http = await httpOf({});
   let listening: HttpListening | undefined;
   let isStarted = false;
+  /** Only the first answer is printed, and the first after each restart in the overlay. */
+  let printsAnswer = true;
+  const onAnswer = (ring: number): void => {
+    if (!isStarted || !printsAnswer) return;
+    printsAnswer = false;
+    out.line(lineOf(
+      { atMs: Date.now() },
+      `ring ${ring}: doorbell → bridge → multicast → porter on west, and back`,
+    ));
+  };
   const onEvent = (event: NodeEvent, node: string) => {
     if (event.type === "http_listening") listening = event;
     if (!isStarted || signal.aborted || !printedEvents.has(event.type)) return;
     // The fourth node comes and goes all the time, and would push the hints out of view.
     const isLink = event.type === "node_up" || event.type === "node_down";
     if (isLink && [node, event.node].includes(guestName)) return;
+    printsAnswer ||= event.type === "actor_restarted" &&
+      event.actor.startsWith("overlays");
     out.line(`${tidyLine(event)}  on ${node}`);
   };
   try {
@@ -56,6 +68,7 @@ export async function demo(): Promise<number> {
       http: http.settings ?? {},
       cookie,
       onEvent,
+      onAnswer,
       signal,
       hasGuest: true,
     });
@@ -100,6 +113,13 @@ function* hints(
     guestMs / 1_000
   } s, and rooms move between all nodes`;
   yield "";
+  const { multicast, port } = north.overlays.settings(overlayName);
+  if (multicast) {
+    yield `The client doorbell rings through north's bridge and the multicast group`;
+    yield `${multicast.ip}:${port}, and porter on west answers. To watch them recover, crash`;
+    yield `overlays/${overlayName}/multicast/socket under Infrastructure in the browser.`;
+    yield "";
+  }
   if (listening) {
     yield "From another terminal:";
     yield* commands(listening, http);
