@@ -276,8 +276,8 @@ Deno.test(
 );
 
 /** Enters a room of the game, and prints what the lobby knows. */
-const player = `
-  import { node } from "./74dd3755/examples/game/api.ts";
+const player = (release: string) => `
+  import { node } from "./${release}/examples/game/api.ts";
   await node.actor("room", "hall").ask({ type: "rookery.presence", present: ["ada"] });
   const { context } = await node.actor("room", "hall").ask({ type: "move", direction: "up", name: "ada" });
   await node.actor("lobby", "main").waitFor(({ context }) => JSON.stringify(context.rooms).includes("hall"));
@@ -291,9 +291,48 @@ Deno.test(
     const rooms = run(host, "74dd3755/examples/first/keyed.ts");
     await rooms.waitFor(/^2$/);
     assert((await rooms.status).success);
-    await write("player.ts", player);
+    await write("player.ts", player("74dd3755"));
     await run(host, "player.ts").waitFor(/^In the hall: ada$/);
     await write("customer.ts", customer("74dd3755"));
+    await run(host, "customer.ts").waitFor(/"assistant".*teapot/);
+  },
+);
+
+/** Adds a note to a board and opens the door as their clients do, and prints what they see. */
+const visitor = `
+  import { connect } from "rookery/client";
+  import { api as doors } from "./bfd22e3f/examples/bun/api.ts";
+  import { api as boards, node } from "./bfd22e3f/examples/whiteboard/api.ts";
+  const clientOf = (api) => {
+    const { addr } = Deno.serve({ hostname: "127.0.0.1", port: 0 }, api);
+    return connect("http://127.0.0.1:" + addr.port + "/api", { headers: { "x-user": "name=ada" } });
+  };
+  const { value } = await clientOf(doors).actor("door", "front").ask({ type: "open" });
+  const { notes } = await clientOf(boards).actor("board", "plans").ask({ type: "add", id: crypto.randomUUID(), x: 1, y: 2, colour: "pink" });
+  await node.stop();
+  console.log(value, Object.keys(notes).length);
+  Deno.exit();`;
+
+Deno.test(
+  "the moving order, the whiteboard, the game and the agent of bfd22e3f work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    await write("visitor.ts", visitor);
+    for (
+      const [path, line] of [
+        ["bfd22e3f/examples/first/moving.ts", /^paid$/],
+        ["visitor.ts", /^ajar 1$/],
+        ["visitor.ts", /^ajar 2$/],
+      ] as const
+    ) {
+      const program = run(host, path);
+      await program.waitFor(line);
+      assert((await program.status).success);
+    }
+    await write("player.ts", player("bfd22e3f"));
+    await run(host, "player.ts").waitFor(/^In the hall: ada$/);
+    await write("customer.ts", customer("bfd22e3f"));
     await run(host, "customer.ts").waitFor(/"assistant".*teapot/);
   },
 );

@@ -1,23 +1,30 @@
 /**
- * Clients, servers and hosts from before batches and sockets, together with today's.
+ * Clients, servers and hosts of the two latest releases, together with today's.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
-import { needsRelease } from "./checkout.ts";
+import { fifthRelease, needsRelease, released } from "./checkout.ts";
 import {
   loadVersions,
-  oldRelease,
   type ServerKind,
   servers,
   Site,
   type Version,
 } from "./pages.ts";
 
-const ignore = needsRelease(oldRelease);
-const versions = ignore ? undefined! : await loadVersions();
+const releases = await Promise.all(
+  [fifthRelease, released].map(async (release) => {
+    const ignore = needsRelease(release);
+    return {
+      release,
+      ignore,
+      versions: ignore ? undefined! : await loadVersions(release),
+    };
+  }),
+);
 const both: readonly Version[] = ["old", "new"];
 const kinds = Object.keys(servers) as ServerKind[];
 const upTo = (length: number) => Array.from({ length }, (_, at) => at + 1);
@@ -107,10 +114,12 @@ async function checkWhole(
   assert.deepEqual(site.lists.at(-1)!.toSorted(), users);
 }
 
-for (const host of both) {
+const hosts = releases.flatMap((one) => both.map((host) => ({ ...one, host })));
+
+for (const { release, ignore, versions, host } of hosts) {
   for (const kind of kinds) {
     Deno.test(
-      `old and new pages reach each kind of actor: server ${kind}, host ${host}`,
+      `old and new pages reach each kind of actor: server ${kind}, host ${host}, release ${release}`,
       { ignore },
       async () => {
         await using site = new Site(versions);
@@ -160,12 +169,18 @@ for (const host of both) {
         }
         const newPaths = (page: Page) =>
           ["events", "socket"].filter((path) => page.paths.has(path));
+        const offered = {
+          old: [],
+          plain: [],
+          batches: ["events"],
+          socket: ["socket"],
+        }[site.inUse[0]!.kind];
         assert.deepEqual(pages.map(newPaths), [
-          [],
-          { old: [], plain: [], batches: ["events"], socket: ["socket"] }[kind],
+          versions.oldHasSockets ? offered : [],
+          offered,
         ]);
 
-        // Old pages answer no keep-alives, and old servers ask for none.
+        // Pages of 0.3.0 answer no keep-alives, and its servers ask for none.
         for (const { statuses } of pages) statuses.length = 0;
         await site.sim.advanceAsync(90_000);
         assert.deepEqual(pages.map(({ statuses }) => statuses), [[], []]);
@@ -177,7 +192,7 @@ for (const host of both) {
   }
 
   Deno.test(
-    `pages lose nothing while each kind of server replaces each other one: host ${host}`,
+    `pages lose nothing while each kind of server replaces each other one: host ${host}, release ${release}`,
     { ignore },
     async () => {
       await using site = new Site(versions);
@@ -207,7 +222,7 @@ for (const host of both) {
   );
 
   Deno.test(
-    `pages lose nothing behind a balancer with every kind of server: host ${host}`,
+    `pages lose nothing behind a balancer with every kind of server: host ${host}, release ${release}`,
     { ignore },
     async () => {
       await using site = new Site(versions);
@@ -241,7 +256,7 @@ for (const host of both) {
 
   for (const kind of ["batches", "socket"] as const) {
     Deno.test(
-      `events whose answers are lost count at most once after a rollback: server ${kind}, host ${host}`,
+      `events whose answers are lost count at most once after a rollback: server ${kind}, host ${host}, release ${release}`,
       { ignore },
       async () => {
         await using site = new Site(versions);
@@ -287,29 +302,31 @@ for (const host of both) {
   }
 }
 
-for (const kind of kinds) {
-  Deno.test(
-    `pages lose nothing while their room moves between old and new hosts: server ${kind}`,
-    { ignore },
-    async () => {
-      await using site = new Site(versions);
-      let node = await site.host("old");
-      site.inUse = [await site.server(kind)];
-      await site.sim.advanceAsync(3_000);
-      const players = both.map((version) =>
-        player(site.page(version, version), "room", "1")
-      );
-      await site.sim.advanceAsync(1_000);
-      for (const version of ["new", "old", "new"] as const) {
-        await whilePlaying(site, players, async () => {
-          const before = node;
-          node = await site.host(version);
-          await site.sim.advanceAsync(500);
-          await site.sim.settle(before.stop());
-          await site.sim.advanceAsync(500);
-        });
-      }
-      await checkWhole(site, players, node);
-    },
-  );
+for (const { release, ignore, versions } of releases) {
+  for (const kind of kinds) {
+    Deno.test(
+      `pages lose nothing while their room moves between old and new hosts: server ${kind}, release ${release}`,
+      { ignore },
+      async () => {
+        await using site = new Site(versions);
+        let node = await site.host("old");
+        site.inUse = [await site.server(kind)];
+        await site.sim.advanceAsync(3_000);
+        const players = both.map((version) =>
+          player(site.page(version, version), "room", "1")
+        );
+        await site.sim.advanceAsync(1_000);
+        for (const version of ["new", "old", "new"] as const) {
+          await whilePlaying(site, players, async () => {
+            const before = node;
+            node = await site.host(version);
+            await site.sim.advanceAsync(500);
+            await site.sim.settle(before.stop());
+            await site.sim.advanceAsync(500);
+          });
+        }
+        await checkWhole(site, players, node);
+      },
+    );
+  }
 }

@@ -1,27 +1,38 @@
 /**
- * Programs that must pass the type check: the released examples, and assignments between the types of the latest release
- * and today's.
+ * Programs that must pass the type check: the released examples, and assignments between the types of the two latest
+ * releases and today's.
  *
  * @module
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
-import { checkOutRelease, needsRelease, released } from "./checkout.ts";
+import {
+  checkOutRelease,
+  fifthRelease,
+  needsRelease,
+  released,
+} from "./checkout.ts";
 import { fileOf, writePrograms } from "./releases.ts";
 
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
-  if (needsRelease()) return paths;
-  const root = `${folder}/released`, path = `${folder}/assignments.ts`;
-  checkOutRelease(root);
-  shareTypes(root);
-  writeFileSync(path, assignments(root));
-  return [...paths, path];
+  for (const release of [fifthRelease, released]) {
+    if (needsRelease(release)) continue;
+    const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;
+    checkOutRelease(root, release);
+    shareTypes(root, release);
+    writeFileSync(path, assignments(root, release));
+    paths.push(path);
+  }
+  return paths;
 }
 
 /** The exported names of the release, by module, such as `rookery/otp`. */
-function exported(kind: "types" | "values"): [module: string, name: string][] {
-  const lines = fileOf(released, "surface.txt").matchAll(
+function exported(
+  release: string,
+  kind: "types" | "values",
+): [module: string, name: string][] {
+  const lines = fileOf(release, "surface.txt").matchAll(
     new RegExp(`^(rookery\\S*) ${kind}: (.*)`, "gm"),
   );
   return [...lines].flatMap(([, module, names]) =>
@@ -38,12 +49,12 @@ const actorTypes = import.meta.resolve("../../src/api/actor_types.ts");
  * Makes the release use today's classes and growing unions. Two copies of a class with private members never match, and
  * neither would any type that mentions one.
  */
-function shareTypes(root: string): void {
+function shareTypes(root: string, release: string): void {
   const classes = new Map(
-    exported("values").map(([module, name]) => [name, module]),
+    exported(release, "values").map(([module, name]) => [name, module]),
   );
   const unions = new Map(
-    exported("types").filter(([, name]) => growing.test(name)).map((
+    exported(release, "types").filter(([, name]) => growing.test(name)).map((
       [module, name],
     ) => [name, module]),
   );
@@ -91,7 +102,7 @@ const argumentsOf = new Map(
     "<'a@b'>": "DeprecatedRemote",
     "<Actors>": "Node WorkIn",
     "<Contract>": "ClientSnapshot ClientActor",
-    "<{ room: Contract }>": "Client Served",
+    "<{ room: Contract }>": "Client Served ServedWithSockets",
     "<{ on: 'dim' }>": "PathsIn",
     "<typeof t.int>": "ValueOf",
     "<{ n: typeof t.int }>": "FieldValues",
@@ -134,18 +145,18 @@ const uses = [
   'client.actor<"room">',
 ];
 
-function assignments(root: string): string {
+function assignments(root: string, release: string): string {
   const { exports } = JSON.parse(readFileSync(`${root}/deno.json`, "utf8"));
   const nameOf = (module: string, side: string): string =>
     module.replace("rookery", side).replace("/", "_");
   const imports = Object.entries<string>(exports).flatMap(([name, path]) => {
     const module = name.replace(".", "rookery");
     return [
-      `import type * as ${nameOf(module, "old")} from "./released/${path}";`,
+      `import type * as ${nameOf(module, "old")} from "./${release}/${path}";`,
       `import type * as ${nameOf(module, "today")} from "${module}";`,
     ];
   });
-  const types = exported("types").map(([module, name]) => {
+  const types = exported(release, "types").map(([module, name]) => {
     const text = homonyms.get(`${module} ${name}`) ?? argumentsOf.get(name) ??
       "";
     const omitted = genericMethods.get(name)?.replaceAll(" ", '" | "');
