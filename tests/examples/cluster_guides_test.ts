@@ -57,10 +57,13 @@ Deno.test({
   await using host = await loneHost();
   await host.ip("route", "del", "224.0.0.0/4");
   const { text } = documents().find(({ path }) => path === "README.md")!;
-  const [typed, moving, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
+  const [overlay, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
     .map(([, command]) => command!);
-  assert.equal(await terminal.run(host, typed!), "paid\n");
-  assert.equal(await terminal.run(host, moving!), "paid\n");
+  assert.equal(await terminal.run(host, overlay!), "hello\n");
+  for (const linked of ["typed", "moving"]) {
+    const command = `deno run --allow-net docs/examples/first/${linked}.ts`;
+    assert.equal(await terminal.run(host, command), "paid\n");
+  }
   assert.equal(await terminal.run(host, durable!), "open\n");
   assert.equal(await terminal.run(host, durable!), "paid\n");
 });
