@@ -78,7 +78,7 @@ are never repeated.
 | 429 | wrong credentials, after too many failed logins |
 
 The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. Connections
-count towards [\`connections_max\`](../guides/operating.md#what-others-can-use). Pages of other origins can read responses only if
+count towards [\`connections_max\`](../guides/operating.md#security). Pages of other origins can read responses only if
 \`origins\` lists them.
 
 At most 256 event streams can be open, 128 for each user or token, and 32 subscriptions to envelopes, 16 for each. When all
