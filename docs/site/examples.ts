@@ -4,6 +4,7 @@
  * @module
  */
 import { readdirSync, readFileSync } from "node:fs";
+import { anchorOf } from "./anchor.ts";
 
 const folder = new URL("../examples/", import.meta.url);
 
@@ -40,8 +41,7 @@ export function placeOfExample(path: string): string {
   ) {
     throw new Error(`A page links to docs/${path}, which is no example`);
   }
-  // As VitePress names the anchor of a heading.
-  const anchor = file.toLowerCase().replace(/[^a-z\d]+/g, "-");
+  const anchor = anchorOf(file);
   return `/examples/${name}.md${anchor && `#${anchor}`}`;
 }
 

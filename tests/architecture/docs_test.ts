@@ -36,6 +36,16 @@ Deno.test("docs/README.md lists every page, so that the menu of the site does to
   assert.deepEqual(missing, []);
 });
 
+Deno.test("the README, Start and the guides have fewer than 24,000 words", () => {
+  const words = all
+    .filter(({ path }) => /^(README|docs\/(start|guides))/.test(path))
+    .flatMap(({ text }) => text.match(/\S+/g) ?? []);
+  assert(
+    words.length < 24_000,
+    `${words.length} words: move details to the reference`,
+  );
+});
+
 Deno.test("every document that the code names is there", () => {
   const named = filesUnder(["actors", "src", "tests", "docs/internals/charts"])
     .flatMap((path) => {

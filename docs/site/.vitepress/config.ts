@@ -4,7 +4,9 @@
  * @module
  */
 import { defineConfig } from "vitepress";
+import { anchorOf } from "../anchor.ts";
 import { renderAsInRepository } from "./markdown.ts";
+import { searchOptions } from "./search.ts";
 import { sidebar } from "./sidebar.ts";
 
 export default defineConfig({
@@ -22,6 +24,7 @@ export default defineConfig({
     // Text such as `Map<string>` in a comment is no tag.
     html: false,
     attrs: { disable: true },
+    anchor: { slugify: anchorOf },
     languageAlias: { caddy: "nginx", exs: "elixir" },
     config: renderAsInRepository,
   },
@@ -30,17 +33,7 @@ export default defineConfig({
     // The tour isn't a page of VitePress.
     logoLink: { link: "/", target: "_self" },
     outline: "deep",
-    search: {
-      provider: "local",
-      options: {
-        miniSearch: {
-          searchOptions: {
-            // Guides come before the API and the internals.
-            boostDocument: (page) => /^\/(start|guides)/.test(page) ? 4 : 1,
-          },
-        },
-      },
-    },
+    search: { provider: "local", options: { miniSearch: { searchOptions } } },
     sidebar: sidebar(),
     nav: [
       { text: "Start", link: "/start" },

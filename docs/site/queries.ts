@@ -1,0 +1,73 @@
+/**
+ * What readers search for, and the sections that answer them. One of those must be among the first three results.
+ *
+ * @module
+ */
+
+type Queries = Readonly<Record<string, RegExp>>;
+
+export const commonQueries: Queries = {
+  "authentication": /browser#authentication/,
+  "backoff": /applications#retr/,
+  "backpressure": /actors#backpressure/,
+  "backup": /production#backup/,
+  "CORS": /browser#cors|serve#origins/,
+  "cron": /applications#cron/,
+  "graceful shutdown": /production#graceful-shutdown/,
+  "health check": /operating#health-checks/,
+  "heartbeat": /(discovery|realtime)#heartbeats/,
+  "idempotency": /durable#idempotency/,
+  "network partition": /keyed#network-partitions/,
+  "optimistic update": /guides.*#optimistic/,
+  "passivation": /keyed#sharding-and-passivation/,
+  "rate limit": /#.*rate-limits/,
+  "reconnect": /(browser|realtime)#reconnect/,
+  "saga": /steps#sagas/,
+  "sharding": /keyed#sharding/,
+  "SSE": /realtime#transports|browser#mount/,
+  "SSR": /#server-side-rendering/,
+  "WebSocket": /browser#a-websocket/,
+};
+
+export const otherQueries: Queries = {
+  "authorization": /browser#authentication|serve#authorize/,
+  "benchmarks": /performance#/,
+  "cancellation": /#.*cancellation/,
+  "CLI": /cli#/,
+  "connection pool": /production#connection-pooling/,
+  "dead letter queue": /durable#error-handling/,
+  "deduplicate": /durable#idempotency/,
+  "Docker": /operating#in-a-docker/,
+  "error handling": /durable#error-handling/,
+  "event sourcing": /work#the-step/,
+  "exactly once": /#consistency|durable#idempotency/,
+  "failover": /#.*failover/,
+  "firewall": /operating#ports/,
+  "high availability": /production#replicas/,
+  "hot reload": /#hot-reload/,
+  "how do I retry": /applications#retr/,
+  "installation": /start#1-install/,
+  "job queue": /applications#concurrency/,
+  "JWT": /browser#authentication/,
+  "k8s": /kubernetes#/,
+  "leader election": /keyed#cluster-singleton/,
+  "load balancer": /browser#behind-nginx/,
+  "memory usage": /performance#memory/,
+  "message ordering": /actors#delivery/,
+  "migrations": /#state-migration|stores#migrations/,
+  "offline": /guides.*#.*offline/,
+  "OpenTelemetry": /observing#trac/,
+  "outbox": /applications#transactional-outbox/,
+  "pagination": /applications#list/,
+  "Prometheus": /observing#metrics/,
+  "pub/sub": /guides\/overlays#overlays/,
+  "React hooks": /guides.*#.*react/,
+  "rollback": /production#upgrades/,
+  "serialization": /actors#serializable/,
+  "service discovery": /discovery#discovery|guides\/kubernetes#/,
+  "split brain": /keyed#network-partitions/,
+  "SSL": /#.*tls/,
+  "sticky sessions": /browser#behind-nginx/,
+  "zero downtime": /keyed#rolling-deployments/,
+  "Zod": /actors#schema-validation/,
+};
