@@ -190,11 +190,11 @@ export class Trial implements Stage {
     if (
       !thrown?.mustHeal || !history.some(({ text }) => text === thrown.text)
     ) return;
-    // Another step may have used up its attempts.
+    // A step may have used up its attempts, also in an earlier round if no retry has run it since.
     const isSpent = attempts.values().some((all) => {
       const tried = all.filter(({ round }) => round === oracle.round);
       return tried.length >= 10 ||
-        tried.some(({ hasOwnPolicy, outcome }) =>
+        [...tried, ...all.slice(-1)].some(({ hasOwnPolicy, outcome }) =>
           hasOwnPolicy && outcome === "failed"
         );
     });
