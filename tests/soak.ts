@@ -63,7 +63,7 @@ const watching = test({ ROOKERY_LOAD_SECONDS: `${seconds}` }, [
 
 for (let round = 1; Date.now() < endsAtMs; round++) {
   const from = crypto.randomUUID();
-  const running = test({ ROOKERY_SEEDS_FROM: from }, [
+  const running = test({ ROOKERY_SEEDS: "all", ROOKERY_SEEDS_FROM: from }, [
     "tests/durable/model_test.ts",
     "tests/sim/",
     "tests/programs/",
@@ -73,7 +73,9 @@ for (let round = 1; Date.now() < endsAtMs; round++) {
   clearTimeout(timer);
   if (Date.now() >= endsAtMs) break;
   if (!success) {
-    console.error(`Round ${round} failed: ROOKERY_SEEDS_FROM=${from}`);
+    console.error(
+      `Round ${round} failed: ROOKERY_SEEDS=all ROOKERY_SEEDS_FROM=${from}`,
+    );
     Deno.exit(1);
   }
   console.log(`Round ${round} passed`);
@@ -84,6 +86,7 @@ if (!(await watching).success) Deno.exit(1);
 // Each of the oracle's three tests has its own machines, and runs with the newest and the oldest XState.
 const share = {
   ROOKERY_MACHINES: `${Math.ceil(Number(values.machines) / 3)}`,
+  ROOKERY_SEEDS: "all",
   ROOKERY_SEEDS_FROM: crypto.randomUUID(),
 };
 if (

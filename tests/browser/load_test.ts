@@ -20,7 +20,7 @@ import {
 } from "../support/browser/lamps.ts";
 import { panelOf } from "../support/browser/page.ts";
 import type { Program } from "../support/browser/program.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -29,12 +29,14 @@ const seconds = Number(Deno.env.get("ROOKERY_LOAD_SECONDS") ?? 0);
 /** How much the heap may grow after the recording is full. */
 const heapGrowthMax = 1.25;
 
-/** Otherwise the test isn't registered, because the gate takes a skipped test for a missing program. */
-const test = isFullRun || seconds > 0 ? Deno.test : () => {};
+const test = inFullRun(
+  "with 10,000 actors and a full recording, the page's memory stays flat",
+  isFullRun || seconds > 0,
+);
 
-test({
-  name: "with 10,000 actors and a full recording, the page's memory stays flat",
-  ignore,
+Deno.test({
+  name: test.name,
+  ignore: test.ignore || ignore,
   fn: async () => {
     await using program = startLamps();
     await using visit = await browser.visit(program.address);

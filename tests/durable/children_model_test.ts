@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import type { Append } from "../../src/ports/store.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { inFullRun, scenario } from "../support/sim_scenario.ts";
 import { childViolationsOf } from "./children_model.ts";
 import type { Mutation } from "./model_cluster.ts";
 import { intercepted } from "./world.ts";
@@ -61,14 +61,17 @@ const mutations: [string, Mutation, RegExp][] = [
 ];
 
 // These check the model, not the product.
-for (const [name, mutation, expected] of isFullRun ? mutations : []) {
-  Deno.test(`the model of children notices a store that ${name}`, async () => {
-    for (let seed = 1; seed <= 100; seed++) {
-      const violations = await childViolationsOf(seed, mutation);
-      if (violations.some((text) => expected.test(text))) {
-        return;
+for (const [name, mutation, expected] of mutations) {
+  Deno.test(
+    inFullRun(`the model of children notices a store that ${name}`),
+    async () => {
+      for (let seed = 1; seed <= 100; seed++) {
+        const violations = await childViolationsOf(seed, mutation);
+        if (violations.some((text) => expected.test(text))) {
+          return;
+        }
       }
-    }
-    assert.fail("no seed notices it");
-  });
+      assert.fail("no seed notices it");
+    },
+  );
 }

@@ -10,6 +10,7 @@ import {
   sendTo,
 } from "xstate";
 import { keyOf } from "../../src/durable/format/receipts.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
 import { intercepted, withoutCoordination } from "./world.ts";
@@ -303,7 +304,7 @@ for (const isRecreated of [false, true]) {
 }
 
 /** `ROOKERY_SEEDS=200` runs more. */
-const SEEDS = Number(process.env.ROOKERY_SEEDS ?? 2);
+const SEEDS = isFullRun ? 16 : Number(process.env.ROOKERY_SEEDS ?? 2);
 
 Deno.test("whatever is forgotten, no event is lost or counted twice, and the versions of a key only grow", async () => {
   for (let seed = 1; seed <= SEEDS; seed++) {

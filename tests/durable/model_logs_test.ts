@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import type { PipeBatch } from "../../src/durable/format/logs.ts";
 import type { Append } from "../../src/ports/store.ts";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { inFullRun, scenario } from "../support/sim_scenario.ts";
 import type { Mutation } from "./model_cluster.ts";
 import { logViolationsOf } from "./model_logs.ts";
 import { intercepted } from "./world.ts";
@@ -46,8 +46,8 @@ const mutations: Record<string, Mutation> = {
 };
 
 // These check the model, not the product.
-for (const [rule, mutation] of isFullRun ? Object.entries(mutations) : []) {
-  Deno.test(`the model of logs notices that ${rule}`, async () => {
+for (const [rule, mutation] of Object.entries(mutations)) {
+  Deno.test(inFullRun(`the model of logs notices that ${rule}`), async () => {
     for (let seed = 1; seed <= 100; seed++) {
       if ((await logViolationsOf(seed, mutation, "rough")).length > 0) return;
     }

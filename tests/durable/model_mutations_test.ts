@@ -9,6 +9,7 @@ import { createHash } from "node:crypto";
 import type { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { DurableStore } from "../../src/ports/store.ts";
 import type { Commit, Head } from "../../src/ports/coordination.ts";
+import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
 import { violationsOf } from "./model.ts";
 import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
@@ -27,11 +28,7 @@ const digest = [
   createHash("sha256"),
 ).digest("hex").slice(0, 16);
 
-const isDue = digest !== CHECKED || Deno.env.has("ROOKERY_SEEDS_FROM") ||
-  Deno.env.get("ROOKERY_SEEDS") === "all";
-
-/** Otherwise the tests aren't registered, because the gate takes a skipped test for a missing program. */
-const test = isDue ? Deno.test : () => {};
+const isDue = digest !== CHECKED || isFullRun;
 
 Deno.test("the models are those that were checked", () => {
   assert.equal(
@@ -53,7 +50,7 @@ const weathers: Readonly<Record<string, Weather>> = {
 };
 
 for (const [rule, mutation] of Object.entries(mutations())) {
-  test(`the model notices that ${rule}`, async () => {
+  Deno.test(inFullRun(`the model notices that ${rule}`, isDue), async () => {
     for (let seed = 1; seed <= SEEDS_MAX; seed++) {
       if (
         (await violationsOf(seed, mutation, weathers[rule] ?? "rough")).length >
@@ -67,8 +64,8 @@ for (const [rule, mutation] of Object.entries(mutations())) {
 for (
   const [rule, [noticed, mutation]] of Object.entries(applicationMutations())
 ) {
-  test(
-    `the application's model notices that ${rule}`,
+  Deno.test(
+    inFullRun(`the application's model notices that ${rule}`, isDue),
     async () => {
       for (let seed = 1; seed <= SEEDS_MAX; seed++) {
         if (noticed.test(`${await applicationViolationsOf(seed, mutation)}`)) {

@@ -6,11 +6,12 @@
 import "./built_ins.ts";
 import assert from "node:assert/strict";
 import fc from "fast-check";
+import { propertySeed } from "../support/sim_scenario.ts";
 import { takeTests } from "./deno_api.ts";
 import { exceptionOf, exceptionsHere } from "./exceptions.ts";
 
 // Deno checks the same properties more often.
-fc.configureGlobal({ numRuns: 10 });
+fc.configureGlobal({ numRuns: 10, seed: propertySeed });
 
 /** Tests of the command line replace it. */
 const { log } = console;
