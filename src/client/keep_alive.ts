@@ -15,58 +15,46 @@ const ANSWER_MS = 4_500;
 /** On a slow link, keep-alives wait behind large updates. So this long after the last answer, any bytes get one; in ms. */
 const LATE_MS = 6_000;
 
-export class KeepAlive {
-  /** What the next stream announces. */
-  answers: Answers = "here";
-  readonly #transport: Transport;
-  readonly #renew: () => void;
-
-  /** `renew` replaces the stream. */
-  constructor(transport: Transport, renew: () => void) {
-    this.#transport = transport;
-    this.#renew = renew;
-  }
-
-  /** Returns a function for all that arrives on a new stream, whose request has announced `answers`. */
-  of(
-    wanted: readonly Wanted[],
-    answers: Answers,
-    signal: AbortSignal,
-  ): Receiver {
-    const transport = this.#transport;
-    const subscriptions = answers === "here"
-      ? undefined
-      : wanted.filter(({ log }) => !log).map(({ type, key }) => ({
-        type,
-        key,
-      }));
-    /** How many answers in a row may still fail before the server would take the page for dead. */
-    let spare = subscriptions ? 0 : Infinity, isRefused = false;
-    // The replicas may reach each other again by the time of the next stream.
-    this.answers = "here";
-    let stream: string, dueMs = Infinity;
-    const answer = async (): Promise<void> => {
-      const body = JSON.stringify({ stream, subscriptions });
-      try {
-        const { isHere } = await transport.within(
-          { timeoutMs: ANSWER_MS, signal },
-          async (stop) => (await transport.post("alive", body, stop)).json(),
-        );
-        if (subscriptions) return;
-        if (isHere) return void (spare = 1);
-        this.answers = "anywhere";
-      } catch (error) {
-        isRefused = spare === Infinity && !mayPass(clientErrorOf(error));
-        if (spare-- > 0) return;
-      }
-      if (!signal.aborted) this.#renew();
-    };
-    return (message) => {
-      const nowMs = transport.clock.nowMs();
-      if (typeof message === "string") stream = message;
-      else if (nowMs < dueMs) return;
-      dueMs = nowMs + LATE_MS;
-      if (!isRefused) void answer();
-    };
-  }
+/**
+ * Returns a function for all that arrives on a new stream, whose request has announced `answers`. It calls `replace` if the
+ * client needs another stream.
+ */
+export function keepAliveOf(
+  { platform, http }: Transport,
+  wanted: readonly Wanted[],
+  answers: Answers,
+  signal: AbortSignal,
+  replace: (answers?: Answers) => void,
+): Receiver {
+  const subscriptions = answers === "here"
+    ? undefined
+    : wanted.filter(({ log }) => !log).map(({ type, key }) => ({
+      type,
+      key,
+    }));
+  /** How many answers in a row may still fail before the server would take the page for dead. */
+  let spare = subscriptions ? 0 : Infinity, isRefused = false;
+  let stream: string, dueMs = Infinity;
+  const answer = async (): Promise<void> => {
+    const body = JSON.stringify({ stream, subscriptions });
+    try {
+      const { isHere } = await platform.within(
+        { timeoutMs: ANSWER_MS, signal },
+        (stop) => http.post<{ isHere: boolean }>("alive", body, stop),
+      );
+      if (subscriptions || signal.aborted) return;
+      if (isHere) return void (spare = 1);
+      replace("anywhere");
+    } catch (error) {
+      isRefused = spare === Infinity && !mayPass(clientErrorOf(error));
+      if (spare-- <= 0 && !signal.aborted) replace();
+    }
+  };
+  return (message) => {
+    const nowMs = platform.clock.nowMs();
+    if (typeof message === "string") stream = message;
+    else if (nowMs < dueMs) return;
+    dueMs = nowMs + LATE_MS;
+    if (!isRefused) void answer();
+  };
 }

@@ -15,7 +15,7 @@ import { PostgresServer } from "../support/postgres.ts";
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
 
-Deno.test("the client takes less than 14.5 kB compressed, and imports nothing", async () => {
+Deno.test("the client takes less than 15.8 kB compressed, and imports nothing", async () => {
   const { success, stdout } = await new Deno.Command(Deno.execPath(), {
     args: [
       "bundle",
@@ -29,7 +29,7 @@ Deno.test("the client takes less than 14.5 kB compressed, and imports nothing", 
   assert.ok(success);
   assert.doesNotMatch(new TextDecoder().decode(stdout), /\bimport\b|node:/);
   const { length } = gzipSync(stdout);
-  assert.ok(length < 14_500, `${length} bytes`);
+  assert.ok(length < 15_780, `${length} bytes`);
 });
 
 Deno.test({

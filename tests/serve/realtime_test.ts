@@ -324,7 +324,7 @@ Deno.test("a client gives up a stream with an endless line", async () => {
   world.network = () =>
     Promise.resolve(
       new Response(
-        ReadableStream.from(numbers(3).map(() => new Uint8Array(500_000))),
+        ReadableStream.from(numbers(3).map(() => new Uint8Array(2 ** 24))),
         {
           headers: { "content-type": "text/event-stream" },
         },
@@ -334,6 +334,6 @@ Deno.test("a client gives up a stream with an endless line", async () => {
   await world.pass(10);
   assert.match(
     world.clients[0].connection.getSnapshot().error.message,
-    /more than 1048576 characters/,
+    /more than 33554432 characters/,
   );
 });
