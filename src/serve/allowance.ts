@@ -1,5 +1,5 @@
 /**
- * Limits the calls and events that come in batches or on sockets, where no proxy can count them.
+ * Limits the calls, events and subscriptions that come in batches or on sockets, where no proxy can count them.
  *
  * @module
  */
@@ -16,17 +16,22 @@ const WAIT_MS_MAX = 5_000;
 /** A user's unanswered events may fill the windows of so many pages or actors. */
 const WINDOWS_MAX = 8;
 
+/** A user may start the subscriptions of so many full clients at once. */
+const CLIENTS_MAX = 4;
+
 /** So many quiet users are kept, since most of them go on soon. */
 const USES_MIN = 256;
 
 type Limits = Required<
-  Pick<ServeLimits, "eventsPerSecond" | "unansweredEvents">
+  Pick<ServeLimits, "eventsPerSecond" | "unansweredEvents" | "subscriptions">
 >;
 
 interface Use {
   unanswered: number;
   /** When the events so far would have been over at the allowed rate. */
   busyUntilMs: number;
+  /** The same for subscriptions, which delay no event. */
+  subscribingUntilMs: number;
 }
 
 export class Allowances {
@@ -72,6 +77,19 @@ export class Allowances {
     this.#uses.get(user)!.unanswered--;
   }
 
+  /** Counts a subscription of this user, and returns 0. Beyond the rate, it returns after how many ms to ask again. */
+  subscribe(user: unknown): number {
+    const { eventsPerSecond, subscriptions } = this.#limits;
+    const nowMs = this.#clock.nowMs(), costMs = 1_000 / eventsPerSecond;
+    const use = this.#uses.get(user) ?? this.#add(user, nowMs);
+    const untilMs = Math.max(use.subscribingUntilMs, nowMs) + costMs;
+    const burstMs = Math.max(BURST_MS, CLIENTS_MAX * subscriptions * costMs);
+    const waitMs = Math.round(untilMs - burstMs - nowMs);
+    if (waitMs > 0) return waitMs;
+    use.subscribingUntilMs = untilMs;
+    return 0;
+  }
+
   /** Undefined if that time has come. */
   until(atMs: number): Promise<void> | undefined {
     const ms = Math.round(atMs - this.#clock.nowMs());
@@ -80,10 +98,16 @@ export class Allowances {
   }
 
   #add(user: unknown, nowMs: number): Use {
-    const uses = this.#uses, use = { unanswered: 0, busyUntilMs: nowMs };
+    const uses = this.#uses;
+    const use = {
+      unanswered: 0,
+      busyUntilMs: nowMs,
+      subscribingUntilMs: nowMs,
+    };
     if (uses.size > this.#sweepAt) {
-      for (const [other, { unanswered, busyUntilMs }] of uses) {
-        if (unanswered === 0 && busyUntilMs <= nowMs) uses.delete(other);
+      for (const [other, old] of uses) {
+        const untilMs = Math.max(old.busyUntilMs, old.subscribingUntilMs);
+        if (old.unanswered === 0 && untilMs <= nowMs) uses.delete(other);
       }
       this.#sweepAt = 2 * uses.size + USES_MIN;
     }

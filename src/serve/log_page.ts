@@ -15,6 +15,12 @@ const PART_CHARS = 2 * 2 ** 20;
 /** Characters of the answer to any other client. Beyond them, the call is refused. */
 const WHOLE_CHARS_MAX = 16 * 2 ** 20;
 
+/** Limits of the reads for a part and for a whole answer. Only hidden entries take so many. */
+const PART_READS_MAX = 32, WHOLE_READS_MAX = 1_024;
+
+/** While entries are hidden, each read takes twice as many, up to this number. */
+const READ_ENTRIES_MAX = 1_000;
+
 export interface WantedPage {
   readonly after?: number | undefined;
   readonly before?: number | undefined;
@@ -28,17 +34,26 @@ export async function readLogPage(
   view: (entries: readonly LogEntry[]) => ShownEntry[],
   { last, limit = last ?? 100, after, before, inParts }: WantedPage,
   timeoutMs: number,
+  turn?: () => Promise<void> | undefined,
 ): Promise<Result> {
   const isBackwards = last !== undefined ||
     (before !== undefined && after === undefined);
   let entries: ShownEntry[] = [], chars = 0, first = 0;
   // A short page tells the client that the log ends there, so others take the place of hidden entries.
-  while (entries.length < limit) {
-    const count = { [isBackwards ? "last" : "limit"]: limit };
-    if (inParts && chars >= PART_CHARS) {
+  for (let reads = 0; entries.length < limit; reads++) {
+    const size = Math.min(limit * 2 ** reads, READ_ENTRIES_MAX);
+    const count = { [isBackwards ? "last" : "limit"]: size };
+    if (inParts && (chars >= PART_CHARS || reads === PART_READS_MAX)) {
       const left = { [isBackwards ? "last" : "limit"]: limit - entries.length };
       return { entries, first, rest: { after, before, ...left } };
     }
+    if (reads === WHOLE_READS_MAX) {
+      throw new Refusal(
+        "invalid",
+        "This range has too many hidden entries. Narrow it, or read it with inParts",
+      );
+    }
+    await turn?.();
     const part = await log.part(
       { after, before, timeoutMs, ...count },
       PART_CHARS,
