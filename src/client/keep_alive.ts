@@ -20,7 +20,7 @@ const LATE_MS = 6_000;
  * client needs another stream.
  */
 export function keepAliveOf(
-  { platform, http }: Transport,
+  transport: Transport,
   wanted: readonly Wanted[],
   answers: Answers,
   signal: AbortSignal,
@@ -38,9 +38,9 @@ export function keepAliveOf(
   const answer = async (): Promise<void> => {
     const body = JSON.stringify({ stream, subscriptions });
     try {
-      const { isHere } = await platform.within(
+      const { isHere } = await transport.platform.within(
         { timeoutMs: ANSWER_MS, signal },
-        (stop) => http.post<{ isHere: boolean }>("alive", body, stop),
+        (stop) => transport.post<{ isHere: boolean }>("alive", body, stop),
       );
       if (subscriptions || signal.aborted) return;
       if (isHere) return void (spare = 1);
@@ -51,7 +51,7 @@ export function keepAliveOf(
     }
   };
   return (message) => {
-    const nowMs = platform.clock.nowMs();
+    const nowMs = transport.platform.clock.nowMs();
     if (typeof message === "string") stream = message;
     else if (nowMs < dueMs) return;
     dueMs = nowMs + LATE_MS;

@@ -3,14 +3,20 @@
  *
  * @module
  */
-import type { Position, Shown, Update } from "../protocol/served.ts";
+import type { Position, Result, Shown, Update } from "../protocol/served.ts";
+import { type Held, textOf } from "../wire/chunks.ts";
+import { bytesOf, heldIn, type Holder, parsed } from "./held.ts";
 import { shared } from "./shared_parts.ts";
 import { type Snapshot, snapshotOf } from "./snapshot.ts";
 
 /** `unordered`: the view is of another epoch, which may be earlier or later. */
 type Outcome = "taken" | "older" | "unordered";
 
-export class ConfirmedView {
+/** An `ask` nearly always changes the view, so small chunks pay off. */
+const ASK_CHUNK_CHARS = 512;
+
+export class ConfirmedView implements Holder {
+  partial = "";
   /** The program's copy of `data`. */
   snapshot: Snapshot | undefined;
   data: Shown["snapshot"];
@@ -19,18 +25,43 @@ export class ConfirmedView {
   /** What the subscription has brought last. Its next patch applies to this. */
   streamed: Shown["snapshot"];
   readonly #hasKey: boolean;
+  readonly #newSalt: () => number;
+  /** The chunks of `data`, once an `ask` has needed them. */
+  #held: Held | undefined;
   /** The epoch that the subscription can't be behind. */
   #streamEpoch: string | undefined;
   /** The version when the subscription was requested, until its first update. */
   #beforeStream: Position | undefined;
 
-  constructor(hasKey: boolean) {
+  constructor(hasKey: boolean, newSalt: () => number) {
+    this.#newSalt = newSalt;
     this.#hasKey = hasKey;
   }
 
   /** The version stays, so that no older view follows. */
   clear(): void {
-    this.snapshot = this.data = this.streamed = undefined;
+    this.snapshot =
+      this.data =
+      this.streamed =
+      this.#held =
+        undefined;
+    this.partial = "";
+  }
+
+  /** The chunks to which the answer to an `ask` may refer, if their hashes fit into `room` bytes. */
+  held(room: number): Held | undefined {
+    const held = this.#held ??=
+      heldIn([this], ASK_CHUNK_CHARS, room, this.#newSalt())[0];
+    return held && bytesOf(held) <= room ? held : undefined;
+  }
+
+  /** Restores the snapshot of an answer that refers to these chunks. */
+  whole(result: Result, held: Held | undefined): Result {
+    if (!result.chunks) return result;
+    // If the checksum is wrong, the retry needs another salt.
+    this.#held = undefined;
+    const text = result.chunks.map((piece) => textOf(piece, held)).join("");
+    return { ...result, snapshot: parsed(text, result.sum, held) };
   }
 
   /** Notes that a subscription begins. Returns its `known`. */
@@ -46,6 +77,7 @@ export class ConfirmedView {
     const [epoch] = version!, before = this.#beforeStream ?? this.version;
     this.streamed = isNext ? snapshot : shared(this.data, snapshot);
     this.#beforeStream = undefined;
+    this.partial = "";
     if (!this.#isInOrder(epoch, this.#streamEpoch)) {
       return epoch === this.#streamEpoch ? "older" : "unordered";
     }
@@ -85,6 +117,7 @@ export class ConfirmedView {
   /** `patch` has made `data` from the current data, if it is given. */
   #take(version: Position, data: Shown["snapshot"], patch?: unknown): Outcome {
     if (data !== this.data) {
+      this.#held = undefined;
       this.snapshot = data && snapshotOf(data, this.data, patch);
     }
     this.data = data;
