@@ -5,6 +5,7 @@
  */
 
 import { EventQueue } from "./event_queue.ts";
+import { onRejection } from "../otp/rejections.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped. */
 export const queuedEventsMax = 1_024;
@@ -66,7 +67,7 @@ export class EventStream<Event> implements AsyncIterable<Event> {
     queueMicrotask(catchUp);
     const stop = this.listen((event) => {
       catchUp();
-      listener(event);
+      return listener(event);
     });
     return () => {
       early.length = 0;
@@ -96,7 +97,7 @@ export class EventStream<Event> implements AsyncIterable<Event> {
 
   #call(listener: (event: Event) => void, event: Event): void {
     try {
-      listener(event);
+      onRejection(listener(event), this.#failed);
     } catch (error) {
       // An error in a user's listener must not crash the actor that publishes the event.
       this.#failed(error);

@@ -4,9 +4,18 @@
  *
  * @module
  */
+import { crash } from "./crash.ts";
 import { marked } from "./kind.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
-import { adopt, dispose, onTermination, parentOf, relay } from "./system.ts";
+import {
+  adopt,
+  dispose,
+  onTermination,
+  parentOf,
+  relay,
+  reportLate,
+} from "./system.ts";
+import { onRejection } from "./rejections.ts";
 
 /** An open port. */
 export interface Port<TEvent> extends Disposable {
@@ -100,7 +109,7 @@ export function fromPort<
       opened.set(self, port);
       onTermination(self, () => {
         opened.delete(self);
-        port[Symbol.dispose]();
+        crashOnRejection(port[Symbol.dispose](), self);
       });
     },
     transition(
@@ -116,8 +125,15 @@ export function fromPort<
       if (incoming.type === "port.crash") {
         throw (event as unknown as Crash).error;
       }
-      opened.get(self)?.receive?.(event);
+      const result: unknown = opened.get(self)?.receive?.(event);
+      if (result) crashOnRejection(result, self);
       return state;
     },
+  });
+}
+
+function crashOnRejection(result: unknown, self: AnyRef): void {
+  onRejection(result, (error) => {
+    if (!crash(self, error)) reportLate(self, error);
   });
 }

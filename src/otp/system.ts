@@ -217,6 +217,21 @@ export function reportLate(ref: AnyRef, error: unknown): void {
   adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }
 
+/**
+ * Reports the failure of a reply that no caller gets. The actor goes on.
+ *
+ * @throws Outside Rookery, where nothing else would show the error.
+ */
+export function reportUnheard(ref: AnyRef, cause: unknown): void {
+  const message = `A reply of ${ref.id} failed, and no caller waits for it`;
+  const error = new Error(message, { cause });
+  const listener = lateErrors.get(ref.system);
+  if (listener) return listener.failedLate(error);
+  const adopted = adoptedSystems.get(sharedSystemOf(ref));
+  if (!adopted) throw cause;
+  adopted.lifecycle.listenerFailed(error);
+}
+
 /** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {
   dispose(ref);

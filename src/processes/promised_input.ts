@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { abandon } from "../otp/rejections.ts";
 
 export const PROMISED_INPUT: string =
   "the option input has returned a promise, which Rookery doesn't await, so the machine gets the promise itself. Return the key, and load the data in a state that invokes fromPromise";
@@ -15,13 +16,15 @@ export function watchedInput(
   let hasWarned = false;
   return (key) => {
     const value = input(key);
-    if (hasWarned || !isThenable(value)) return value;
+    if (!isPromisedInput(value) || hasWarned) return value;
     hasWarned = true;
     warn(key);
     return value;
   };
 }
 
-export function isThenable(value: unknown): boolean {
+/** The caller must warn if so, since the warning stands in for a rejection that the machine doesn't handle. */
+export function isPromisedInput(value: unknown): boolean {
+  abandon(value);
   return typeof (value as PromiseLike<unknown> | null)?.then === "function";
 }

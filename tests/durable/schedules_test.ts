@@ -228,7 +228,7 @@ Deno.test("guards, work and spawned actors read the simulated clock", async () =
     all.sim.settle(node.actor("durable", "1").ask({ type: "check" })),
     { code: "unhandled" },
   );
-  assert.deepEqual(seen, [atMs, atMs, atMs, atMs]);
+  assert.deepEqual(seen, [atMs, atMs, atMs]);
   assert.notEqual(now(), atMs);
 });
 

@@ -14,6 +14,7 @@ import { reasonOf } from "../../protocol/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
+import { withLimit } from "../../otp/microsteps.ts";
 
 /** An action as `transition()` returns it. */
 interface Action {
@@ -56,7 +57,7 @@ function predict(
   }
   try {
     const taken = machine.getTransitionData(before, request);
-    const [after, actions] = transition(machine, before, request);
+    const [after, actions] = transition(machine, withLimit(before), request);
     return {
       value: after.value,
       fired: taken.flatMap((each) => transitionId(each) ?? []),

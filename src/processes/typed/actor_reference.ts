@@ -63,7 +63,7 @@ export class ActorReference {
     return this.handle.follow({
       next: (snapshot) => {
         last = snapshot;
-        observer.next?.(snapshot);
+        return observer.next?.(snapshot);
       },
       error: observer.error?.bind(observer),
       complete: () => {
@@ -73,7 +73,7 @@ export class ActorReference {
         }
         this.#last = last;
         try {
-          observer.complete?.();
+          return observer.complete?.();
         } finally {
           // Another actor may get this name or key.
           this.#last = undefined;

@@ -1,0 +1,216 @@
+/**
+ * A program's mistake fails only its own actor or call, and results are true, for each kind of actor. An unhandled rejection
+ * fails the whole file.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { reply } from "rookery";
+import { append } from "rookery/durable";
+import { fromPort } from "rookery/otp";
+import { assign, createActor, createMachine, raise, transition } from "xstate";
+import { withLimit } from "../../src/otp/microsteps.ts";
+import { reasonOf } from "../../src/protocol/reason.ts";
+import { Replicas } from "../durable/replicas.ts";
+
+const kinds = {
+  spawned: undefined,
+  keyed: { store: false },
+  saved: { store: { everyMs: 100 } },
+  durable: {},
+};
+
+const rejects = (): any => Promise.reject(new Error("no such article"));
+
+async function running(kind: string, config: any, options: object = {}) {
+  const all = new Replicas<any>(), node: any = await all.start();
+  const machine = createMachine(config), hosted = Reflect.get(kinds, kind);
+  if (hosted) node.host("it", machine, { ...hosted, ...options });
+  else node.spawn("it", machine);
+  const actor = hosted ? node.actor("it", "1") : node.actor("it");
+  return Object.assign(all, {
+    node,
+    actor,
+    ask: (type: string, options?: object) =>
+      all.sim.settle<any>(actor.ask({ type }, options)),
+    async log(): Promise<string> {
+      await all.sim.advanceAsync(2_000);
+      return JSON.stringify(all.events);
+    },
+  });
+}
+
+const increment = assign({ n: ({ context }: any) => context.n + 1 });
+
+/** Takes so many microsteps after `go`. */
+const counting = (limit: number) => ({
+  context: { n: limit },
+  on: { go: { actions: assign({ n: 0 }) } },
+  always: {
+    guard: ({ context }: any) => context.n < limit,
+    actions: increment,
+  },
+});
+
+for (const kind of Object.keys(kinds)) {
+  Deno.test(`${kind}: a step that never comes to rest fails, and says how to allow more`, async () => {
+    await using it = await running(kind, counting(110_000));
+    assert.match(
+      await it.ask("go").then(() => "", reasonOf),
+      /100000 microsteps.*maxIterations/,
+    );
+  });
+
+  Deno.test(`${kind}: the step decides whether an event was handled`, async () => {
+    let calls = 0, acted = 0;
+    await using it = await running(kind, {
+      context: { n: 0 },
+      on: {
+        first: { guard: () => calls++ === 0, actions: () => acted++ },
+        second: { guard: () => calls++ > 0, actions: increment },
+        raising: { actions: raise({ type: "unknown" }) },
+        forbidden: {},
+      },
+      always: {
+        guard: ({ context, event }: any) => event.type === "any" && !context.n,
+        actions: increment,
+      },
+    });
+    await it.ask("first");
+    await it.ask("raising");
+    calls = 0;
+    for (const type of ["second", "forbidden", "unknown"]) {
+      await assert.rejects(it.ask(type), { code: "unhandled" });
+    }
+    assert.deepEqual([(await it.ask("any")).context.n, acted], [1, 1]);
+  });
+
+  Deno.test(`${kind}: a reply that rejects fails its ask, or is reported, and the state stays`, async () => {
+    await using it = await running(kind, {
+      context: { n: 0 },
+      on: {
+        add: { actions: increment },
+        price: { actions: reply(rejects as never) },
+        nested: { actions: reply((() => ({ price: rejects() })) as never) },
+      },
+    });
+    await it.ask("add");
+    await assert.rejects(it.ask("price"), /no such article|a promise/);
+    await assert.rejects(it.ask("nested"), /Promise/);
+    assert.doesNotMatch(await it.log(), /no caller/);
+    it.actor.send({ type: "price" });
+    assert.match(await it.log(), /no caller waits.*no such article/);
+    assert.equal((await it.ask("add")).context.n, 2);
+  });
+
+  if (kind === "spawned") continue;
+
+  Deno.test(`${kind}: an input that rejects gets a warning`, async () => {
+    await using it = await running(kind, {}, { input: rejects });
+    for (const key of "12") {
+      await it.sim.settle(it.node.actor("it", key).snapshot());
+    }
+    assert.match(await it.log(), /input has returned a promise/);
+  });
+
+  Deno.test(`${kind}: a request id that returns with another type of event gets a warning`, async () => {
+    const add = { actions: increment };
+    const config = { context: { n: 0 }, on: { pay: add, refund: add } };
+    await using it = await running(kind, config as any);
+    for (const id of "aab") await it.ask("pay", { id });
+    assert.doesNotMatch(await it.log(), /request id/);
+    let { actor } = it;
+    if (kind !== "keyed") {
+      await it.sim.settle(it.node.stop());
+      const next: any = await it.start();
+      next.host("it", createMachine(config as any), Reflect.get(kinds, kind));
+      actor = next.actor("it", "1");
+    }
+    const refund = actor.ask({ type: "refund" }, { id: "a" });
+    assert.equal((await it.sim.settle<any>(refund)).context.n, 2);
+    assert.match(await it.log(), /it\/1.*refund.*request id/);
+  });
+}
+
+Deno.test("the limit of microsteps applies to each event, and a machine can raise it", async () => {
+  await using below = await running("keyed", counting(51_000));
+  for (const _ of "12") assert.equal((await below.ask("go")).context.n, 51_000);
+  const options = { maxIterations: Infinity };
+  await using above = await running("keyed", { ...counting(100_100), options });
+  assert.equal((await above.ask("go")).context.n, 100_100);
+});
+
+Deno.test("the limit of microsteps covers the start of a child, and a preview", async () => {
+  const src = createMachine({ ...counting(110_000), context: { n: 0 } } as any);
+  await using it = await running("spawned", {
+    initial: "on",
+    states: { on: { invoke: { src, onError: "failed" } }, failed: {} },
+  });
+  assert.equal((await it.sim.settle<any>(it.actor.snapshot())).value, "failed");
+  const machine = createMachine(counting(110_000) as any);
+  const before = withLimit(createActor(machine).getSnapshot());
+  assert.throws(() => transition(machine, before, { type: "go" }), /100000/);
+});
+
+Deno.test("a reply that fails after its caller has left is reported, unless it was only aborted", async () => {
+  const after = (fail: (signal: AbortSignal) => unknown) => ({
+    actions: ({ event: { reply } }: any) =>
+      reply(
+        new Promise((_, reject) =>
+          reply.signal.onabort = () => reject(fail(reply.signal))
+        ),
+      ),
+  });
+  await using it = await running("spawned", {
+    on: {
+      aborts: after(({ reason }) => reason),
+      fails: after(() => new Error("too late")),
+    },
+  });
+  await assert.rejects(it.ask("aborts"), { code: "timeout" });
+  assert.doesNotMatch(await it.log(), /no caller/);
+  await assert.rejects(it.ask("fails"), { code: "timeout" });
+  assert.match(await it.log(), /no caller waits.*too late/);
+});
+
+const handedOver: Record<string, (it: any) => unknown> = {
+  "a listener for events": ({ node }) => {
+    node.events.subscribe(rejects);
+    node.spawn(
+      "other",
+      createMachine({ after: { 1: { actions: () => assert.fail() } } } as any),
+      { restart: "temporary" },
+    );
+  },
+  "a predicate": ({ actor }) => actor.waitFor(rejects),
+  "an observer of a reference": ({ actor }) => actor.ref.subscribe(rejects),
+  "a port": ({ node }) => {
+    node.spawn(
+      "port",
+      fromPort(() => ({ receive: rejects, [Symbol.dispose]() {} })),
+    );
+    node.actor("port").send({ type: "any" });
+  },
+};
+
+for (const [name, handOver] of Object.entries(handedOver)) {
+  Deno.test(`${name} that rejects is reported`, async () => {
+    await using it = await running("spawned", {});
+    handOver(it);
+    assert.match(await it.log(), /no such article/);
+  });
+}
+
+Deno.test("an entry of a log or a migration that rejects fails its call", async () => {
+  await using it = await running("durable", {
+    version: "1",
+    on: { note: { actions: append("notes", rejects) } },
+  });
+  await assert.rejects(it.ask("note"), /Promise/);
+  await it.sim.settle(it.node.stop());
+  const next: any = await it.start();
+  next.host("it", createMachine({ version: "2" }), { migrate: rejects });
+  const asked = next.actor("it", "1").ask({ type: "note" });
+  await assert.rejects(it.sim.settle(asked), /`migrate` must return/);
+});
