@@ -240,3 +240,11 @@ Deno.test("events that an outage has delayed cause no advice to use batches", as
   }
   assert.deepEqual(warnings, []);
 });
+
+Deno.test("a failed batch counts as one failure, however many events it has", async () => {
+  using server = await met();
+  for (const _ of "12345") server.send();
+  (await server.one()).fail();
+  (await server.one(PAUSE_MS)).fail();
+  assert.equal(numbersIn(await server.one(2 * PAUSE_MS)).length, 5);
+});

@@ -182,3 +182,28 @@ Deno.test("uploads get a second for each 4 kB that is under way", async () => {
   await server.next(200);
   assert.deepEqual(both.map(({ signal }) => signal.aborted), [true, true]);
 });
+
+Deno.test("a refused request is retried once, and only if its headers have changed meanwhile", async () => {
+  for (
+    const [status, code] of [[401, "unauthenticated"], [
+      403,
+      "forbidden",
+    ]] as const
+  ) {
+    const headers = { authorization: "a" };
+    using server = new PlayedServer(undefined, { headers: () => headers });
+    const sent = server.send();
+    for (const token of "bc") {
+      const asked = await server.one();
+      headers.authorization = token;
+      asked.refuse(status);
+    }
+    assert.deepEqual([await server.next(1_000), await sent], [[], code]);
+    server.room.subscribe({});
+    (await server.one()).refuse(status);
+    assert.deepEqual([await server.next(1_000), server.room.error.code], [
+      [],
+      code,
+    ]);
+  }
+});

@@ -141,3 +141,30 @@ Deno.test("a socket is used only where fetch would send cookies too", async () =
   assert.equal(await hasSocket("http://other.example"), false);
   assert.equal(await hasSocket("http://other.example", "include"), true);
 });
+
+Deno.test("a stream doesn't wait for a socket that has failed, and that socket gets no headers any more", async () => {
+  using server = await opening();
+  const socket = server.sockets[0]!;
+  socket.say("rookery");
+  socket.dispatchEvent(new Event("error"));
+  assert.deepEqual([(await server.one()).path, socket.got], ["stream", []]);
+});
+
+Deno.test("a long message arrives in fragments, with pings between them", async () => {
+  using server = await opened();
+  const text = JSON.stringify([1, { at: 0, ...shown("first", 2) }]);
+  for (const data of [`+${text.slice(0, 9)}`, "7", `+${text.slice(9)}`, "+"]) {
+    await server.next(CLIENT_SILENCE_MS - 100);
+    server.socket.dispatchEvent(new MessageEvent("message", { data }));
+  }
+  assert.deepEqual([server.room.getSnapshot().n, server.socket.got], [2, [7]]);
+});
+
+Deno.test("a subscriber that returns waits for the current snapshot", async () => {
+  using server = await opened();
+  const seen: unknown[] = [];
+  server.unsubscribe();
+  server.room.subscribe((snapshot: unknown) => seen.push(snapshot));
+  await server.next();
+  assert.deepEqual(seen, []);
+});
