@@ -330,3 +330,50 @@ for (const { release, ignore, versions } of releases) {
     );
   }
 }
+
+for (const { release, ignore, versions, host } of hosts) {
+  Deno.test(
+    `pages keep a large view through asks, changing subscriptions and draining servers: host ${host}, release ${release}`,
+    { ignore },
+    async () => {
+      await using site = new Site(versions);
+      const node = await site.host(host), { sim } = site;
+      site.inUse = [await site.server("socket")];
+      await sim.advanceAsync(3_000);
+      const pages = both.map((version) => site.page(version, version));
+      const players = pages.map((page) => player(page, "room", "1"));
+      for (
+        const kind of [
+          "old",
+          "plain",
+          "old",
+          "batches",
+          "old",
+          "socket",
+        ] as const
+      ) {
+        const before = site.inUse[0]!, after = await site.server(kind);
+        const long = { type: "input", user: upTo(5_000).join("🐦"), n: 0 };
+        await sim.settle(node.actor("room", "1").ask(long));
+        for (const inUse of [[before, after], [after]]) {
+          site.inUse = inUse;
+          if (!inUse.includes(before)) before.api.close();
+          await sim.advanceAsync(6_000);
+          for (const [at, { actor, outcomes }] of players.entries()) {
+            const { unsubscribe } = pages[at]!.client.actor("missing", "1")
+              .subscribe({});
+            const n = outcomes.push(Promise.resolve());
+            const answer = await sim.settle(actor.ask({ type: "input", n }));
+            const { context } = await sim.settle(
+              node.actor("room", "1").snapshot(),
+            );
+            assert.deepEqual((answer as View).inputs, context.inputs);
+            unsubscribe();
+          }
+        }
+      }
+      await checkWhole(site, players, node);
+      assert.deepEqual(site.errors, []);
+    },
+  );
+}
