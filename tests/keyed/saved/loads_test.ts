@@ -25,16 +25,14 @@ async function withSave(all: SavingNodes, options = {}) {
   return node;
 }
 
-Deno.test("a key that has crashed doesn't start before its last save has arrived", async () => {
+Deno.test("a first event waits until its key has a row", async () => {
   await using all = new SavingNodes();
   const node = await all.saving(), release = holdCall(all, "append");
-  await all.ask(node, "1", add);
-  await all.pass(10);
-  await assert.rejects(all.ask(node, "1", { type: "crash" }));
   const asked = node.actor("room", "1").ask(add);
   await all.pass(500);
+  assert.equal(node.keyed.actor("room", "1").getSnapshot().context.n, 0);
   release();
-  assert.equal(await all.settle(asked), 2);
+  assert.equal(await all.settle(asked), 1);
 });
 
 Deno.test("a host reads at most 1,000 rows at once", async () => {
@@ -74,9 +72,10 @@ Deno.test("a call during a deletion waits, and gets a new key", async () => {
 
 Deno.test("a deletion waits for the save that is under way", async () => {
   await using all = new SavingNodes();
-  const node = await all.saving(), release = holdCall(all, "append");
+  const node = await withSave(all), release = holdCall(all, "append");
+  all.batches.length = 0;
   await all.ask(node, "1", add);
-  await all.pass(10);
+  await all.pass(1_010);
   const deleted = remove(node);
   await all.pass(500);
   assert.equal(all.batches.length, 1);
@@ -153,7 +152,7 @@ Deno.test("of several hosts, only the owner of a key takes its enqueued events",
   assert.deepEqual(all.seen("store_failed"), []);
 });
 
-Deno.test("an enqueued event waits if its key crashes while the inbox is read", async () => {
+Deno.test("an enqueued event counts once if another event throws while the inbox is read", async () => {
   await using all = new SavingNodes();
   const node = await withSave(all), release = holdAnswer(all, "readInboxes");
   await enqueue(all, "room/1");

@@ -130,43 +130,26 @@ Deno.test("15 s after a power failure, nobody is present if all have left", asyn
   assert.deepEqual((await all.contextOf(server, key)).present, []);
 });
 
-for (const isFragile of [false, true]) {
-  const what = isFragile
-    ? "starts only once more if it throws when they leave"
-    : "starts by itself, and learns who has left";
-  Deno.test(`after an exception, a key with users ${what}`, async () => {
-    await using world = await served();
-    const { all, holder, server, key } = world, page = world.enter("ann");
-    const fail = () => assert.fail("as ordered"), { on } = board.config as any;
-    const fragile = {
-      guard: ({ event }: any) => isFragile && !event.present[0],
-      actions: fail,
-    };
-    const machine = createMachine({
-      ...board.config,
-      on: {
-        crash: { actions: fail },
-        "rookery.presence": [fragile, on["rookery.presence"]],
-      },
-    } as any);
-    holder.host("room", machine, { ...saved, replace: true });
-    await all.pass(2_000);
-    page.leave();
-    await all.pass(100);
-    await assert.rejects(all.ask(server, key, { type: "crash" }));
-    await all.pass(8_000);
-    assert.deepEqual(
-      (await all.storedOf(key)).present,
-      isFragile ? ["ann"] : [],
-    );
-    if (!isFragile) {
-      await assert.rejects(all.ask(server, key, { type: "crash" }));
-    }
-    await all.pass(20_000);
-    assert.equal(all.seen("actor_crashed").length, 2);
-    assert.equal(holder.keyed.actor("room", key), undefined);
-  });
-}
+Deno.test("a key that throws when its users leave reports that once, and runs on", async () => {
+  await using world = await served();
+  const { all, holder, server, key } = world, page = world.enter("ann");
+  const { on } = board.config as any;
+  const fragile = {
+    guard: ({ event }: any) => !event.present[0],
+    actions: () => assert.fail("as ordered"),
+  };
+  const machine = createMachine({
+    ...board.config,
+    on: { ...on, "rookery.presence": [fragile, on["rookery.presence"]] },
+  } as any);
+  holder.host("room", machine, { ...saved, replace: true });
+  await all.pass(2_000);
+  page.leave();
+  await all.pass(30_000);
+  assert.equal(all.seen("actor_crashed").length, 1);
+  const { context } = await all.ask(server, key, { type: "count" });
+  assert.deepEqual([context.count, context.present], [1, ["ann"]]);
+});
 
 Deno.test("after a stop of all hosts, the save learns who has left, without a call", async () => {
   await using world = await served();

@@ -40,15 +40,16 @@ Deno.test("a key is saved before it stops as idle, and continues from there", as
   assert.deepEqual(all.losses, []);
 });
 
-Deno.test("a key that throws goes back to its last save, and that is reported", async () => {
+Deno.test("an event that throws is reported, and its key keeps its unsaved changes", async () => {
   await using all = new SavingNodes();
   const node = await all.saving();
   await all.ask(node, "1", add);
   await all.pass(10);
   await all.ask(node, "1", add);
-  await assert.rejects(all.ask(node, "1", { type: "crash" }));
-  assert.equal((await all.contextOf(node, "1")).n, 1);
-  assert.deepEqual(all.losses, ["room/1 crashed"]);
+  await assert.rejects(all.ask(node, "1", { type: "crash" }), { code: "exit" });
+  assert.equal((await all.contextOf(node, "1")).n, 2);
+  assert.equal(all.seen("actor_crashed").length, 1);
+  assert.deepEqual(all.losses, []);
 });
 
 Deno.test("a timer that came due while no host ran fires at the next load", async () => {
@@ -145,7 +146,7 @@ Deno.test("without the store, keys run and stay, new ones wait, and the metrics 
 Deno.test("a node that stops without its store reports only keys with changes", async () => {
   for (const [events, losses] of [[[], []], [[add], ["room/* stopped"]]]) {
     await using all = new SavingNodes();
-    const node = await all.saving();
+    const node = await all.saving(room, {}, { drain_ms: 5_000 });
     await all.ask(node, "1", add);
     await all.pass(10);
     all.cut.add(node);
@@ -158,11 +159,12 @@ Deno.test("a node that stops without its store reports only keys with changes", 
 Deno.test("a change during a write isn't taken for saved when the node stops", async () => {
   await using all = new SavingNodes();
   const node = await all.saving(), { store } = all, { append } = store;
+  await all.ask(node, "1", { type: "keep" });
   const held = Promise.withResolvers<void>();
   store.append = (batch: unknown) =>
     held.promise.then(() => append.call(store, batch));
   await all.ask(node, "1", add);
-  await all.pass(10);
+  await all.pass(300);
   await all.ask(node, "1", add);
   const stopped = node.stop();
   await all.pass(100);
@@ -204,7 +206,7 @@ Deno.test("a state that isn't data gets one warning, and is saved again once it 
   await all.pass(3_000);
   const [warning, ...more] = all.seen("state_warning");
   assert.match(warning.message, /can't be saved.*kept/s);
-  assert.deepEqual([more, all.batches], [[], []]);
+  assert.deepEqual([more, await all.storedOf("1")], [[], { kept: 0 }]);
   for (const key of "12") await all.ask(node, key, { type: "keep", value: 5 });
   await all.pass(1_100);
   assert.deepEqual(await all.storedOf("1"), { kept: 5 });

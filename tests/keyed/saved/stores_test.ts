@@ -137,7 +137,8 @@ Deno.test("on a real clock, a timer doesn't make a key that is only read look ch
     host.node.host("timed", machine, { store: { everyMs: 1 } });
     await host.node.actor("timed", "1").ask({ type: "read" });
   }
-  assert.equal(await store.load("timed/1"), undefined);
+  await using next = await start(store, 1);
+  assert.equal(await next.node.count("timed"), 0);
 });
 
 Deno.test("the commands list, count, check and delete saved actors, and a running one notices its deletion", () =>

@@ -72,16 +72,20 @@ Deno.test("a key has one write under way, and the next one has all changes since
   }
   release();
   await all.pass(1_000);
-  assert.deepEqual(all.batches.flat().map(({ seq }) => seq), [0, 1, 2]);
+  assert.deepEqual(all.batches.flat().map(({ seq }) => seq), [0, 1, 2, 3]);
   assert.equal((await all.storedOf("1")).n, 4);
 });
 
 Deno.test("beyond 256 writes, a state is encoded only when it is its turn", async () => {
   await using all = new SavingNodes();
   const node = await all.saving(room, rarely), keys = keysUpTo(260);
+  await all.settle(
+    Promise.all(keys.map((key) => node.actor("room", key).ask(keep()))),
+  );
+  await all.pass(1_000);
   const release = holdCall(all, "append");
   await addToAll(all, node, keys);
-  await all.pass(10);
+  await all.pass(300);
   await addToAll(all, node, keys);
   release();
   await all.pass(10);
@@ -119,7 +123,8 @@ Deno.test("a node that has stopped leaves no timer for its loads and saves", asy
 
 Deno.test("a write that fails after its node has stopped isn't repeated", async () => {
   await using all = new SavingNodes();
-  const node = await all.saving(), write = Promise.withResolvers();
+  const node = await withSave(all, {}, { drain_ms: 5_000 });
+  const write = Promise.withResolvers();
   intercept(all, "append", () => write.promise);
   await all.ask(node, "1", add);
   await all.settle(node.stop());
@@ -140,7 +145,7 @@ Deno.test("a key that is called during its last save as idle continues without t
   release();
 });
 
-Deno.test("a key that crashes while its row is checked causes no further warning", async () => {
+Deno.test("an event that throws while its row is checked loses nothing", async () => {
   await using all = new SavingNodes();
   const node = await withSave(all);
   intercept(all, "append", () => Promise.resolve([false]));
@@ -151,7 +156,7 @@ Deno.test("a key that crashes while its row is checked causes no further warning
   release();
   await all.pass(100);
   assert.deepEqual(all.seen("state_warning"), []);
-  assert.deepEqual(all.losses, ["room/1 crashed"]);
+  assert.deepEqual([(await all.storedOf("1")).n, all.losses], [2, []]);
 });
 
 Deno.test("after a write whose answer is lost, a field that returns to its old value is found again", async () => {
@@ -223,7 +228,7 @@ Deno.test("a key that doesn't fit its new machine is saved with its last changes
   assert.deepEqual([(await all.storedOf("1")).n, all.losses], [2, []]);
 });
 
-Deno.test("a key that crashes as it continues with a new machine is reported once", async () => {
+Deno.test("a key whose new machine throws as it continues keeps its save", async () => {
   await using all = new SavingNodes();
   const node = await withSave(all);
   const broken = createMachine({
@@ -232,7 +237,8 @@ Deno.test("a key that crashes as it continues with a new machine is reported onc
   });
   node.host("room", broken, { ...saved, replace: true });
   await all.pass(100);
-  assert.deepEqual(all.losses, ["room/1 crashed"]);
+  await assert.rejects(all.ask(node, "1", add), /as ordered/);
+  assert.deepEqual([(await all.storedOf("1")).n, all.losses], [1, []]);
 });
 
 Deno.test("a key that no host can run is saved when its node stops", async () => {
