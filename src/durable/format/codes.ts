@@ -14,6 +14,9 @@ export const NO_SENDER = "";
 /** The `value` of a row without an actor: one was deleted or has turned a message down, or only listeners have come. */
 export const DELETED = "", LISTENED = "listened";
 
+/** The `value` of the unlisted row of a saved key that still has its first state. Its status is `deleted` too. */
+export const UNCHANGED = "unchanged";
+
 /** Whether an actor has failed too often, and waits for an operator. */
 export function isParked(failures: Failures | undefined): boolean {
   return failures?.retryAtMs === null;

@@ -135,14 +135,18 @@ Deno.test("a write that fails after its node has stopped isn't repeated", async 
   assert.equal(all.sim.clock.timersWaiting, timers);
 });
 
-Deno.test("a key that is called during its last save as idle continues without the store", async () => {
+Deno.test("a key that is called during its last save as idle claims its row again, without loading it", async () => {
   await using all = new SavingNodes();
   const node = await withSave(all, { idleMs: 400 });
   const release = holdCall(all, "append");
   await all.pass(600);
   assert.equal(node.keyed.actor("room", "1"), undefined);
-  assert.equal(await all.ask(node, "1", add, { timeoutMs: 200 }), 2);
+  intercept(all, "load", failure, Infinity);
+  const asked = node.actor("room", "1").ask(add);
+  await all.pass(200);
+  assert.equal(node.keyed.actor("room", "1").getSnapshot().context.n, 1);
   release();
+  assert.equal(await all.settle(asked), 2);
 });
 
 Deno.test("an event that throws while its row is checked loses nothing", async () => {
