@@ -1,8 +1,9 @@
 /**
  * When a copy that belongs elsewhere stops taking messages, and when it may leave.
  *
- * A copy takes messages until it pauses, however long that takes. Only a stop of its node, or a second copy, sets a
- * deadline. A copy that still works shortly before it is frozen: it takes no messages, so that its work comes to an end.
+ * A copy takes messages until it pauses, however long that takes. Only a stop of its node, a second copy, or the loss of
+ * its host's store sets a deadline.
+ * A copy that still works shortly before it is frozen: it takes no messages, so that its work comes to an end.
  *
  * @module
  */
@@ -27,6 +28,8 @@ export interface DeadlinesParts {
 export class Deadlines {
   /** When a copy was last frozen. */
   frozenAtMs = -Infinity;
+  /** Since when the host stands by. Its copies are frozen and packed as in a stop, but none is given up. */
+  standbySinceMs = Infinity;
   readonly #parts: DeadlinesParts;
   readonly #frozenMs: number;
   #stopSinceMs = Infinity;
@@ -77,7 +80,11 @@ export class Deadlines {
   /** Whether a running copy may be packed. Freezes one that still works when its deadline is near. */
   mayPack(copy: Copy, nowMs: number): boolean {
     if (!copy.isWorking) return true;
-    const dueAtMs = this.dueAtMs(copy), frozenMs = this.#frozenMs;
+    const frozenMs = this.#frozenMs;
+    const dueAtMs = Math.min(
+      this.dueAtMs(copy),
+      this.standbySinceMs + PATIENCE * this.#parts.drainMs,
+    );
     if (copy.state.type === "running" && nowMs >= dueAtMs - frozenMs) {
       copy.freeze(nowMs);
       this.frozenAtMs = nowMs;

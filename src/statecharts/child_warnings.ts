@@ -26,12 +26,7 @@ export function childWarningsOf(
   if (seen.has(machine)) return [];
   seen.add(machine);
   const nodes = nodesOf(machine);
-  const invokes = nodes.flatMap(({ invoke }) => invoke);
-  const names = [
-    ...Object.keys(machine.implementations.actors),
-    ...invokes.map(({ src }) => src),
-  ];
-  const logics = names.flatMap((name) => logicOf(machine, name) ?? []);
+  const logics = logicsIn(machine);
   const own = nodes.flatMap((node) => warningsIn(machine, node));
   // What `enqueueActions` or `assign` spawns can't be seen, but it is durable if the machine has nothing else to spawn.
   const spawnsOnlyChildren = logics.length > 0 &&
@@ -51,6 +46,25 @@ export function childWarningsOf(
       isMachine(logic) ? childWarningsOf(logic, seen) : []
     ),
   ];
+}
+
+/** Lists the types of the durable children that a machine or its ordinary child machines can start. */
+export function childTypesIn(machine: AnyStateMachine): readonly string[] {
+  const machines = new Set([machine]), types = new Set<string>();
+  for (const logic of machines.values().flatMap(logicsIn)) {
+    const type = childTypeOf({ logic });
+    if (type !== undefined) types.add(type);
+    else if (isMachine(logic)) machines.add(logic);
+  }
+  return [...types];
+}
+
+function logicsIn(machine: AnyStateMachine): readonly Logic[] {
+  const names = [
+    ...Object.keys(machine.implementations.actors),
+    ...nodesOf(machine).flatMap(({ invoke }) => invoke).map(({ src }) => src),
+  ];
+  return names.flatMap((name) => logicOf(machine, name) ?? []);
 }
 
 function warningsIn(

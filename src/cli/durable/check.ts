@@ -5,7 +5,6 @@
  */
 import { resolve } from "node:path";
 import { pathToFileURL } from "node:url";
-import { isSaved } from "../../durable/actor/hosted_type.ts";
 import {
   checkStored,
   storedTypes,
@@ -38,7 +37,7 @@ export async function check(
       );
       isFitting &&= report.misfits === 0;
       reports.push(report);
-      if (!json) printReport(report, wake, isSaved(Reflect.get(type, "store")));
+      if (!json) printReport(report, wake);
     }
     const unchecked = stored.filter((type) => !types.has(type));
     if (json) printJson({ ok: isFitting, types: reports, unchecked });
@@ -60,9 +59,8 @@ export async function typesOf(
 }
 
 function printReport(
-  { type, actors, misfits, reasons, additions, doubts }: TypeReport,
+  { type, actors, misfits, reasons, additions, doubts, warnings }: TypeReport,
   isWoken: boolean,
-  saves: boolean,
 ): void {
   const count = actors.toLocaleString("en");
   const summary = misfits === 0
@@ -71,9 +69,7 @@ function printReport(
   console.log(printable(`${type}: ${summary}`));
   printReasons(reasons);
   if (additions.length > 0) {
-    const when = saves
-      ? "these continue when they are loaded"
-      : isWoken
+    const when = isWoken
       ? "these continue now"
       : "these continue when they are loaded. After you deploy, run this with --wake";
     console.log(printable(`${type}: ${when}`));
@@ -86,6 +82,10 @@ function printReport(
       ),
     );
     printReasons(doubts);
+  }
+  if (warnings) {
+    console.log(printable(`${type}: these fit, but their data would change`));
+    printReasons(warnings);
   }
 }
 

@@ -19,6 +19,9 @@ const durableParts = {
   failures: "failed work",
 } as const;
 
+/** Is appended to the stamp of a save by a write that leaves its state alone, such as one that changes when it is due. */
+export const TIDIED = "+";
+
 /** Whether a host that saves has left this stamp in a row, and not a durable one. Commands leave no stamp of their own. */
 export function isSavedStamp(stamp: string): boolean {
   return /\/\d+\+*$/.test(stamp);

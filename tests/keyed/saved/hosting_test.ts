@@ -6,6 +6,7 @@ import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
 import { encodeInboxEvent } from "../../../src/durable/format/inbox_event.ts";
 import { append } from "../../../src/durable/mod.ts";
 import { checkStored } from "../../../src/durable/operate/stored_check.ts";
+import { isSameSave } from "../../../src/keyed/saved/descent.ts";
 import { KeyWatches } from "../../../src/inspector/node/key_watches.ts";
 import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
 import { connecting } from "../../support/sim_distribution.ts";
@@ -187,7 +188,7 @@ Deno.test("a durable actor with parts that a save lacks is kept until it is dura
   ]);
 });
 
-Deno.test("the check neither wakes a saved key nor minds its inbox, and says if it can't read a table", async () => {
+Deno.test("the check wakes a saved key without changing it, ignores its inbox, and says if it can't read a table", async () => {
   await using all = new SavingNodes();
   for (const [key, options] of Object.entries({ durable, saved })) {
     const node = await all.saving(room, options);
@@ -207,7 +208,9 @@ Deno.test("the check neither wakes a saved key nor minds its inbox, and says if 
     );
   const { misfits, additions, doubts } = await check();
   assert.deepEqual([misfits, additions[0]!.actors, doubts], [0, 2, []]);
-  assert.deepEqual(await all.store.load("room/saved"), before);
+  const { state, dueAtMs, head } = await all.store.load("room/saved");
+  assert.deepEqual([state, dueAtMs], [before.state, 1]);
+  assert.ok(isSameSave(head, before.head));
   all.store.listLogs = () => Promise.reject(new Error("no such table"));
   assert.deepEqual((await check()).doubts, [{
     reason: "Cannot look for enqueued events and logs: no such table",
@@ -306,7 +309,7 @@ for (const isAbandoned of [true, false]) {
   const what = isAbandoned
     ? "releases the durable work that it abandons after 5 s"
     : "keeps its lease if it abandons no durable work";
-  Deno.test(`a stopping node ${what}, while its last saves go on`, async () => {
+  Deno.test(`a stopping node ${what}, while it only has rows to release`, async () => {
     await using all = new SavingNodes();
     let starts = 0;
     const job = room.provide({
@@ -335,13 +338,12 @@ for (const isAbandoned of [true, false]) {
     if (isAbandoned) {
       await all.pass(4_900);
       assert.equal(starts, 1);
-      await addAll();
       await all.pass(1_300);
       assert.deepEqual([starts, isStopped], [2, false]);
     }
     await all.settle(stopped);
     const saves = await Promise.all(keys.map((key) => all.storedOf(key)));
-    assert.ok(saves.every(({ n }) => n === (isAbandoned ? 2 : 1)));
+    assert.ok(saves.every(({ n }) => n === 1));
     assert.equal(store.takenLeases.size - leases, isAbandoned ? 1 : 0);
     assert.deepEqual([all.losses, all.seen("lease_lost")], [[], []]);
   });

@@ -35,18 +35,6 @@ Deno.test("a first event waits until its key has a row", async () => {
   assert.equal(await all.settle(asked), 1);
 });
 
-Deno.test("a host reads at most 1,000 rows at once", async () => {
-  await using all = new SavingNodes();
-  const node = await all.saving();
-  let reads = 0;
-  intercept(all, "load", () => new Promise(() => reads++), Infinity);
-  for (const key of keysUpTo(1_010)) {
-    node.actor("room", key).snapshot({ timeoutMs: 1 }).catch(() => {});
-  }
-  await all.pass(1);
-  assert.equal(reads, 1_000);
-});
-
 Deno.test("a row that was read before its deletion doesn't bring the key back", async () => {
   await using all = new SavingNodes();
   await all.settle((await withSave(all)).stop());

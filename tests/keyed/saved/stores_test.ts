@@ -161,7 +161,7 @@ Deno.test("the commands list, count, check and delete saved actors, and a runnin
     const module = fileURLToPath(new URL("hosting.ts", import.meta.url));
     assert.match(
       await run("check", module, "--wake"),
-      /room: 2 fit\nroom: these continue when they are loaded\n/,
+      /room: 2 fit\nroom: these continue now\n/,
     );
     await run("delete", "room/1");
     await eventually(async () =>

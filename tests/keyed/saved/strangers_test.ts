@@ -11,7 +11,12 @@ Deno.test("a host without a lease in this store is reported once, after 5 s, how
     access: { health: { isFailing: false } },
     savers: () => ["a", "b", "c"],
   };
-  const strangers = new Strangers(store, clock, (node) => warned.push(node));
+  const strangers = new Strangers(
+    "room",
+    store,
+    clock,
+    (text) => warned.push(text[0]!),
+  );
   const counts = [3_000, 3_000, 6_000].map((ms) => {
     strangers.review();
     clock.advance(ms);
