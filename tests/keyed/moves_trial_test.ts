@@ -7,27 +7,31 @@
 import assert from "node:assert/strict";
 import { scenario } from "../support/sim_scenario.ts";
 import { compare } from "./moves_trial/comparison.ts";
-import { playScene, scenes } from "./moves_trial/scenes.ts";
+import { playScene, scenesFor } from "./moves_trial/scenes.ts";
 import { Society } from "./moves_trial/society.ts";
 
-scenario(
-  "a random machine that moves does what plain XState does",
-  async (seed) => {
-    assert.equal(await compare(seed), undefined);
-  },
-  { count: 120 },
-);
-
-scenario(
-  "keys that call each other lose nothing while hosts come and go",
-  async (seed) => {
-    assert.equal(await new Society(seed).play(), undefined);
-  },
-  { count: 32 },
-);
-
-for (const [name, scene] of Object.entries(scenes)) {
-  scenario(name, async (seed) => {
-    assert.equal(await playScene(scene, seed), undefined);
-  }, { count: 16 });
+for (const isSaved of [false, true]) {
+  const check = (
+    name: string,
+    count: number,
+    play: (seed: number) => Promise<string | undefined>,
+  ): void =>
+    scenario(
+      isSaved ? `saved: ${name}` : name,
+      async (seed) => assert.equal(await play(seed), undefined),
+      { count: isSaved ? count / 2 : count },
+    );
+  check(
+    "a random machine that moves does what plain XState does",
+    120,
+    (seed) => compare(seed, isSaved),
+  );
+  check(
+    "keys that call each other lose nothing while hosts come and go",
+    32,
+    (seed) => new Society(seed, isSaved).play(),
+  );
+  for (const [name, scene] of scenesFor(isSaved)) {
+    check(name, 16, (seed) => playScene(scene, seed, isSaved));
+  }
 }

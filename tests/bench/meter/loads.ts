@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine, fromPromise, setup } from "xstate";
 import { type Node, type Reply, reply, startNode } from "../../../mod.ts";
+import { MemoryStore } from "../../../src/durable/mod.ts";
 
 /** Runs operation number `n`. */
 export type Operation = (n: number) => Promise<void>;
@@ -81,6 +82,25 @@ export const loads: Readonly<Record<string, Load>> = {
       );
       await actors[0]!.snapshot();
       return counting(actors.length, (key) => actors[key]!.ask(add));
+    },
+  },
+  /** Asks one of 100 saved counters on the caller's own node, where the step is the largest part of a call. */
+  saved: {
+    needs: "port",
+    window: 6_400,
+    ms: 0.02,
+    async start() {
+      const durable = { store: new MemoryStore() };
+      const node = await startNode({ topologies: {}, durable });
+      node.host("counter", counter, { store: { everyMs: 1_000 } });
+      const actors = Array.from(
+        { length: 100 },
+        (_, key) => node.actor("counter", `k${key}`),
+      );
+      const operation = counting(actors.length, (key) => actors[key]!.ask(add));
+      // First events wait for their rows, which needs the time to pass.
+      await Promise.all(actors.map((_, n) => operation(n)));
+      return operation;
     },
   },
 };

@@ -5,6 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import { startNode } from "rookery";
+import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 
 /** As decision 31 numbers them. */
@@ -32,12 +33,20 @@ export class Cluster {
   readonly stops = new Map<any, number>();
   /** Whether the story allows this loss, crash or dropped message. */
   mayLose = (_event: any): boolean => false;
+  /** Only if the keys are saved. */
+  readonly #store: MemoryStore | undefined;
   readonly #beganMs: number;
   #fault: string | undefined;
   #isOver = false;
   #count = 0;
 
-  constructor(seed: number, delayMsMin = 0.1, delayMsMax = 1) {
+  constructor(
+    seed: number,
+    isSaved: boolean,
+    delayMsMin = 0.1,
+    delayMsMax = 1,
+  ) {
+    this.#store = isSaved ? new MemoryStore() : undefined;
     this.sim = simulation({ seed, conditions: { delayMsMin, delayMsMax } });
     this.#beganMs = this.sim.clock.nowMs();
   }
@@ -88,6 +97,7 @@ export class Cluster {
       name,
       topologies: {},
       distribution: { cookie, connect, ...distribution },
+      ...this.#store && { durable: { store: this.#store } },
       ...settings,
     };
     const node = await startNode(
@@ -103,7 +113,8 @@ export class Cluster {
 
   /** Lets a node host a type in memory. */
   host(node: any, type: string, machine: any, options: object = {}): void {
-    node.host(type, machine, { store: false, ...options });
+    const store = this.#store ? { everyMs: 500 } : false;
+    node.host(type, machine, { store, ...options });
   }
 
   async ready(node: any): Promise<void> {

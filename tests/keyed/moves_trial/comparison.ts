@@ -4,6 +4,7 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
 import { VirtualClock } from "rookery/sim";
 import { createActor } from "xstate";
 import { ended, isRunning } from "../../../src/statecharts/xstate_internals.ts";
@@ -22,7 +23,10 @@ interface Step {
 }
 
 /** Returns the first fault. */
-export async function compare(seed: number): Promise<string | undefined> {
+export async function compare(
+  seed: number,
+  isSaved: boolean,
+): Promise<string | undefined> {
   const dice = new Dice(`steps ${seed}`), { below, chance, pick, some } = dice;
   const steps = some(6, 8, (): Step => ({
     what: chance(0.6) ? "event" : pick(["succeed", "fail", "emit"] as const),
@@ -34,7 +38,9 @@ export async function compare(seed: number): Promise<string | undefined> {
   console.warn = () => {};
   try {
     const expected = await runPlain(seed, steps);
-    if (expected.length > 0) return await runKey(seed, dice, steps, expected);
+    if (expected.length > 0) {
+      return await runKey(seed, isSaved, dice, steps, expected);
+    }
   } finally {
     console.warn = warn;
   }
@@ -89,12 +95,13 @@ function isLeftBehind(actor: any): boolean {
 
 async function runKey(
   seed: number,
+  isSaved: boolean,
   { below, chance }: Dice,
   steps: Step[],
   expected: string[][],
 ): Promise<string | undefined> {
   // Links take no time, since a key's timers stand still while it is on the wire.
-  const cluster = new Cluster(seed, 0, 0), hosts: any[] = [];
+  const cluster = new Cluster(seed, isSaved, 0, 0), hosts: any[] = [];
   const outside = new Outside(), machine = randomMachine(seed, outside);
   outside.restarted = (name, isSameId) => {
     const isLate = cluster.stopAgesMs.some((ms) =>
@@ -123,6 +130,10 @@ async function runKey(
   return await cluster.play(async () => {
     await join();
     await key().snapshot();
+    // The first event of a saved key waits for its row.
+    if (isSaved) {
+      await assert.rejects(key().ask({ type: "none" }), { code: "unhandled" });
+    }
     for (const [at, lines] of expected.entries()) {
       const endMs = cluster.now + STEP_MS;
       take(steps[at]!, key(), outside);

@@ -1,6 +1,6 @@
 /**
  * Runs the trial of moves for a range of seeds, each with a comparison, a society and one scene. For a single seed, it
- * tells what happens.
+ * tells what happens. With `SAVED=1`, the keys are saved.
  *
  *     deno run -A --no-check tests/keyed/moves_trial/run.ts FIRST [LAST]
  *
@@ -8,18 +8,18 @@
  */
 import { story } from "./cluster.ts";
 import { compare } from "./comparison.ts";
-import { playScene, scenes } from "./scenes.ts";
+import { playScene, scenesFor } from "./scenes.ts";
 import { Society } from "./society.ts";
 
 const [first = 1, last = first] = Deno.args.map(Number);
 if (first === last) story.log = console.log;
-const all = Object.values(scenes);
+const isSaved = Deno.env.get("SAVED") === "1", all = scenesFor(isSaved);
 let passed = 0;
 for (let seed = first; seed <= last; seed++) {
   const faults = Object.entries({
-    comparison: await compare(seed),
-    society: await new Society(seed).play(),
-    scene: await playScene(all[seed % all.length]!, seed),
+    comparison: await compare(seed, isSaved),
+    society: await new Society(seed, isSaved).play(),
+    scene: await playScene(all[seed % all.length]![1], seed, isSaved),
   }).filter(([, fault]) => fault);
   for (const [part, fault] of faults) {
     console.log(`seed ${seed}: the ${part} breaks ${fault}`);

@@ -18,7 +18,7 @@ const counter = x.createMachine({
 });
 
 /** By what they show. */
-export const scenes: Record<string, Scene> = {
+const scenes: Record<string, Scene> = {
   "a host that is connecting over a slow link isn't alone": slowHandshake,
   "a host that can't reach anybody doesn't wait for them": nobodyThere,
   "a long handover outlasts the default drain, but not drain_ms": longHandover,
@@ -26,12 +26,20 @@ export const scenes: Record<string, Scene> = {
   "of two copies, the used one stays, or else the older": twoCopies,
 };
 
+/** A saved key doesn't start beyond a network partition, so it has no second copy. */
+export function scenesFor(isSaved: boolean): [name: string, Scene][] {
+  return Object.entries(scenes).filter(([, scene]) =>
+    !isSaved || scene !== twoCopies
+  );
+}
+
 /** Returns the first fault. */
 export function playScene(
   scene: Scene,
   seed: number,
+  isSaved: boolean,
 ): Promise<string | undefined> {
-  const cluster = new Cluster(seed);
+  const cluster = new Cluster(seed, isSaved);
   return cluster.play(() => scene(cluster, new Dice(`scene ${seed}`)));
 }
 

@@ -38,13 +38,13 @@ export class Society {
   #hasOdd = false;
   #isCalling = true;
 
-  constructor(seed: number) {
+  constructor(seed: number, isSaved: boolean) {
     const { chance, pick } = this.#dice = new Dice(`society ${seed}`);
     const delaysMs = pick<[number, number]>([[0.1, 1], [0.1, 1], [1, 8], [
       10,
       30,
     ]]);
-    this.#cluster = new Cluster(seed, ...delaysMs);
+    this.#cluster = new Cluster(seed, isSaved, ...delaysMs);
     this.#drainMs = pick([undefined, undefined, undefined, 8_000, 20_000]);
     this.#limits = chance(0.3) ? { frame_bytes_max: 300_000 } : {};
     this.#records = new Records(this.#cluster, this.#drainMs ?? 5_000);

@@ -273,8 +273,7 @@ export async function trial(
       }
       enqueue(() => event.reply?.(step));
     });
-    const fail = ({ context }: any) => {
-      excuse(context.key), pages.disturb()();
+    const fail = () => {
       throw new Error("a bug in the machine");
     };
     return setup({ actors: { probe } }).createMachine({
