@@ -1,0 +1,75 @@
+/**
+ * The timers of saved keys that aren't in memory.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { createMachine } from "xstate";
+import { SavingNodes } from "./nodes.ts";
+
+const bid = { type: "bid" };
+
+/** Takes bids for 5 s. Calls `note` then, and again 5 s later. */
+const auction = (note: () => void): any =>
+  createMachine({
+    initial: "open",
+    states: {
+      open: { after: { 5_000: "sold" }, on: { bid: { actions: () => {} } } },
+      sold: { entry: note, after: { 5_000: "over" } },
+      over: { entry: note },
+    },
+  });
+
+Deno.test("a chain of timers wakes an idle key on time, without a warning", async () => {
+  await using all = new SavingNodes();
+  const { clock } = all.sim, times: number[] = [];
+  const machine = auction(() => times.push(clock.nowMs()));
+  const node = await all.saving(machine, { idleMs: 500 });
+  await all.ask(node, "1", bid);
+  const beganMs = clock.nowMs();
+  await all.pass(4_000);
+  assert.equal(node.keyed.count("room"), 0);
+  await all.pass(8_000);
+  const tenths = times.map((ms) => Math.round((ms - beganMs) / 100));
+  assert.deepEqual([tenths, all.seen("state_warning")], [[50, 100], []]);
+});
+
+Deno.test("after a restart, an overdue timer fires before the first call, and also without one", async () => {
+  await using all = new SavingNodes();
+  let sold = 0;
+  const machine = auction(() => sold++), first = await all.saving(machine);
+  for (const key of "12") await all.ask(first, key, bid);
+  await all.settle(first.stop());
+  await all.pass(6_000);
+  const next = await all.saving(machine);
+  await assert.rejects(all.ask(next, "1", bid), { code: "unhandled" });
+  await all.pass(1_000);
+  assert.equal(sold, 2);
+});
+
+for (
+  const [wakesLoops, beats, warnings] of [[undefined, 1, 1], [false, 1, 0], [
+    true,
+    5,
+    0,
+  ]]
+) {
+  Deno.test(`with wakesLoops ${wakesLoops}, the loop of an idle key runs ${beats} of 5 times`, async () => {
+    await using all = new SavingNodes();
+    let count = 0;
+    const beat = { target: "on", reenter: true, actions: () => count++ };
+    const machine = createMachine({
+      initial: "off",
+      states: { off: { on: { bid: "on" } }, on: { after: { 3_000: beat } } },
+    });
+    const store = { everyMs: 1_000, wakesLoops };
+    const node = await all.saving(machine, { store, idleMs: 500 });
+    await all.ask(node, "1", bid);
+    await all.pass(16_500);
+    const warned = all.seen("state_warning").filter(({ message }) =>
+      /wakesLoops/.test(message)
+    );
+    assert.deepEqual([count, warned.length], [beats, warnings]);
+  });
+}
