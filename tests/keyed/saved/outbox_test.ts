@@ -112,6 +112,23 @@ Deno.test("a host with store: false reports the unconfirmed events of a key that
   ]);
 });
 
+Deno.test("the events of a deleted key still arrive, or are reported when its node stops", async () => {
+  for (const isHosted of [true, false]) {
+    await using all = new SavingNodes();
+    const node = await all.saving(shop);
+    for (const item of "ab") await sell(all, node, item);
+    await all.pass(1_100);
+    await all.settle(node.actor("room", "1").delete());
+    assert.doesNotMatch((await all.store.load("room/1")).state, /note/);
+    if (isHosted) {
+      node.host("book", book);
+      assert.equal(await itemsOf(all, node), "ab");
+    }
+    await all.settle(node.stop());
+    assert.equal(all.seen("message_dropped").length, isHosted ? 0 : 2);
+  }
+});
+
 Deno.test("a sendTo throws once the unconfirmed events are too long", async () => {
   await using all = new SavingNodes();
   const node = await all.saving(shop, { store: { everyMs: 60_000 } });
