@@ -45,7 +45,7 @@ export class LogSubscription {
     const { service, session } = this.#outlet, { signal } = this.#stop;
     const { name, mark, after, ...range } = this.#wanted.log!;
     try {
-      this.#access = new Access(service, session, this.#wanted);
+      this.#access = new Access(service, session.login, this.#wanted);
       const view = this.#access.logView(name);
       if (!await this.#authorize()) throw new Refusal("forbidden");
       const log = this.#access.handle.log(name);
@@ -158,7 +158,7 @@ export class LogSubscription {
     try {
       // The credentials may only be old. The client comes back with its current ones, and gets the refusal then.
       if (await this.#authorize(seen)) this.flush();
-      else this.#outlet.end();
+      else this.#outlet.session.revoke();
     } catch (error) {
       this.#fail(error);
     }

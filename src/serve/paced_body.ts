@@ -7,7 +7,10 @@
 import { slicesOf } from "../wire/chunks.ts";
 import type { Service } from "./access.ts";
 import { Refusal } from "./refusal.ts";
-import type { BodySink, Sink, Source } from "./transports.ts";
+import type { BodySink, Source } from "./transports.ts";
+
+/** A source never waits: it is to end when `write` returns false. */
+type Content = string | Omit<Source, "drained">;
 
 /** @throws {Refusal} If the user must read earlier answers first. */
 export function checkUnread({ unread, limits }: Service, user: unknown): void {
@@ -19,7 +22,7 @@ export function checkUnread({ unread, limits }: Service, user: unknown): void {
 export class PacedBody implements Source {
   readonly #service: Service;
   readonly #user: unknown;
-  readonly #content: string | Source;
+  readonly #content: Content;
   readonly #pieces: string[] = [];
   /** Undefined after the end too. */
   #sink: BodySink | undefined;
@@ -27,14 +30,14 @@ export class PacedBody implements Source {
   /** Set while the client is behind. */
   #stall: unknown;
 
-  constructor(service: Service, user: unknown, content: string | Source) {
+  constructor(service: Service, user: unknown, content: Content) {
     this.#service = service;
     this.#user = user;
     this.#content = content;
   }
 
-  start(sink: Sink): void {
-    this.#sink = sink as BodySink;
+  start(sink: BodySink): void {
+    this.#sink = sink;
     const content = this.#content;
     const write = (text: string): boolean => this.#add(text);
     const end = (): void => {

@@ -11,13 +11,14 @@ import { runInNewContext } from "node:vm";
 import { ActorError } from "../../src/api/actor_error.ts";
 import { Allowances } from "../../src/serve/allowance.ts";
 import { Beats } from "../../src/serve/beats.ts";
+import { EventStream } from "../../src/serve/event_stream.ts";
 import { Feeds } from "../../src/serve/feeds.ts";
 import { freeze, jsonOf } from "../../src/serve/json.ts";
 import { resolve } from "../../src/serve/options.ts";
 import { Presences } from "../../src/serve/presence.ts";
 import { returned } from "../../src/serve/refusal.ts";
 import { actorIn } from "../../src/serve/report.ts";
-import { Streams } from "../../src/serve/streams.ts";
+import { Sessions } from "../../src/serve/session.ts";
 import { VirtualClock } from "../../src/sim/clock.ts";
 
 const { limits } = resolve({}, {});
@@ -138,21 +139,29 @@ Deno.test("a report of who is present that doesn't arrive ends no subscription, 
   }
 });
 
-Deno.test("a stream that is dismissed before its response begins ends that at once, and counts as ended once", () => {
+Deno.test("a stream that is dismissed before its response begins ends that at once, and counts as ended once", async () => {
   const clock = new VirtualClock(), log: string[] = [];
-  const streams = new Streams(
-    { clock, limits: { ...limits, streamsPerCaller: 1 } } as any,
-  );
-  const open = () =>
-    streams.open({ caller: "ann" } as any, { subscriptions: [{ type: "a" }] });
-  const stream = open();
-  streams.dismiss();
+  const sessions = new Sessions();
+  const service: any = {
+    clock,
+    limits: { ...limits, streamsPerCaller: 1 },
+    warn() {},
+  };
+  async function open() {
+    const stream = new EventStream(service, sessions, {} as any);
+    await stream.open(() => ({ caller: "ann" }) as any, {
+      subscriptions: [{ type: "a" }],
+    });
+    return stream;
+  }
+  const stream = await open();
+  sessions.dismiss();
   stream.start({
     write: (text) => log.push(text) > 0,
     end: () => log.push("end"),
   });
   assert.deepEqual([log, clock.timersWaiting], [["end"], 0]);
-  open();
+  await open();
   stream.end();
-  assert.throws(open, /can have 1 streams/);
+  await assert.rejects(open, /can have 1 streams/);
 });

@@ -17,6 +17,7 @@ import {
   target,
 } from "./raw_client.ts";
 import { numbers, room } from "./room.ts";
+import { watchSessions } from "./session_chart.ts";
 import { type Random, randomOf } from "./trial/values.ts";
 
 const limits = {
@@ -96,6 +97,7 @@ function messagesOf(random: Random, epoch: string) {
 scenario(
   "random messages bring a revoked user nothing, disturb nobody, and leave nothing behind",
   async (seed) => {
+    using _chart = watchSessions();
     const random = randomOf(seed),
       timers = new Set(),
       callers: WeakRef<object>[] = [];

@@ -147,10 +147,14 @@ Deno.test("a stream gets short updates until the page ends it, and then another 
 Deno.test("requests wait for the rate, and a stream that the page ends meanwhile doesn't start", async () => {
   await using world = await room({
     socket: true,
-    limits: { eventsPerSecond: 1 },
+    limits: { eventsPerSecond: 1, subscriptions: 1 },
   });
   const page = await admitted(world);
   for (const id of [2, 3]) await page.say(call(id, "send"));
+  for (const _ of numbers(4)) {
+    await page.say([1, "stream", { subscriptions: [{ type: "none" }] }]);
+    await page.say([1]);
+  }
   await page.say(stream());
   await page.say([1]);
   assert.deepEqual(world.taken, [2]);

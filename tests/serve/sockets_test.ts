@@ -128,9 +128,9 @@ Deno.test("updates don't queue up for a page that doesn't read, and unread answe
   assert.deepEqual(closed, [false, false, false, true]);
 });
 
-// The rate allows a burst of one second and a wait of five, and the request for the stream has counted too.
+// The rate allows a burst of one second and a wait of five.
 for (
-  const [limits, taken] of [[{ eventsPerSecond: 2 }, 11], [{
+  const [limits, taken] of [[{ eventsPerSecond: 2 }, 12], [{
     unansweredEvents: 2,
   }, 16]] as const
 ) {

@@ -1,0 +1,214 @@
+/**
+ * One client's connection, whether it is a WebSocket or an event stream. The session owns its heartbeat, its
+ * reauthorization and its end. `actors/serve/session.ts` draws its states.
+ *
+ * @module
+ */
+import { type AsyncContext, currentContext } from "../ports/async_context.ts";
+import { KEEP_ALIVE_MS, SILENCE_MS } from "../protocol/served.ts";
+import { idOf, type Login, type Service } from "./access.ts";
+import { Refusal, refusalOf } from "./refusal.ts";
+import { Tally } from "./tally.ts";
+
+/** Heartbeats leave at multiples of this time, in ms, so that the process wakes once for many sessions. */
+const BEAT_GRID_MS = 250;
+
+/** How long a session that drains waits for its calls, in ms. */
+const DRAIN_MS = 5_000;
+
+export type SessionState =
+  | "greeting"
+  | "identifying"
+  | "open"
+  | "draining"
+  | "closed";
+
+/** Why a session closes, if it matters to the transport. */
+export type Ending = "silent" | "drained" | undefined;
+
+export interface Transport {
+  /** Its name in reports and metrics. */
+  readonly name: "socket" | "stream";
+  /** Whether the client answers heartbeats here, so that silence means it is gone. */
+  readonly isAnswering: boolean;
+  /** Whether a call has started, and has no answer yet. */
+  readonly isBusy: boolean;
+  heartbeat(): void;
+  /** Runs `identify` again, with the latest credentials that it can get. */
+  identifyAgain(): Promise<void>;
+  close(ending: Ending): void;
+}
+
+/** What a session needs of its subscriptions. */
+export interface SessionStream {
+  heard(): void;
+  expire(): void;
+  end(): void;
+}
+
+/** The sessions of one handler. */
+export class Sessions {
+  readonly all: Set<Session> = new Set();
+  /** Those that are open or drain. */
+  readonly admitted: Tally = new Tally();
+  isClosed = false;
+
+  /** Makes clients connect again, perhaps to another replica. */
+  dismiss(): void {
+    for (const session of [...this.all]) session.drain();
+  }
+
+  close(): void {
+    this.isClosed = true;
+    this.dismiss();
+  }
+}
+
+export class Session {
+  state: SessionState = "greeting";
+  readonly service: Service;
+  readonly transport: Transport;
+  /** That of its request, where frameworks keep the user. A change arrives in the context of the actor's first subscriber. */
+  readonly context: AsyncContext = currentContext();
+  /** Set once it has opened. */
+  login!: Login;
+  stream: SessionStream | undefined;
+  /** When the client last answered a heartbeat. Undefined unless it is known to answer them. */
+  heardAtMs: number | undefined;
+  readonly #sessions: Sessions;
+  #silentBeats = 0;
+  #beat: unknown;
+  /** The one deadline of its state: the greeting, the next reauthorization, or the end of draining. */
+  #deadline: unknown;
+
+  constructor(service: Service, sessions: Sessions, transport: Transport) {
+    this.service = service;
+    this.transport = transport;
+    this.#sessions = sessions;
+    sessions.all.add(this);
+    this.#after(service.limits.greetingMs, () => this.close("silent"));
+  }
+
+  /** @throws If it has no user, or meets a limit. It is closed then. */
+  async open(identify: () => Promise<Login>): Promise<void> {
+    const { limits } = this.service, { admitted } = this.#sessions;
+    this.enter("identifying");
+    try {
+      this.#checkRoom();
+      const login = await identify(), user = idOf(login.caller);
+      this.#checkRoom();
+      if (admitted.of(user) >= limits.streamsPerCaller) {
+        const detail =
+          `A user can have ${limits.streamsPerCaller} streams at most`;
+        throw new Refusal("unavailable", detail, 429);
+      }
+      admitted.add(user, 1);
+      this.login = login;
+    } catch (error) {
+      this.close();
+      throw error;
+    }
+    this.enter("open");
+    this.#after(limits.reauthorizeMs, this.#reauthorize);
+    this.#beatLater();
+  }
+
+  /** The client has shown that it is still there. */
+  heard(): void {
+    this.#silentBeats = 0;
+    this.heardAtMs = this.service.clock.nowMs();
+    this.stream?.heard();
+  }
+
+  /** Hands the client on: starts no more calls, and closes once the others have their answers. */
+  drain(): void {
+    if (this.state === "draining") return;
+    if (this.state !== "open") return this.close();
+    this.enter("draining");
+    this.#after(DRAIN_MS, () => this.close("drained"));
+    this.answered();
+  }
+
+  /** The credentials may only be old. The client comes back with its current ones, and gets the refusal then. */
+  revoke(): void {
+    this.stream?.end();
+    this.drain();
+  }
+
+  /** A call has ended. */
+  answered(): void {
+    if (this.state === "draining" && !this.transport.isBusy) {
+      this.close("drained");
+    }
+  }
+
+  close(ending?: Ending): void {
+    if (this.state === "closed") return;
+    this.enter("closed");
+    this.service.clock.clearTimeout(this.#beat);
+    this.#sessions.all.delete(this);
+    if (this.login) this.#sessions.admitted.add(idOf(this.login.caller), -1);
+    this.stream?.end();
+    this.transport.close(ending);
+  }
+
+  /** Reports an error that no call has caused, unless it is only a refusal. */
+  report(error: unknown): void {
+    refusalOf(
+      error,
+      (hidden) =>
+        this.service.report(hidden, { operation: this.transport.name }),
+    );
+  }
+
+  /** Makes every transition. Only tests use it from outside. */
+  enter(state: SessionState): void {
+    this.service.clock.clearTimeout(this.#deadline);
+    this.state = state;
+  }
+
+  #checkRoom(): void {
+    const { isClosed, admitted } = this.#sessions;
+    if (
+      isClosed || this.state === "closed" ||
+      admitted.total >= this.service.limits.streams
+    ) {
+      throw new Refusal("unavailable", "This server takes no more streams");
+    }
+  }
+
+  #after(ms: number, task: (this: Session) => unknown): void {
+    this.#deadline = this.service.clock.setTimeout(
+      () => this.context.runInAsyncScope(task, this),
+      ms,
+    );
+  }
+
+  /** Counts beats, not time, so that a pause of this process isn't held against the client. */
+  #beatLater(): void {
+    const { clock } = this.service, { transport } = this;
+    this.#beat = clock.setTimeout(() => {
+      if (
+        transport.isAnswering &&
+        ++this.#silentBeats * KEEP_ALIVE_MS >= SILENCE_MS
+      ) {
+        return this.close("silent");
+      }
+      this.#beatLater();
+      transport.heartbeat();
+    }, KEEP_ALIVE_MS - Math.floor(clock.nowMs() % BEAT_GRID_MS));
+  }
+
+  async #reauthorize(): Promise<void> {
+    try {
+      await this.transport.identifyAgain();
+    } catch (error) {
+      this.report(error);
+      return this.revoke();
+    }
+    if (this.state === "open") {
+      this.#after(this.service.limits.reauthorizeMs, this.#reauthorize);
+    }
+    this.stream?.expire();
+  }
+}
