@@ -12,6 +12,9 @@ import type { TurnBudget } from "../turn_budget.ts";
 /** Time between two reviews of all keys, in ms. They find what nobody announces, such as a copy that was packed for a move. */
 const REVIEW_MS = 250;
 
+/** That time grows by 1 ms for so many keys, so that reviews take a small share of the CPU. */
+const KEYS_PER_MS = 10;
+
 export interface WaitsParts {
   readonly clock: Clock;
   readonly budget: TurnBudget;
@@ -81,7 +84,7 @@ export class Waits {
         this.#timer = undefined;
         this.reviewAll();
         if (this.#waiting.size > 0) this.#reviewLater();
-      }, REVIEW_MS)
+      }, REVIEW_MS + this.#waiting.size / KEYS_PER_MS)
     );
   }
 }
