@@ -22,26 +22,38 @@ class Writers {
   /** The nodes that get the calls. */
   nodes: readonly RookeryNode[] = [];
   #last = 0;
+  #acknowledged: { key: string; note: number; atMs: number }[] = [];
+
+  /** Resolves to whether the note was acknowledged. A call may fail during a fault, and so may the node that makes it. */
+  async write(
+    via: RookeryNode,
+    key: string,
+    timeoutMs: number,
+  ): Promise<boolean> {
+    const note = ++this.#last;
+    const isDone = await via.run(
+      ({ node }, key, note, timeoutMs) =>
+        node.actor("board", key).ask({ type: "note", note }, { timeoutMs })
+          .then(() => true, () => false),
+      key,
+      note,
+      timeoutMs,
+    ).catch(() => false);
+    if (isDone) this.#acknowledged.push({ key, note, atMs: Date.now() });
+    return isDone;
+  }
 
   /** Returns the acknowledged notes that no board has after `fault`, with their times. */
   async during(fault: () => Promise<void>) {
-    const acknowledged: { key: string; note: number; atMs: number }[] = [];
+    this.#acknowledged = [];
+    const acknowledged = this.#acknowledged;
     let isOn = true;
     const writing = keys.map(async (key) => {
       while (isOn) {
-        const note = ++this.#last, node = this.nodes[note % this.nodes.length]!;
-        // A call may fail during a fault, and so may the node that makes it.
-        await node.run(
-          ({ node }, key, note) =>
-            node.actor("board", key).ask({ type: "note", note }, {
-              timeoutMs: 2_000,
-            }).then(() => true, () => false),
+        await this.write(
+          this.nodes[this.#last % this.nodes.length]!,
           key,
-          note,
-        ).then(
-          (isDone) =>
-            isDone && acknowledged.push({ key, note, atMs: Date.now() }),
-          () => {},
+          2_000,
         );
         await sleep(400);
       }
@@ -146,7 +158,7 @@ Deno.test("three processes that save boards in PostgreSQL", {
   );
 
   await t.step(
-    "overwrite no newer save after a pause of 15 s",
+    "lose nothing that a node acknowledges after a pause of 15 s",
     () =>
       losesLittle(async () => {
         const atMs = Date.now(), before = writers.nodes;
@@ -155,16 +167,15 @@ Deno.test("three processes that save boards in PostgreSQL", {
         await sleep(300);
         paused.process.kill("SIGSTOP");
         await sleep(15_000);
-        const wakesAtMs = Date.now();
+        // These calls wait in the paused process, and reach its old copies before it hears from anyone.
+        const queued = keys.map((key) => writers.write(paused, key, 30_000));
+        await sleep(300);
         paused.process.kill("SIGCONT");
+        writers.nodes = before;
         await paused.waitFor("lease_lost");
         await meshed();
-        writers.nodes = before;
-        // What the others have acknowledged meanwhile must stay. The old copies answer until they learn of the newer ones.
-        return [
-          [atMs - everyMs - slackMs, atMs + 300 + slackMs],
-          [wakesAtMs, wakesAtMs + slackMs],
-        ];
+        assert.ok((await Promise.all(queued)).includes(true));
+        return [[atMs - everyMs - slackMs, atMs + 300 + slackMs]];
       }),
   );
 
