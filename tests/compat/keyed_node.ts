@@ -2,7 +2,7 @@
  * A node for keyed_test.ts, which hosts rooms or calls them. The `deno.json` that runs it decides which release it uses.
  *
  * Its arguments are its name, its role, the port of EPMD, and the nodes to connect to. The role is `caller`, `host`, or `saved=` or
- * `durable=` and a SQLite file. It stops on SIGTERM.
+ * `durable=` and a SQLite file. It stops on SIGTERM. SIGUSR2 pauses and resumes a caller.
  *
  * @module
  */
@@ -97,7 +97,8 @@ node.events.subscribe((event) => {
   }
 });
 await waitForNodes(node, connect.length + 1, patient);
-let isStopping = false;
+let isStopping = false, isPaused = false;
+process.on("SIGUSR2", () => isPaused = !isPaused);
 process.on("SIGTERM", () => isStopping = true);
 
 if (role !== "caller") {
@@ -112,6 +113,8 @@ if (role !== "caller") {
     await Promise.all(keys.map((key) => add(key, round)));
     console.log("round");
     await sleep(10);
+    if (isPaused) console.log("paused");
+    while (isPaused) await sleep(20);
   }
   console.log("born on", ...new Set(await Promise.all(keys.map(birthplace))));
 }

@@ -57,6 +57,7 @@ Deno.test("no key moves if the store fails for all hosts, although they notice a
   const { a, b, edit } = await pair(all);
   all.cut.add(a), await edit(2);
   all.cut.add(b), await edit(6);
+  assert.deepEqual(b.health().blockers, ["durable/store"]);
   all.cut.delete(a), await edit(2);
   all.cut.delete(b), await edit(4);
   assert.deepEqual(all.metric(a, "moves"), [0, 0]);
