@@ -17,12 +17,14 @@ class Site extends SavingNodes {
   node: any;
   /** While this is true, the server's answers don't reach the client. */
   losesAnswers = false;
+  isOffline = false;
   readonly #clock = this.sim.host("10.0.0.99").clock;
   #api: ((request: Request) => Promise<Response>) | undefined;
   readonly client: any = connect("http://localhost/api", {
     clock: this.#clock,
     fetch: async (url, init) => {
-      const response = await this.#api?.(new Request(url, init));
+      const api = this.isOffline ? undefined : this.#api;
+      const response = await api?.(new Request(url, init));
       if (response && !this.losesAnswers) return response;
       void response?.text();
       throw new TypeError("No connection");
@@ -65,10 +67,9 @@ class Site extends SavingNodes {
     this.#api = undefined;
   }
 
-  async subscribe(): Promise<{ unsubscribe(): void }> {
-    const subscription = this.room.subscribe({});
+  async subscribe(): Promise<void> {
+    this.room.subscribe({});
     await this.pass(1_000);
-    return subscription;
   }
 
   edit(text: string): Promise<string> {
@@ -111,6 +112,20 @@ Deno.test("edits count once across orderly restarts, also through a copy that wa
   ]);
   const { text } = await site.contextOf(site.node, "1");
   assert.deepEqual([text, site.acted], ["abc", "abc"]);
+});
+
+Deno.test("an edit that misses the idle stop of its key counts once", async () => {
+  await using site = new Site();
+  await site.open({}, { idleMs: 500 });
+  await site.settle(site.room.ask({ type: "edit", text: "a" }));
+  site.isOffline = true;
+  const edits = Promise.all([site.edit("b"), site.edit("c")]);
+  await site.until(() => site.node.keyed.count("room") === 0);
+  site.isOffline = false;
+  assert.deepEqual([await site.settle(edits), site.acted], [
+    ["done", "done"],
+    "abc",
+  ]);
 });
 
 Deno.test("the first edit of a key without a row outlasts a restart", async () => {

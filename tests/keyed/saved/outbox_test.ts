@@ -17,7 +17,7 @@ import { saved, SavingNodes } from "./nodes.ts";
 const shop = createMachine({
   on: {
     sell: {
-      actions: enqueueActions(({ event: { item }, enqueue, self }) => {
+      actions: enqueueActions(({ event: { item }, enqueue, self }: any) => {
         enqueue.sendTo(refTo("book", "1"), { type: "note", item });
         if (item === "bad") enqueue.sendTo(self, { type: "crash" });
       }),

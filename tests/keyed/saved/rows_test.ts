@@ -22,7 +22,13 @@ function rig() {
   a.call("room/1");
   const copy = a.host.copies.get("room/1")!, touches: unknown[] = [];
   const from = { ...unsaved(0), head, descent: { first: head, runs: [] } };
-  const save = new Save(copy, "own", from, (save) => touches.push(save));
+  const save = new Save(
+    copy,
+    "own",
+    from,
+    (save) => touches.push(save),
+    () => true,
+  );
   copy.save = save;
   save.noteStored(copy.encoded());
   return { a, save, head, touches };

@@ -78,6 +78,42 @@ Deno.test("a throw takes back children, system ids and timers, and restarts the 
   );
 });
 
+Deno.test("a throw gives timers their order and their ids back", async () => {
+  await using all = new SavingNodes();
+  let rung = "";
+  const set = (id: string) =>
+    x.raise({ type: "ring", id } as any, { id, delay: 1_000 });
+  const crash = x.sendTo(({ self }) => self, { type: "crash" });
+  const node = await all.saving(roomWith({
+    entry: [..."abc"].map(set),
+    on: {
+      ring: { actions: ({ event }: any) => rung += event.id },
+      shuffle: { actions: [x.cancel("a"), set("b"), set("d"), crash] },
+      cancel: { actions: x.cancel("b") },
+    },
+  }));
+  await assert.rejects(all.ask(node, "1", { type: "shuffle" }), isExit);
+  await all.ask(node, "1", { type: "cancel" });
+  await all.pass(2_000);
+  assert.equal(rung, "ac");
+});
+
+Deno.test("a callback that an undone step of its own event has stopped restarts with a backoff", async () => {
+  await using all = new SavingNodes();
+  let starts = 0;
+  const src = x.fromCallback(({ sendBack }) => {
+    if (++starts < 100) queueMicrotask(() => sendBack({ type: "leave" }));
+  });
+  const crash = x.sendTo(({ self }) => self, { type: "crash" });
+  const node = await all.saving(roomWith({
+    states: { open: { invoke: { src } }, next: {} },
+    on: { leave: { target: ".next", actions: crash } },
+  }));
+  await all.ask(node, "1", add);
+  await all.pass(4_000);
+  assert.equal(starts, 3);
+});
+
 Deno.test("an event without a caller that throws is reported as dropped", async () => {
   await using all = new SavingNodes();
   const node = await all.saving();

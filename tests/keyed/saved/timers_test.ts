@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import { createMachine, fromPromise } from "xstate";
 import { SavingNodes } from "./nodes.ts";
 
 const bid = { type: "bid" };
@@ -73,3 +73,21 @@ for (
     assert.deepEqual([count, warned.length], [beats, warnings]);
   });
 }
+
+Deno.test("a loop through a promise sleeps too", async () => {
+  await using all = new SavingNodes();
+  let polls = 0;
+  const src = fromPromise(() => Promise.resolve(polls++));
+  const machine = createMachine({
+    initial: "waiting",
+    states: {
+      waiting: { after: { 3_000: "polling" } },
+      polling: { invoke: { src, onDone: "resting" } },
+      resting: { after: { 3_000: "waiting" } },
+    },
+    on: { bid: { actions: () => {} } },
+  });
+  await all.ask(await all.saving(machine, { idleMs: 500 }), "1", bid);
+  await all.pass(30_000);
+  assert.equal(polls, 1);
+});
