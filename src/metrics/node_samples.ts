@@ -105,7 +105,7 @@ export function gauge(
   return { name, help, type: "gauge", labels, samples };
 }
 
-function countBy<Item>(
+export function countBy<Item>(
   items: readonly Item[],
   labelsOf: (item: Item) => readonly string[],
 ): readonly Sample[] {

@@ -52,14 +52,29 @@ export class Sessions {
   /** Those that are open or drain. */
   readonly admitted: Tally = new Tally();
   isClosed = false;
+  #opened = 0;
+  #emptied: (() => void) | undefined;
+
+  /** The part of `reauthorizeMs` to which a session shortens one period. The golden ratio spreads a crowd evenly. */
+  nextPhase(): number {
+    return 1 - this.#opened++ * 0.618034 % 1;
+  }
+
+  delete(session: Session): void {
+    this.all.delete(session);
+    if (this.all.size === 0) this.#emptied?.();
+  }
 
   /** Makes clients connect again, perhaps to another replica. */
   dismiss(): void {
     for (const session of [...this.all]) session.drain();
   }
 
-  close(): void {
+  /** Calls `emptied` once the last session has closed. */
+  close(emptied: () => void): void {
     this.isClosed = true;
+    this.#emptied = emptied;
+    if (this.all.size === 0) emptied();
     this.dismiss();
   }
 }
@@ -76,6 +91,7 @@ export class Session {
   /** When the client last answered a heartbeat. Undefined unless it is known to answer them. */
   heardAtMs: number | undefined;
   readonly #sessions: Sessions;
+  #isSpread = false;
   #silentBeats = 0;
   #beat: unknown;
   /** The one deadline of its state: the greeting, the next reauthorization, or the end of draining. */
@@ -100,6 +116,10 @@ export class Session {
       if (admitted.of(user) >= limits.streamsPerCaller) {
         const detail =
           `A user can have ${limits.streamsPerCaller} streams at most`;
+        this.service.warn(
+          "streamsPerCaller",
+          `${detail} (limits.streamsPerCaller), and one has reached that. If identify gives many visitors the same id, give each their own`,
+        );
         throw new Refusal("unavailable", detail, 429);
       }
       admitted.add(user, 1);
@@ -109,7 +129,7 @@ export class Session {
       throw error;
     }
     this.enter("open");
-    this.#after(limits.reauthorizeMs, this.#reauthorize);
+    this.#reauthorizeLater();
     this.#beatLater();
   }
 
@@ -146,7 +166,7 @@ export class Session {
     if (this.state === "closed") return;
     this.enter("closed");
     this.service.clock.clearTimeout(this.#beat);
-    this.#sessions.all.delete(this);
+    this.#sessions.delete(this);
     if (this.login) this.#sessions.admitted.add(idOf(this.login.caller), -1);
     this.stream?.end();
     this.transport.close(ending);
@@ -199,6 +219,20 @@ export class Session {
     }, KEEP_ALIVE_MS - Math.floor(clock.nowMs() % BEAT_GRID_MS));
   }
 
+  /** One period is shorter, or clients that have connected together would cause a storm each time. */
+  #reauthorizeLater(): void {
+    const { identify, authorize } = this.service.admission;
+    // In an overload, admission paces the crowd, and those who still wait need the store more.
+    const spreads = !this.#isSpread && !identify.isOverloaded &&
+      !authorize.isOverloaded;
+    const part = spreads ? this.#sessions.nextPhase() : 1;
+    this.#isSpread ||= spreads;
+    this.#after(
+      Math.ceil(this.service.limits.reauthorizeMs * part),
+      this.#reauthorize,
+    );
+  }
+
   async #reauthorize(): Promise<void> {
     try {
       await this.transport.identifyAgain();
@@ -206,9 +240,7 @@ export class Session {
       this.report(error);
       return this.revoke();
     }
-    if (this.state === "open") {
-      this.#after(this.service.limits.reauthorizeMs, this.#reauthorize);
-    }
+    if (this.state === "open") this.#reauthorizeLater();
     this.stream?.expire();
   }
 }

@@ -145,6 +145,7 @@ Deno.test("a stream that is dismissed before its response begins ends that at on
   const service: any = {
     clock,
     limits: { ...limits, streamsPerCaller: 1 },
+    admission: { identify: {}, authorize: {} },
     warn() {},
   };
   async function open() {

@@ -74,3 +74,22 @@ export async function epochOf(world: any): Promise<string> {
   );
   return (await response.json()).version[0];
 }
+
+/** Collects the warnings of `serve` from now on. */
+export function warningsOf(world: any): string[] {
+  const warnings: string[] = [];
+  world.nodes[0].events.listen(({ type, message }: any) =>
+    type === "serve_warning" && warnings.push(message)
+  );
+  return warnings;
+}
+
+/** The values of a metric, by its labels. */
+export function metricsOf(node: any, metric: string): Record<string, number> {
+  const { samples } = node.meter.families().find(({ name }: any) =>
+    name === metric
+  );
+  return Object.fromEntries(
+    samples.map(({ labels, value }: any) => [labels.join(" "), value]),
+  );
+}

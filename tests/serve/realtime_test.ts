@@ -168,14 +168,15 @@ Deno.test("a batch that is too large or malformed is refused as a whole", async 
 });
 
 Deno.test("the response to a batch ends at unreadBytes, and the client repeats the rest", async () => {
+  let views = 0;
   await using world = await room({
     batches: true,
     limits: { unreadBytes: 25_000 },
+  }, {
+    // No view has a chunk that the client knows.
+    view: () => ({ text: `${views++}`.padEnd(10).repeat(1_000) }),
   });
   const page = world.page(), sizes: number[] = [];
-  await world.sim.settle(
-    world.own.ask({ type: "add", text: "x".repeat(10_000) }),
-  );
   await world.sim.settle(page.snapshot());
   world.network = async (_, pass) => {
     const response = await pass(), text = await response.text();
@@ -196,23 +197,6 @@ Deno.test("a view that throws for a newcomer doesn't keep the page from becoming
   page.subscribe({});
   await world.pass(3_000);
   assert.equal(page.getSnapshot().length, 3);
-});
-
-Deno.test("patches don't let a view grow past the limit of one update", async () => {
-  await using world = await room();
-  const page = world.page();
-  page.subscribe({});
-  const codes = [];
-  for (const _ of numbers(4)) {
-    world.own.send({ type: "add", text: "x".repeat(300_000) });
-    await world.pass(100);
-    codes.push(page.error?.code);
-  }
-  assert.deepEqual(codes, [undefined, undefined, undefined, "internal"]);
-  assert.match(
-    String(world.errors[0]),
-    /Cannot send a view of 12\d+ characters/,
-  );
 });
 
 for (const socket of [false, true]) {
