@@ -6,7 +6,8 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { assign, createMachine } from "xstate";
-import { delayBy, failure, intercept } from "./faults.ts";
+import { Placement } from "../../../src/protocol/keyed/placement.ts";
+import { delayBy, failure, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const DAY_MS = 24 * 3_600_000, read = { type: "read" };
@@ -94,6 +95,30 @@ for (const change of ["joins", "stops"]) {
     }
   });
 }
+
+Deno.test("a running key doesn't move during its deletion, and one that has started elsewhere is deleted there", async () => {
+  for (const isRunning of [true, false]) {
+    await using all = new SavingNodes();
+    const a = await all.saving(room, { idleMs: isRunning ? 60_000 : 500 });
+    const b = await all.withStore(),
+      placement = new Placement([a.name, b.name]);
+    const key = keysUpTo(20).find((key) =>
+      placement.ownerOf(`room/${key}`) === b.name
+    )!;
+    await all.ask(a, key, add);
+    await all.pass(2_000);
+    const release = holdCall(all, "load"),
+      deleted = a.actor("room", key).delete();
+    await all.pass(10);
+    b.host("room", room, saved);
+    const read = b.actor("room", key).snapshot();
+    await all.pass(1_000);
+    release();
+    await all.settle(deleted);
+    assert.equal((await all.settle<any>(read)).context.n, isRunning ? 0 : 1);
+    assert.equal(await all.ask(b, key, add), 1);
+  }
+});
 
 Deno.test("a singleton starts again after its deletion", async () => {
   await using all = new SavingNodes();
