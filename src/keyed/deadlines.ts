@@ -2,8 +2,8 @@
  * When a copy that belongs elsewhere stops taking messages, and when it may leave.
  *
  * A copy takes messages until it pauses, however long that takes. Only a stop of its node, a second copy, or the loss of
- * its host's store sets a deadline.
- * A copy that still works shortly before it is frozen: it takes no messages, so that its work comes to an end.
+ * its host's store sets a deadline. A copy that still works shortly before it is frozen: it takes no messages, so that its
+ * work comes to an end.
  *
  * @module
  */
