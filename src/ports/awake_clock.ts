@@ -8,10 +8,11 @@
  *
  * While timers wait, the clock is read at least once a second. If two readings are much further apart, the program was
  * paused between them. Without timers nothing has a time limit, so the program sleeps until something happens.
- * A simulated clock announces its pauses, and is read only then.
+ * A simulated clock announces its pauses, and is read only then. Fake timers have no pauses.
  *
  * @module
  */
+import { hasFakeTimers } from "./clock.ts";
 import type { Clock, World } from "./world.ts";
 
 /** Longest interval between readings, in ms. */
@@ -126,8 +127,12 @@ export class AwakeClock implements Clock {
     this.#waiting--;
   }
 
+  get #watches(): boolean {
+    return this.#mayRead && !hasFakeTimers();
+  }
+
   #readLater(delayMs: number): void {
-    if (this.#mayRead) {
+    if (this.#watches) {
       this.#reading = this.#clock.setTimeout(this.#read, delayMs);
     }
   }
@@ -135,7 +140,7 @@ export class AwakeClock implements Clock {
   readonly #read = () => {
     // Follows other readings, so that one wake-up serves both.
     const leftMs = this.#readAtMs + readEveryMs - this.#clock.nowMs();
-    if (leftMs > 1 && this.#mayRead) return this.#readLater(leftMs);
+    if (leftMs > 1 && this.#watches) return this.#readLater(leftMs);
     this.nowMs();
     this.#reading = undefined;
     if (this.#waiting > 0) this.#readLater(readEveryMs);

@@ -43,4 +43,25 @@ export const toolFiles: Readonly<Record<string, string>> = {
       expect(await count(process.pid + ".db")).toBe("2 2 200");
       expect(warnings).toEqual([]);
     }, 120_000);`,
+  "fake_timers.test.js": `import { startNode } from "rookery";
+    import { MemoryStore } from "rookery/durable";
+    import { createMachine } from "xstate";
+    const machine = createMachine({ initial: "a", states: { a: { on: { go: "b" } }, b: { after: { 60000: "c" } }, c: {} } });
+    test("delays pass under fake timers", async () => {
+      const timers = globalThis.vi ?? import.meta.jest;
+      timers.useFakeTimers(globalThis.vi ? {} : { doNotFake: ["nextTick", "queueMicrotask"] });
+      const node = await startNode({ topologies: {}, warnings: false, durable: { store: new MemoryStore() } });
+      const actors = [node.spawn("named", machine)];
+      for (const [type, options] of Object.entries({ keyed: { store: false }, saved: { store: { everyMs: 1000 } }, durable: {} })) {
+        node.host(type, machine, options);
+        actors.push(node.actor(type, "1"));
+      }
+      for (const actor of actors) await actor.ask({ type: "go" });
+      for (const [ms, state] of [[59999, "b"], [1, "c"]]) {
+        await timers.advanceTimersByTimeAsync(ms);
+        for (const actor of actors) expect((await actor.snapshot()).value).toBe(state);
+      }
+      await node.stop();
+      timers.useRealTimers();
+    }, 120_000);`,
 };
