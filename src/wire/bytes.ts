@@ -9,6 +9,12 @@ export function beginsWith(bytes: Uint8Array, start: Uint8Array): boolean {
     start.every((byte, i) => bytes[i] === byte);
 }
 
+export function isSameBytes(one: Uint8Array, other: Uint8Array): boolean {
+  let at = 0;
+  while (at < one.length && one[at] === other[at]) at++;
+  return at === one.length && at === other.length;
+}
+
 export function concat(...parts: readonly Uint8Array[]): Uint8Array {
   const length = parts.reduce((sum, part) => sum + part.length, 0);
   const whole = new Uint8Array(length);

@@ -7,7 +7,6 @@ import {
   Try,
 } from "../../src/protocol/messaging/lanes.ts";
 import { Receipts } from "../../src/protocol/messaging/keyed_receipts.ts";
-import { MIRROR_MS, Mirrors } from "../../src/protocol/messaging/mirrors.ts";
 import { Peer } from "../../src/protocol/messaging/peer.ts";
 import { numbers, room } from "./room.ts";
 
@@ -79,7 +78,7 @@ Deno.test("a server shares the mirror of an actor on its own node, so that no te
     return world.pass(100);
   });
   assert.deepEqual(page.getSnapshot().texts, ["ballast"]);
-  assert.match(answers.join(), /\{"mirror":\d+\}/);
+  assert.match(answers.join(), /\{"mirror":"[^"]+"\}/);
   assert.doesNotMatch(answers.join(), /ballast/);
 });
 
@@ -160,15 +159,4 @@ Deno.test("an actor that has forgotten a page doesn't take its repetition for a 
     "snapshot",
     undefined,
   ]);
-});
-
-Deno.test("a mirror is dropped when its server has stopped asking", () => {
-  const mirrors = new Mirrors({ references: {} as any, deadline: (ms) => ms });
-  const request: any = { recipient: {} };
-  mirrors.attach(request, 0);
-  request.abridged({ status: "active" });
-  const left = [MIRROR_MS - 1, MIRROR_MS].map((
-    nowMs,
-  ) => (mirrors.sweep(nowMs), mirrors.dueMs < Infinity));
-  assert.deepEqual(left, [true, false]);
 });

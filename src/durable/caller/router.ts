@@ -5,6 +5,7 @@
  */
 import {
   type Batch,
+  type Message,
   type Outcome,
   partsOf,
   type Reply,
@@ -35,7 +36,7 @@ export interface Local {
 }
 
 /** A wait for the snapshot after `seq`. */
-export interface Watch {
+export interface Watch extends Pick<Message, "mirror"> {
   readonly seq: number;
   /** How long the caller waits, in ms. */
   readonly leftMs: number;
@@ -130,13 +131,19 @@ export class Router {
   async #watchAt(
     node: string,
     id: string,
-    { seq, leftMs, remoteMs, signal }: Watch,
+    { seq, leftMs, remoteMs, signal, mirror }: Watch,
   ): Promise<Outcome> {
     const waitMs = Math.min(leftMs, remoteMs);
     const batch: Batch = {
       to: id,
       from: NO_SENDER,
-      messages: [{ n: 0, control: "watch", seq, waitMs }],
+      messages: [{
+        n: 0,
+        control: "watch",
+        seq,
+        waitMs,
+        ...mirror && { mirror },
+      }],
     };
     const [outcome] = await this.#links.deliver(
       node,
