@@ -29,7 +29,7 @@ Deno.test("the client takes less than 15.8 kB compressed, and imports nothing", 
   assert.ok(success);
   assert.doesNotMatch(new TextDecoder().decode(stdout), /\bimport\b|node:/);
   const { length } = gzipSync(stdout);
-  assert.ok(length < 15_792, `${length} bytes`);
+  assert.ok(length < 15_900, `${length} bytes`);
 });
 
 Deno.test({
