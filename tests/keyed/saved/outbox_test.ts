@@ -12,6 +12,7 @@ import {
   newBookkeeping,
   runSender,
 } from "../../../src/durable/format/record.ts";
+import { Outbox } from "../../../src/keyed/saved/outbox.ts";
 import { saved, SavingNodes } from "./nodes.ts";
 
 const shop = createMachine({
@@ -145,4 +146,36 @@ Deno.test("the receipt for a run of a saved sender expires, unlike that for a du
     receipts!.map(({ expiresAtMs }) => expiresAtMs),
     [7 * dayMs, 90 * dayMs, Number.MAX_SAFE_INTEGER],
   );
+});
+
+/** An outbox with two events of one run, and one of the next. The test plays their recipient. */
+function rig(): { outbox: Outbox; sent: any[]; dropped: string[] } {
+  const sent: any[] = [], dropped: string[] = [];
+  const parts = { dropped: (_: string, type: string) => dropped.push(type) };
+  const sender: any = { id: "room/1", clock: { nowMs: () => 0 }, parts };
+  const store: any = {
+    send: (it: unknown) => sent.push(it),
+    dropped: () => {},
+  };
+  const outbox = new Outbox(sender, store, 0);
+  for (const [n, from] of ["old", "old", "new"].entries()) {
+    outbox.add({ from, n, to: "book/1", event: `{"type":"${n}"}` });
+  }
+  return { outbox, sent, dropped };
+}
+
+Deno.test("the events of a later run wait until all earlier ones are confirmed", () => {
+  const { sent } = rig();
+  for (const at of [0, 1]) {
+    assert.equal(sent.length, 2);
+    sent[at].done({ type: "done" });
+  }
+  assert.equal(sent[2].from, "new");
+});
+
+Deno.test("a stop reports each unconfirmed event once, and only if its key has no next run", () => {
+  const [kept, lost] = [rig(), rig()];
+  lost.outbox.orphan();
+  for (const { done } of [...kept.sent, ...lost.sent]) done("closed");
+  assert.deepEqual([kept.dropped, lost.dropped], [[], ["0", "1", "2"]]);
 });

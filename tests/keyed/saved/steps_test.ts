@@ -216,3 +216,40 @@ Deno.test("an event that changes only a child, or the context in place, is saved
     await all.settle(node.stop());
   }
 });
+
+Deno.test("a callback that throws as it starts fails the event that has started it", async () => {
+  await using all = new SavingNodes();
+  const node = await all.saving(roomWith({
+    states: { open: {}, busy: { invoke: { src: x.fromCallback(bug) } } },
+    on: { begin: ".busy" },
+  }));
+  await assert.rejects(all.ask(node, "1", { type: "begin" }), isExit);
+  assert.equal((await all.ask(node, "1", { type: "keep" })).value, "open");
+});
+
+Deno.test("work that the undone step of a timer has stopped restarts at once", async () => {
+  await using all = new SavingNodes();
+  let starts = 0;
+  const invoke = { src: x.fromCallback(() => void starts++) };
+  const crash = x.sendTo(({ self }) => self, { type: "crash" });
+  const after = { 100: { target: "next", actions: crash } };
+  const machine = roomWith({ states: { open: { invoke, after }, next: {} } });
+  await all.ask(await all.saving(machine), "1", add);
+  await all.pass(200);
+  assert.equal(starts, 2);
+});
+
+Deno.test("events start new attempts at most every five minutes", async () => {
+  await using all = new SavingNodes();
+  let runs = 0;
+  // Its result can't be stored for another attempt, so the first failure is the last.
+  const src = x.fromPromise(() => (runs++, Promise.resolve(bug)));
+  const node = await all.saving(
+    roomWith({ invoke: { src, onDone: { actions: bug } } }),
+  );
+  for (const expected of [2, 3]) {
+    for (const _ of "1234") await all.ask(node, "1", add), await all.pass(100);
+    assert.equal(runs, expected);
+    await all.sim.advanceAsync(300_000);
+  }
+});
