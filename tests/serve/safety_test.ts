@@ -66,6 +66,13 @@ Deno.test("a socket counts from its arrival until it has really closed, and requ
   }
 });
 
+Deno.test("a socket whose upgrade never completes doesn't count for good", async () => {
+  await using world = await roomWith({ streams: 1 });
+  await openSocket(world, "bob", { readyState: 0, addEventListener() {} });
+  await world.pass(10_000);
+  assert(!(await openSocket(world, "bob")).isClosed);
+});
+
 Deno.test("nothing follows a message that the runtime has dropped", async () => {
   for (
     const drop of [() => 0, assert.fail, () => Promise.reject(new Error())]

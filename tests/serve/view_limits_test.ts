@@ -118,7 +118,7 @@ Deno.test("a refused subscription retries at each reauthorization", async () => 
   await using world = await subscribed({}, { authorize: () => ++calls > 2 });
   assert.deepEqual(
     (await world.updates(119_000)).map(({ failure }) => failure.code),
-    ["forbidden"],
+    ["forbidden", "forbidden"],
   );
   assert((await world.updates(1_000))[0].snapshot);
 });
