@@ -76,6 +76,7 @@ Deno.test("a throw takes back children, system ids and timers, and restarts the 
     log.join(", "),
     "old starts, old stops, new starts, new stops, old starts, old receives, old rings",
   );
+  assert.deepEqual(all.losses, []);
 });
 
 Deno.test("a throw gives timers their order and their ids back", async () => {
@@ -95,7 +96,7 @@ Deno.test("a throw gives timers their order and their ids back", async () => {
   await assert.rejects(all.ask(node, "1", { type: "shuffle" }), isExit);
   await all.ask(node, "1", { type: "cancel" });
   await all.pass(2_000);
-  assert.equal(rung, "ac");
+  assert.deepEqual([rung, all.losses], ["ac", []]);
 });
 
 Deno.test("a callback that an undone step of its own event has stopped restarts with a backoff", async () => {
