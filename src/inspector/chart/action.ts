@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { inlineCode } from "./inline_code.ts";
 import { omitted, valueText } from "./trigger.ts";
 
 export interface ChartAction {
@@ -12,6 +13,8 @@ export interface ChartAction {
   readonly params?: string;
   /** Whether it is defined in the machine itself and not in `setup()`. */
   readonly isInline?: true;
+  /** The beginning of an anonymous function's body. */
+  readonly code?: string;
 }
 
 /** XState's actions are functions with their parameters as properties. */
@@ -53,7 +56,9 @@ function inlineOf(action: BuiltIn): ChartAction {
       isInline: true,
     };
   }
-  return { name: noNames.has(name) ? "unnamed action" : name, isInline: true };
+  return noNames.has(name)
+    ? { name: "unnamed action", isInline: true, ...inlineCode(action) }
+    : { name, isInline: true };
 }
 
 /** Parameters of an XState action, if they are known before it runs. */
@@ -104,7 +109,7 @@ function isAfter(name: unknown): boolean {
 
 /** Formats actions, for example `remember, tellHeard`. */
 export function actionsText(actions: readonly ChartAction[]): string {
-  return actions.map(({ name, params }) =>
-    params === undefined ? name : `${name}(${params})`
+  return actions.map(({ name, params, code }) =>
+    params === undefined ? code ?? name : `${name}(${params})`
   ).join(", ");
 }

@@ -3,6 +3,7 @@
  *
  * It reads `machine.root`, because `machine.definition` lacks `always` and guards that are functions, and repeats everything.
  * The result lacks `meta`, `output` and the implementation of actions and guards, which are shown by their names.
+ * Those without a name are shown by the beginning of their code.
  *
  * @module
  */

@@ -199,7 +199,7 @@ Deno.test("inline actions and guards are marked as such", () => {
   assert.deepEqual(invokes, [{ id: "job" }]);
   assert.deepEqual(
     transitions.map(({ guard }) => guardText(guard!)),
-    ["unnamed guard", "unnamed guard and in #inline"],
+    ["true", "(true) and in #inline"],
   );
 });
 
