@@ -133,16 +133,21 @@ Deno.test({
     }
     await visit.screenshot("cluster-nodes");
     assert.equal(await panelOf(page).count(), 0, "no actor beside the map");
-    await showInfrastructure(page);
     await resize(page, 1_366, 600);
-    const heights = await page.locator(".tree, .side-list").evaluateAll(
-      (lists: { clientHeight: number }[]) =>
-        lists.map((list) => list.clientHeight),
-    );
-    assert(
-      heights.length >= 3 && heights.every((px) => px > 0 && px % 30 === 0),
-      `whole rows: ${heights}`,
-    );
+    const assertWholeRows = async (lists: number): Promise<void> => {
+      const heights = await page.locator(".tree, .side-list").evaluateAll(
+        (all: { clientHeight: number }[]) =>
+          all.map((list) => list.clientHeight),
+      );
+      assert(
+        heights.length >= lists &&
+          heights.every((px) => px > 0 && px % 30 === 0),
+        `whole rows: ${heights}`,
+      );
+    };
+    await assertWholeRows(3);
+    await showInfrastructure(page);
+    await assertWholeRows(2);
     await resize(page, 1_280, 800);
     await nodes.getByRole("button", { name: "west" }).click();
     await rowOf(page, "actors/pong").waitFor();

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
   openBrowser,
@@ -15,6 +16,7 @@ import {
   rowOf,
   search,
   selectActor,
+  showInfrastructure,
   waitForBoxes,
   waitForState,
 } from "../support/browser/page.ts";
@@ -53,6 +55,7 @@ Deno.test({
     const row = rowOf(page, socket);
     await test.step("the selected actor stays visible in the tree", async () => {
       await using _size = keepSize(page);
+      await resize(page, 1_440, 900);
       await selectActor(page, socket);
       await page.locator(".chart-map").waitFor();
       const tree = page.getByRole("tree", { name: "Infrastructure" });
@@ -60,11 +63,13 @@ Deno.test({
       await isVisible();
       await resize(page, 1_280, 600);
       await isVisible();
+      await page.getByRole("button", { name: "Your actors" }).click();
       const durable = page.getByRole("region", {
         name: "Durable",
         exact: true,
       });
       await waitForBoxes([durable.getByRole("button"), durable], assertWithin);
+      await showInfrastructure(page);
       await resize(page, 390, 844);
       await openPart(page, "Actors", "phone");
       await isVisible();
@@ -92,6 +97,38 @@ Deno.test({
       await panelOf(page).locator(".event", { hasText: "restarted" })
         .getByText(/\d\d:\d\d:\d\d\.\d{3}$/).waitFor();
       await visit.screenshot("demo-socket-restarted");
+    });
+
+    await test.step("the bridge carries events both ways, also after its socket has crashed", async () => {
+      await selectActor(page, "overlays/town/bridge/socket");
+      await confirm(page, "Crash");
+      await selectActor(page, "overlays/town/bridge");
+      await panelOf(page).getByRole("region", { name: "Events" })
+        .filter({ hasText: /envelope\.send.*own\.received.*restarted/ })
+        .waitFor();
+      await visit.screenshot("demo-bridge");
+    });
+
+    await test.step("the tree has 15 rows, until one of the user's actors is selected", async () => {
+      await selectActor(page, socket);
+      const tree = page.getByRole("tree", { name: "Infrastructure" });
+      for (const height of [1_080, 900, 800, 768]) {
+        await resize(page, 1_366, height);
+        await waitForBoxes(
+          [row, tree, page.locator(".side-lists")],
+          (row, tree, column) => {
+            assert(
+              tree.height >= 15 * row.height,
+              `${tree.height} of ${height}`,
+            );
+            assertWithin(tree, column);
+          },
+        );
+      }
+      assert.deepEqual(await violations(page, "folded lists"), []);
+      await selectActor(page, "actors/doorbell");
+      await rowOf(page, "actors/doorbell").waitFor();
+      await visit.screenshot("demo-doorbell");
     });
   },
 });
