@@ -1,8 +1,10 @@
 import assert from "node:assert/strict";
+import { startNode } from "rookery";
 import { connect } from "rookery/client";
 import { MemoryStore } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { assign, createMachine } from "xstate";
+import { realWorld } from "../../src/ports/real_world.ts";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
@@ -111,7 +113,7 @@ Deno.test({
   );
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
-  await page.getByRole("button", { name: /^game 1 actors 1 crashed/ }).click();
+  await page.getByRole("button", { name: /^game 2 actors 1 crashed/ }).click();
   const crash = page.getByRole("region", { name: "Crashes" }).getByRole(
     "button",
     { name: /^attic crashed .* no such <b>/ },
@@ -119,9 +121,12 @@ Deno.test({
   await crash.waitFor();
   assert.deepEqual(await violations(page, "crashes of keys"), []);
   await crash.click();
+  // A saved key keeps running after a step has thrown.
+  await page.getByRole("button", { name: /^Crashed / }).click();
   await panelOf(page).getByText("Crashed while handling fall").waitFor();
   await panelOf(page).getByText("Context before the crash").waitFor();
   assert.deepEqual(await violations(page, "crashed key"), []);
+  await page.getByRole("button", { name: "Go live" }).click();
 
   await board.ask({ type: "move" }, patiently);
   await page.getByRole("button", { name: /^board 0 actors/ }).click();
@@ -133,7 +138,7 @@ Deno.test({
   await page.getByText(/^Not in memory.* its last save, from/).waitFor();
   const earlier = page.getByRole("button", { name: /^Crashed / });
   await earlier.waitFor();
-  assert.equal(await chartOf(page).locator(".actor-state").count(), 0);
+  assert.equal(await panelOf(page).getByText("before the crash").count(), 0);
   await earlier.click();
   await panelOf(page).getByText("Context before the crash").waitFor();
 
@@ -156,4 +161,95 @@ Deno.test({
   await openPart(page, "Cluster", "desktop");
   await assert.rejects(hall.ask({ type: "fall" }, patiently));
   await page.getByRole("row", { name: /^west.*an actor crashed/ }).waitFor();
+});
+
+Deno.test({
+  name:
+    "keys that aren't in memory show their save with its timer, or their crash",
+  ignore,
+}, async (test) => {
+  const together = clusterSettings(), name = "west@127.0.0.1";
+  await using shown = await startInspectedNode(together);
+  // Everything on this node happens five minutes in the viewer's past.
+  const world = realWorld();
+  const clock = {
+    ...world.clock,
+    wallMs: (atMs?: number) => world.clock.wallMs(atMs) - 300_000,
+  };
+  await using west = await startNode({
+    ...together,
+    name,
+    topologies: {},
+    warnings: false,
+    durable: { store: new MemoryStore(), lease_ms: patiently.timeoutMs },
+  }, { ...world, clock });
+  await shown.node.connect(name);
+  const lot = createMachine({
+    context: { bids: [] as string[], openMs: 0 },
+    initial: "missing",
+    on: { fall: { actions: () => assert.fail("no such lot") } },
+    states: {
+      missing: {
+        on: {
+          list: {
+            target: "open",
+            actions: assign(({ event }) => ({
+              bids: ["ann"],
+              openMs: event.ms,
+            })),
+          },
+        },
+      },
+      open: {
+        after: {
+          closing: {
+            guard: ({ context }) => context.bids.length > 0,
+            target: "sold",
+          },
+        },
+      },
+      sold: {},
+    },
+  }, { delays: { closing: ({ context }) => context.openMs } });
+  west.host("lot", lot, { store: { everyMs: 100 }, idleMs: 100 });
+  west.host("bad", lot, { store: false });
+  await west.actor("lot", "lamp").ask({ type: "list", ms: 290_000 }, patiently);
+  await west.actor("lot", "vase").ask({ type: "list", ms: 9e6 }, patiently);
+  await assert.rejects(
+    west.actor("bad", "one").ask({ type: "fall" }, patiently),
+  );
+  await using visit = await browser.visit(shown.loginAddress);
+  const { page } = visit;
+  const open = async (type: RegExp, key: RegExp): Promise<void> => {
+    await page.getByRole("button", { name: type }).click();
+    await page.getByRole("button", { name: key }).click();
+  };
+
+  await test.step("an old crash doesn't widen the page", async () => {
+    await open(/^bad 0 actors/, /^one crashed/);
+    await page.getByRole("button", { name: /^Crash at/ }).waitFor();
+    await page.locator(".chart-state").first().waitFor();
+    await visit.screenshot("crashed-key");
+    assert.equal(await overflowPx(page), 0);
+  });
+
+  await test.step("a save has its state, context, guard and timer", async () => {
+    await open(/^lot 0 actors/, /^lamp saved/);
+    await chartOf(page).locator('[aria-label^="State open, active"]').waitFor();
+    await chartOf(page).getByText(/next timer was due .* ago/).waitFor();
+    await panelOf(page).filter({
+      hasText: /sold if context.bids.length > ….*overdue.*"ann"/,
+    }).waitFor();
+    await visit.screenshot("saved-key");
+    assert.deepEqual(await violations(page, "saved key"), []);
+    await open(/^lot 0 actors/, /^vase saved/);
+    await chartOf(page).getByText(/next timer is due in 2 h. A host loads/)
+      .waitFor();
+  });
+
+  await test.step("a deleted key no longer shows its save", async () => {
+    await west.actor("lot", "vase").delete();
+    await chartOf(page).locator(".empty", { hasText: /^No node says/ })
+      .waitFor();
+  });
 });

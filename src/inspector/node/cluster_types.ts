@@ -66,7 +66,9 @@ function durableHostOf(
   // Each node counts its own pages.
   if (request.what === "types" || request.what === "pages") return undefined;
   const type = "id" in request ? partsOf(request.id)[0] : request.type;
-  const savers = request.what === "list" ? hostsOf(node, savedEntry(type)) : [];
+  const savers = request.what === "list" || request.what === "save"
+    ? hostsOf(node, savedEntry(type))
+    : [];
   const hosts = [...hostsOf(node, type), ...savers];
   return hosts.includes(node.name) ? undefined : hosts[0];
 }

@@ -65,9 +65,8 @@ export function EventList(
       )}
       {rows.length === 0 && (
         <p class="hint">
-          {filter.value
-            ? "No event matches."
-            : durableId.value !== undefined && !stored.value
+          {filter.value ? "No event matches." : durableId.value !== undefined &&
+              (!stored.value || stored.value.isAsleep)
             ? keyedTypeOf(durableId.value)
               ? "None, since it doesn't run."
               : "They are not loaded."

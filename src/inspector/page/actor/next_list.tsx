@@ -7,7 +7,7 @@ import type { JSX } from "preact";
 import { useLayoutEffect } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import type { ActorRow } from "../../watch/frame.ts";
-import { detail, nowMs } from "../model.ts";
+import { detail, nowMs, stored } from "../model.ts";
 import { maySend, prepare } from "../send/send_state.ts";
 import { addCommands, type Command } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
@@ -89,17 +89,20 @@ function TimeLeft({ step }: { readonly step: NextStep }): JSX.Element {
   const { timer, delayMs } = step;
   nowFast.value;
   // Frames can be newer than the last tick.
-  const leftMs = Math.max(0, timer!.atMs - nowMs());
+  const leftMs = timer!.atMs - nowMs();
+  const isOverdue = stored.value?.isAsleep && leftMs < 0;
   return (
     <>
       {delayMs !== undefined && (
         <progress
           aria-hidden="true"
           max={delayMs}
-          value={Math.min(delayMs, leftMs)}
+          value={Math.max(0, Math.min(delayMs, leftMs))}
         />
       )}
-      <span class="next-time">{durationText(leftMs)}</span>
+      <span class="next-time">
+        {isOverdue ? "overdue" : durationText(leftMs)}
+      </span>
     </>
   );
 }

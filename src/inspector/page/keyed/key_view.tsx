@@ -1,5 +1,5 @@
 /**
- * One key without a store, live. The view follows it from node to node, and keeps its events meanwhile.
+ * One key in memory, live, or else its last save. The view follows it from node to node, and keeps its events meanwhile.
  *
  * @module
  */
@@ -8,11 +8,18 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useMemo } from "preact/hooks";
 import type { DurableType } from "../../watch/durable.ts";
 import type { ActorRow, CrashReport } from "../../watch/frame.ts";
-import type { KeyCrashReport, LiveKey } from "../../watch/keyed.ts";
+import type { KeyCrashReport, LiveKey, SavedKey } from "../../watch/keyed.ts";
 import { ChartView } from "../chart/chart_view.tsx";
 import { Pages } from "../durable/pages.tsx";
 import { useUpdates } from "../durable/updates.ts";
-import { durableId, light, node, selectDurable, stored } from "../model.ts";
+import {
+  durableId,
+  light,
+  node,
+  nowMs,
+  selectDurable,
+  stored,
+} from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { sentToStored } from "../send/send_state.ts";
 import { nowSlow } from "../shell/ticks.ts";
@@ -20,10 +27,10 @@ import { HistoryReader } from "../timeline/actor_history.ts";
 import { record, recording } from "../timeline/playhead.ts";
 import { goToCrash, valueShown } from "../timeline/steps.ts";
 import { crashShownMs } from "../tree/tree_row.tsx";
-import { agoText } from "../words/durations.ts";
+import { agoText, durationText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
-import { useSaves } from "./saves.ts";
+import { useSave, useSaves } from "./saves.ts";
 
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 250;
@@ -84,17 +91,31 @@ export function KeyView(
   const key = id.slice(type.name.length + 1);
   const saves = useSaves(type, isAbsent.value ? key : undefined)?.saves;
   const save = saves?.find((one) => one.id === id);
+  const found = useSave(
+    id,
+    type.isSaved && isAbsent.value ? `${place.value?.atMs}` : undefined,
+  );
+  const asleep = found && "answer" in found ? found.answer : undefined;
   // A key that was seen or saved after its crash has run again, and then gone idle.
   const ranAtMs = Math.max(place.value?.atMs ?? 0, save?.changedAtMs ?? 0);
-  const hasEnded = isAbsent.value && (!type.isSaved || saves !== undefined) &&
+  const isKnown = !type.isSaved || saves !== undefined && found !== undefined;
+  const hasEnded = isAbsent.value && isKnown && !asleep &&
     crash !== undefined && crash.atMs >= Math.floor(ranAtMs);
   useLayoutEffect(() => {
-    if (hasEnded) showEnded(type, crash, reader);
-  }, [hasEnded, crash]);
-  const absence = save
-    ? `Not in memory. The next call loads its last save, from ${
-      agoText(nowSlow.value - save.changedAtMs)
-    }.`
+    if (asleep) showSaved(id, type, asleep, reader);
+    else if (hasEnded) showEnded(type, crash, reader);
+    // The key was deleted.
+    else if (asleep === null && stored.peek()?.isAsleep) {
+      stored.value = undefined;
+    }
+  }, [asleep, hasEnded, crash]);
+  const age = save ? `, from ${agoText(nowSlow.value - save.changedAtMs)}` : "";
+  const absence = asleep
+    ? `Not in memory. This is its last save${age}. ${
+      wakingText(asleep, nowSlow.value)
+    }`
+    : found && "reason" in found
+    ? `Not in memory. Cannot read its last save${age}: ${found.reason}`
     : problem.value;
   const row = stored.value?.row, value = valueShown.value;
   const { node: host, from, saved } = place.value ?? {};
@@ -122,7 +143,9 @@ export function KeyView(
               </span>
               {hasEnded
                 ? <span>on {crash.node}</span>
-                : <span>{problem.value ? "last seen on" : "on"} {host}</span>}
+                : host && (
+                  <span>{problem.value ? "last seen on" : "on"} {host}</span>
+                )}
               {saved && !isAbsent.value && (
                 <span>
                   {saved.atMs === undefined
@@ -151,7 +174,9 @@ export function KeyView(
             class="link"
             onClick={() => {
               // A key that has gone idle since has no chart yet.
-              if (!row) showEnded(type, crash, reader);
+              if (!stored.value) showEnded(type, crash, reader);
+              // The shown history lacks a crash that arrived after the key's last update.
+              else stored.value = { ...stored.value, history: reader.history };
               goToCrash(crash);
             }}
           >
@@ -191,23 +216,58 @@ function useCrash(
   return latest.value;
 }
 
-/** Shows a key that doesn't run as it was before its crash. */
-function showEnded(
-  { chart }: DurableType,
-  crash: CrashReport,
+function wakingText(
+  { timers: [next], dueAtMs }: SavedKey,
+  atMs: number,
+): string {
+  const due = (ms: number): string =>
+    ms > atMs
+      ? `is due in ${durationText(ms - atMs)}`
+      : `was due ${agoText(atMs - ms)}`;
+  if (!next) return "The next call loads it.";
+  const timer = `Its next timer ${due(next.atMs)}`;
+  // Loops don't wake a key, and rows of earlier releases have no due time.
+  return dueAtMs === undefined || dueAtMs > Math.ceil(next.atMs)
+    ? `${timer}, but waits until the key is loaded.`
+    : `${timer}. A host loads the key for it.`;
+}
+
+function showSaved(
+  id: string,
+  type: DurableType,
+  { value, status, context, timers }: SavedKey,
   reader: HistoryReader,
 ): void {
-  const { path: id, atMs, value = {} } = crash;
-  const row: ActorRow = {
+  const row = absentRow(id, type, { status, value });
+  reader.add({ atMs: nowMs(), all: [row] });
+  const detail = { id, context, timers, mailbox: 0 }, { history } = reader;
+  stored.value = { row, detail, history, logs: [], isAsleep: true };
+}
+
+function absentRow(
+  id: string,
+  { chart }: DurableType,
+  state: Pick<ActorRow, "status" | "value">,
+): ActorRow {
+  return {
     id,
     name: id,
     kind: "machine",
     ...chart !== undefined && { chart },
-    status: "error",
-    value,
+    ...state,
     events: 0,
     restarts: 0,
   };
+}
+
+/** Shows a key that doesn't run as it was before its crash. */
+function showEnded(
+  type: DurableType,
+  crash: CrashReport,
+  reader: HistoryReader,
+): void {
+  const { path: id, atMs, value = {} } = crash;
+  const row = absentRow(id, type, { status: "error", value });
   // Without states, so that their bars end here.
   reader.add({ atMs, all: [{ ...row, value: {} }] });
   const { history } = reader;

@@ -5,6 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { DurableActor, DurableType } from "../../watch/durable.ts";
+import type { SavedKey } from "../../watch/keyed.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { node } from "../model.ts";
 import { askForDurable } from "../requests.ts";
@@ -37,4 +38,27 @@ export function useSaves(
       : { keyPrefix: wanted, saves: [], problem: found.reason };
   }, wanted);
   return latest.value?.keyPrefix === wanted ? latest.value : undefined;
+}
+
+type SaveAnswer = { readonly answer: SavedKey | null } | {
+  readonly reason: string;
+};
+
+/** The last save of a key. Undefined until it is loaded for this `cue`, and without one. */
+export function useSave(
+  id: string,
+  cue: string | undefined,
+): SaveAnswer | undefined {
+  const latest = useSignal<{ cue: string; found: SaveAnswer } | undefined>(
+    undefined,
+  );
+  useUpdates(async () => {
+    if (cue === undefined) return;
+    const found = await askForDurable<SavedKey | null>(node.peek(), {
+      what: "save",
+      id,
+    });
+    latest.value = { cue, found };
+  }, cue);
+  return latest.value?.cue === cue ? latest.value?.found : undefined;
 }

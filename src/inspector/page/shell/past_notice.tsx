@@ -40,7 +40,7 @@ export function PastNotice(): JSX.Element | null {
       </span>
       <button
         type="button"
-        aria-label="Next event"
+        aria-label={isCrash ? "After the crash" : "Next event"}
         title="Next event (.)"
         onClick={() => goAlong(eventTimes.peek(), "next")}
       >
