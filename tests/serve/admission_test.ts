@@ -22,7 +22,7 @@ async function afterLate(users: string) {
   const lookUp = (
     ms: number,
   ) => (started.push(storage.getStore()!),
-    new Promise((go) => clock.setTimeout(go, ms)));
+    new Promise<void>((go) => clock.setTimeout(go, ms)));
   /** The first letter of a name is its user, and `?` an unknown one. */
   function run(names: readonly string[], ms: number): void {
     for (const name of names) {
