@@ -7,6 +7,7 @@
 import { type AsyncContext, currentContext } from "../ports/async_context.ts";
 import { KEEP_ALIVE_MS, SILENCE_MS } from "../protocol/served.ts";
 import { idOf, type Login, type Service } from "./access.ts";
+import { joinReauthorizations } from "./reauthorize.ts";
 import { Refusal, refusalOf } from "./refusal.ts";
 import { Tally } from "./tally.ts";
 
@@ -54,6 +55,24 @@ export class Sessions {
   isClosed = false;
   #opened = 0;
   #emptied: (() => void) | undefined;
+  readonly #node: Service["node"] | undefined;
+  #member: { stop(): void } | undefined;
+
+  /** It needs the node only if sessions have users. */
+  constructor(node?: Service["node"]) {
+    this.#node = node;
+  }
+
+  /** From the first call on, `reauthorize` reaches these sessions. */
+  beReachable(): void {
+    this.#member ??= this.#node &&
+      joinReauthorizations(this.#node, async (user) => {
+        const runs = [...this.all].flatMap((session) =>
+          session.doubt(user) ?? []
+        );
+        return (await Promise.all(runs)).length;
+      });
+  }
 
   /** The part of `reauthorizeMs` to which a session shortens one period. The golden ratio spreads a crowd evenly. */
   nextPhase(): number {
@@ -62,7 +81,7 @@ export class Sessions {
 
   delete(session: Session): void {
     this.all.delete(session);
-    if (this.all.size === 0) this.#emptied?.();
+    this.#endIfEmpty();
   }
 
   /** Makes clients connect again, perhaps to another replica. */
@@ -74,8 +93,15 @@ export class Sessions {
   close(emptied: () => void): void {
     this.isClosed = true;
     this.#emptied = emptied;
-    if (this.all.size === 0) emptied();
     this.dismiss();
+    this.#endIfEmpty();
+  }
+
+  #endIfEmpty(): void {
+    if (!this.#emptied || this.all.size > 0) return;
+    this.#member?.stop();
+    this.#emptied();
+    this.#member = this.#emptied = undefined;
   }
 }
 
@@ -91,6 +117,9 @@ export class Session {
   /** When the client last answered a heartbeat. Undefined unless it is known to answer them. */
   heardAtMs: number | undefined;
   readonly #sessions: Sessions;
+  /** The users that the program has reauthorized while this session didn't know its own. */
+  #doubted: Set<string> | undefined;
+  #reauthorizing: Promise<void> | undefined;
   #isSpread = false;
   #silentBeats = 0;
   #beat: unknown;
@@ -111,7 +140,12 @@ export class Session {
     this.enter("identifying");
     try {
       this.#checkRoom();
+      this.#sessions.beReachable();
       const login = await identify(), user = idOf(login.caller);
+      while (this.#doubted?.delete(`${user}`)) {
+        await login.identify(login.request);
+      }
+      this.#doubted = undefined;
       this.#checkRoom();
       if (admitted.of(user) >= limits.streamsPerCaller) {
         const detail =
@@ -131,6 +165,13 @@ export class Session {
     this.enter("open");
     this.#reauthorizeLater();
     this.#beatLater();
+  }
+
+  /** Reauthorizes it now, if it is this user's. */
+  doubt(user: string): Promise<void> | undefined {
+    if (this.state === "identifying") (this.#doubted ??= new Set()).add(user);
+    if (!this.login || `${idOf(this.login.caller)}` !== user) return undefined;
+    return this.context.runInAsyncScope(this.#reauthorize, this);
   }
 
   /** The client has shown that it is still there. */
@@ -198,6 +239,7 @@ export class Session {
   }
 
   #after(ms: number, task: (this: Session) => unknown): void {
+    this.service.clock.clearTimeout(this.#deadline);
     this.#deadline = this.service.clock.setTimeout(
       () => this.context.runInAsyncScope(task, this),
       ms,
@@ -233,7 +275,14 @@ export class Session {
     );
   }
 
-  async #reauthorize(): Promise<void> {
+  /** One that is under way may have read the store too early, and must not end after this one. */
+  #reauthorize(): Promise<void> {
+    return this.#reauthorizing = this.#reauthorizeAfter(this.#reauthorizing);
+  }
+
+  async #reauthorizeAfter(earlier: Promise<void> | undefined): Promise<void> {
+    await earlier;
+    if (this.state === "closed") return;
     try {
       await this.transport.identifyAgain();
     } catch (error) {
