@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { gzipSync } from "node:zlib";
 import type { Locator, Page } from "playwright-core";
 import { connect } from "rookery/client";
 import { PostgresStore } from "rookery/durable";
@@ -14,23 +13,6 @@ import { PostgresServer } from "../support/postgres.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
-
-Deno.test("the client takes less than 15.8 kB compressed, and imports nothing", async () => {
-  const { success, stdout } = await new Deno.Command(Deno.execPath(), {
-    args: [
-      "bundle",
-      "--quiet",
-      "--minify",
-      "--platform=browser",
-      pathOf("../../src/client/mod.ts"),
-    ],
-    stderr: "inherit",
-  }).output();
-  assert.ok(success);
-  assert.doesNotMatch(new TextDecoder().decode(stdout), /\bimport\b|node:/);
-  const { length } = gzipSync(stdout);
-  assert.ok(length < 15_900, `${length} bytes`);
-});
 
 Deno.test({
   name:

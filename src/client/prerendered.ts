@@ -1,0 +1,75 @@
+/**
+ * Lets a component start from the snapshot that its server has rendered.
+ *
+ * Each component hydrates in its own time, and must then see what the server saw, however far the actor has moved on. So
+ * the snapshot belongs to a store of that component, and not to the actor, which a server also shares between its users.
+ *
+ * @module
+ */
+import type { RemoteActor } from "./actor.ts";
+import { observerOf } from "./connection.ts";
+import { mayPass } from "./error.ts";
+import type { Edits } from "./optimistic.ts";
+import { notify } from "./platform.ts";
+import { type Snapshot, withFields } from "./snapshot.ts";
+import type { Observable, Rendered } from "./types.ts";
+
+/**
+ * Returns a store that has `snapshot` until its component has hydrated, and then follows `source`: an actor, or the result
+ * of `optimistic`. Create one for each component, in React with `useMemo`. Rendering it on a server makes no request.
+ *
+ * @throws {TypeError} If `snapshot` is neither undefined nor the result of a client's `snapshot()`.
+ */
+export function prerendered<Value extends { readonly status: string }>(
+  source: { getSnapshot(): Value | undefined },
+  snapshot: Rendered<NoInfer<Value>> | undefined,
+): Observable<Value | undefined> {
+  const followed = source as unknown as RemoteActor | Edits;
+  const edits = "actor" in followed ? followed : undefined;
+  const actor = edits?.actor ?? followed as RemoteActor;
+  const data = snapshot as Snapshot | undefined;
+  if (!actor.view || data && !Array.isArray(data.possibleEvents)) {
+    throw new TypeError(
+      "prerendered needs an actor of a client, and what its snapshot() has returned on the server",
+    );
+  }
+  const first = data
+    ? withFields(data, edits && { unconfirmed: 0 })
+    : undefined;
+  let isLive = false;
+  const getSnapshot = (): Value | undefined =>
+    (isLive ? followed.getSnapshot() : first) as Value | undefined;
+  return {
+    getSnapshot,
+    subscribe(given): { unsubscribe(): void } {
+      const observer = observerOf(given);
+      let inner: { unsubscribe(): void } | undefined, hasEnded = false;
+      const next = (): void => {
+        isLive = true;
+        return observer.next?.(getSnapshot());
+      };
+      // Vue and Svelte subscribe before they hydrate, and for a moment on the server too.
+      const timer = actor.clock.setTimeout(() => {
+        // An edit needs a view to show in.
+        if (first && !isLive && !actor.isCurrent) edits?.start(first);
+        inner = followed.subscribe({
+          ...observer,
+          next,
+          error(error): void {
+            if (!mayPass(error)) notify(next);
+            return observer.error?.(error);
+          },
+        });
+        if (hasEnded) inner.unsubscribe();
+      }, 0);
+      if (typeof given === "function") notify(() => given(getSnapshot()));
+      return {
+        unsubscribe(): void {
+          hasEnded = true;
+          actor.clock.clearTimeout(timer);
+          inner?.unsubscribe();
+        },
+      };
+    },
+  };
+}

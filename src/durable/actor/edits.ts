@@ -1,0 +1,51 @@
+/**
+ * The marks of a durable actor, and the name of its host. `protocol/messaging/edits.ts` explains both.
+ *
+ * @module
+ */
+import { type SentMarks, unknownHost } from "../../protocol/messaging/edits.ts";
+import { digestOf } from "../../wire/digest.ts";
+import { laneOf } from "../format/lanes.ts";
+import type { EventMessage, Outcome } from "../format/message.ts";
+import type { Sent } from "../format/record.ts";
+
+/** Limit of the marks, all of which travel with each snapshot. */
+const MARKS_MAX = 64;
+
+interface Hosted {
+  readonly type: object;
+  readonly host: { readonly node: string; wallMs(): number };
+}
+
+/** By hosted type, which lasts as long as its process. */
+const identities = new WeakMap<object, string>();
+
+/** The marks after an event. They aren't read from the stored senders, which a node of 0.4.0 would let fall behind. */
+export function marksAfter(
+  marks: SentMarks | undefined,
+  { lane, shows }: Partial<EventMessage>,
+): SentMarks | undefined {
+  // A client's event without a lane comes from an earlier server, and may be an edit of any lane.
+  if (!lane?.edit) return lane || shows === undefined ? marks : undefined;
+  const name = laneOf(lane), { [name]: last = 0, ...others } = marks?.[1] ?? {};
+  const all = [...Object.entries(others), [name, Math.max(last, lane.n)]];
+  return [0, Object.fromEntries(all.slice(-MARKS_MAX))];
+}
+
+/** The answer to the retry of an edit that doesn't name this host; undefined for any other event. */
+export function unnamedHost(
+  { type, host }: Hosted,
+  { isRepeated }: Sent,
+  { lane }: EventMessage,
+): Outcome & { readonly host: string } | undefined {
+  if (!lane?.edit || lane.edit.length === 0 && !isRepeated) return undefined;
+  if (!identities.has(type)) {
+    identities.set(
+      type,
+      digestOf(`${host.node} ${host.wallMs()}`).slice(0, 16),
+    );
+  }
+  const name = unknownHost(identities.get(type)!, lane.edit[0] ?? "");
+  // If the retry is the server's own, the client must first learn that an attempt was lost.
+  return name ? { type: "done", host: isRepeated ? "" : name } : undefined;
+}
