@@ -12,6 +12,7 @@ const kinds = {
   named: undefined,
   "in memory": { store: false },
   saved: { store: { everyMs: 1_000 } },
+  "saved and idle": { store: { everyMs: 1_000 }, idleMs: 5_000 },
   durable: {},
 } as const;
 
