@@ -168,3 +168,14 @@ for (const kind of ["saved", "durable"] as const) {
     assert.equal(await state(), 1);
   });
 }
+
+Deno.test("FakeTime: a tick during the search for due actors doesn't delay the next search", async () => {
+  using time = fake("FakeTime");
+  await using node = await start();
+  const entered: number[] = [];
+  await run(node, "durable", relay([125_000], entered));
+  // The actor leaves the memory. The search that begins at 90 s covers 31 s, and returns at 100 s.
+  for (const ms of [30_000, 30_000, 40_000, 25_000]) await time.tick(ms);
+  await nextTask();
+  assert.deepEqual(entered, [0, 1]);
+});
