@@ -1,13 +1,15 @@
 /**
- * Rooms beside those of Colyseus, in the two loads of `rooms/loads.js`: processor time and bytes for a player and a second,
+ * Rooms beside those of Colyseus, in the three loads of `rooms/loads.js`: processor time and bytes for a player and a second,
  * and the time until a player sees the effect of an input. The systems play in turns, and each player must end with the
- * server's state. Also compares the memory of an idle connection and the size of the client with the latest release.
+ * server's state. Also compares these, the memory of an idle connection and the size of the client with the latest release.
+ * Of Colyseus's players, only one decodes the text, so their time is too low in that load.
  *
- * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 7 minutes. Variables:
+ * Needs `node26`, and installs Colyseus in `dist/rooms`. It takes about 12 minutes. Variables:
  *
- * - `PARTS` selects some of `arena`, `board`, `idle` and `size`, and `ONLY` some of the `systems` below.
- * - `ROOMS` (4), `ROUNDS` (5), `ROUND_S` of play in each (4), and `WARM_S` of play before them (60). V8 compiles for
- *   about that long, and its threads count as the server's time.
+ * - `PARTS` selects some of `arena`, `board`, `text`, `idle` and `size`, and `ONLY` some of the `systems` below.
+ * - `ROOMS` (4; for the text 1), `ROUNDS` (5), `ROUND_S` of play in each (4), and `WARM_S` of play before them (60). V8 compiles for
+ *   about that long, and its threads count as the server's time. The first 15 s are reported apart.
+ * - `AT_ONCE=1` lets the systems play each round at the same time. That steadies their ratios while cores are left.
  * - `PROFILE` names a folder. It gets a profile of each process, from one more round.
  *
  * @module
@@ -30,6 +32,8 @@ interface System {
   /** Whether the rooms run on another node than the one that serves them. */
   readonly isFar?: boolean;
   readonly isReleased?: boolean;
+  /** Whether the socket compresses each message. It takes part only if `ONLY` names it. */
+  readonly isCompressed?: boolean;
   /** Whether it takes part only in `idle`, unless `ONLY` names it. One request for each input overloads four rooms. */
   readonly isSlow?: boolean;
 }
@@ -40,10 +44,18 @@ const systems: Readonly<Record<string, System>> = {
   colyseus: { file: "colyseus" },
   socket: { file: "rookery", options: socket },
   "socket-far": { file: "rookery", options: socket, isFar: true },
+  "socket-released": { file: "rookery", options: socket, isReleased: true },
+  "socket-deflate": { file: "rookery", options: socket, isCompressed: true },
   batches: { file: "rookery", options: { batches: true } },
   plain: { file: "rookery", options: {}, isSlow: true },
   released: { file: "rookery", options: {}, isSlow: true, isReleased: true },
 };
+
+/** The systems to which the others are compared. */
+const bases = ["colyseus", "socket-released"];
+
+/** The beginning of the warm-up, which is measured too, in seconds. */
+const COLD_S = 15;
 
 /** Idle connections that are measured. As many precede them, so that what a server needs only once doesn't count. */
 const IDLE = 300;
@@ -77,8 +89,10 @@ type Start = (
 
 export async function run(): Promise<readonly Row[]> {
   if (needs("node26", "npm") || needsRelease()) return [];
-  const parts = selected("PARTS", ["arena", "board", "idle", "size"]);
-  const names = selected("ONLY", Object.keys(systems));
+  const parts = selected("PARTS", ["arena", "board", "text", "idle", "size"]);
+  const names = selected("ONLY", Object.keys(systems)).filter((name) =>
+    Deno.env.has("ONLY") || !systems[name]!.isCompressed
+  );
   await cp(`${root}tests/bench/rooms`, installed, { recursive: true });
   execFileSync("npm", ["install", "--silent", "--ignore-scripts"], {
     cwd: installed,
@@ -112,6 +126,7 @@ export async function run(): Promise<readonly Row[]> {
 
 const figures = {
   serverMs: ["server's time", "ms"],
+  coldMs: [`server's time in the first ${COLD_S} s`, "ms"],
   clientMs: ["client's time", "ms"],
   down: ["bytes down", "B"],
   up: ["bytes up", "B"],
@@ -127,7 +142,9 @@ async function play(
   start: Start,
 ): Promise<readonly Row[]> {
   await using made = new AsyncDisposableStack();
-  const keys = Array.from({ length: setting("ROOMS", 4) }, (_, at) => `r${at}`);
+  // Those who send the whole text for each change would overload the players of four rooms.
+  const length = setting("ROOMS", load === "text" ? 1 : 4);
+  const keys = Array.from({ length }, (_, at) => `r${at}`);
   const all: (Running & { count: number; rounds: Round[] })[] = [];
   for (const name of names) {
     const running = await start(name, load, made);
@@ -137,13 +154,20 @@ async function play(
       rounds: [],
     });
   }
-  await Promise.all(
-    all.map(({ players }) => players("play", setting("WARM_S", 60))),
-  );
+  const cold = await Promise.all(all.map(async (one) => {
+    const { serverMs } = await playRound(one, one.count, COLD_S);
+    await one.players("play", setting("WARM_S", 60) - COLD_S);
+    return serverMs!;
+  }));
+  const turns = all.map((one, at) => async (): Promise<void> => {
+    const round = await playRound(one, one.count, setting("ROUND_S", 4));
+    one.rounds.push({ ...round, coldMs: cold[at]! });
+  });
   for (let round = 0; round < setting("ROUNDS", 5); round++) {
-    for (const one of round % 2 ? all.toReversed() : all) {
-      one.rounds.push(await playRound(one, one.count));
-    }
+    if (setting("AT_ONCE", 0)) await Promise.all(turns.map((turn) => turn()));
+    else {for (const turn of round % 2 ? turns.toReversed() : turns) {
+        await turn();
+      }}
   }
   for (const { name, servers, players } of all) {
     const folder = Deno.env.get("PROFILE");
@@ -158,7 +182,6 @@ async function play(
     ) => [key, await servers[0]!("state", key)]);
     await players("check", Object.fromEntries(await Promise.all(states)));
   }
-  const base = all.find(({ name }) => name === "colyseus")?.rounds;
   return Object.entries(figures).flatMap(([field, [text, unit]]) =>
     all.flatMap(({ name, rounds }) => {
       const values = rounds.map((round) => round[field]!);
@@ -167,13 +190,19 @@ async function play(
         value: median(values),
         unit,
       };
-      if (!base || base === rounds) return [row];
-      const ratios = values.map((value, at) => value / base[at]![field]!);
-      return [row, {
-        name: `${row.name} / colyseus`,
-        value: median(ratios),
-        unit: "",
-      }];
+      const others = all.filter((base) =>
+        bases.includes(base.name) && base.name !== name && name !== "colyseus"
+      );
+      return [
+        row,
+        ...others.map((base) => ({
+          name: `${row.name} / ${base.name}`,
+          value: median(
+            values.map((value, at) => value / base.rounds[at]![field]!),
+          ),
+          unit: "",
+        })),
+      ];
     })
   );
 }
@@ -181,8 +210,9 @@ async function play(
 async function playRound(
   { servers, players }: Running,
   count: number,
+  seconds: number,
 ): Promise<Round> {
-  const seconds = setting("ROUND_S", 4), round: Round = {};
+  const round: Round = {};
   const addCounts = async (sign: number): Promise<void> => {
     for (
       const counts of await Promise.all(

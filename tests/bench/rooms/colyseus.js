@@ -1,17 +1,19 @@
 // Colyseus: a schema that tracks its changes, and binary patches at the default rate of 20 Hz.
-import { TICK_MS } from "./loads.js";
+import { loads, TICK_MS } from "./loads.js";
 
 export async function serve({ load, port }) {
   const { defineRoom, defineServer, Room } = await import("@colyseus/core");
   const { Encoder, schema, t } = await import("@colyseus/schema");
   const { WebSocketTransport } = await import("@colyseus/ws-transport");
-  Encoder.BUFFER_SIZE = 128 * 1024;
+  Encoder.BUFFER_SIZE = 512 * 1024;
+  // A schema has no dates, so they become strings.
+  const initial = () => JSON.parse(JSON.stringify(load.initial()));
   const mapped = (object, change) =>
     Object.fromEntries(
       Object.entries(object).map(([k, v]) => [k, change(v, k)]),
     );
   const records = mapped(
-    load.initial(),
+    initial(),
     (all, name) =>
       schema(mapped(Object.values(all)[0], (value) => t[typeof value]()), name),
   );
@@ -35,7 +37,7 @@ export async function serve({ load, port }) {
 
     onCreate({ key }) {
       rooms.set(key, this);
-      for (const [collection, all] of Object.entries(load.initial())) {
+      for (const [collection, all] of Object.entries(initial())) {
         for (const id in all) {
           this.state[collection].set(id, new records[collection](all[id]));
         }
@@ -64,18 +66,25 @@ export async function serve({ load, port }) {
   return { state: (key) => rooms.get(key).state.toJSON() };
 }
 
-export async function join({ port, key, name, changed }) {
+/** By key, the room of the first player. */
+const firsts = new Map();
+
+export async function join({ load, port, key, name, changed }) {
   const { Client } = await import("@colyseus/sdk");
   const room = await new Client(`http://127.0.0.1:${port}`).joinOrCreate(
     "game",
     { key, name },
   );
   await new Promise((resolve) => room.onStateChange.once(resolve));
-  room.onStateChange((state) =>
+  if (!firsts.has(key)) firsts.set(key, room);
+  // Decoding the text for each player would overload their process, which would then send in bursts.
+  const decoding = load === loads.text ? firsts.get(key) : room;
+  if (decoding !== room) room.serializer.patch = () => {};
+  decoding.onStateChange((state) =>
     changed((collection, id) => state[collection].get(id))
   );
   return {
     send: (input) => room.send("input", input),
-    state: () => room.state.toJSON(),
+    state: () => decoding.state.toJSON(),
   };
 }

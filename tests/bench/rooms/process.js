@@ -118,7 +118,7 @@ function players(system) {
     },
     async check(states) {
       for (const state of Object.values(states)) {
-        assert.notDeepEqual(state, load.initial());
+        assert.notDeepEqual(state, JSON.parse(JSON.stringify(load.initial())));
       }
       await until(
         "each player has the server's state",

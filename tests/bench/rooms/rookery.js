@@ -5,7 +5,9 @@ import { createServer } from "node:http";
 import { WebSocketServer } from "ws";
 import { TICK_MS } from "./loads.js";
 
-export async function serve({ load, port, epmdPort, library, role, options }) {
+export async function serve(
+  { load, port, epmdPort, library, role, options, isCompressed },
+) {
   const rookery = await import(library), { v } = rookery;
   const node = await rookery.startNode({
     topologies: {},
@@ -39,7 +41,12 @@ export async function serve({ load, port, epmdPort, library, role, options }) {
     await node.actor("room", "r0").snapshot();
     server = createServer({ keepAliveTimeout: 600_000 }, api.listener);
     if (options.socket) {
-      new WebSocketServer({ server, path: "/api/socket", maxPayload: 131_072 })
+      new WebSocketServer({
+        server,
+        path: "/api/socket",
+        maxPayload: 131_072,
+        perMessageDeflate: isCompressed ? { threshold: 0 } : false,
+      })
         .on("connection", api.accept);
     }
     await once(server.listen(port, "127.0.0.1"), "listening");
