@@ -66,8 +66,8 @@ Deno.test("viewers share a view and its patch only if theirs have the same parts
   }
 });
 
-Deno.test("a part that isn't JSON stays unsealed, although the state before has it too", () => {
-  const at = new Date(0), before = { game: { at, round: 1 } };
+Deno.test("a part with an instance stays unsealed, although the state before has it too", () => {
+  const at = new URL("http://localhost"), before = { game: { at, round: 1 } };
   const after = { game: { at, round: 2 } };
   freeze(before);
   assert.deepEqual([freeze(after, before), sealed.has(after.game)], [
@@ -84,7 +84,7 @@ Deno.test("viewers with different views compare a part that they share only once
   const old = { a: 0 }, seen = new Observation({ status: "active" }, 1);
   freeze({ notes, old });
   const patchOf = (me: string, before: object) =>
-    changeTo(seen, { me, notes }, { me, notes: before }).patch;
+    changeTo(seen, { me, notes }, { me, notes: before }, true).patch;
   assert.equal(patchOf("ann", old), '{"notes":{"a":1}}');
   reads = 0;
   assert.deepEqual([patchOf("bob", old), reads], ['{"notes":{"a":1}}', 0]);
