@@ -207,3 +207,20 @@ Deno.test("a refused request is retried once, and only if its headers have chang
     ]);
   }
 });
+
+Deno.test("an event stream whose subscription stays refused is replaced once the headers have changed", async () => {
+  const headers = { authorization: "guest" };
+  using server = new PlayedServer(undefined, { headers: () => headers });
+  const refusal = { at: 0, failure: { code: "forbidden" }, willRetry: true };
+  server.room.subscribe({});
+  const stream = await server.one();
+  stream.write(refusal, refusal);
+  assert.deepEqual(await server.next(1_000), []);
+  headers.authorization = "member";
+  stream.write(refusal);
+  const next = await server.one();
+  // Headers that differ each time must cause no loop.
+  headers.authorization = "other";
+  next.write(refusal);
+  assert.deepEqual(await server.next(1_000), []);
+});
