@@ -12,11 +12,11 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { scenario, type Seeds } from "../support/sim_scenario.ts";
+import { scenario } from "../support/sim_scenario.ts";
 import { type Cluster, clusterOf, users } from "./trial/cluster.ts";
 import { LATENCY_MS, type Network, networkOf } from "./trial/network.ts";
 import { type Pages, pagesOf } from "./trial/pages.ts";
-import { type Trial, trialOf } from "./trial/rules.ts";
+import { seedsIn, type Trial, trialOf } from "./trial/rules.ts";
 
 interface World {
   readonly trial: Trial;
@@ -44,18 +44,8 @@ scenario(
       Math.random = realRandom;
     }
   },
-  seedsIn(Deno.env.get("TRIAL_SEEDS")),
+  seedsIn(Deno.env.get("TRIAL_SEEDS"), 32),
 );
-
-function seedsIn(range: string | undefined): Seeds {
-  if (range === undefined) return { count: 32 };
-  const [first, last] = /^(\d+)-(\d+)$/.exec(range)?.slice(1).map(Number) ?? [];
-  if (!(first! <= last!)) {
-    throw new Error(`TRIAL_SEEDS=${range}: give a range, such as 1-100`);
-  }
-  const length = last! - first! + 1;
-  return { count: 0, known: Array.from({ length }, (_, at) => first! + at) };
-}
 
 async function storm({ trial, cluster, network, pages }: World): Promise<void> {
   const { random, chance, pass } = trial, { cuts } = network;

@@ -4,7 +4,19 @@
  * @module
  */
 import { simulation } from "rookery/sim";
+import type { Seeds } from "../../support/sim_scenario.ts";
 import { randomOf } from "./values.ts";
+
+/** The seeds of a range such as `1-100`, or else `count` in a full run. */
+export function seedsIn(range: string | undefined, count: number): Seeds {
+  if (range === undefined) return { count };
+  const [first, last] = /^(\d+)-(\d+)$/.exec(range)?.slice(1).map(Number) ?? [];
+  if (!(first! <= last!)) {
+    throw new Error(`TRIAL_SEEDS=${range}: give a range, such as 1-100`);
+  }
+  const length = last! - first! + 1;
+  return { count: 0, known: Array.from({ length }, (_, at) => first! + at) };
+}
 
 export type Trial = ReturnType<typeof trialOf>;
 

@@ -1,0 +1,61 @@
+/**
+ * The seven rules of the connection, which docs/internals/keys_and_pages.md lists. Rule 0 stands for the correctness of
+ * views and calls. The trial counts bytes, calls and outcomes, and reads no message. A seed also picks the transport.
+ *
+ * `TRIAL_SEEDS=101-200` runs this range of seeds, and `TRIAL_TRACE=1` prints each figure with its bound.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { scenario } from "../support/sim_scenario.ts";
+import { seedsIn } from "./trial/rules.ts";
+import {
+  drain,
+  mixed,
+  outage,
+  restart,
+  storm,
+  tokens,
+} from "./trial_connection/fault_scenes.ts";
+import {
+  backlog,
+  logs,
+  slow,
+  subscriptions,
+  views,
+} from "./trial_connection/traffic_scenes.ts";
+import { worldOf } from "./trial_connection/world.ts";
+
+const scenes = [
+  views,
+  subscriptions,
+  slow,
+  outage,
+  storm,
+  drain,
+  tokens,
+  restart,
+  mixed,
+  logs,
+  backlog,
+];
+
+for (const [at, play] of scenes.entries()) {
+  scenario(`the connection keeps its rules: ${play.name}`, async (seed) => {
+    const world = worldOf(seed, at), { warn } = console;
+    // Without batches, clients advise to use them.
+    console.warn = () => {};
+    try {
+      await play(world);
+      assert.deepEqual(
+        [...world.broken].map(([rule, text]) =>
+          `${world.transport}, rule ${rule}: ${text}`
+        ),
+        [],
+      );
+    } finally {
+      console.warn = warn;
+      for (const client of world.clients) client.close();
+    }
+  }, { known: [3, 4, 5], ...seedsIn(Deno.env.get("TRIAL_SEEDS"), 8) });
+}
