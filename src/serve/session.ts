@@ -17,6 +17,9 @@ const BEAT_GRID_MS = 250;
 /** How long a session that drains waits for its calls, in ms. */
 const DRAIN_MS = 5_000;
 
+/** The part of a period by which a session that has opened in an overload moves each time. More would renew the overload. */
+const PHASE_STEP = 0.04;
+
 export type SessionState =
   | "greeting"
   | "identifying"
@@ -74,9 +77,9 @@ export class Sessions {
       });
   }
 
-  /** The part of `reauthorizeMs` to which a session shortens one period. The golden ratio spreads a crowd evenly. */
+  /** The part of `reauthorizeMs` by which a new session moves its reauthorizations forward. The golden ratio spreads a crowd evenly. */
   nextPhase(): number {
-    return 1 - this.#opened++ * 0.618034 % 1;
+    return this.#opened++ * 0.618034 % 1;
   }
 
   delete(session: Session): void {
@@ -120,7 +123,8 @@ export class Session {
   /** The users that the program has reauthorized while this session didn't know its own. */
   #doubted: Set<string> | undefined;
   #reauthorizing: Promise<void> | undefined;
-  #isSpread = false;
+  /** What is left of its phase. */
+  #phase = 0;
   #silentBeats = 0;
   #beat: unknown;
   /** The one deadline of its state: the greeting, the next reauthorization, or the end of draining. */
@@ -136,7 +140,7 @@ export class Session {
 
   /** @throws If it has no user, or meets a limit. It is closed then. */
   async open(identify: () => Promise<Login>): Promise<void> {
-    const { limits } = this.service, { admitted } = this.#sessions;
+    const { limits, admission } = this.service, { admitted } = this.#sessions;
     this.enter("identifying");
     try {
       this.#checkRoom();
@@ -163,7 +167,10 @@ export class Session {
       throw error;
     }
     this.enter("open");
-    this.#reauthorizeLater();
+    this.#phase = this.#sessions.nextPhase();
+    const isOverloaded = admission.identify.isOverloaded ||
+      admission.authorize.isOverloaded;
+    this.#reauthorizeLater(isOverloaded ? 0 : 1);
     this.#beatLater();
   }
 
@@ -261,16 +268,12 @@ export class Session {
     }, KEEP_ALIVE_MS - Math.floor(clock.nowMs() % BEAT_GRID_MS));
   }
 
-  /** One period is shorter, or clients that have connected together would cause a storm each time. */
-  #reauthorizeLater(): void {
-    const { identify, authorize } = this.service.admission;
-    // In an overload, admission paces the crowd, and those who still wait need the store more.
-    const spreads = !this.#isSpread && !identify.isOverloaded &&
-      !authorize.isOverloaded;
-    const part = spreads ? this.#sessions.nextPhase() : 1;
-    this.#isSpread ||= spreads;
+  /** Without their phases, clients that have connected together would cause a storm in each period. */
+  #reauthorizeLater(stepMax: number): void {
+    const step = Math.min(this.#phase, stepMax);
+    this.#phase -= step;
     this.#after(
-      Math.ceil(this.service.limits.reauthorizeMs * part),
+      Math.ceil(this.service.limits.reauthorizeMs * (1 - step)),
       this.#reauthorize,
     );
   }
@@ -289,7 +292,7 @@ export class Session {
       this.report(error);
       return this.revoke();
     }
-    if (this.state === "open") this.#reauthorizeLater();
+    if (this.state === "open") this.#reauthorizeLater(PHASE_STEP);
     this.stream?.expire();
   }
 }

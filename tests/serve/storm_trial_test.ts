@@ -22,6 +22,13 @@ async function storm(
   socket: boolean,
   hook: string,
 ): Promise<void> {
+  // Each real client has its own window. In a shared one, adding a listener takes longer with each client.
+  using undo = new DisposableStack();
+  const { addEventListener, removeEventListener } = globalThis;
+  undo.defer(() =>
+    Object.assign(globalThis, { addEventListener, removeEventListener })
+  );
+  globalThis.addEventListener = globalThis.removeEventListener = () => {};
   const sim = simulation({ seed }), { clock } = sim.host("10.0.0.9");
   const { random } = sim;
   const nodes: any[] = [];
@@ -95,7 +102,7 @@ async function storm(
   apis = start(true);
   const missing: number[] = [];
   let waiting = 0;
-  for (const _ of numbers(isFullRun ? 24 : 15)) {
+  for (const _ of numbers(isFullRun ? 36 : 15)) {
     await sim.advanceAsync(10_000);
     missing.push(clients.filter(({ isBack }) => !isBack()).length);
     waiting += metricsOf(nodes[0], "rookery_serve_waiting_calls")[hook]!;
