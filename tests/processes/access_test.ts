@@ -13,6 +13,7 @@ function start() {
     node: "a@h",
     creation: 4,
     nowMs: () => 0,
+    wallMs: () => 0,
     root,
     listenerFailed: () => {},
     dropped: () => {},
