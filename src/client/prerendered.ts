@@ -49,7 +49,7 @@ export function prerendered<Value extends { readonly status: string }>(
         return observer.next?.(getSnapshot());
       };
       // Vue and Svelte subscribe before they hydrate, and for a moment on the server too.
-      const timer = actor.clock.setTimeout(() => {
+      const timer = actor.platform.clock.setTimeout(() => {
         // An edit needs a view to show in.
         if (first && !isLive && !actor.isCurrent) edits?.start(first);
         inner = followed.subscribe({
@@ -66,7 +66,7 @@ export function prerendered<Value extends { readonly status: string }>(
       return {
         unsubscribe(): void {
           hasEnded = true;
-          actor.clock.clearTimeout(timer);
+          actor.platform.clock.clearTimeout(timer);
           inner?.unsubscribe();
         },
       };
