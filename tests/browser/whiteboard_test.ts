@@ -195,6 +195,37 @@ Deno.test({
     await page.close();
   });
 
+  await t.step("the edits of two users outlast 45 s offline", async () => {
+    const pages = [
+      await enter(browser, "A", "tunnel"),
+      await enter(browser, "B", "tunnel"),
+    ];
+    // Chromium's offline mode lets open connections live, so the packets are dropped instead.
+    const rule = ["pref", "1", "ipproto", "tcp", "dport", "3000", "blackhole"];
+    await host.run(["ip", "rule", "add", "pref", "2", "lookup", "local"]);
+    await host.run(["ip", "rule", "del", "pref", "0"]);
+    await host.run(["ip", "rule", "add", ...rule]);
+    try {
+      for (const [at, page] of pages.entries()) await add(page, `early ${at}`);
+      await sleep(45_000);
+      for (const [at, page] of pages.entries()) {
+        await page.getByText("Connecting…").waitFor();
+        await add(page, `late ${at}`);
+        assert.deepEqual(await texts(page), [`early ${at}`, `late ${at}`]);
+        assert.equal(await mayLeave(page), false);
+      }
+    } finally {
+      await host.run(["ip", "rule", "del", ...rule]);
+    }
+    pages.push(await enter(browser, "C", "tunnel"));
+    for (const page of pages) {
+      await expectTexts(page, ["early 0", "early 1", "late 0", "late 1"]);
+      await eventually(async () => assert(await mayLeave(page)));
+      assert.equal(await page.getByRole("alert").textContent(), "");
+    }
+    for (const page of pages) await page.close();
+  });
+
   await t.step("after a restart, the boards are listed and whole", async () => {
     await add(one, "last");
     await eventually(async () => assert((await texts(two)).includes("last")));
@@ -350,6 +381,12 @@ function post(page: Page, key: string, user: string, events: object[]) {
     }
     return statuses;
   }, { key, user, events });
+}
+
+function mayLeave(page: Page): Promise<boolean> {
+  return page.evaluate(() =>
+    dispatchEvent(new Event("beforeunload", { cancelable: true }))
+  );
 }
 
 function texts(page: Page): Promise<string[]> {
