@@ -1,0 +1,153 @@
+/**
+ * Builds the components of docs/guides/frameworks.md, for a browser and for a server.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+import "@xstate/vue";
+import { compile } from "svelte/compiler";
+import { compileScript, parse } from "vue/compiler-sfc";
+import { root } from "../../architecture/source.ts";
+
+const guide = Deno.readTextFileSync(new URL("docs/guides/frameworks.md", root));
+
+/** The first block of code that contains this text. */
+function blockWith(text: string): string {
+  const found = [...guide.matchAll(/^```.+\n([^]*?)^```/gm)].find(([, code]) =>
+    code!.includes(text)
+  );
+  assert(found, `The guide has no code with ${text}`);
+  return found[1]!;
+}
+
+/** The file that Vite takes. Deno's bundler would take the CommonJS one, which gets a second copy of Vue. */
+const vueBindings =
+  new URL("xstate-vue.esm.js", import.meta.resolve("@xstate/vue")).href;
+
+interface Framework {
+  readonly name: string;
+  readonly source: string;
+  /** Returns the component as a TSX module. */
+  compile(source: string, side: "client" | "server"): string;
+  /** Defines `render(props)`, with the component `Hydrated`. */
+  readonly server: string;
+  /** Defines `show(target, props)` with `List`, and `wake(target, props, ready)`, which hydrates once `ready` resolves. */
+  readonly client: string;
+}
+
+const svelte: Framework = {
+  name: "Svelte",
+  source: blockWith("$props()"),
+  compile: (source, generate) => compile(source, { generate }).js.code,
+  server: `import * as server from "svelte/server";
+    export const render = (props) => server.render(Hydrated, { props }).body;`,
+  client: `import { hydrate, mount } from "svelte";
+    const show = (target, props) => mount(List, { target, props });
+    const wake = (target, props, ready) => ready.then(() => hydrate(Hydrated, { target, props, recover: false }));`,
+};
+
+export const frameworks: readonly Framework[] = [
+  {
+    name: "React",
+    source: blockWith("@xstate/react"),
+    compile: (source) => `import React, { useMemo } from "react";\n${source}`,
+    server: `import React, { Suspense } from "react";
+    import { renderToString } from "react-dom/server";
+    export const render = (props) => renderToString(<Suspense><Hydrated {...props} /></Suspense>);`,
+    client: `import React, { lazy, StrictMode, Suspense } from "react";
+    import { createRoot, hydrateRoot } from "react-dom/client";
+    const show = (target, props) => createRoot(target).render(<StrictMode><List {...props} /></StrictMode>);
+    function wake(target, props, ready) {
+      const Late = lazy(() => ready.then(() => ({ default: Hydrated })));
+      hydrateRoot(target, <StrictMode><Suspense><Late {...props} /></Suspense></StrictMode>);
+    }`,
+  },
+  {
+    name: "Vue",
+    source: blockWith("@xstate/vue").replace('["id"]', '["id", "snapshot"]'),
+    compile: (source, side) =>
+      compileScript(
+        parse(
+          side === "client"
+            ? source.replace("@xstate/vue", vueBindings)
+            : source,
+        ).descriptor,
+        {
+          id: "list",
+          inlineTemplate: true,
+        },
+      ).content,
+    server: `import { createSSRApp } from "vue";
+    import { renderToString } from "vue/server-renderer";
+    export const render = (props) => renderToString(createSSRApp(Hydrated, props));`,
+    client:
+      `import { createApp, createSSRApp, defineAsyncComponent } from "vue";
+    Object.assign(globalThis, { __VUE_OPTIONS_API__: false, __VUE_PROD_DEVTOOLS__: false, __VUE_PROD_HYDRATION_MISMATCH_DETAILS__: true });
+    const show = (target, props) => createApp(List, props).mount(target);
+    const wake = (target, props, ready) => createSSRApp(defineAsyncComponent(() => ready.then(() => Hydrated)), props).mount(target);`,
+  },
+  svelte,
+  {
+    ...svelte,
+    name: "Svelte with useSelector and $state",
+    compile: (source, side) =>
+      svelte.compile(
+        source.replace(
+          /const view = \$derived\(\$(\w+)\);/,
+          `import { useSelector } from "@xstate/svelte";
+        const kept = $state({ $1 }), selected = useSelector(kept.$1, (all) => all), view = $derived($selected);`,
+        ),
+        side,
+      ),
+  },
+];
+
+interface Built {
+  /** Sets the globals `show` and `wake`. */
+  readonly script: Uint8Array<ArrayBuffer>;
+  render(props: object): string | Promise<string>;
+}
+
+export async function build(
+  { name, source, compile, server, client }: Framework,
+  folder: string,
+): Promise<Built> {
+  const hydrated = source
+    .replace(
+      "import ",
+      'import { prerendered } from "rookery/client";\nimport ',
+    )
+    .replace(/const view = .*/, () => blockWith(`// ${name.split(" ")[0]}`));
+  const files = {
+    "list.ts": blockWith("export const listOf"),
+    "plain.tsx": compile(source, "client"),
+    "hydrated.tsx": compile(hydrated, "client"),
+    "rendered.tsx": compile(hydrated, "server"),
+    "server.tsx": `import Hydrated from "./rendered.tsx";\n${server}`,
+    "client.tsx": `import List from "./plain.tsx";
+      import Hydrated from "./hydrated.tsx";
+      import { listOf } from "./list.ts";
+      ${client}
+      const list = listOf("${name}");
+      ${blockWith("beforeunload")}
+      Object.assign(globalThis, { show, wake });`,
+  };
+  for (const [file, text] of Object.entries(files)) {
+    await Deno.writeTextFile(`${folder}/${file}`, text);
+  }
+  const config = fileURLToPath(new URL("deno.json", root));
+  const { success, stdout: script } = await new Deno.Command(Deno.execPath(), {
+    args: [
+      "bundle",
+      "--quiet",
+      "--platform=browser",
+
+      `--config=${config}`,
+      `${folder}/client.tsx`,
+    ],
+    stderr: "inherit",
+  }).output();
+  assert(success);
+  return { script, render: (await import(`${folder}/server.tsx`)).render };
+}
