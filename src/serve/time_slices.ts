@@ -13,6 +13,9 @@ const SLICE_MS = 10;
 /** So many tasks of a user start in one round. Their cost shows only later, so the clock can't decide that alone. */
 const TASKS_MAX = 16;
 
+/** So many go on after a yield. A batch starts two events in a slice, and their answers, which hold whole states, must keep up. */
+const RESUMED_TASKS = 4;
+
 /** A round lasts until the microtasks are done. A user's first task in a round never waits. */
 export class TimeSlices {
   readonly #clock: Clock;
@@ -57,7 +60,7 @@ export class TimeSlices {
     this.#isYielding = true;
     this.#clock.setTimeout(() => {
       this.#isYielding = false;
-      this.#resume(1);
+      this.#resume(RESUMED_TASKS);
     }, 0);
   };
 

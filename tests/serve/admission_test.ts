@@ -77,6 +77,14 @@ Deno.test("calls expire unstarted, those that never return free their places, an
   assert.equal(burst(), 10);
 });
 
+Deno.test("an overload lasts while calls queue up", async () => {
+  const { clock, run, started } = await afterLate("abcd");
+  await clock.advanceAsync(118_000);
+  run(Array(200).fill("?"), 1_500);
+  await clock.advanceAsync(4_000);
+  assert(started.length > 8 && started.length < 50, `${started.length}`);
+});
+
 Deno.test("a slow authorize delays a socket's events by its own time, and they arrive in order", async () => {
   await using world: any = await room({ socket: true, identify }, {
     authorize: ({ event }: any) =>

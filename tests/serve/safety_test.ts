@@ -187,6 +187,28 @@ Deno.test("timers run during a burst of slow calls, which keep their order", asy
   }
 });
 
+Deno.test("the answers to a batch of slow events don't pile up with their states", async () => {
+  let behind = 0;
+  const clock = {
+    nowMs: () => world.clock.nowMs() + world.taken.length * 8,
+    setTimeout: (fire: () => void, ms: number) =>
+      world.clock.setTimeout(fire, ms),
+    clearTimeout: (timer: unknown) => world.clock.clearTimeout(timer),
+  };
+  await using world: any = await room({ socket: true, identify, clock }, {
+    view: (
+      { context: { moves } }: any,
+    ) => (behind = Math.max(behind, world.taken.length - moves), {}),
+  });
+  (await openSocket(world, "bob")).say(
+    1,
+    "events",
+    asks(200, await epochOf(world)),
+  );
+  await world.pass(100);
+  assert(world.taken.length === 200 && behind <= 16, `${behind}`);
+});
+
 Deno.test("one user's burst makes no other user wait", async () => {
   const slices = new TimeSlices(new VirtualClock());
   const turns = numbers(100).map(() => slices.turn("bob"));

@@ -182,6 +182,24 @@ Deno.test("refusals under unchanged headers cause one refresh a second, and none
   assert.deepEqual(world.taken, [99]);
 });
 
+Deno.test("without headers, refusals don't wait, and run identify once a second", async () => {
+  let lookups = 0;
+  await using world = await room({
+    socket: true,
+    identify: () => (lookups++, "ann"),
+  }, { authorize: () => false });
+  const ann = await openSocket(world, "ann", { hello: { revision: 4 } });
+  for (const n of numbers(15)) {
+    ann.say(n + 1, "send", call("move"));
+    await world.pass(100);
+    assert.deepEqual([last(ann)[0], last(ann)[1].problem.code], [
+      n + 1,
+      "forbidden",
+    ]);
+  }
+  assert.equal(lookups, 3);
+});
+
 Deno.test("headers of another user or of none drain the socket, and postpone the call", async () => {
   for (const token of ["bob editor", "eve editor"]) {
     await using world = await withToken("ann guest");

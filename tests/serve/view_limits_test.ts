@@ -164,6 +164,14 @@ Deno.test("the views that wait for a slow client have a limit, and all arrive in
     await world.pass(100), ann.write(ann.unechoed.at(-1));
   }
   assert(views <= 4, `${views}`);
+  const tab = await openSocket(world, "ann");
+  tab.say(1, "stream", { revision: 4, subscriptions: [other] });
+  await world.pass(10);
+  assert.match(
+    tab.text(),
+    /snapshot/,
+    "another connection of the user goes on",
+  );
   ann.echoes = true;
   ann.write(ann.unechoed.at(-1));
   assert.equal(
