@@ -52,6 +52,6 @@ function filesIn(path: string): string[] {
     .flatMap((entry) =>
       entry.isDirectory() ? filesIn(`${path}${entry.name}/`) : path + entry.name
     )
-    .filter((file) => /\.(tsx?|exs|html|css)$/.test(file))
+    .filter((file) => /\.(tsx?|svelte|exs|html|css)$/.test(file))
     .sort();
 }

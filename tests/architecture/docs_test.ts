@@ -28,7 +28,7 @@ Deno.test("docs/README.md lists every page, so that the menu of the site does to
     `docs/${link.replace("README.md", "")}`
   );
   const missing = all.map(({ path }) => path).filter((path) =>
-    path.startsWith("docs/") && path !== index.path &&
+    /^docs\/(?!examples\/)/.test(path) && path !== index.path &&
     !listed.some((link) =>
       link.endsWith("/") ? path.startsWith(link) : path === link
     )
