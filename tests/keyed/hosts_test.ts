@@ -6,6 +6,7 @@ import {
   Receipts,
   RECEIPTS_MAX,
 } from "../../src/protocol/messaging/keyed_receipts.ts";
+import { SENDERS_MAX } from "../../src/protocol/messaging/keyed_senders.ts";
 
 const takers = new Placement("abc");
 const keys = Array.from({ length: 50 }, (_, n) => `room/${n}`);
@@ -111,10 +112,8 @@ Deno.test("the owner tells hosts of second copies, as long as there are any", ()
 
 Deno.test("a key remembers a limited number of requests and senders", () => {
   const receipts = new Receipts();
-  for (let n = 0; n <= RECEIPTS_MAX; n++) {
-    receipts.begin(`${n}`);
-    receipts.isNew(`${n}`, 5);
-  }
+  for (let n = 0; n <= RECEIPTS_MAX; n++) receipts.begin(`${n}`);
+  for (let n = 0; n <= SENDERS_MAX; n++) receipts.isNew(`${n}`, 5);
   receipts.end("0", "snapshot");
   receipts.end("1", [3, "7"]);
   const moved = new Receipts(receipts.packed());
