@@ -152,6 +152,7 @@ export class Cluster {
       isSaved: this.isSaved,
       work: host.work,
       note: (subject, text) => void (host.isDead || this.note(subject, text)),
+      nowMs: () => this.now,
       isBroken: () => this.isBroken,
       delay: (rounds, name) => {
         const round = Math.floor(this.now / ROUND_MS) + rounds;

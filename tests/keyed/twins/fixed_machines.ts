@@ -43,12 +43,25 @@ export function fixedMachines(
     tally: book("tally"),
     // A chain of timers, which needs no option to wake its key.
     lot: x.createMachine({
-      context: ({ input }: any) => input,
+      context: ({ input }: any) => ({
+        ...input,
+        endsMs: outside.nowMs() + outside.delay(1, input.key),
+      }),
       initial: "open",
       states: {
         open: {
           after: { next: "sold" },
-          on: { bid: { actions: reply(() => "taken" as never) } },
+          // If it starts again after the deadline, its event must not beat the timer.
+          invoke: {
+            input: ({ context }: any) => context.endsMs,
+            src: x.fromCallback(({ input, sendBack }: any) => {
+              if (outside.nowMs() > input + 1) sendBack({ type: "withdraw" });
+            }),
+          },
+          on: {
+            bid: { actions: reply(() => "taken" as never) },
+            withdraw: "over",
+          },
         },
         sold: { entry: tell("charge"), after: { next: "over" } },
         over: { entry: tell("remind") },

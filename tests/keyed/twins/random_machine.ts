@@ -17,6 +17,7 @@ export interface Outside {
   /** While this is true, some steps throw. */
   isBroken(): boolean;
   note(subject: string, line: string): void;
+  nowMs(): number;
   /** The time until the timers' part of a later round. */
   delay(rounds: number, name: string): number;
   /** The promises that run, by name. Each has `succeed` and `fail`. */
