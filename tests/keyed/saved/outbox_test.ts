@@ -6,13 +6,20 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { refTo } from "rookery/durable";
+import { simulation } from "rookery/sim";
 import { assign, createMachine, enqueueActions } from "xstate";
+import { deletionOf } from "../../../src/durable/format/deletion.ts";
 import { moveOut } from "../../../src/durable/format/receipts.ts";
 import {
   newBookkeeping,
   runSender,
 } from "../../../src/durable/format/record.ts";
 import { Outbox } from "../../../src/keyed/saved/outbox.ts";
+import {
+  Senders,
+  SENDERS_MIN,
+} from "../../../src/protocol/messaging/keyed_senders.ts";
+import { failure, intercept, lostAnswer } from "./faults.ts";
 import { saved, SavingNodes } from "./nodes.ts";
 
 const shop = createMachine({
@@ -113,21 +120,159 @@ Deno.test("a host with store: false reports the unconfirmed events of a key that
   ]);
 });
 
-Deno.test("the events of a deleted key still arrive, or are reported when its node stops", async () => {
-  for (const isHosted of [true, false]) {
+const remove = (all: SavingNodes, node: any): Promise<unknown> =>
+  all.settle(node.actor("room", "1").delete());
+
+async function restart(
+  all: SavingNodes,
+  node: any,
+  options = {},
+  machine: any = shop,
+): Promise<any> {
+  await all.settle(node.stop());
+  return await all.saving(machine, options);
+}
+
+/** Each deletes `room/1`, and resolves to the next node if there is one. */
+const deletions: Record<string, (all: SavingNodes, node: any) => Promise<any>> =
+  {
+    "while it runs": async (all, node) => void await remove(all, node),
+    "twice, and before a restart": async (all, node) => {
+      for (const _ of "12") await remove(all, node);
+      return restart(all, node);
+    },
+    "before its type becomes durable": async (all, node) => {
+      await remove(all, node);
+      return restart(all, node, durable);
+    },
+    "and read after a restart": async (all, node) => {
+      await remove(all, node);
+      const next = await restart(all, node);
+      await all.contextOf(next, "1");
+      return next;
+    },
+    "while its state is incompatible": async (all, node) => {
+      const other = createMachine({ initial: "new", states: { new: {} } });
+      const next = await restart(all, node, {}, other);
+      await remove(all, next);
+      return next;
+    },
+    "by a write whose answer is lost": async (all, node) => {
+      intercept(all, "append", lostAnswer);
+      await assert.rejects(remove(all, node), /no answer/);
+    },
+    "before a write fails": async (all, node) => {
+      await remove(all, node);
+      intercept(all, "append", failure);
+    },
+    "by the command": async (all, node) => {
+      const next = await restart(all, node);
+      await all.pass(2_000);
+      const row = await all.store.load("room/1");
+      assert.deepEqual(
+        await all.store.append([deletionOf("room/1", row, "")]),
+        [true],
+      );
+      await all.pass(2_000);
+      return next;
+    },
+  };
+
+for (const [how, erase] of Object.entries(deletions)) {
+  Deno.test(`the events of a key that is deleted ${how} arrive once, and leave its row`, async () => {
     await using all = new SavingNodes();
-    const node = await all.saving(shop);
-    for (const item of "ab") await sell(all, node, item);
-    await all.pass(1_100);
-    await all.settle(node.actor("room", "1").delete());
-    assert.doesNotMatch((await all.store.load("room/1")).state, /note/);
-    if (isHosted) {
-      node.host("book", book);
-      assert.equal(await itemsOf(all, node), "ab");
+    const first = await all.saving(shop);
+    for (const item of "ab") {
+      await sell(all, first, item);
+      await all.pass(300);
     }
-    await all.settle(node.stop());
-    assert.equal(all.seen("message_dropped").length, isHosted ? 0 : 2);
+    const node = await erase(all, first) ?? first;
+    node.host("book", book);
+    assert.equal(await itemsOf(all, node), "ab");
+    const { state, dueAtMs } = await all.store.load("room/1");
+    assert.doesNotMatch(state, /note|machine/);
+    assert.deepEqual([dueAtMs, all.seen("message_dropped")], [null, []]);
+  });
+}
+
+Deno.test("a key that is created again sends the events of the deleted one first", async () => {
+  await using all = new SavingNodes();
+  const first = await all.saving(shop);
+  for (const item of "abc") {
+    await remove(all, first);
+    await sell(all, first, item);
   }
+  const node = await restart(all, first);
+  node.host("book", book);
+  assert.equal(await itemsOf(all, node), "abc");
+});
+
+for (
+  const [kind, before, after] of [["saved", durable, saved], [
+    "durable",
+    saved,
+    durable,
+  ]] as const
+) {
+  Deno.test(`events follow a recipient whose type becomes ${kind} while they wait`, async () => {
+    // Between durable actors, events wait in the inbox.
+    for (const sender of before === saved ? [saved, durable] : [saved]) {
+      await using all = new SavingNodes();
+      const node = await all.saving(shop, sender),
+        first = await all.withStore();
+      first.host("book", book, before);
+      await sell(all, node, "a");
+      assert.equal(await itemsOf(all, first), "a");
+      await all.settle(first.stop());
+      for (const item of "bc") await sell(all, node, item);
+      (await all.withStore()).host("book", book, after);
+      assert.equal(await itemsOf(all, node), "abc");
+    }
+  });
+}
+
+Deno.test("a sender that ends while its first event is being refused lets no later one overtake that", async () => {
+  const items = "abcdefghijklmnopqrst";
+  for (const pauseMs of [3_000, 3_300, 3_600]) {
+    await using all = new SavingNodes();
+    const node = await all.saving(shop), keeper = await all.withStore();
+    keeper.host("book", book, { store: false, keysMax: 1 });
+    await all.settle(node.actor("book", "other").snapshot());
+    all.sim.network.setConditions({ delayMsMin: 400, delayMsMax: 400 });
+    for (const item of items) await sell(all, node, item);
+    await all.pass(pauseMs);
+    keeper.host("book", book, { store: false, replace: true });
+    await remove(all, node);
+    assert.equal(await itemsOf(all, keeper), items);
+  }
+});
+
+Deno.test("events that stay unconfirmed for a minute cause one warning", async () => {
+  await using all = new SavingNodes();
+  const node = await all.saving(shop);
+  for (const count of [0, 1, 1]) {
+    await sell(all, node, "a");
+    await all.pass(50_000);
+    assert.equal(all.seen("state_warning").length, count);
+  }
+  assert.match(all.seen("state_warning")[0].message, /"note" for book.1/);
+});
+
+Deno.test("a key deduplicates the events of a crowd of senders, until it has been busy for a minute", () => {
+  const crowd = Array.from({ length: 2 * SENDERS_MIN }, (_, at) => `${at}`);
+  let receipts = new Senders(), nowMs = 0;
+  assert.ok(crowd.every((sender) => receipts.isNew(sender, 1)));
+  for (let second = 1; second <= 60; second++) {
+    assert.ok(crowd.every((sender) => !receipts.isNew(sender, 1)));
+    // Neither a move nor a long pause ends that time.
+    if (second % 7 === 0) receipts = new Senders(receipts.packed());
+    nowMs += 3_600_000;
+    for (const _ of "12") receipts.age({ nowMs: () => nowMs });
+  }
+  assert.deepEqual(
+    receipts.packed().map(([sender]) => sender),
+    crowd.slice(-SENDERS_MIN),
+  );
 });
 
 Deno.test("a sendTo throws once the unconfirmed events are too long", async () => {
@@ -152,7 +297,8 @@ Deno.test("the receipt for a run of a saved sender expires, unlike that for a du
 function rig(): { outbox: Outbox; sent: any[]; dropped: string[] } {
   const sent: any[] = [], dropped: string[] = [];
   const parts = { dropped: (_: string, type: string) => dropped.push(type) };
-  const sender: any = { id: "room/1", clock: { nowMs: () => 0 }, parts };
+  const { clock } = simulation({ seed: 1 });
+  const sender: any = { id: "room/1", clock, parts };
   const store: any = {
     send: (it: unknown) => sent.push(it),
     dropped: () => {},

@@ -5,7 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { createMachine, fromPromise } from "xstate";
+import { createMachine, fromCallback, fromPromise } from "xstate";
 import { SavingNodes } from "./nodes.ts";
 
 const bid = { type: "bid" };
@@ -90,4 +90,77 @@ Deno.test("a loop through a promise sleeps too", async () => {
   await all.ask(await all.saving(machine, { idleMs: 500 }), "1", bid);
   await all.pass(30_000);
   assert.equal(polls, 1);
+});
+
+/** A race between work and a deadline. */
+const race = (src: any): any =>
+  createMachine({
+    initial: "new",
+    states: {
+      new: { on: { bid: "open" } },
+      open: {
+        invoke: { src, onDone: "won" },
+        on: { bid: "won" },
+        after: { 20_000: "late" },
+      },
+      won: {},
+      late: {},
+    },
+  });
+
+Deno.test("after a restart, an overdue timer fires before a promise runs again, and before the events of callbacks", async () => {
+  let runs = 0;
+  const promise = fromPromise(() => Promise.resolve(runs++));
+  const callback = fromCallback(({ sendBack }) => sendBack(bid));
+  for (
+    const [before, after] of [[
+      fromPromise(() => new Promise(() => {})),
+      promise,
+    ], [fromCallback(() => {}), callback]]
+  ) {
+    await using all = new SavingNodes();
+    const first = await all.saving(race(before));
+    await all.ask(first, "1", bid);
+    await all.settle(first.stop());
+    await all.pass(20_000);
+    const next = await all.saving(race(after));
+    const { value } = await all.settle<any>(next.actor("room", "1").snapshot());
+    assert.deepEqual([value, runs], ["late", 0]);
+  }
+});
+
+Deno.test("work that has waited for an overdue timer continues after it", async () => {
+  await using all = new SavingNodes();
+  const seen: string[] = [];
+  const machine = createMachine({
+    invoke: [
+      { src: fromPromise(() => new Promise(() => seen.push("promise"))) },
+      {
+        src: fromCallback(({ sendBack }) =>
+          [..."ab"].forEach((type) => sendBack({ type }))
+        ),
+      },
+    ],
+    after: { 20_000: { actions: () => seen.push("timer") } },
+    on: { "*": { actions: ({ event }) => seen.push(event.type) } },
+  });
+  const first = await all.saving(machine);
+  await all.ask(first, "1", bid);
+  await all.settle(first.stop());
+  await all.pass(20_000);
+  seen.length = 0;
+  await all.ask(await all.saving(machine), "1", bid);
+  assert.deepEqual(seen, ["timer", "promise", "a", "b", "bid"]);
+});
+
+Deno.test("a timer that keysMax keeps from firing causes a warning", async () => {
+  await using all = new SavingNodes();
+  const machine = auction(() => {}), first = await all.saving(machine);
+  for (const key of "123") await all.ask(first, key, bid);
+  await all.settle(first.stop());
+  await all.saving(machine, { keysMax: 1 });
+  await all.pass(6_000);
+  const [warning, ...more] = all.seen("state_warning");
+  assert.match(warning.message, /timers.*keysMax is 1/);
+  assert.deepEqual(more, []);
 });

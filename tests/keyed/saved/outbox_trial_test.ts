@@ -1,0 +1,112 @@
+/**
+ * Bursts of events between keys, over slow links and with a slow store, while senders are deleted and hosts come and go. No
+ * process dies, so each event of an acknowledged step must arrive once, and in order.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { refTo } from "rookery/durable";
+import { assign, createMachine, enqueueActions } from "xstate";
+import { scenario } from "../../support/sim_scenario.ts";
+import { Dice } from "../moves_trial/dice.ts";
+import { delayBy, intercept } from "./faults.ts";
+import { keysUpTo, SavingNodes } from "./nodes.ts";
+
+const ROUNDS = 12, KEYS = keysUpTo(4), BOOKS = ["tally", "ledger"];
+
+const sender = createMachine({
+  on: {
+    burst: {
+      actions: enqueueActions(({ event: { key, numbers }, enqueue }: any) => {
+        for (const n of numbers) {
+          for (const type of BOOKS) {
+            enqueue.sendTo(refTo(type, key), { type: "note", n });
+          }
+        }
+      }),
+    },
+  },
+});
+
+const book = createMachine({
+  context: { numbers: [] as number[] },
+  on: {
+    note: {
+      actions: assign({
+        numbers: ({ context, event }) => [...context.numbers, event.n],
+      }),
+    },
+  },
+});
+
+scenario("events between keys arrive once and in order", async (seed) => {
+  await using all = new SavingNodes(seed);
+  const { below, chance, pick } = new Dice(`outbox ${seed}`);
+  const options = {
+    store: { everyMs: pick([50, 60_000]) },
+    idleMs: pick([100, 60_000]),
+  };
+  const storeMs = pick([1, 30, 150]);
+  all.sim.network.setConditions({ delayMsMax: pick([1, 30]) });
+  for (const method of ["load", "append"]) {
+    intercept(
+      all,
+      method,
+      (call) => delayBy(all, below(storeMs))(call),
+      Infinity,
+    );
+  }
+  const hosts: any[] = [], sent = KEYS.map((): number[] => []);
+  const join = async (hasBooks: boolean): Promise<void> => {
+    const node = await all.withStore();
+    node.host("room", sender, options);
+    if (hasBooks) {
+      node.host("tally", book, options);
+      node.host("ledger", book);
+    }
+    hosts.push(node);
+  };
+  const stop = (count: number): Promise<unknown> =>
+    all.settle(Promise.all(hosts.splice(0, count).map((node) => node.stop())));
+  for (let round = 0; round < ROUNDS; round++) {
+    if (hosts.length === 0 || hosts.length < 3 && chance(0.5)) {
+      await join(chance(0.6));
+    }
+    await all.settle(Promise.all(KEYS.map(async (key, at) => {
+      const actor = pick(hosts).actor("room", key), own = sent[at]!;
+      const numbers = Array.from(
+        { length: pick([0, 1, 20]) },
+        (_, n) => own.length + n,
+      );
+      if (numbers.length > 0) await actor.ask({ type: "burst", key, numbers });
+      own.push(...numbers);
+      if (chance(0.4)) await actor.delete();
+      if (chance(0.3)) await actor.snapshot();
+    })));
+    await all.pass(pick([0, 0, 20, 700]));
+    await stop(pick([0, 0, 1, 3]));
+  }
+  await join(true);
+  await all.pass(20_000);
+  for (const [at, key] of KEYS.entries()) {
+    for (const type of BOOKS) {
+      const { context } = await all.settle<any>(
+        hosts[0].actor(type, key).snapshot(),
+      );
+      assert.equal(
+        context.numbers.join(),
+        sent[at]!.join(),
+        `${type}/${key} has ${context.numbers}`,
+      );
+    }
+  }
+  await stop(hosts.length);
+  for (const key of KEYS) {
+    assert.doesNotMatch(
+      (await all.settle<any>(all.store.load(`room/${key}`))).state,
+      /note/,
+    );
+  }
+  assert.deepEqual([all.losses, all.seen("message_dropped")], [[], []]);
+}, { count: 32 });
