@@ -275,6 +275,25 @@ Deno.test("a key deduplicates the events of a crowd of senders, until it has bee
   );
 });
 
+Deno.test("a save sheds its old senders", async () => {
+  await using all = new SavingNodes();
+  const first = await all.saving(book), note = { type: "note", item: "a" };
+  await all.ask(first, "1", note);
+  await all.settle(first.stop());
+  const senders = Array.from({ length: 2_000 }, (_, at) => [`${at}`, 1, 59]);
+  intercept(all, "load", async (call) => {
+    const row = await call(), receipts = { requests: [], senders };
+    return {
+      ...row,
+      state: JSON.stringify({ ...JSON.parse(row.state), receipts }),
+    };
+  });
+  await all.ask(await all.saving(book), "1", note);
+  await all.pass(1_100);
+  const { receipts } = JSON.parse((await all.store.load("room/1")).state);
+  assert.equal(receipts.senders.length, SENDERS_MIN);
+});
+
 Deno.test("a sendTo throws once the unconfirmed events are too long", async () => {
   await using all = new SavingNodes();
   const node = await all.saving(shop, { store: { everyMs: 60_000 } });

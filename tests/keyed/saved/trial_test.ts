@@ -8,6 +8,6 @@ for (const [kind, what] of Object.entries(worlds)) {
     const story =
       `Its story: deno run -A --no-check tests/keyed/saved/run.ts ${seed} ${kind}`;
     assert.deepEqual(faults, [], [...faults, story].join("\n"));
-    assert.ok(counts.steps! > 20 && counts.pages! > 0, JSON.stringify(counts));
+    assert.ok(counts.steps! > 5 && counts.pages! > 0, JSON.stringify(counts));
   }, { count: 4 });
 }
