@@ -1,9 +1,10 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { registerClass } from "rookery";
+import { snapshotOf } from "../../src/processes/typed/actor_handle.ts";
 import { SharedCopy } from "../../src/processes/typed/shared_copy.ts";
 import { MIRROR_MS, Mirrors } from "../../src/protocol/messaging/mirrors.ts";
-import { freeze, jsonOf, jsonText } from "../../src/serve/json.ts";
+import { freeze, jsonOf, jsonText, sealed } from "../../src/serve/json.ts";
 import { changeTo } from "../../src/serve/views.ts";
 import { trackedCopy } from "../../src/wire/values/tracked_copy.ts";
 import { scenario } from "../support/sim_scenario.ts";
@@ -139,6 +140,20 @@ Deno.test("viewers don't share what may differ between them: the program's own o
       );
     }
   }
+});
+
+Deno.test("freezing a machine's snapshot doesn't look up the items that the one before has too", () => {
+  const notes = numbers(100).map((id) => ({ id }));
+  const [before, after] = [notes, notes.with(5, { id: -1 })].map((context) =>
+    snapshotOf({ value: "open", context })
+  );
+  freeze(before);
+  let lookups = 0;
+  sealed.get = (part) => (lookups++, WeakMap.prototype.get.call(sealed, part));
+  freeze(after, before);
+  Reflect.deleteProperty(sealed, "get");
+  assert.ok(Object.isFrozen(after.context[5]));
+  assert.ok(lookups < 10, `${lookups}`);
 });
 
 Deno.test("a view can't change the maps and sets that all viewers share", () => {
