@@ -5,7 +5,9 @@ import { MemoryStore } from "rookery/durable";
 import { afterEach, beforeEach, expect, test, vi } from "vitest";
 import { type Actors, type Api, mount } from "../server/api.ts";
 
-const bank = vi.fn(async (_url: string, _init: RequestInit) => new Response());
+const bank = vi.fn((_url: string, _init: RequestInit) =>
+  Promise.resolve(new Response())
+);
 let store: MemoryStore, node: Node<Actors>, api: Api;
 
 async function start(): Promise<void> {
