@@ -25,7 +25,7 @@ Deno.test("docs/reference/cli.md lists every command and option, and no others",
     );
     const text = await helpOf(command);
     assert.match(text, /\nExit codes: 0 /, command);
-    assert.match(text, /\nExample:\n {2}deno run /, command);
+    assert.match(text, /\nExamples?:\n {2}deno run /, command);
     for (const option of definedIn(text)) known.add(option);
     for (const inner of commandsIn(text)) {
       const name = `${command} ${inner}`;

@@ -34,7 +34,7 @@ const program = `
     await sleep(200);
     response.end(String((await node.actor("room", "1").ask({ type: "add" })).context.count));
   }).listen(Number(process.env.PORT), "127.0.0.1");
-  ${/## Graceful shutdown[^]*?```js\n([^`]+)/.exec(guide)![1]}
+  ${/## Graceful shutdown[^]*?```js.*\n([^`]+)/.exec(guide)![1]}
 `;
 
 Deno.test({

@@ -25,7 +25,7 @@ function codeAfter(words: string): string {
 }
 
 const blockAfter = (words: string) =>
-  /```js\n([^`]+)/.exec(guide.slice(guide.indexOf(words)))![1]!;
+  /```js.*\n([^`]+)/.exec(guide.slice(guide.indexOf(words)))![1]!;
 
 /** Another library's socket on the same server, which greets each client. */
 const otherSocket = (path: string) => `
