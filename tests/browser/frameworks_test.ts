@@ -16,6 +16,9 @@ import { patienceMs } from "../support/node_process.ts";
 
 Deno.test.afterAll(() => node.stop());
 
+/** The guide's node starts on import, so its timers span the tests. */
+const withNode = { sanitizeOps: false, sanitizeResources: false };
+
 /** Notes each list that the element `early` shows. */
 const recorder = `globalThis.lists = [];
   new MutationObserver(() => {
@@ -23,7 +26,7 @@ const recorder = `globalThis.lists = [];
     if (list !== (lists.at(-1) ?? "")) lists.push(list);
   }).observe(early, { subtree: true, childList: true, characterData: true });`;
 
-Deno.test("Vue's ref leaves an optimistic actor as it is", () => {
+Deno.test("Vue's ref leaves an optimistic actor as it is", withNode, () => {
   const list = listOf("1");
   assert.equal(ref(list).value, list);
 });
@@ -32,6 +35,7 @@ for (const framework of frameworks) {
   Deno.test({
     name: `the guide's list in ${framework.name}`,
     ignore: noBrowser,
+    ...withNode,
   }, async (t) => {
     await using made = new AsyncDisposableStack();
     const folder = made.adopt(
