@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { shared } from "../../src/client/shared_parts.ts";
 import { diff, patched } from "../../src/wire/patch.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { numbers } from "./room.ts";
@@ -142,4 +143,14 @@ Deno.test("an item that has both moved and changed is compared with the one that
       ["Title 7"],
     );
   }
+});
+
+Deno.test("an unchanged part keeps its identity where the whole value is shorter than a patch", () => {
+  const gone = Object.fromEntries(numbers(50).map((n) => [`key${n}`, n]));
+  const before = { doc: { kept: { a: 1 }, ...gone } };
+  const patch = JSON.parse(patchOf(before, { doc: { kept: { a: 1 } } }));
+  assert.notEqual(patched(before, patch).doc.kept, before.doc.kept);
+  assert.equal(patched(before, patch, shared).doc.kept, before.doc.kept);
+  const odd = patched({}, JSON.parse('{"__proto__":[{}]}'), shared);
+  assert.notEqual(Object.values(odd)[0], Object.prototype);
 });
