@@ -101,6 +101,8 @@ scenario("events between keys arrive once and in order", async (seed) => {
       );
     }
   }
+  // A row whose events have all arrived may wait for the next scan.
+  await all.pass(30_000);
   await stop(hosts.length);
   for (const key of KEYS) {
     assert.doesNotMatch(
