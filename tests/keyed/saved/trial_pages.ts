@@ -156,6 +156,8 @@ export function pagesOf(parts: PagesParts) {
     pages.push(page), count("pages");
     page.client = connect("http://localhost/api", {
       clock: sim.clock,
+      // The trial seeds this. Without the option, ids and salts would differ in each run.
+      random: { next: () => Math.random() },
       headers: { user },
       fetch: fetchOf(page) as never,
     });

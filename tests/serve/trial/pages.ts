@@ -72,6 +72,7 @@ export function pagesOf(trial: Trial, cluster: Cluster, network: Network) {
     const triesSocket = chance(60), hasSocket = triesSocket && chance(85);
     const client = connect<any>("http://localhost/api", {
       clock,
+      random: { next: () => random(2 ** 30) / 2 ** 30 },
       fetch: network.fetchOf(user),
       ...(triesSocket && { WebSocket: network.socketOf(user, hasSocket) }),
     } as any);
