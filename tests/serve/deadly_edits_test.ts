@@ -25,6 +25,7 @@ async function run(
   batches: boolean,
   isServerToo: boolean,
   kills: number,
+  offlineMs = 0,
 ): Promise<object> {
   const sim = simulation({ seed: 1 }), { clock } = sim.host("10.0.0.250");
   const shared: any = new MemoryStore({ clock } as any);
@@ -85,10 +86,12 @@ async function run(
 
   if (!isServerToo) await sim.settle(start(false));
   await sim.settle(start(true));
+  let onlineAtMs = 0;
   const client = connect("http://localhost/api", {
     clock,
     random: sim.host("10.0.0.250").random,
     async fetch(url, init) {
+      if (clock.nowMs() < onlineAtMs) throw new TypeError("Failed to fetch");
       const { api, signal } = server;
       const response = await abortable<Response>(
         new AbortController(),
@@ -107,6 +110,7 @@ async function run(
   );
   shown.subscribe({});
   await sim.advanceAsync(5_000);
+  onlineAtMs = clock.nowMs() + offlineMs;
   const error = await sim.settle(
     shown.send({ type: "add", isDeadly: true }).catch((
       { code, isUncertain },
@@ -122,7 +126,8 @@ for (const [kind, options] of Object.entries(kinds)) {
   for (const batches of [false, true]) {
     for (const isServerToo of [false, true]) {
       Deno.test(`an edit outlasts two deaths, and fails at the third: ${kind}, batches ${batches}, the server dies too ${isServerToo}`, async () => {
-        assert.deepEqual(await run(options, batches, isServerToo, 2), {
+        // An attempt that the network loses is no death.
+        assert.deepEqual(await run(options, batches, isServerToo, 2, 1_000), {
           deaths: 2,
           error: undefined,
           sum: 2,

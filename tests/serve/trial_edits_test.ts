@@ -39,7 +39,7 @@ const mayFail = (call: Promise<unknown>) => Promise.allSettled([call]);
 const name = "edits show at once and count once";
 const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
   [];
-if (!from) scenario(name, run, { count: 24 });
+if (!from) scenario(name, run, { known: [173], count: 24 });
 else {for (let seed = from; seed <= to!; seed++) {
     Deno.test(`${name}: seed ${seed}`, () => run(seed));
   }}

@@ -3,7 +3,11 @@
  *
  * @module
  */
-import { type SentMarks, unknownHost } from "../../protocol/messaging/edits.ts";
+import {
+  HOST_CHARS,
+  type SentMarks,
+  unknownHost,
+} from "../../protocol/messaging/edits.ts";
 import { digestOf } from "../../wire/digest.ts";
 import { laneOf } from "../format/lanes.ts";
 import type { EventMessage, Outcome } from "../format/message.ts";
@@ -32,20 +36,24 @@ export function marksAfter(
   return [0, Object.fromEntries(all.slice(-MARKS_MAX))];
 }
 
+export function hostNameOf({ type, host }: Hosted): string {
+  if (!identities.has(type)) {
+    identities.set(
+      type,
+      digestOf(`${host.node} ${host.wallMs()}`).slice(0, HOST_CHARS),
+    );
+  }
+  return identities.get(type)!;
+}
+
 /** The answer to the retry of an edit that doesn't name this host; undefined for any other event. */
 export function unnamedHost(
-  { type, host }: Hosted,
+  actor: Hosted,
   { isRepeated }: Sent,
   { lane }: EventMessage,
 ): Outcome & { readonly host: string } | undefined {
   if (!lane?.edit || lane.edit.length === 0 && !isRepeated) return undefined;
-  if (!identities.has(type)) {
-    identities.set(
-      type,
-      digestOf(`${host.node} ${host.wallMs()}`).slice(0, 16),
-    );
-  }
-  const name = unknownHost(identities.get(type)!, lane.edit[0] ?? "");
+  const name = unknownHost(hostNameOf(actor), lane.edit[0] ?? "");
   // If the retry is the server's own, the client must first learn that an attempt was lost.
   return name ? { type: "done", host: isRepeated ? "" : name } : undefined;
 }
