@@ -5,8 +5,7 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { ATTEMPT_MS } from "../../src/client/transport.ts";
-import { EntryFlag } from "../../src/protocol/served.ts";
+import { CLIENT_SILENCE_MS, EntryFlag } from "../../src/protocol/served.ts";
 import { type Asked, batches, PlayedServer, shown } from "./played_server.ts";
 
 /** The first pause after a failure lies between these, in ms. */
@@ -57,12 +56,14 @@ Deno.test("an event is repeated at once after a timeout, and otherwise after a p
 Deno.test("a batch without an answer is given up and repeated, and the error of its event names that cause", async () => {
   using server = await met();
   const failed = assert.rejects(
-    server.room.send({ type: "move" }, { timeoutMs: ATTEMPT_MS + 1_000 }),
+    server.room.send({ type: "move" }, {
+      timeoutMs: CLIENT_SILENCE_MS + 1_000,
+    }),
     ({ cause }: any) => cause.code === "timeout",
   );
   const silent = await server.one();
   silent.write();
-  assert.deepEqual(numbersIn(await server.one(ATTEMPT_MS + 600)), [1]);
+  assert.deepEqual(numbersIn(await server.one(CLIENT_SILENCE_MS + 600)), [1]);
   assert.equal(silent.signal.aborted, true);
   await server.next(1_000);
   await failed;
