@@ -224,12 +224,16 @@ export function reportLate(ref: AnyRef, error: unknown): void {
  */
 export function reportUnheard(ref: AnyRef, cause: unknown): void {
   const message = `A reply of ${ref.id} failed, and no caller waits for it`;
-  const error = new Error(message, { cause });
+  if (!reportSurvived(ref, new Error(message, { cause }))) throw cause;
+}
+
+/** Reports an error that doesn't end its actor. Returns false outside Rookery. */
+export function reportSurvived(ref: AnyRef, error: Error): boolean {
   const listener = lateErrors.get(ref.system);
-  if (listener) return listener.failedLate(error);
   const adopted = adoptedSystems.get(sharedSystemOf(ref));
-  if (!adopted) throw cause;
-  adopted.lifecycle.listenerFailed(error);
+  if (listener) listener.failedLate(error);
+  else adopted?.lifecycle.listenerFailed(error);
+  return !!(listener ?? adopted);
 }
 
 /** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */

@@ -5,6 +5,7 @@
  */
 import { kindOfLogic, type Logic, parentOf } from "../otp/mod.ts";
 import { useOwnSystem } from "../otp/own_system.ts";
+import { asFirstStep } from "../otp/steps.ts";
 import { ExitOrder } from "../protocol/distribution/exit.ts";
 
 /** Returns `logic` with support for {@linkcode ExitOrder}. `targetOf` may replace the target of each `sendTo`. */
@@ -17,7 +18,10 @@ export function processLogic(
   process.getInitialSnapshot = (scope, input) => {
     // A preview of a step creates an actor outside the tree.
     if (parentOf(scope.self)) useOwnSystem(scope.self, targetOf);
-    return logic.getInitialSnapshot(scope, input);
+    return asFirstStep(
+      scope.self,
+      () => logic.getInitialSnapshot(scope, input),
+    );
   };
   process.getPersistedSnapshot = (state, options) =>
     logic.getPersistedSnapshot(state, options);

@@ -8,8 +8,13 @@
 import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { append } from "rookery/durable";
+import { t } from "rookery/erlang";
+import { atom, tuple } from "rookery/etf";
 import { fromPort } from "rookery/otp";
 import { assign, createActor, createMachine, raise, transition } from "xstate";
+import * as xstate from "xstate";
+import { warnings } from "../../src/api/warnings.ts";
+import { guardOf } from "../../src/inspector/chart/guard.ts";
 import { withLimit } from "../../src/otp/microsteps.ts";
 import { reasonOf } from "../../src/protocol/reason.ts";
 import { Replicas } from "../durable/replicas.ts";
@@ -25,9 +30,10 @@ const rejects = (): any => Promise.reject(new Error("no such article"));
 
 async function running(kind: string, config: any, options: object = {}) {
   const all = new Replicas<any>(), node: any = await all.start();
-  const machine = createMachine(config), hosted = Reflect.get(kinds, kind);
+  const machine = config.transition ? config : createMachine(config);
+  const hosted = Reflect.get(kinds, kind);
   if (hosted) node.host("it", machine, { ...hosted, ...options });
-  else node.spawn("it", machine);
+  else node.spawn("it", machine, options);
   const actor = hosted ? node.actor("it", "1") : node.actor("it");
   return Object.assign(all, {
     node,
@@ -53,7 +59,106 @@ const counting = (limit: number) => ({
   },
 });
 
+const x: any = xstate, go = { type: "go" };
+const onGo = (actions: unknown) => ({ on: { go: { actions } } });
+const guarded = (guard: unknown) => ({ on: { go: { guard } } });
+const enqueued = (collect: (args: any) => void) =>
+  onGo(x.enqueueActions(collect));
+
+/** Parts of machines that call `f` where XState awaits nothing. */
+const unawaited: Record<string, (f: () => any) => object> = {
+  guard: guarded,
+  namedGuard: () => guarded("named"),
+  nestedGuard: (f) => guarded(x.and([x.not(f)])),
+  guardParams: (params) => guarded({ type: "passes", params }),
+  firstGuard: (f) => ({ always: { guard: x.not(f) } }),
+  assign: (f) => onGo(assign(f)),
+  namedAssign: () => onGo("named"),
+  property: (f) => onGo(assign({ n: f })),
+  field: (f) => onGo(assign(() => ({ n: f() }))),
+  params: (params) => onGo({ type: "nothing", params }),
+  enqueueActions: enqueued,
+  enqueued: (f) => enqueued(({ enqueue }) => enqueue.assign(f)),
+  check: (f) => enqueued(({ check }) => check(f)),
+  raise: (f) => onGo(raise(f)),
+  emit: (f) => onGo(x.emit(f)),
+  delay: () => ({ after: { named: {} } }),
+  context: (context) => ({ context }),
+  initial: (f) => ({
+    initial: { target: "a", actions: assign(f) },
+    states: { a: {} },
+  }),
+  exit: (f) => ({
+    initial: "a",
+    states: { a: { exit: assign(f), on: { go: "b" } }, b: {} },
+  }),
+  output: (output) => ({
+    initial: "a",
+    states: { a: { type: "final", output } },
+    output: 1,
+  }),
+  input: (input) => ({ invoke: { src: createMachine({}), input } }),
+  child: (f) => ({ invoke: { src: createMachine({ entry: assign(f) }) } }),
+  reducer: (f) => ({
+    invoke: { id: "child", src: x.fromTransition(f, 0) },
+    ...onGo(x.sendTo("child", go)),
+  }),
+};
+
+/** Sends `go` to a target for as many rounds as that returns it. */
+const cycle = (rounds: number, src?: unknown) => ({
+  ...src ? { invoke: { id: "child", src } } : {},
+  on: {
+    go: {
+      guard: () => rounds-- > 0,
+      actions: x.sendTo(src ? "child" : ({ self }: any) => self, go),
+    },
+    ping: { actions: () => {} },
+  },
+});
+
+const echo = x.createMachine(onGo(x.sendParent(go)));
+const isThorough = Deno.env.get("ROOKERY_SEEDS") === "all";
+
 for (const kind of Object.keys(kinds)) {
+  Deno.test(`${kind}: a promise that XState doesn't await is reported if it rejects`, async () => {
+    await using it = await running(kind, {});
+    for (const [name, partWith] of Object.entries(unawaited)) {
+      const f = (): any => Promise.reject(new Error(`no ${name}!`));
+      const machine = x.setup({
+        guards: { named: f, passes: () => true },
+        actions: { named: assign(f), nothing() {} },
+        delays: { named: f },
+      }).createMachine({ context: {}, ...partWith(f) });
+      if (kind === "spawned") it.node.spawn(name, machine).send(go);
+      else {
+        it.node.host(name, machine, Reflect.get(kinds, kind));
+        it.node.actor(name, "1").send(go);
+      }
+      assert.match(
+        await it.log(),
+        RegExp(`doesn't await[^"]* of [^"]*no ${name}!`),
+      );
+    }
+  });
+
+  for (
+    const [name, src] of Object.entries({ itself: undefined, "a child": echo })
+  ) {
+    if (!isThorough && kind !== (src ? "spawned" : "saved")) continue;
+    Deno.test(`${kind}: a cycle of sendTo with ${name} fails its call`, async () => {
+      await using it = await running(kind, {
+        ...cycle(110_000, src),
+        options: { maxIterations: 10 },
+      });
+      assert.match(
+        await it.ask("go").then(() => "", reasonOf),
+        /100000 steps.*sendTo.*maxIterations/,
+      );
+      assert.equal((await it.ask("ping")).status, "active");
+    });
+  }
+
   Deno.test(`${kind}: a step that never comes to rest fails, and says how to allow more`, async () => {
     await using it = await running(kind, counting(110_000));
     assert.match(
@@ -104,6 +209,23 @@ for (const kind of Object.keys(kinds)) {
     assert.equal((await it.ask("add")).context.n, 2);
   });
 
+  Deno.test(`${kind}: the step decides whether a call from Erlang was handled`, async () => {
+    let calls = 0;
+    await using it = await running(kind, {
+      on: { go: { guard: () => ++calls === 2, actions() {} } },
+    }, { erlang: { go: {}, price: { reply: t.int } } });
+    const answers = [], unhandled = tuple(atom("error"), atom("unhandled"));
+    for (const type of ["go", "go", "price"].map(atom)) {
+      const request = kind === "spawned" ? type : tuple("1", type);
+      answers.push(
+        await it.sim.settle(
+          it.node.erlang.actor(`it@${it.node.name}`).call(request),
+        ),
+      );
+    }
+    assert.deepEqual(answers, [unhandled, atom("ok"), unhandled]);
+  });
+
   if (kind === "spawned") continue;
 
   Deno.test(`${kind}: an input that rejects gets a warning`, async () => {
@@ -132,6 +254,77 @@ for (const kind of Object.keys(kinds)) {
     assert.match(await it.log(), /it\/1.*refund.*request id/);
   });
 }
+
+Deno.test("the limit of a cycle spares bursts and separate calls, and a parent can raise it", async () => {
+  let count = 0;
+  const src = x.fromCallback(({ receive, self }: any) =>
+    receive(({ rounds, burst = 0 }: any) => {
+      count++;
+      if (rounds > 0) self.send({ ...go, rounds: rounds - 1 });
+      while (burst-- > 0) self.send(go);
+    })
+  );
+  await using it = await running("spawned", {
+    options: { maxIterations: 101_000 },
+    invoke: { id: "child", src },
+    ...onGo(x.forwardTo("child")),
+  });
+  for (const size of [{ rounds: 101_000 }, { rounds: 9 }, { burst: 102_000 }]) {
+    await it.sim.settle(it.actor.ask({ ...go, ...size }));
+  }
+  assert.equal(count, 203_012);
+});
+
+Deno.test("a machine that has run keeps its definition, and the labels of its guards", async () => {
+  const isOpen = () => true;
+  const config = { on: { go: [{ guard: () => false }, { guard: isOpen }] } };
+  const machine = createMachine(config);
+  await using _ = await running("spawned", machine);
+  assert.equal(config.on.go[1]!.guard, isOpen);
+  assert.deepEqual(
+    machine.root.transitions.get("go")!.map(({ guard }) => guardOf(guard)),
+    [{ type: "inline", code: "false" }, { type: "named", name: "isOpen" }],
+  );
+});
+
+Deno.test("a guard that rejects outside a step is reported, once for each promise", async () => {
+  let promise: unknown;
+  const machine = x.createMachine(guarded(() => promise ??= rejects()));
+  await using it = await running("spawned", machine);
+  for (const _ of "12") {
+    createActor(machine).getSnapshot().can(go);
+    assert.equal((await it.log()).match(/no such article/g)?.length, 1);
+  }
+});
+
+for (
+  const [kind, message, line] of [
+    ["saved", /refused "go"/, /keeps running after an error: .*too low/],
+    ["keyed", /crashed while handling "go"/, /crashed: .*too low/],
+  ] as const
+) {
+  Deno.test(`${kind}: the reports of a throw say whether the actor has survived`, async () => {
+    await using it = await running(kind, onGo(() => assert.fail("too low")));
+    const lines: string[] = [];
+    it.node.events.subscribe(warnings({ warn: (text) => lines.push(text) }));
+    await assert.rejects(it.ask("go"), { code: "exit", message });
+    assert.match(await it.log(), /actor_crashed/);
+    assert.match(lines.join(), line);
+  });
+}
+
+Deno.test("enqueue refuses a request id, so it never drops an event as a repetition", async () => {
+  await using it = await running("durable", {
+    context: { n: 0 },
+    ...onGo(increment),
+  });
+  await assert.rejects(
+    it.sim.settle(it.actor.enqueue(go, { id: "a" })),
+    /Invalid options for enqueue/,
+  );
+  await it.log();
+  assert.equal((await it.ask("go", { id: "a" })).context.n, 1);
+});
 
 Deno.test("the limit of microsteps applies to each event, and a machine can raise it", async () => {
   await using below = await running("keyed", counting(51_000));

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { originals } from "../../otp/stray_promises.ts";
 import { omitted } from "./trigger.ts";
 
 const codeCharsMax = 160;
@@ -22,7 +23,8 @@ const hidden = new RegExp(
 
 /** The body of a function on one line, such as `event.cents > context.best`. Missing if it is empty or native. */
 export function inlineCode(fn: unknown): { readonly code?: string } {
-  const source = Function.prototype.toString.call(fn).replace(
+  const original = originals.get(fn as object) ?? fn;
+  const source = Function.prototype.toString.call(original).replace(
     hidden,
     (_, gap?: string, quote = "") => gap ? " " : `${quote}${omitted}${quote}`,
   );

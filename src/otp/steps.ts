@@ -1,0 +1,98 @@
+/**
+ * Surrounds each step of a program's actor: tells `stray_promises.ts` whose step it is, and ends a cycle of events.
+ *
+ * XState delivers an event at once, unless its recipient is in the middle of a step. So in each cycle of `sendTo`, one actor
+ * gets new events during its own steps, and its mailbox never empties. Only such steps count, so a burst of any size passes.
+ *
+ * This replaces the actor's `_process` and `_initState` (XState 5.33.4; `tests/processes/mistakes_test.ts` checks this).
+ *
+ * @module
+ */
+import type { AnyRef } from "./logic.ts";
+import { ITERATIONS_MAX } from "./microsteps.ts";
+import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
+
+interface Event {
+  readonly type: string;
+}
+
+interface Actor {
+  readonly id: string;
+  readonly logic: {
+    readonly config?: { readonly options?: { maxIterations?: number } };
+  };
+  readonly options: { readonly input?: unknown };
+  readonly mailbox: Mailbox;
+  readonly _parent?: Actor;
+  _snapshot: { status: string; context?: unknown; error?: unknown };
+  _process(event: Event): void;
+  _initState(stored: unknown): void;
+  _error(error: unknown): void;
+}
+
+/** XState replaces it when the actor ends. */
+interface Mailbox {
+  readonly _current: { readonly next: object | null } | null;
+  readonly _last: object | null;
+  _process(event: Event): void;
+  /** Not XState's: the steps that have added to it since it was empty. */
+  refills?: number;
+}
+
+/** Call it before the actor computes its first snapshot. Within `getInitialSnapshot`, also use {@linkcode asFirstStep}. */
+export function watchSteps(ref: object): void {
+  const actor = ref as Actor;
+  watchMachine(actor.logic);
+  actor._initState = initState;
+  actor._process = step;
+  actor.mailbox._process = step.bind(actor);
+}
+
+export function asFirstStep<Result>(ref: object, run: () => Result): Result {
+  const outer = stepping.ref;
+  stepping.ref = ref as AnyRef;
+  try {
+    return run();
+  } finally {
+    stepping.ref = outer;
+  }
+}
+
+function initState(this: Actor, stored: unknown): void {
+  asFirstStep(this, () => {
+    if (this._parent) watchValue(this.options.input, "the input");
+    Object.getPrototypeOf(this)._initState.call(this, stored);
+  });
+}
+
+function step(this: Actor, event: Event): void {
+  const { mailbox } = this, last = mailbox._last, outer = stepping.ref;
+  stepping.ref = this as unknown as AnyRef;
+  try {
+    Object.getPrototypeOf(this)._process.call(this, event);
+    watchValue(this._snapshot.context, "the reducer");
+  } finally {
+    stepping.ref = outer;
+  }
+  if (!mailbox._current?.next) mailbox.refills &&= 0;
+  else if (mailbox._last !== last) countRefill(this, event);
+}
+
+function countRefill(actor: Actor, { type }: Event): void {
+  const count = actor.mailbox.refills = (actor.mailbox.refills ?? 0) + 1;
+  const limit = limitOf(actor);
+  if (count <= limit) return;
+  const error = new RangeError(
+    `The actor ${actor.id} took more than ${limit} steps in a row that led to further events for itself, last for "${type}". ` +
+      "Look for a cycle of sendTo. If it needs more, set options: { maxIterations } in createMachine",
+  );
+  // As XState does when a step throws.
+  actor._snapshot = { ...actor._snapshot, status: "error", error };
+  actor._error(error);
+}
+
+/** `maxIterations` only raises it, since a low one is meant for microsteps. Ancestors count, since only machines have the option. */
+function limitOf({ logic, _parent: parent }: Actor): number {
+  const own = logic.config?.options?.maxIterations ?? 0;
+  return Math.max(own, parent ? limitOf(parent) : ITERATIONS_MAX);
+}
