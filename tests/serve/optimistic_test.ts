@@ -280,3 +280,85 @@ for (
     ], [7, undefined]]);
   });
 }
+
+Deno.test("a prediction that changes its view is reported, and leaves no trace of a refused edit", async () => {
+  await using world = await room();
+  using made = new DisposableStack();
+  const reports: string[] = [], actor = world.page();
+  made.adopt(console.error, (original) => console.error = original);
+  console.error = (_, error) => reports.push(error.name);
+  const shown: any = optimistic(
+    actor,
+    ({ texts }: any) => void texts.push("a"),
+  );
+  const props = { ...rendered, texts: [] };
+  prerendered(shown, props as any).subscribe({});
+  await world.pass(100);
+  assert(!Object.isFrozen(props.texts));
+  await assert.rejects(world.sim.settle(shown.send({ type: "add" })), {
+    code: "forbidden",
+  });
+  assert.deepEqual([
+    shown.getSnapshot().texts,
+    actor.getSnapshot().texts,
+    reports,
+  ], [[], [], ["TypeError"]]);
+});
+
+for (const batches of [false, true]) {
+  for (const status of [200, 404, 405, undefined]) {
+    const fault = status
+      ? `a proxy's page with status ${status}`
+      : "an identify that throws";
+    Deno.test(`${fault} fails an edit only while the stream works; batches: ${batches}`, async () => {
+      let isDown = false;
+      const identify = () => isDown ? assert.fail("no session store") : "ann";
+      await using world = await room({ batches, identify });
+      const shown = edited(world.page());
+      world.network = (_, pass) =>
+        isDown && status
+          ? Promise.resolve(new Response("<html>", { status }))
+          : pass();
+      shown.subscribe({});
+      await world.pass(100);
+      isDown = true;
+      world.apis.shift().close();
+      await world.pass(100);
+      const sent = moves(shown, 3).catch(({ code }) => code);
+      await world.pass(5_000);
+      isDown = false;
+      await world.sim.settle(sent);
+      assert.deepEqual(world.taken, [0, 1, 2]);
+      await world.pass(2_000);
+      isDown = true;
+      await assert.rejects(world.sim.settle(shown.send(move)), {
+        code: status ? "invalid" : "internal",
+      });
+    });
+  }
+}
+
+Deno.test("an edit that gets through brings back a view that an expired token has cost", async () => {
+  let user: string | null = null;
+  await using world = await room({ identify: () => user });
+  const shown = edited(world.page()), seen = follow(shown);
+  await world.pass(100);
+  user = "ann";
+  await world.sim.settle(shown.send(move));
+  await world.pass(100);
+  assert.deepEqual(seen, [undefined, 1]);
+});
+
+Deno.test("an edit from an observer of the connection leaves no stream open", async () => {
+  await using world = await room();
+  const shown = edited(world.page()), { connection } = world.clients[0];
+  connection.subscribe(({ status }: any) =>
+    status === "connecting" && shown.send(move)
+  );
+  await world.sim.settle(shown.send(move));
+  await world.pass(5_000);
+  assert.deepEqual([world.taken.length, connection.getSnapshot().status], [
+    2,
+    "idle",
+  ]);
+});

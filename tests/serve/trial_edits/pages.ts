@@ -30,10 +30,23 @@ export function visitorOf(trial: Trial, { servers }: Cluster, user: string) {
   const client: any = connect("http://localhost/api", {
     clock,
     random: { next: () => random(2 ** 30) / 2 ** 30 },
-    fetch: network.fetchOf(user),
+    fetch: (url, init) =>
+      isAtProxy()
+        ? sleep(40).then(() =>
+          new Response("<html>", { status: chance(50) ? 200 : 404 })
+        )
+        : network.fetchOf(user)(url, init),
     WebSocket: network.socketOf(user, true) as any,
   });
   let tunnels = 0;
+  /** In some outages, a proxy answers with pages of its own. */
+  const isAtProxy = (): boolean =>
+    trial.seed % 2 === 1 && tunnels > 0 && hasOpened &&
+    client.connection.getSnapshot().status === "reconnecting";
+  let hasOpened = false;
+  client.connection.subscribe(({ status }: any) =>
+    hasOpened ||= status === "connected"
+  );
   /** Nothing passes for this time. */
   function tunnel(ms: number): void {
     tunnels++;
@@ -55,7 +68,11 @@ export function pageOf(
   // A prediction goes into a list of its own, so that it can be told from the server's view.
   const shown: any = optimistic(
     visitor.actor,
-    (view: any, { id }: any): any => ({ guessed: [...view.guessed, id] }),
+    (view: any, { id }: any): any => {
+      // A careless prediction writes to its view, which must have no effect.
+      Reflect.set(view.done, 0, id);
+      return { guessed: [...view.guessed, id] };
+    },
   );
   const waiting = (): number => edits.filter(({ isOver }) => !isOver).length;
   const page = {
