@@ -17,6 +17,7 @@ import {
   storm,
   tokens,
 } from "./trial_connection/fault_scenes.ts";
+import { scrolling } from "./trial_connection/scrolling_scene.ts";
 import {
   backlog,
   logs,
@@ -38,6 +39,7 @@ const scenes = [
   mixed,
   logs,
   backlog,
+  scrolling,
 ];
 
 for (const [at, play] of scenes.entries()) {
