@@ -166,3 +166,16 @@ Deno.test("a stream that is dismissed before its response begins ends that at on
   stream.end();
   await assert.rejects(open, /can have 1 streams/);
 });
+
+Deno.test("each version of a list with dates has the JSON of its own items", () => {
+  const [a, b] = [{ at: new Date(1) }, { at: new Date(2) }];
+  let before: object | undefined;
+  for (
+    const list of [[a], [a, undefined], [b, a, 1], [b], [undefined, b], []]
+  ) {
+    const state = { list };
+    freeze(state, before);
+    assert.deepEqual(jsonOf(list), JSON.parse(JSON.stringify(list)));
+    before = state;
+  }
+});
