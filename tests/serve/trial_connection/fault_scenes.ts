@@ -210,6 +210,14 @@ export async function tokens(world: World): Promise<void> {
   // A script can't see that a cookie has changed.
   if (!hasCookie) {
     role = "editor", page.call("send", "room-1", { needs: "editor" });
+    await checkCalls(node, 6);
+    // The token expires between `identify` and `authorize`.
+    const { token: renewed } = page,
+      endMs = now() + page.latencyMs + between(5, 18);
+    page.token = () => now() < endMs ? `ann ${endMs} ${role}` : renewed();
+    for (let n = between(2, 12); n > 0; n--) {
+      page.call("send", "room-1", pick({}, {}, { needs: "nobody" }));
+    }
   }
   await checkCalls(node, 6);
   await within(
