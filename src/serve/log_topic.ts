@@ -27,6 +27,7 @@ const CHECKED_CHARS = 2 ** 20;
 type View = ReturnType<Access["logView"]>;
 
 export class LogTopic implements Topic {
+  readonly isLog = true;
   readonly wanted: Wanted;
   /** Where the client is. */
   position: WantedLog;

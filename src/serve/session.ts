@@ -47,6 +47,7 @@ export interface Transport {
 export interface SessionStream {
   heard(): void;
   expire(): void;
+  outdateLogs(): void;
   end(): void;
 }
 
@@ -123,6 +124,8 @@ export class Session {
   /** The users that the program has reauthorized while this session didn't know its own. */
   #doubted: Set<string> | undefined;
   #reauthorizing: Promise<void> | undefined;
+  /** Whether the program has asked for the running reauthorization. Regular ones can't afford to send logs again. */
+  #hasChanged = false;
   /** What is left of its phase. */
   #phase = 0;
   #silentBeats = 0;
@@ -178,7 +181,7 @@ export class Session {
   doubt(user: string): Promise<void> | undefined {
     if (this.state === "identifying") (this.#doubted ??= new Set()).add(user);
     if (!this.login || `${idOf(this.login.caller)}` !== user) return undefined;
-    return this.context.runInAsyncScope(this.#reauthorize, this);
+    return this.context.runInAsyncScope(() => this.#reauthorize(true));
   }
 
   /** The client has shown that it is still there. */
@@ -199,6 +202,7 @@ export class Session {
 
   /** The credentials may only be old. The client comes back with its current ones, and gets the refusal then. */
   revoke(): void {
+    this.#outdateLogs();
     this.stream?.end();
     this.drain();
   }
@@ -279,13 +283,20 @@ export class Session {
   }
 
   /** One that is under way may have read the store too early, and must not end after this one. */
-  #reauthorize(): Promise<void> {
-    return this.#reauthorizing = this.#reauthorizeAfter(this.#reauthorizing);
+  #reauthorize(hasChanged = false): Promise<void> {
+    return this.#reauthorizing = this.#reauthorizeAfter(
+      this.#reauthorizing,
+      hasChanged,
+    );
   }
 
-  async #reauthorizeAfter(earlier: Promise<void> | undefined): Promise<void> {
+  async #reauthorizeAfter(
+    earlier: Promise<void> | undefined,
+    hasChanged: boolean,
+  ): Promise<void> {
     await earlier;
     if (this.state === "closed") return;
+    this.#hasChanged = hasChanged;
     try {
       await this.transport.identifyAgain();
     } catch (error) {
@@ -293,6 +304,12 @@ export class Session {
       return this.revoke();
     }
     if (this.state === "open") this.#reauthorizeLater(PHASE_STEP);
+    this.#outdateLogs();
     this.stream?.expire();
+  }
+
+  #outdateLogs(): void {
+    if (this.#hasChanged) this.stream?.outdateLogs();
+    this.#hasChanged = false;
   }
 }

@@ -100,3 +100,13 @@ Deno.test("reauthorize rejects for a server that doesn't confirm, but not for on
   world.sim.network.partition([["10.0.0.3"]]);
   await assert.rejects(world.call(7), { name: "ActorError" });
 });
+
+Deno.test("a logout reaches a handler's first connection, of which the calling node has yet to hear", async () => {
+  await using world = await cluster();
+  world.sim.network.setConditions({ delayMsMin: 300, delayMsMax: 300 });
+  const socket = await openSocket(world, "7");
+  assert.deepEqual(world.lookups, ["7"]);
+  world.roles.delete("7");
+  assert.equal(await world.call(7), 1);
+  assert.ok(socket.isClosed);
+});
