@@ -36,6 +36,7 @@ export function prerendered<Value extends { readonly status: string }>(
   const first = data
     ? withFields(data, edits && { unconfirmed: 0 })
     : undefined;
+  const { login } = actor;
   let isLive = false;
   const getSnapshot = (): Value | undefined =>
     (isLive ? followed.getSnapshot() : first) as Value | undefined;
@@ -43,33 +44,43 @@ export function prerendered<Value extends { readonly status: string }>(
     getSnapshot,
     subscribe(given): { unsubscribe(): void } {
       const observer = observerOf(given);
-      let inner: { unsubscribe(): void } | undefined, hasEnded = false;
+      const inner: { unsubscribe(): void }[] = [];
+      let hasEnded = false;
+      let known: Value | undefined | null = null;
       const next = (): void => {
         isLive = true;
-        return observer.next?.(getSnapshot());
+        if (known !== getSnapshot()) {
+          return observer.next?.(known = getSnapshot());
+        }
+      };
+      const checkLogin = (): void => {
+        if (login !== actor.login) notify(next);
+      };
+      const unsubscribe = (): void => {
+        hasEnded = true;
+        actor.platform.clock.clearTimeout(timer);
+        for (const each of inner) each.unsubscribe();
       };
       // Vue and Svelte subscribe before they hydrate, and for a moment on the server too.
       const timer = actor.platform.clock.setTimeout(() => {
+        checkLogin();
         // An edit needs a view to show in.
         if (first && !isLive && !actor.isCurrent) edits?.start(first);
-        inner = followed.subscribe({
-          ...observer,
-          next,
-          error(error): void {
-            if (!mayPass(error)) notify(next);
-            return observer.error?.(error);
-          },
-        });
-        if (hasEnded) inner.unsubscribe();
+        inner.push(
+          actor.subscribe({ next: checkLogin, error: checkLogin }),
+          followed.subscribe({
+            ...observer,
+            next,
+            error(error): void {
+              if (!mayPass(error)) notify(next);
+              return observer.error?.(error);
+            },
+          }),
+        );
+        if (hasEnded) unsubscribe();
       }, 0);
       if (typeof given === "function") notify(() => given(getSnapshot()));
-      return {
-        unsubscribe(): void {
-          hasEnded = true;
-          actor.platform.clock.clearTimeout(timer);
-          inner?.unsubscribe();
-        },
-      };
+      return { unsubscribe };
     },
   };
 }

@@ -3,7 +3,7 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import type { ByKey } from "rookery";
 import { type ClientLog, connect } from "rookery/client";
 import { append, logOf } from "rookery/durable";
-import { type Exposed, serve } from "rookery/serve";
+import { type Exposed, reauthorize, serve } from "rookery/serve";
 import { assign, fromPromise, setup } from "xstate";
 import { Replicas } from "../durable/replicas.ts";
 
@@ -277,8 +277,8 @@ Deno.test("an entry doesn't reach the reader whom its own step has locked out", 
   await world.say("a");
   await world.ask({ type: "give", text: "bob" });
   await world.pass();
-  assert.deepEqual([seen.slice(-2), log.getSnapshot()], [
-    ["a", "forbidden"],
+  assert.deepEqual([seen.slice(-3), log.getSnapshot()], [
+    ["a", "", "forbidden"],
     [],
   ]);
   assert.doesNotMatch(world.received, /for bob/);
@@ -315,7 +315,9 @@ Deno.test("a quiet log is authorized again each minute, in the context of its re
   await world.say("a");
   isAllowed = false;
   await world.pass(70_000);
-  assert.deepEqual([seen, [...contexts]], [["", "a", "forbidden"], ["ann"]]);
+  assert.deepEqual([seen, [...contexts]], [["", "a", "", "forbidden"], [
+    "ann",
+  ]]);
 });
 
 Deno.test("no entry leaves while authorize runs again", async () => {
@@ -357,7 +359,28 @@ Deno.test("after reconnect(), a log has the entries of the new user's view", asy
   world.user = "ann";
   client.reconnect();
   await world.pass();
-  assert.deepEqual(seen, ["a#b", "a"]);
+  assert.deepEqual(seen, ["a#b", "", "a"]);
+});
+
+Deno.test("reauthorize shows a whole log in the new role, and a loop repeats no entry", async () => {
+  let isAdmin = true;
+  const messages = (text: string) => isAdmin || text !== "#" ? text : undefined;
+  await using world = await chats({
+    view: { snapshot: () => ({}), logs: { messages } },
+  });
+  const rest = "a".repeat(20), log = world.tab().log("messages");
+  await world.say("#", ...rest);
+  const seen = follow(log), loop = log.follow({ after: 20 });
+  await world.settle(loop.next());
+  for (isAdmin of [false, true]) {
+    await world.settle(
+      Promise.all(world.nodes.map((node) => reauthorize(node, "ann"))),
+    );
+    await world.pass();
+  }
+  assert.deepEqual(seen, [`#${rest}`, rest, `#${rest}`]);
+  await world.say("b");
+  assert.equal((await world.settle(loop.next())).value?.value, "b");
 });
 
 Deno.test("a page reads in both directions, and hidden entries don't shorten the result", async () => {

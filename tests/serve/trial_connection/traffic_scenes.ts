@@ -76,7 +76,12 @@ export async function views(world: World): Promise<void> {
   // An ask that relies on the subscription must also do without it.
   const ending = pick("unsubscribe", "cut", "leave", "finish", "login");
   if (ending === "login") {
+    let shown: unknown;
+    const render = () => shown = big.actor.getSnapshot();
+    big.actor.subscribe({ next: render, error: render });
+    await pass(1);
     page.user = "bob", page.client.reconnect();
+    check(!shown, 0, "a component shows the view of the user before");
     return await within(
       0,
       "the next user has his own view",
