@@ -1,6 +1,7 @@
 /**
- * Bursts of events between keys, over slow links and with a slow store, while senders are deleted and hosts come and go. No
- * process dies, so each event of an acknowledged step must arrive once, and in order.
+ * Bursts of events between keys, over slow links and with a slow store, while senders are deleted and hosts come and go.
+ * Some hosts can't run the recipients' states. No process dies, so
+ * each event of an acknowledged step must arrive once, and in order.
  *
  * @module
  */
@@ -31,6 +32,8 @@ const sender = createMachine({
 
 const book = createMachine({
   context: { numbers: [] as number[] },
+  initial: "open",
+  states: { open: {} },
   on: {
     note: {
       actions: assign({
@@ -39,6 +42,8 @@ const book = createMachine({
     },
   },
 });
+
+const incompatible = createMachine({ initial: "other", states: { other: {} } });
 
 scenario("events between keys arrive once and in order", async (seed) => {
   await using all = new SavingNodes(seed);
@@ -58,20 +63,31 @@ scenario("events between keys arrive once and in order", async (seed) => {
     );
   }
   const hosts: any[] = [], sent = KEYS.map((): number[] => []);
-  const join = async (hasBooks: boolean): Promise<void> => {
+  const join = async (books?: unknown): Promise<void> => {
     const node = await all.withStore();
     node.host("room", sender, options);
-    if (hasBooks) {
-      node.host("tally", book, options);
-      node.host("ledger", book);
+    if (books) {
+      node.host("tally", books, options);
+      node.host("ledger", books);
     }
     hosts.push(node);
   };
   const stop = (count: number): Promise<unknown> =>
     all.settle(Promise.all(hosts.splice(0, count).map((node) => node.stop())));
+  const machines: unknown[] = [book];
+  if (chance(0.5)) {
+    machines.push(incompatible);
+    await join(book);
+    for (const [at, key] of KEYS.entries()) {
+      sent[at]!.push(0);
+      for (const type of BOOKS) {
+        await all.settle(hosts[0].actor(type, key).ask({ type: "note", n: 0 }));
+      }
+    }
+  }
   for (let round = 0; round < ROUNDS; round++) {
     if (hosts.length === 0 || hosts.length < 3 && chance(0.5)) {
-      await join(chance(0.6));
+      await join(chance(0.6) ? pick(machines) : undefined);
     }
     await all.settle(Promise.all(KEYS.map(async (key, at) => {
       const actor = pick(hosts).actor("room", key), own = sent[at]!;
@@ -87,7 +103,8 @@ scenario("events between keys arrive once and in order", async (seed) => {
     await all.pass(pick([0, 0, 20, 700]));
     await stop(pick([0, 0, 1, 3]));
   }
-  await join(true);
+  if (machines.length > 1) await stop(hosts.length);
+  await join(book);
   await all.pass(20_000);
   for (const [at, key] of KEYS.entries()) {
     for (const type of BOOKS) {
