@@ -140,6 +140,7 @@ for (const kind of Object.keys(kinds)) {
         RegExp(`doesn't await[^"]* of [^"]*no ${name}!`),
       );
     }
+    assert.equal(/listener_failed/.test(await it.log()), kind === "spawned");
   });
 
   for (
@@ -277,7 +278,10 @@ Deno.test("the limit of a cycle spares bursts and separate calls, and a parent c
 
 Deno.test("a machine that has run keeps its definition, and the labels of its guards", async () => {
   const isOpen = () => true;
-  const config = { on: { go: [{ guard: () => false }, { guard: isOpen }] } };
+  const config = {
+    entry: Object.freeze(x.raise(go)),
+    on: { go: [{ guard: () => false }, { guard: isOpen }] },
+  };
   const machine = createMachine(config);
   await using _ = await running("spawned", machine);
   assert.equal(config.on.go[1]!.guard, isOpen);
@@ -291,6 +295,8 @@ Deno.test("a guard that rejects outside a step is reported, once for each promis
   let promise: unknown;
   const machine = x.createMachine(guarded(() => promise ??= rejects()));
   await using it = await running("spawned", machine);
+  await it.start();
+  await it.sim.settle(it.node.stop());
   for (const _ of "12") {
     createActor(machine).getSnapshot().can(go);
     assert.equal((await it.log()).match(/no such article/g)?.length, 1);
