@@ -64,7 +64,7 @@ function sentBytes({ headers }: Request): number {
     : Number(headers.get("content-length") ?? NaN);
 }
 
-function bytesIn(text: string): number {
+export function bytesIn(text: string): number {
   return new TextEncoder().encode(text).length;
 }
 

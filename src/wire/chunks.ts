@@ -21,7 +21,7 @@ export interface Held {
 export const HASH_CHARS = 7;
 
 /** Shorter chunks would cost the sender much and save little. */
-export const CHUNK_CHARS_MIN = 256;
+const CHUNK_CHARS_MIN = 256;
 
 /** Even with three bytes for each character, a piece takes only 4 s at 50 kbit/s. */
 export const PIECE_CHARS = 8_192;
