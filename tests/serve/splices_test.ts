@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { shared } from "../../src/client/shared_parts.ts";
-import { diff, patched } from "../../src/wire/patch.ts";
+import { diff, isObject, patched } from "../../src/wire/patch.ts";
 import { scenario } from "../support/sim_scenario.ts";
 import { numbers } from "./room.ts";
 import { type Random, randomOf, text } from "./trial/values.ts";
@@ -154,3 +154,29 @@ Deno.test("an unchanged part keeps its identity where the whole value is shorter
   const odd = patched({}, JSON.parse('{"__proto__":[{}]}'), shared);
   assert.notEqual(Object.values(odd)[0], Object.prototype);
 });
+
+scenario(
+  "unchanged parts keep their identity, also in a client of 0.4.0",
+  (seed) => {
+    const random = randomOf(seed), kept = { a: 1 };
+    for (let n = 0; n < 200; n++) {
+      const list = numbers(random(200)).map(() => random(3));
+      const other = spliced(list, 3, 4 ** random(4), random, () => random(3));
+      const [before, after] = [list, other].map((
+        items: readonly unknown[],
+      ) => ({
+        list: items.toSpliced(random(items.length + 1), 0, { ...kept }),
+        record: { ...items, kept: { ...kept } },
+      }));
+      for (const splicesStrings of [false, true]) {
+        const patch = JSON.parse(
+          diff(before, after, { splicesStrings }) ?? "{}",
+        );
+        const got = patched(before, patch, splicesStrings ? shared : undefined);
+        assert.equal(text(got), text(after));
+        assert.equal(got.record.kept, before!.record.kept);
+        assert.equal(got.list.find(isObject), before!.list.find(isObject));
+      }
+    }
+  },
+);
