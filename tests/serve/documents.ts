@@ -38,7 +38,7 @@ export function richState(size: number): RichState {
     tags: new Set(numbers(size).map((n) => `the tag ${n}`)),
     bytes: Uint8Array.from(numbers(10 * size)),
     points: numbers(3 * size).map((n) => n * 7_919 % 4_001),
-    fixed: { since: new Date(0), limit: Infinity },
+    fixed: { since: new Date(0), limit: Infinity, owners: ["ann"] },
   };
 }
 

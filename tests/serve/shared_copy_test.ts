@@ -196,7 +196,7 @@ for (const kind of ["memory", "saved", "durable", "spawned"] as const) {
         site.assertShown(actor.getSnapshot());
       }
       assert.deepEqual(read.at(-1), expected);
-      assert.equal(new Set(read.map(({ fixed }) => fixed)).size, 1);
+      assert.equal(new Set(read.map(({ fixed }) => fixed.owners)).size, 1);
       assert.ok(!isFar || site.betweenNodes.length > 4 * EDITS);
       for (const message of [...site.betweenNodes, ...viewer.received]) {
         assert.ok(message.length < 1_500, message.slice(0, 1_500));

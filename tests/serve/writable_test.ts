@@ -1,0 +1,93 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { Buffer } from "node:buffer";
+import { registerClass } from "rookery";
+import { freeze } from "../../src/serve/json.ts";
+import { runView, writable } from "../../src/serve/writable.ts";
+import { moves, room } from "./room.ts";
+
+class Purse {
+  constructor(readonly coins: number[]) {}
+}
+
+registerClass("Purse", Purse, {
+  encode: ({ coins }) => coins,
+  decode: (coins) => new Purse(coins),
+});
+
+const table = () => ({
+  hands: new Map([["ann", [3, 1, 2]], ["bob", [9, 8]]]),
+  seats: new Set([{ n: 1 }]),
+  at: new Date(0),
+  bytes: [Buffer.from([1]), new Int32Array([1])],
+  purse: new Purse([1]),
+});
+
+for (const isFar of [false, true]) {
+  Deno.test(`a view that changes a map changes it only for its viewer (far: ${isFar})`, async () => {
+    await using world = await room({
+      identify: (request: Request) => request.headers.get("user"),
+    }, {
+      view({ context: { moves, texts: [{ hands }] } }: any, { caller }: any) {
+        hands.get(caller).sort();
+        hands.delete(caller === "ann" ? "bob" : "ann");
+        return { moves, hands };
+      },
+    }, isFar);
+    await world.sim.settle(world.own.ask({ type: "add", text: table() }));
+    const pages = ["ann", "bob"].map((user) =>
+      world.page({ headers: { user } })
+    );
+    for (const page of pages) page.subscribe({ error() {} });
+    await world.sim.settle(moves(pages[0], 3));
+    await world.pass(200);
+    assert.deepEqual(world.errors, []);
+    assert.deepEqual(pages.map((page) => page.getSnapshot().hands), [
+      [["ann", [1, 2, 3]]],
+      [["bob", [8, 9]]],
+    ]);
+  });
+
+  Deno.test(`what authorize changes in a snapshot doesn't reach later calls (far: ${isFar})`, async () => {
+    await using world = await room({}, {
+      async authorize({ operation, snapshot }: any) {
+        if (operation === "read") return true;
+        const state = await snapshot(), [own] = state.context.texts;
+        assert.deepEqual(own, table());
+        own.at.setTime(1);
+        own.hands.get("ann")!.pop();
+        for (const seat of own.seats) seat.n++;
+        for (const bytes of own.bytes) bytes.fill(2);
+        own.purse.coins.pop();
+        assert.equal(state.context.texts[0], own);
+        return state.can({ type: "move" }) && !state.hasTag("closed");
+      },
+    }, isFar);
+    await world.sim.settle(world.own.ask({ type: "add", text: table() }));
+    const page = world.page();
+    page.subscribe({});
+    for (const _ of "123") {
+      await world.pass(200);
+      await world.sim.settle(moves(page, 1));
+    }
+    assert.deepEqual([world.errors, world.taken.length], [[], 3]);
+  });
+}
+
+Deno.test("plain parts stay shared, and records and lists outside maps stay read-only", () => {
+  const plain = { context: { list: [1] } };
+  const rich = { context: { ...plain.context, tables: [table()] } };
+  freeze(plain);
+  freeze(rich);
+  assert.equal(writable(plain), plain);
+  assert.equal(writable(rich), writable(rich));
+  assert.equal(writable(rich).context.list, plain.context.list);
+  const snapshot = ({ context }: typeof rich) => context.tables.pop();
+  assert.throws(() => runView({ snapshot }, rich, 0), TypeError);
+});
+
+Deno.test("maps and sets count as frozen, so that Immer doesn't redefine their methods", () => {
+  const state = table();
+  freeze(state);
+  assert.ok([state.hands, state.seats].every(Object.isFrozen));
+});
