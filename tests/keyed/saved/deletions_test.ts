@@ -5,7 +5,9 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { refTo } from "rookery/durable";
 import { assign, createMachine } from "xstate";
+import { deletionOf } from "../../../src/durable/format/deletion.ts";
 import { Placement } from "../../../src/protocol/keyed/placement.ts";
 import { delayBy, failure, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
@@ -180,3 +182,49 @@ Deno.test("forgetDeletedAfterMs removes old deleted and unlisted rows, unless th
     );
   }
 });
+
+for (const how of ["while it runs", "twice", "by the command"]) {
+  Deno.test(`a key that is deleted ${how} ignores the retry of an event that it has had`, async () => {
+    await using all = new SavingNodes();
+    const startSender = async (): Promise<any> => {
+      const node = await all.withStore({ drain_ms: 0 });
+      node.host("shop", room);
+      return node;
+    };
+    const tell = (node: any): Promise<unknown> =>
+      all.settle(
+        node.actor("shop", "1").ask({
+          type: "tell",
+          to: refTo("room", "1"),
+          events: [{ type: "add" }],
+        }),
+      );
+    const first = await startSender();
+    await tell(first);
+    // The sender can't store the confirmation.
+    await all.pass(2_000);
+    all.cut.add(first);
+    const host = await all.saving();
+    await all.pass(500);
+    assert.equal((await all.contextOf(host, "1")).n, 1);
+    const remove = () => all.settle(host.actor("room", "1").delete());
+    if (how !== "by the command") await remove();
+    if (how === "twice") await remove();
+    await all.settle(Promise.all([first.stop(), host.stop()]));
+    if (how === "by the command") {
+      const row = await all.store.load("room/1");
+      await all.store.append([deletionOf("room/1", row, "")]);
+    }
+    assert.match((await all.store.load("shop/1")).state, /add/);
+    const next = await all.saving(), second = await startSender();
+    await all.pass(20_000);
+    assert.equal((await all.contextOf(next, "1")).n, 0);
+    await tell(second);
+    await all.pass(2_000);
+    assert.equal((await all.storedOf("1")).n, 1);
+    assert.doesNotMatch(
+      (await all.store.load("room/1")).state,
+      /formerSenders/,
+    );
+  });
+}
