@@ -19,15 +19,17 @@ export class SavingNodes extends Nodes {
   readonly batches: (readonly Append[])[] = [];
   /** The nodes whose calls of the store fail. */
   readonly cut = new Set<unknown>();
+  /** Unlike PostgreSQL, the store then tells a node of other writers. Only with that does a lease run out by a simulated clock. */
+  tellsOfWriters = false;
 
   /** Starts a node with the store that hosts nothing. */
   async withStore(settings: object = {}): Promise<any> {
     const own: { node?: unknown } = {};
+    const hidden = this.tellsOfWriters ? undefined : "watchWriters";
     const store = new Proxy({} as any, {
-      // Like PostgreSQL, it doesn't tell a node of other writers.
-      has: (_, name) => name !== "watchWriters" && name in this.store,
+      has: (_, name) => name !== hidden && name in this.store,
       get: (_, name) => {
-        const member = name === "watchWriters" ? undefined : this.store[name];
+        const member = name === hidden ? undefined : this.store[name];
         if (typeof member !== "function") return member;
         return (...given: any[]) => {
           if (this.cut.has(own.node)) {

@@ -164,3 +164,15 @@ Deno.test("a timer that keysMax keeps from firing causes a warning", async () =>
   assert.match(warning.message, /timers.*keysMax is 1/);
   assert.deepEqual(more, []);
 });
+
+Deno.test("a pause of the process doesn't delay a timer that is due after it", async () => {
+  await using all = new SavingNodes();
+  const node = await all.saving(race(fromCallback(() => {})));
+  await all.ask(node, "1", bid);
+  const { clock } = all.sim.host("10.0.0.1");
+  clock.sleep();
+  await all.pass(15_000);
+  clock.wake();
+  await all.pass(6_100);
+  assert.match((await all.store.load("room/1")).state, /"value":"late"/);
+});

@@ -161,10 +161,14 @@ export async function trial(
           else clock.setTimeout(() => resolve(answer), hop());
         }, isLate ? below(1_500) : hop());
       });
+    // Without `watchWriters`, a node on a simulated clock stays sure of its lease for ever.
+    const expires = is("split", "mixed") && seed % 2 === 1;
     return new Proxy({}, {
-      has: (_, name) => name !== "watchWriters" && name in database,
+      has: (_, name) => name === "watchWriters" ? expires : name in database,
       get(_, name) {
-        if (name === "watchWriters") return undefined; // as with PostgreSQL
+        if (name === "watchWriters") {
+          return expires ? database[name].bind(database) : undefined;
+        }
         if (typeof database[name] !== "function" || typeof name !== "string") {
           return database[name];
         }
