@@ -3,7 +3,8 @@
  * a rejection would end the process.
  *
  * XState has no hook for these calls. So each function is wrapped once, in the objects that XState has built from the program's
- * definition. Its results stay the same.
+ * definition. Its results stay the same. The program's own records and lists may change later or have getters, so they are
+ * read when XState reads them, and never copied ahead.
  *
  * @module
  */
@@ -12,6 +13,8 @@ import { Attached } from "./attached.ts";
 import { perProcess } from "./copies.ts";
 import type { AnyRef } from "./logic.ts";
 import { reportSurvived } from "./system.ts";
+
+type Watch = (given: unknown) => unknown;
 
 /** Has the actor whose step is under way. Guards get no `self`. */
 export const stepping: { ref?: AnyRef | undefined } = perProcess("stepOf", {});
@@ -51,43 +54,48 @@ export function reportStrays(
 }
 
 /** If `value` is a promise, reports its rejection. That is no crash, since the program may await the promise elsewhere. */
-export function watchValue(value: unknown, source: string): void {
+export function watchValue(value: unknown, source: string): unknown {
   if (value instanceof Promise) reportRejection(value, source);
+  return value;
 }
 
 function reportRejection(promise: Promise<unknown>, source: string): void {
-  if (reported.has(promise)) return;
+  // The `then` of a subclass may start work, such as a query.
+  if (promise.then !== Promise.prototype.then || reported.has(promise)) return;
+  const { ref } = stepping, { report } = latestNode;
+  if (!ref && !report) return;
   reported.add(promise);
-  const { ref } = stepping, place = ref ? ` of ${ref.id}` : "";
   promise.catch((cause) => {
+    const place = ref ? ` of ${ref.id}` : "";
     const error = new Error(
       `XState doesn't await the promise from ${source}${place}, which has rejected. Invoke fromPromise instead`,
       { cause },
     );
-    if (ref && reportSurvived(ref, error)) return;
-    if (!latestNode.report) throw cause;
-    latestNode.report(error);
+    if (!ref) report!(error);
+    else if (!reportSurvived(ref, error)) throw cause;
   });
 }
 
-function watchFields(value: any, source: string): void {
-  watchValue(value, source);
-  for (const key in value) watchValue(value[key], source);
+/** Returns a copy for XState to read, so that getters run once. */
+function watchFields(value: any, source: string): unknown {
+  if (value instanceof Promise) return watchValue(value, source);
+  const copy = { ...value };
+  for (const key in copy) watchValue(copy[key], source);
+  return copy;
 }
 
 /** Does nothing for other logic than a machine. */
 export function watchMachine(logic: any): void {
   const machine = logic.root?.machine;
-  if (!machine || isWatched.has(machine) || Object.isFrozen(machine)) return;
-  isWatched.set(machine, true);
+  if (!machine || !markWatched(machine)) return;
   const { config, implementations: named } = machine;
   if (typeof config.context === "function") {
     const context = wrap(config.context, "context", watchFields);
     machine.config = { ...config, context };
   }
   Object.values(named.actions).forEach(watchedAction);
-  named.guards = mapValues(named.guards, watchedGuard);
-  named.delays = mapValues(named.delays, (delay) => wrap(delay, "a delay"));
+  named.guards = viewOf(named.guards, watchedGuard);
+  named.delays = viewOf(named.delays, (delay) => wrap(delay, "a delay"));
   watchState(machine.root);
 }
 
@@ -107,26 +115,46 @@ function watchState(node: any): void {
 
 function watchedGuard(guard: any): unknown {
   if (typeof guard !== "function") return withWatchedParams(guard);
-  if (guard.guards) guard.guards = guard.guards.map(watchedGuard);
-  if ("check" in guard) return guard;
-  const name = { value: guard.name };
-  return Object.defineProperty(wrap(guard, "a guard"), "name", name);
+  if (!("check" in guard)) {
+    const name = { value: guard.name };
+    return Object.defineProperty(wrap(guard, "a guard"), "name", name);
+  }
+  if (markWatched(guard) && guard.guards) {
+    const parts: unknown[] = guard.guards, watchers: Watch[] = [];
+    const get = (): unknown[] =>
+      parts.map((part, at) => (watchers[at] ??= memoized(watchedGuard))(part));
+    Object.defineProperty(guard, "guards", { get });
+  }
+  return guard;
+}
+
+/** Returns false if it is watched already, or can't be changed. */
+function markWatched(part: object): boolean {
+  if (isWatched.has(part) || !Object.isExtensible(part)) return false;
+  isWatched.set(part, true);
+  return true;
 }
 
 /** Custom actions may be `async`, and are watched when they run. */
 function watchedAction(action: any): unknown {
   if (typeof action !== "function") return withWatchedParams(action);
-  if (!action.resolve || isWatched.has(action)) return action;
-  if (!Object.isExtensible(action)) return action;
-  isWatched.set(action, true);
+  if (!action.resolve || !markWatched(action)) return action;
   const { type, assignment } = action;
-  if (assignment) {
-    action.assignment = typeof assignment === "function"
-      ? wrap(assignment, "assign", watchFields)
-      : mapValues(assignment, (each) => wrap(each, "assign"));
-  } else if (action.collect) watchEnqueued(action);
+  if (typeof assignment === "function") {
+    action.assignment = wrap(assignment, "assign", watchFields);
+  } else if (assignment) watchAssigned(action);
+  else if (action.collect) watchEnqueued(action);
   for (const key of fields[type] ?? []) action[key] = wrap(action[key], type);
   return action;
+}
+
+function watchAssigned(action: any): void {
+  const { assignment, resolve } = action;
+  action.resolve = (...given: unknown[]): unknown => {
+    const result = resolve(...given), { context } = result[0];
+    for (const key in assignment) watchValue(context[key], "assign");
+    return result;
+  };
 }
 
 function watchEnqueued(action: any): void {
@@ -150,17 +178,30 @@ function withWatchedParams(use: any): unknown {
 
 function wrap(given: any, source: string, watch = watchValue): unknown {
   if (typeof given !== "function" || originals.has(given)) return given;
-  const wrapper = (args: unknown, params: unknown): unknown => {
-    const result = given(args, params);
-    watch(result, source);
-    return result;
-  };
+  function wrapper(this: unknown, args: unknown, params: unknown): unknown {
+    return watch(given.call(this, args, params), source);
+  }
   originals.set(wrapper, given);
   return wrapper;
 }
 
-function mapValues(record: any, map: (value: unknown) => unknown): object {
-  const copy = Object.create(Object.getPrototypeOf(record));
-  for (const key of Object.keys(record)) copy[key] = map(record[key]);
-  return copy;
+/** Reads and writes go to `record`. */
+function viewOf(record: any, watch: Watch): object {
+  const view = Object.create(record);
+  for (const key of Object.keys(record)) {
+    const watched = memoized(watch);
+    Object.defineProperty(view, key, {
+      get: (): unknown => watched(record[key]),
+      set: (value: unknown): unknown => record[key] = value,
+      enumerable: true,
+      configurable: true,
+    });
+  }
+  return view;
+}
+
+/** Remembers the latest result. */
+function memoized(watch: Watch): Watch {
+  let latest: unknown, result: unknown;
+  return (given) => given === latest ? result : result = watch(latest = given);
 }
