@@ -9,12 +9,23 @@
  * @module
  */
 import type { AnyRef } from "./logic.ts";
-import { ITERATIONS_MAX } from "./microsteps.ts";
+import { CycleError, ITERATIONS_MAX } from "./microsteps.ts";
 import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
 
 interface Event {
   readonly type: string;
+  readonly error?: unknown;
 }
+
+interface Queued {
+  readonly next: Queued | null;
+}
+
+/** Each event of a burst may lead to so many more, even if that exceeds the limit. */
+const ROUNDS_PER_EVENT = 100;
+
+/** What a child's cycle counts for in its parent, which may restart the child endlessly. */
+const CHILD_CYCLE_STEPS = ITERATIONS_MAX / 2;
 
 interface Actor {
   readonly id: string;
@@ -32,11 +43,13 @@ interface Actor {
 
 /** XState replaces it when the actor ends. */
 interface Mailbox {
-  readonly _current: { readonly next: object | null } | null;
-  readonly _last: object | null;
+  readonly _current: Queued | null;
+  readonly _last: Queued | null;
   _process(event: Event): void;
   /** Not XState's: the steps that have added to it since it was empty. */
   refills?: number;
+  /** Not XState's: the most events that one of those steps has added. */
+  burst?: number;
 }
 
 /** Call it before the actor computes its first snapshot. Within `getInitialSnapshot`, also use {@linkcode asFirstStep}. */
@@ -75,20 +88,32 @@ function step(this: Actor, event: Event): void {
     stepping.ref = outer;
   }
   if (!mailbox._current?.next) mailbox.refills &&= 0;
-  else if (mailbox._last !== last) countRefill(this, event);
+  else if (mailbox._last !== last) countRefill(this, event, last);
 }
 
-function countRefill(actor: Actor, { type }: Event): void {
-  const count = actor.mailbox.refills = (actor.mailbox.refills ?? 0) + 1;
-  const limit = limitOf(actor);
+function countRefill(actor: Actor, event: Event, last: Queued | null): void {
+  const { mailbox } = actor, { refills = 0 } = mailbox;
+  // The first step also counts what was sent before the actor started.
+  const burst = mailbox.burst = refills
+    ? Math.max(mailbox.burst!, countAfter(last))
+    : countAfter(mailbox._current);
+  const count = mailbox.refills = refills +
+    (event.error instanceof CycleError ? CHILD_CYCLE_STEPS : 1);
+  const limit = Math.max(limitOf(actor), burst * ROUNDS_PER_EVENT);
   if (count <= limit) return;
-  const error = new RangeError(
-    `The actor ${actor.id} took more than ${limit} steps in a row that led to further events for itself, last for "${type}". ` +
+  const error = new CycleError(
+    `The actor ${actor.id} took more than ${limit} steps in a row that led to further events for itself, last for "${event.type}". ` +
       "Look for a cycle of sendTo. If it needs more, set options: { maxIterations } in createMachine",
   );
   // As XState does when a step throws.
   actor._snapshot = { ...actor._snapshot, status: "error", error };
   actor._error(error);
+}
+
+function countAfter(queued: Queued | null): number {
+  let count = 0;
+  for (let each = queued?.next; each; each = each.next) count++;
+  return count;
 }
 
 /** `maxIterations` only raises it, since a low one is meant for microsteps. Ancestors count, since only machines have the option. */

@@ -141,6 +141,8 @@ for (const kind of Object.keys(kinds)) {
       );
     }
     assert.equal(/listener_failed/.test(await it.log()), kind === "spawned");
+    const survived = /no guard![^}]*"keepsRunning":true/;
+    assert.equal(survived.test(await it.log()), kind !== "spawned");
   });
 
   for (
@@ -157,6 +159,33 @@ for (const kind of Object.keys(kinds)) {
         /100000 steps.*sendTo.*maxIterations/,
       );
       assert.equal((await it.ask("ping")).status, "active");
+    });
+  }
+
+  if (isThorough || kind === "keyed") {
+    Deno.test(`${kind}: a parent that keeps restarting a cycling child fails its call`, async () => {
+      let starts = 0;
+      const src = x.fromTransition(
+        (_: 0, __: unknown, { self }: any) => self.send(go),
+        0,
+      );
+      const onError = {
+        guard: () => ++starts < 6,
+        target: "on",
+        reenter: true,
+      };
+      await using it = await running(kind, {
+        initial: "off",
+        states: {
+          off: { on: { go: "on" } },
+          on: {
+            invoke: { id: "child", src, onError },
+            entry: x.sendTo("child", go),
+          },
+        },
+      });
+      assert.match(await it.ask("go").then(() => "", reasonOf), /100000 steps/);
+      assert.equal(starts, 2);
     });
   }
 
@@ -262,7 +291,7 @@ Deno.test("the limit of a cycle spares bursts and separate calls, and a parent c
     receive(({ rounds, burst = 0 }: any) => {
       count++;
       if (rounds > 0) self.send({ ...go, rounds: rounds - 1 });
-      while (burst-- > 0) self.send(go);
+      while (burst-- > 0) self.send({ ...go, rounds: 3 });
     })
   );
   await using it = await running("spawned", {
@@ -270,10 +299,10 @@ Deno.test("the limit of a cycle spares bursts and separate calls, and a parent c
     invoke: { id: "child", src },
     ...onGo(x.forwardTo("child")),
   });
-  for (const size of [{ rounds: 101_000 }, { rounds: 9 }, { burst: 102_000 }]) {
+  for (const size of [{ rounds: 101_000 }, { rounds: 9 }, { burst: 40_000 }]) {
     await it.sim.settle(it.actor.ask({ ...go, ...size }));
   }
-  assert.equal(count, 203_012);
+  assert.equal(count, 261_012);
 });
 
 Deno.test("a machine that has run keeps its definition, and the labels of its guards", async () => {
