@@ -123,7 +123,7 @@ scenario(
     }
     await using world: any = await room({
       socket: true,
-      limits,
+      limits: { ...limits, stallMs: seed % 2 ? 5_000 : 30_000 },
       clock,
       identify,
     }, {
@@ -196,10 +196,20 @@ scenario(
     assert(!sockets.some((socket) => socket.text().includes("secret")));
     assert.equal(ann.getSnapshot().texts.at(-1), "secret");
 
+    // This peer would never read a close frame.
+    let isTerminated = false;
+    const asleep = await openSocket(world, "ann", {
+      echoes: false,
+      terminate: () => isTerminated = true,
+    });
+    asleep.say(1, "stream", { subscriptions: [target] });
+    world.own.send({ type: "add", text: "x".repeat(70_000) });
+
     // Bob neither reads nor cancels his responses.
     for (const socket of sockets.splice(0)) socket.leave();
     world.clients[0].close();
     await world.pass(90_000);
+    assert(isTerminated, "a socket that isn't read has kept its connection");
     const unexpected = world.errors.splice(0).filter(({ code }: any) =>
       code !== "timeout"
     );
@@ -222,5 +232,5 @@ scenario(
     }
     assert((await world.sim.settle(post(world, "bob", "snapshot", target))).ok);
   },
-  { count: 32 },
+  { known: [1], count: 32 },
 );
