@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import type { Page } from "playwright-core";
+import { serve } from "rookery/serve";
 import { ref } from "vue";
 import { listOf } from "../../docs/examples/frameworks/list.ts";
 import { api, node } from "../../docs/examples/frameworks/api.ts";
@@ -18,6 +19,10 @@ Deno.test.afterAll(() => node.stop());
 
 /** The guide's node starts on import, so its timers span the tests. */
 const withNode = { sanitizeOps: false, sanitizeResources: false };
+
+const locked = serve(node, {
+  list: { events: [], authorize: () => false, view: () => ({}) },
+});
 
 /** Notes each list that the element `early` shows. */
 const recorder = `globalThis.lists = [];
@@ -52,7 +57,7 @@ for (const framework of frameworks) {
       made.defer(resolve);
       return resolve;
     }
-    let html = "";
+    let html = "", isLoggedOut = false;
     const server = made.use(
       Deno.serve(
         { hostname: "127.0.0.1", port: 0, onListen() {} },
@@ -70,7 +75,7 @@ for (const framework of frameworks) {
             );
           }
           await gates.get(`to ${path}`);
-          const response = await api(request);
+          const response = await (isLoggedOut ? locked : api)(request);
           await gates.get(`from ${path}`);
           return response;
         },
@@ -153,6 +158,32 @@ for (const framework of frameworks) {
           await page.evaluate(`lists.filter((it) => it !== "Tea")`),
           ["Tea,Milk", "Tea,Jam,Milk"],
         );
+        assert.deepEqual(problems.splice(0), []);
+      },
+    );
+
+    await t.step(
+      "a store and a plain actor are emptied by reconnect() and by a refusal",
+      async () => {
+        async function expectBoth(expected: string): Promise<void> {
+          await expectList(page, "early", expected);
+          await expectList(page, "late", expected);
+        }
+        html = "";
+        await page.goto(url);
+        await page.evaluate(
+          `show(early, { id: "a" }); void show(late, { id: "b" }, Direct)`,
+        );
+        await expectBoth("Tea,Saved");
+        const passStream = hold("to stream");
+        await page.evaluate("client.reconnect()");
+        await expectBoth("Saved");
+        passStream();
+        await expectBoth("Tea,Saved");
+        isLoggedOut = true;
+        // Over HTTP, a further subscription replaces the stream.
+        await page.evaluate(`void client.actor("list", "c").subscribe({})`);
+        await expectBoth("Saved");
         assert.deepEqual(problems, []);
       },
     );

@@ -17,6 +17,7 @@ import {
   storm,
   tokens,
 } from "./trial_connection/fault_scenes.ts";
+import { logins } from "./trial_connection/logins_scene.ts";
 import { scrolling } from "./trial_connection/scrolling_scene.ts";
 import {
   backlog,
@@ -40,6 +41,7 @@ const scenes = [
   logs,
   backlog,
   scrolling,
+  logins,
 ];
 
 for (const [at, play] of scenes.entries()) {

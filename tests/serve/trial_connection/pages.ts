@@ -22,6 +22,7 @@ export function pagesOf(
         bytes: 0,
         requests: 0,
         sockets: 0,
+        logins: 0,
         idle: [],
         latencyMs: between(5, 60),
       },
@@ -41,6 +42,9 @@ export function pagesOf(
         { headers: () => Promise.resolve({ authorization: page.token() }) }),
     } as any);
     clients.push(client);
+    page.logIn = (
+      next: string,
+    ) => (page.user = next, page.logins++, client.reconnect());
     page.cut = (
       isSilent = false,
     ) => (page.idle = [], cut((line) => line.page === page, isSilent));
@@ -53,6 +57,7 @@ export function pagesOf(
         error: ({ code }: any) => errors.push(code),
         next(view: any) {
           checkView(key, view);
+          check(view.user === page.user, 0, "a page got another user's view");
           check(
             view.rev >= before || page.mayGoBack,
             0,
@@ -74,33 +79,41 @@ export function pagesOf(
       how: "ask" | "send",
       key: string | undefined,
       fields: any = {},
+      store?: any,
     ) => {
       const n = calls.length,
-        name = `${page.user}:${n}`,
+        { user, logins } = page,
+        name = `${user}:${n}`,
         event = { type: key ? "edit" : "work", name, ...fields };
       const actor = key ? client.actor("board", key) : client.actor("clerk"),
-        call: any = { name, key, page, event };
-      actor[how](event, { timeoutMs: 300_000 }).then((value: any) => {
-        call.value = value;
-        if (
-          how === "send" || !["edit", "finish"].includes(event.type) ||
-          page.mayGoBack
-        ) return;
-        const has = (view: any) => Number(view?.last?.split(":")[1]) >= n;
-        check(
-          has(value) && typeof value.can === "function",
-          0,
-          "ask resolved without a snapshot that has its event",
-        );
-        if (value) checkView(key!, value);
-        if (fields.isShown) {
+        call: any = { name, key, page, user, event };
+      (store ?? actor)[how](event, { timeoutMs: 300_000 }).then(
+        (value: any) => {
+          call.value = value;
+          if (logins !== page.logins) {
+            return check(!value, 0, "an answer reached the next user");
+          }
+          if (
+            how === "send" || !["edit", "finish"].includes(event.type) ||
+            page.mayGoBack
+          ) return;
+          const has = (view: any) => Number(view?.last?.split(":")[1]) >= n;
           check(
-            has(actor.getSnapshot()),
+            has(value) && typeof value.can === "function",
             0,
-            "getSnapshot() lacks the event of an ask that has resolved",
+            "ask resolved without a snapshot that has its event",
           );
-        }
-      }, (error: any) => call.error = error).then(() => call.isOver = true);
+          if (value) checkView(key!, value);
+          if (fields.isShown) {
+            check(
+              has(actor.getSnapshot()),
+              0,
+              "getSnapshot() lacks the event of an ask that has resolved",
+            );
+          }
+        },
+        (error: any) => call.error = error,
+      ).then(() => call.isOver = true);
       return calls.push(call), call;
     };
     return page;
@@ -115,7 +128,7 @@ export function pagesOf(
     );
     const states = new Map<unknown, string[]>([[undefined, ran]]),
       places = new Map<string, number>();
-    for (const { name, key, page, event, isOver, error } of calls) {
+    for (const { name, key, page, user, event, isOver, error } of calls) {
       if (!["edit", "work"].includes(event.type)) continue;
       if (!states.has(key)) {
         states.set(
@@ -126,7 +139,7 @@ export function pagesOf(
       }
       const counted = states.get(key)!,
         at = counted.indexOf(name),
-        lane = `${page.user} ${key}`;
+        lane = `${user} ${key}`;
       if (event.needs === "nobody") {
         check(at < 0 && (!isOver || error), 0, "a forbidden event got through");
       } else if (rule) {

@@ -28,11 +28,13 @@ const vueBindings =
 interface Framework {
   readonly name: string;
   readonly source: string;
+  /** How it reads the plain `actor`, if not directly. */
+  readonly reads?: string;
   /** Returns the component as a TSX module. */
   compile(source: string, side: "client" | "server"): string;
   /** Defines `render(props)`, with the component `Hydrated`. */
   readonly server: string;
-  /** Defines `show(target, props)` with `List`, and `wake(target, props, ready)`, which hydrates once `ready` resolves. */
+  /** Defines `show(target, props, Shown = List)`, and `wake(target, props, ready)`, which hydrates once `ready` resolves. */
   readonly client: string;
 }
 
@@ -43,7 +45,7 @@ const svelte: Framework = {
   server: `import * as server from "svelte/server";
     export const render = (props) => server.render(Hydrated, { props }).body;`,
   client: `import { hydrate, mount } from "svelte";
-    const show = (target, props) => mount(List, { target, props });
+    const show = (target, props, Shown = List) => mount(Shown, { target, props });
     const wake = (target, props, ready) => ready.then(() => hydrate(Hydrated, { target, props, recover: false }));`,
 };
 
@@ -57,7 +59,7 @@ export const frameworks: readonly Framework[] = [
     export const render = (props) => renderToString(<Suspense><Hydrated {...props} /></Suspense>);`,
     client: `import React, { lazy, StrictMode, Suspense } from "react";
     import { createRoot, hydrateRoot } from "react-dom/client";
-    const show = (target, props) => createRoot(target).render(<StrictMode><List {...props} /></StrictMode>);
+    const show = (target, props, Shown = List) => createRoot(target).render(<StrictMode><Shown {...props} /></StrictMode>);
     function wake(target, props, ready) {
       const Late = lazy(() => ready.then(() => ({ default: Hydrated })));
       hydrateRoot(target, <StrictMode><Suspense><Late {...props} /></Suspense></StrictMode>);
@@ -84,13 +86,14 @@ export const frameworks: readonly Framework[] = [
     client:
       `import { createApp, createSSRApp, defineAsyncComponent } from "vue";
     Object.assign(globalThis, { __VUE_OPTIONS_API__: false, __VUE_PROD_DEVTOOLS__: false, __VUE_PROD_HYDRATION_MISMATCH_DETAILS__: true });
-    const show = (target, props) => createApp(List, props).mount(target);
+    const show = (target, props, Shown = List) => createApp(Shown, props).mount(target);
     const wake = (target, props, ready) => createSSRApp(defineAsyncComponent(() => ready.then(() => Hydrated)), props).mount(target);`,
   },
   svelte,
   {
     ...svelte,
     name: "Svelte with useSelector and $state",
+    reads: "prerendered(actor, undefined)",
     compile: (source, side) =>
       svelte.compile(
         source.replace(
@@ -104,13 +107,13 @@ export const frameworks: readonly Framework[] = [
 ];
 
 interface Built {
-  /** Sets the globals `show` and `wake`. */
+  /** Sets the globals `show`, `wake`, `client` and `Direct`, which is the list without `optimistic`. */
   readonly script: Uint8Array<ArrayBuffer>;
   render(props: object): string | Promise<string>;
 }
 
 export async function build(
-  { name, source, compile, server, client }: Framework,
+  { name, source, reads = "actor", compile, server, client }: Framework,
   folder: string,
 ): Promise<Built> {
   const hydrated = source
@@ -120,18 +123,23 @@ export async function build(
     )
     .replace(/const view = .*/, () => blockWith(`// ${name.split(" ")[0]}`));
   const files = {
-    "list.ts": blockWith("export const listOf"),
+    "list.ts": `${blockWith("export const listOf")}export { client };`,
+    "actor.ts": `import { prerendered } from "rookery/client";
+      import { client } from "./list.ts";
+      export const listOf = (id, actor = client.actor("list", id)) => ${reads};`,
+    "direct.tsx": compile(source.replace("./list.ts", "./actor.ts"), "client"),
     "plain.tsx": compile(source, "client"),
     "hydrated.tsx": compile(hydrated, "client"),
     "rendered.tsx": compile(hydrated, "server"),
     "server.tsx": `import Hydrated from "./rendered.tsx";\n${server}`,
     "client.tsx": `import List from "./plain.tsx";
       import Hydrated from "./hydrated.tsx";
-      import { listOf } from "./list.ts";
+      import Direct from "./direct.tsx";
+      import { client, listOf } from "./list.ts";
       ${client}
       const list = listOf("${name}");
       ${blockWith("beforeunload")}
-      Object.assign(globalThis, { show, wake });`,
+      Object.assign(globalThis, { show, wake, client, Direct });`,
   };
   for (const [file, text] of Object.entries(files)) {
     await Deno.writeTextFile(`${folder}/${file}`, text);
