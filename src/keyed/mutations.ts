@@ -1,0 +1,86 @@
+/**
+ * Warns of a context that an event changes in place, if that does harm. XState makes a new snapshot only for `assign` or
+ * another state, and gives all actors of a machine the same objects unless its `context` is a function.
+ *
+ * It takes samples, so that its cost grows neither with the events nor with the state.
+ *
+ * @module
+ */
+import type { AnyStateMachine } from "xstate";
+import { isObject } from "../wire/patch.ts";
+import { hasPlainPrototype } from "../wire/values/encode.ts";
+import type { Warnings } from "./warnings.ts";
+
+/** Limits of the values in a sample, and of the types of events, which callers can make up. */
+const VALUES_MAX = 2_000, TYPES_MAX = 256;
+
+interface Actor {
+  snapshot(): { readonly context?: unknown };
+}
+
+export class Mutations {
+  readonly #machine: AnyStateMachine;
+  readonly #warnings: Warnings;
+  readonly #counts = new Map<string, number>();
+
+  constructor(machine: AnyStateMachine, warnings: Warnings) {
+    this.#machine = machine;
+    this.#warnings = warnings;
+  }
+
+  /** Counts an event. It is a sample if it is the 1st, 2nd, 4th, … of its type. */
+  isSample(type: string): boolean {
+    const count = (this.#counts.get(type) ?? 0) + 1;
+    if (count === 1 && this.#counts.size >= TYPES_MAX) return false;
+    this.#counts.set(type, count);
+    return (count & count - 1) === 0;
+  }
+
+  /** Call it before a step, and its result afterwards. */
+  watch(id: string, actor: Actor): () => void {
+    const snapshot = actor.snapshot(), own = sampleOf(snapshot.context);
+    const shared = sampleOf(this.#machine.config.context);
+    return () => {
+      if (hasChanged(shared)) this.#warnings.uses(id, "sharedContext");
+      if (actor.snapshot() === snapshot && hasChanged(own)) {
+        this.#warnings.uses(id, "mutation");
+      }
+    };
+  }
+}
+
+/** Returns the value and its parts, breadth first. */
+function sampleOf(root: unknown): readonly unknown[] {
+  const values = [root];
+  for (const value of values) {
+    if (!isObject(value)) continue;
+    for (const part of partsOf(value)) {
+      if (values.push(part) >= VALUES_MAX) return values;
+    }
+  }
+  return values;
+}
+
+function hasChanged(sample: readonly unknown[]): boolean {
+  const now = sampleOf(sample[0]);
+  return now.length !== sample.length ||
+    now.some((value, at) => !Object.is(value, sample[at]));
+}
+
+/** Runs no getters. Leaves out actors, which change by themselves, and requests, which notice who reads them. */
+function* partsOf(value: object): Generator<unknown, void, void> {
+  if (value instanceof Date) yield value.getTime();
+  else if (Array.isArray(value)) {
+    yield value.length;
+    yield* value;
+  } else if (value instanceof Map || value instanceof Set) {
+    yield value.size;
+    for (const entry of value.entries()) yield* entry;
+  } else if (hasPlainPrototype(value)) {
+    if ("send" in value || "type" in value && "reply" in value) return;
+    for (const key of Object.keys(value)) {
+      yield key;
+      yield Object.getOwnPropertyDescriptor(value, key)?.value;
+    }
+  }
+}
