@@ -39,7 +39,6 @@ const outcomesOf = (world: any, page: any, count: number) =>
 
 for (const [name, options] of Object.entries(transports)) {
   for (const how of ["refuses", "throws"]) {
-    if (name === "requests" && how === "throws") continue;
     Deno.test(`${name}: if authorize ${how} for a token that has just expired, all events arrive in order`, async () => {
       let token = "old";
       await using world = await room(options, {
@@ -55,6 +54,39 @@ for (const [name, options] of Object.entries(transports)) {
       assert.deepEqual(world.taken, numbers(8));
     });
   }
+
+  Deno.test(`${name}: if identify throws for a token that has expired on its way, no event fails`, async () => {
+    await using world = await room({
+      ...options,
+      identify: (request: Request) =>
+        identify(request) === "old" ? assert.fail("expired") : "ann",
+    });
+    const tokens: string[] = [];
+    const page = await pageOf(world, () => tokens.pop() ?? "new");
+    tokens.push("old");
+    assert.deepEqual(await outcomesOf(world, page, 8), Array(8).fill("ok"));
+    assert.deepEqual(world.taken, numbers(8));
+  });
+
+  Deno.test(`${name}: a subscription goes on if authorize throws for the token with which it began`, async () => {
+    let token = 0, isBroken = false;
+    await using world = await room(options, {
+      authorize: ({ request }: any) =>
+        !isBroken && identify(request) === `${token}` || assert.fail("expired"),
+    });
+    const page = await pageOf(world, () => isBroken ? ++token : token);
+    token++;
+    await world.pass(65_000);
+    assert.equal(page.error, undefined);
+    isBroken = true;
+    await world.pass(125_000);
+    assert.equal(page.error.code, "internal");
+    // A new stream is reauthorized after half a minute on average.
+    assert.ok(world.paths.filter((path) => path === "stream").length < 10);
+    isBroken = false;
+    await world.pass(70_000);
+    assert.equal(page.error, undefined);
+  });
 
   for (const step of [0, 1]) {
     Deno.test(`${name}: a forbidden event fails alone with headers that ${step ? "always" : "never"} change`, async () => {
@@ -104,6 +136,19 @@ for (const [name, options] of Object.entries(transports)) {
     assert.deepEqual(new Set(seen), new Set([undefined]));
   });
 }
+
+Deno.test("new headers don't repeat a call that has failed after its event was processed", async () => {
+  let token = 0;
+  await using world = await room({}, {
+    authorize: ({ event }: any) => Boolean(event) || assert.fail("expired"),
+  });
+  const page = await pageOf(world, () => token++);
+  await assert.rejects(world.sim.settle(page.ask({ type: "move", n: 1 })), {
+    code: "internal",
+    isUncertain: true,
+  });
+  assert.equal(world.paths.filter((path) => path === "ask").length, 1);
+});
 
 Deno.test("a token that expires within a batch fails no event of a durable actor", async () => {
   let token = "old";

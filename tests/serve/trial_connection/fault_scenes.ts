@@ -211,15 +211,21 @@ export async function tokens(world: World): Promise<void> {
   if (!hasCookie) {
     role = "editor", page.call("send", "room-1", { needs: "editor" });
     await checkCalls(node, 6);
-    // The token expires between `identify` and `authorize`.
+    // The token expires before `identify` or `authorize`. Libraries throw then.
+    if (pick(true, true, false)) {
+      world.hooks.expired = () => {
+        throw new Error("The token has expired");
+      };
+    }
     const { token: renewed } = page,
-      endMs = now() + page.latencyMs + between(5, 18);
+      endMs = now() + pick(1, page.latencyMs + between(5, 18));
     page.token = () => now() < endMs ? `ann ${endMs} ${role}` : renewed();
     for (let n = between(2, 12); n > 0; n--) {
       page.call("send", "room-1", pick({}, {}, { needs: "nobody" }));
     }
   }
   await checkCalls(node, 6);
+  world.hooks.expired = () => {};
   await within(
     6,
     "all subscriptions are current",

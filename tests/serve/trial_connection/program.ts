@@ -99,13 +99,14 @@ export function programOf({ random, now, sleep, check }: Trial) {
   const hooks = {
     identify: (_user: string): any => {},
     authorize: (_user: string): any => {},
+    expired: (): undefined => {},
   };
   const after = (wait: any, value: unknown) =>
     wait ? wait.then(() => value) : value;
   function tokenIn({ headers }: Request) {
     const [user, expiry, role] =
       (headers.get("authorization") ?? headers.get("cookie") ?? "").split(" ");
-    return Number(expiry) > now() ? { user: user!, role } : undefined;
+    return Number(expiry) > now() ? { user: user!, role } : hooks.expired();
   }
   function authorize({ request, operation, caller, key, event }: any) {
     const token = tokenIn(request),
