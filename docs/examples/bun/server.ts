@@ -2,6 +2,7 @@ import { api } from "./api.ts";
 
 Bun.serve({
   hostname: "127.0.0.1",
+  idleTimeout: 60, // the default of 10 s cuts off slow calls
   fetch(request, server) {
     if (!request.url.endsWith("/api/socket")) return api(request);
     if (server.upgrade(request, { data: { request } })) return;
