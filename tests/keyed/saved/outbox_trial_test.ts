@@ -1,7 +1,7 @@
 /**
- * Bursts of events between keys, over slow links and with a slow store, while senders are deleted and hosts come and go.
- * Some hosts can't run the recipients' states. No process dies, so
- * each event of an acknowledged step must arrive once, and in order.
+ * Bursts of events between keys, over slow links and with a slow store, while senders and recipients are deleted and hosts
+ * come and go. Some hosts can't run the recipients' states. No process dies, so each event of an acknowledged step must arrive
+ * once, and in order.
  *
  * @module
  */
@@ -21,8 +21,8 @@ const sender = createMachine({
     burst: {
       actions: enqueueActions(({ event: { key, numbers }, enqueue }: any) => {
         for (const n of numbers) {
-          for (const type of BOOKS) {
-            enqueue.sendTo(refTo(type, key), { type: "note", n });
+          for (const type of [...BOOKS, "slate"]) {
+            enqueue.sendTo(refTo(type, key), { type: "note", key, n });
           }
         }
       }),
@@ -63,9 +63,19 @@ scenario("events between keys arrive once and in order", async (seed) => {
     );
   }
   const hosts: any[] = [], sent = KEYS.map((): number[] => []);
+  // A slate is deleted often, so its events are recorded outside its state.
+  const noted = KEYS.map((): number[] => []);
+  const slate = createMachine({
+    on: {
+      note: {
+        actions: ({ event }) => noted[KEYS.indexOf(event.key)]!.push(event.n),
+      },
+    },
+  });
   const join = async (books?: unknown): Promise<void> => {
     const node = await all.withStore();
     node.host("room", sender, options);
+    node.host("slate", slate, options);
     if (books) {
       node.host("tally", books, options);
       node.host("ledger", books);
@@ -80,6 +90,7 @@ scenario("events between keys arrive once and in order", async (seed) => {
     await join(book);
     for (const [at, key] of KEYS.entries()) {
       sent[at]!.push(0);
+      noted[at]!.push(0);
       for (const type of BOOKS) {
         await all.settle(hosts[0].actor(type, key).ask({ type: "note", n: 0 }));
       }
@@ -97,7 +108,10 @@ scenario("events between keys arrive once and in order", async (seed) => {
       );
       if (numbers.length > 0) await actor.ask({ type: "burst", key, numbers });
       own.push(...numbers);
-      if (chance(0.4)) await actor.delete();
+      await Promise.all([
+        chance(0.4) && actor.delete(),
+        chance(0.5) && pick(hosts).actor("slate", key).delete(),
+      ]);
       if (chance(0.3)) await actor.snapshot();
     })));
     await all.pass(pick([0, 0, 20, 700]));
@@ -107,6 +121,11 @@ scenario("events between keys arrive once and in order", async (seed) => {
   await join(book);
   await all.pass(20_000);
   for (const [at, key] of KEYS.entries()) {
+    assert.equal(
+      noted[at]!.join(),
+      sent[at]!.join(),
+      `slate/${key} has had ${noted[at]}`,
+    );
     for (const type of BOOKS) {
       const { context } = await all.settle<any>(
         hosts[0].actor(type, key).snapshot(),
