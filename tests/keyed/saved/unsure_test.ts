@@ -20,6 +20,9 @@ import { keysUpTo, SavingNodes } from "./nodes.ts";
 
 const go = { type: "go" };
 
+/** More events than may wait for long. */
+const FLOOD = 10_010;
+
 const book = createMachine({
   context: { causes: [] as string[] },
   on: {
@@ -46,6 +49,8 @@ function race({ sim: { clock } }: SavingNodes): any {
     ),
   });
   return createMachine({
+    context: {},
+    on: { spoil: { actions: assign({ helper: () => () => {} }) } },
     initial: "new",
     states: {
       new: { on: { go: "open" } },
@@ -61,6 +66,13 @@ function race({ sim: { clock } }: SavingNodes): any {
             at(input, () => sendBack({ type: "ring" }))
           ),
           input: ({ event }: any) => event.callback,
+        }, {
+          src: fromCallback(({ input, sendBack }: any) =>
+            at(input, () => {
+              for (let n = 0; n < FLOOD; n++) sendBack({ type: "noise" });
+            })
+          ),
+          input: ({ event }: any) => event.flood,
         }],
         after: { deadline: end("timer") },
         on: {
@@ -86,7 +98,7 @@ async function causesOf(
 }
 
 scenario("a copy that is cut off takes no step", async (seed) => {
-  const { below, pick } = new Dice(`unsure ${seed}`);
+  const { below, chance, pick } = new Dice(`unsure ${seed}`);
   // Without the store, the other host loads nothing, and the same copies continue.
   for (const isTakenOver of [true, false]) {
     await using all = new SavingNodes(seed);
@@ -94,10 +106,13 @@ scenario("a copy that is cut off takes no step", async (seed) => {
     const a = await all.saving(race(all)), b = await all.saving(race(all));
     a.host("book", book);
     const keys = keysUpTo(10), expected: string[][] = [];
+    const flooded = await all.keyOn(b);
     for (const key of keys) {
       const cause = pick(["timer", "promise", "callback"]);
       const atMs = all.sim.clock.nowMs() + 30_000 + below(5_000);
-      await all.ask(a, key, { ...go, timer: atMs + 2_000, [cause]: atMs });
+      const flood = key === flooded && isTakenOver ? atMs + 1 : undefined;
+      const times = { timer: atMs + 2_000, flood, [cause]: atMs };
+      await all.ask(a, key, { ...go, ...times });
       expected.push([cause]);
     }
     for (let second = 0; second < 60; second += 2) {
@@ -106,7 +121,11 @@ scenario("a copy that is cut off takes no step", async (seed) => {
         void Promise.allSettled([a.actor("room", key).reportPresent(["ann"])]);
       }
       await all.pass(2_000);
-      if (second === 2) {
+      if (second === 0) {
+        for (const key of keys) {
+          if (chance(0.3)) await all.ask(a, key, { type: "spoil" });
+        }
+      } else if (second === 2) {
         all.isolate(b);
         if (!isTakenOver) all.cut.add(a);
       } else if (second === 40) {
@@ -119,6 +138,39 @@ scenario("a copy that is cut off takes no step", async (seed) => {
     assert.equal(causes.join(" "), expected.join(" "));
   }
 }, { count: 8 });
+
+Deno.test("a copy that is cut off keeps a burst and a result, and reports the excess", async () => {
+  await using all = new SavingNodes();
+  all.tellsOfWriters = true;
+  const result = Promise.withResolvers<void>(), taken: string[] = [];
+  const actions = ({ event }: any): number => taken.push(event.type);
+  let send!: (event: any) => void;
+  const machine = createMachine({
+    invoke: [
+      { src: fromCallback(({ sendBack }) => void (send = sendBack)) },
+      { src: fromPromise(() => result.promise), id: "job" },
+    ],
+    on: { go: { actions: () => {} }, "*": { actions } },
+  });
+  const a = await all.saving(machine), b = await all.saving(machine);
+  await all.ask(a, "1", go);
+  all.isolate(b);
+  all.cut.add(a);
+  await all.pass(30_000);
+  for (let n = 0; n < FLOOD; n++) send({ type: "burst" });
+  await all.pass(6_000);
+  send({ type: "excess" });
+  result.resolve();
+  await all.pass(1_000);
+  assert.equal(taken.length, 0);
+  all.sim.network.heal();
+  all.cut.clear();
+  await all.pass(10_000);
+  assert.deepEqual(
+    [taken.slice(FLOOD - 1), all.seen("message_dropped").map((e) => e.event)],
+    [["burst", "xstate.done.actor.job"], ["excess"]],
+  );
+});
 
 Deno.test("a timer that a jump of the clock has made overdue fires before a user leaves", async () => {
   await using all = new SavingNodes();
@@ -160,3 +212,23 @@ for (const isClaimed of [true, false]) {
     );
   });
 }
+
+Deno.test("a key that can't be stored continues under a new lease", async () => {
+  await using all = new SavingNodes();
+  all.tellsOfWriters = true;
+  const a = await all.saving(race(all)), b = await all.saving(race(all));
+  a.host("book", book);
+  const key = await all.keyOn(b), actor = b.actor("room", key);
+  actor.send({ type: "spoil" });
+  await all.pass(2_000);
+  all.cut.add(b);
+  await all.pass(30_000);
+  all.cut.clear();
+  await all.pass(10_000);
+  actor.send({ ...go, timer: all.sim.clock.nowMs() + 100 });
+  await all.pass(1_000);
+  assert.deepEqual(
+    [await causesOf(all, a, key), all.seen("lease_lost").length, all.losses],
+    [["timer"], 1, []],
+  );
+});
