@@ -20,6 +20,7 @@ import { Access, idOf, NO_REFRESH } from "./access.ts";
 import { jsonOf, jsonText } from "./json.ts";
 import { actorIn } from "./report.ts";
 import type { Attempt, Subscription, Topic } from "./subscription.ts";
+import { copyOf } from "./writable.ts";
 
 /** Characters that are read to check a mark. If hidden entries make it cover more, the subscription starts again. */
 const CHECKED_CHARS = 2 ** 20;
@@ -164,18 +165,20 @@ class LogAttempt implements Attempt {
     view: View,
   ): number {
     const topic = this.#topic, texts: string[] = [];
-    let to = from;
+    let to = from, latest: LogTopic["latest"];
     try {
       for (let chars = 0; to < entries.length && chars < PIECE_CHARS; to++) {
+        // The view may change the entry.
+        const stored = copyOf(entries[to]) as LogEntry<unknown>;
         for (const text of view([entries[to]!]).map(jsonText)) {
           texts.push(text);
           chars += text.length;
         }
+        latest = stored;
       }
     } finally {
       // If the view throws, the entries before still leave, and the next attempt continues after them.
       if (to > from || entries.length === 0) {
-        const latest = entries[to - 1];
         this.#write({
           first,
           upTo: latest?.n,

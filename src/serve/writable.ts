@@ -57,23 +57,19 @@ function lazyCopy(record: object): object {
 }
 
 /** Records and lists are read-only unless they are inside a map, a set or an instance. */
-function copyOf(value: unknown, isReadOnly = false): unknown {
+export function copyOf(value: unknown, isReadOnly = false): unknown {
   if (!isObject(value) || isReadOnly && isPlain(value)) return value;
   if (isContainer(value as unknown)) {
     const copy = Array.isArray(value)
       ? value.map((item) => copyOf(item, isReadOnly))
-      : Object.fromEntries(
-        Object.entries(value).map((
-          [key, part],
-        ) => [key, copyOf(part, isReadOnly)]),
-      );
+      : recordOf(value, isReadOnly);
     return isReadOnly ? Object.freeze(copy) : copy;
   }
   const codec = classOf(value)?.codec;
   if (codec) return codec.decode(copyOf(codec.encode(value)));
   if (value instanceof Map) return new Map(copyOf([...value]) as []);
   if (value instanceof Set) return new Set(copyOf([...value]) as []);
-  if (value instanceof Date) return new Date(value);
+  if (value instanceof Date) return new Date(value.getTime());
   // Unlike `structuredClone`, this keeps a Buffer a Buffer.
   if (value instanceof Uint8Array) {
     return Uint8Array.prototype.slice.call(value);
@@ -81,4 +77,13 @@ function copyOf(value: unknown, isReadOnly = false): unknown {
   const isCloned = ArrayBuffer.isView(value) || value instanceof ArrayBuffer ||
     value instanceof RegExp;
   return isCloned ? structuredClone(value) : value;
+}
+
+function recordOf(record: object, isReadOnly: boolean): object {
+  const copy: Record<string, unknown> = { ...record };
+  for (const key of Object.keys(copy)) {
+    // The key exists already, so this also works for `__proto__`.
+    if (isObject(copy[key])) copy[key] = copyOf(copy[key], isReadOnly);
+  }
+  return copy;
 }

@@ -16,13 +16,25 @@ async function chat(texts: readonly string[]) {
   node.host(
     "chat",
     createMachine({
-      on: { say: { actions: append("lines", ({ event }) => event.text) } },
+      on: {
+        say: {
+          actions: append(
+            "lines",
+            ({ event }) => ({ text: event.text, ip: "private" }),
+          ),
+        },
+      },
     }),
   );
   for (const text of texts) {
     await sim.settle(node.actor("chat", "1").ask({ type: "say", text }));
   }
-  const lines = (text: string) => (assert.notEqual(text, world.throwsAt), text);
+  const lines = (line: { text: string; ip?: string }) => {
+    assert.notEqual(line.text, world.throwsAt);
+    // A retry must not take this for a change in the store.
+    delete line.ip;
+    return line.text;
+  };
   const exposed = {
     events: [],
     authorize: () => world.isAllowed,

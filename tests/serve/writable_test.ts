@@ -48,6 +48,43 @@ for (const isFar of [false, true]) {
     ]);
   });
 
+  for (
+    const [kind, text, change, expected] of [
+      [
+        "date",
+        new Date(0),
+        (at: Date, by: number) => at.setUTCSeconds(at.getUTCSeconds() + by),
+        [1_000, 2_000],
+      ],
+      [
+        "typed array",
+        new Int32Array([1, 2, 3]),
+        (list: Int32Array, by: number) => list.reverse()[by],
+        [2, 1],
+      ],
+    ] as const
+  ) {
+    Deno.test(`a view that changes a ${kind} changes it only for its viewer (far: ${isFar})`, async () => {
+      await using world = await room({
+        identify: (request: Request) => request.headers.get("user"),
+      }, {
+        view: ({ context: { moves, texts } }: any, { caller }: any) => ({
+          moves,
+          own: change(texts[0], Number(caller)),
+        }),
+      }, isFar);
+      await world.sim.settle(world.own.ask({ type: "add", text }));
+      const pages = ["1", "2"].map((user) => world.page({ headers: { user } }));
+      for (const page of pages) page.subscribe({});
+      for (const _ of "123") {
+        await world.sim.settle(moves(pages[0], 1));
+        await world.pass(300);
+        assert.deepEqual(pages.map((page) => page.getSnapshot().own), expected);
+      }
+      assert.deepEqual(world.errors, []);
+    });
+  }
+
   Deno.test(`what authorize changes in a snapshot doesn't reach later calls (far: ${isFar})`, async () => {
     await using world = await room({}, {
       async authorize({ operation, snapshot }: any) {

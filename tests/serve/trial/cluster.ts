@@ -108,6 +108,7 @@ function roomOf({ isDurable, isExotic, clock }: Trial) {
         cards: [],
         hands: {},
         counted: "",
+        ...isExotic && { due: new Date(0) },
         ballast,
       });
     },
@@ -163,6 +164,8 @@ export async function clusterOf(trial: Trial) {
       record.states.get(context.rev)?.has(shown(context)),
       "A view got a state that the room never had",
     );
+    // No other call of the view may see this.
+    if (caller === "careless") context.due?.setUTCHours(1);
     const view = views[caller]!(context, caller, clock.nowMs());
     given.get(caller)!.add(shown(view));
     return view;
