@@ -173,6 +173,15 @@ Deno.test("a page follows the last entries of a log through its view, and a relo
   assert.deepEqual([seen.at(-1), whole.at(-1), world.errors], ["", "", []]);
 });
 
+Deno.test("an observer that reverses its entries gets the next ones in order", async () => {
+  await using world = await chats();
+  const log = world.tab().log("messages"), seen = follow(log);
+  log.subscribe((entries) => (entries as unknown[]).reverse());
+  await world.pass();
+  for (const text of "abc") await world.say(text);
+  assert.deepEqual(seen, ["", "a", "ab", "abc"]);
+});
+
 Deno.test("an answer goes on after a reload and on another replica, each token once, and the next answer replaces it", async () => {
   await using world = await chats();
   const log = world.tab().log("answer"), seen = follow(log);

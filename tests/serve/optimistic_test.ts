@@ -131,6 +131,27 @@ Deno.test("a prediction that throws is reported once, and its edit and all other
   assert.deepEqual([seen, reports], [[undefined, 0, 1, 2, 3, 4], [failure]]);
 });
 
+Deno.test("an async prediction is reported once for each edit, also if it rejects", async () => {
+  await using world = await room();
+  using made = new DisposableStack();
+  const reports: string[] = [];
+  made.adopt(console.error, (original) => console.error = original);
+  console.error = (_, error) => reports.push(String(error));
+  const shown = optimistic(
+    world.page(),
+    (_: any, { n }: any): any =>
+      n === 1
+        ? Promise.reject(new Error("late"))
+        : Promise.resolve({ moves: 9 }),
+  );
+  const seen = follow(shown);
+  await world.pass(100);
+  await world.sim.settle(moves(shown, 3));
+  await world.pass(500);
+  assert.equal(seen.at(-1), 3);
+  assert.deepEqual(reports, Array(3).fill("TypeError: predict can't be async"));
+});
+
 for (const ending of ["network", "reconnect", "close"]) {
   Deno.test(`edits wait offline, until: ${ending}`, async () => {
     await using world = await room({ batches: true });
