@@ -74,7 +74,7 @@ export function asFirstStep<Result>(ref: object, run: () => Result): Result {
 function initState(this: Actor, stored: unknown): void {
   asFirstStep(this, () => {
     if (this._parent) watchValue(this.options.input, "the input");
-    Object.getPrototypeOf(this)._initState.call(this, stored);
+    this.constructor.prototype._initState.call(this, stored);
   });
 }
 
@@ -82,7 +82,7 @@ function step(this: Actor, event: Event): void {
   const { mailbox } = this, last = mailbox._last, outer = stepping.ref;
   stepping.ref = this as unknown as AnyRef;
   try {
-    Object.getPrototypeOf(this)._process.call(this, event);
+    this.constructor.prototype._process.call(this, event);
     watchValue(this._snapshot.context, "the reducer");
   } finally {
     stepping.ref = outer;

@@ -149,10 +149,10 @@ function watchedAction(action: any): unknown {
 }
 
 function watchAssigned(action: any): void {
-  const { assignment, resolve } = action;
+  const { resolve } = action, keys = Object.keys(action.assignment);
   action.resolve = (...given: unknown[]): unknown => {
     const result = resolve(...given), { context } = result[0];
-    for (const key in assignment) watchValue(context[key], "assign");
+    for (const key of keys) watchValue(context[key], "assign");
     return result;
   };
 }
