@@ -173,3 +173,15 @@ for (const [how, mistake] of Object.entries(mistakes)) {
     assert.equal((await server.next(3_000))[0]!.path, "stream");
   });
 }
+
+Deno.test("the JSON of a gateway or a service worker confirms no event", async () => {
+  for (
+    const foreign of [{ error: "offline" }, { version: "2" }, [], "ok", null]
+  ) {
+    using server = new PlayedServer();
+    const sent = server.send();
+    (await server.one()).response.resolve(Response.json(foreign));
+    (await server.one(200)).answer();
+    assert.equal(await sent, "ok");
+  }
+});
