@@ -199,6 +199,23 @@ Deno.test("a subscription past the limit gets the place that another leaves", as
   assert.deepEqual(subscriptions.map(({ key }: any) => key), ["1", "b"]);
 });
 
+Deno.test("a subscription past the limit gets a place that was left while its refusal was under way", async () => {
+  using server = await onSocket();
+  const [a] = [..."ab"].map((key) =>
+    server.client.actor("room", key).subscribe({})
+  );
+  await server.got();
+  a.unsubscribe();
+  await server.got();
+  server.socket.say([1, {
+    at: 2,
+    failure: failure("invalid"),
+    isExcess: true,
+  }]);
+  const [, [, , { subscriptions }]] = await server.got();
+  assert.deepEqual(subscriptions.map(({ key }: any) => key), ["1", "b"]);
+});
+
 Deno.test("a subscription that the server retries keeps its patch base", async () => {
   for (const code of ["internal", "forbidden"]) {
     using server = await onSocket();
