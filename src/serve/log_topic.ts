@@ -53,7 +53,8 @@ export class LogTopic implements Topic {
   }
 
   startAgain(): void {
-    this.position = { ...this.position, after: undefined };
+    const { last } = this.wanted.log!;
+    this.position = { ...this.position, after: undefined, last };
     this.latest = undefined;
     this.isAnew = true;
   }
@@ -186,6 +187,9 @@ class LogAttempt implements Attempt {
           isAnew: topic.isAnew || undefined,
         }, `[${texts.join()}]`);
         topic.isAnew = false;
+        if (topic.position.isLoop) {
+          topic.position = { ...topic.position, last: undefined };
+        }
         if (latest) {
           topic.latest = latest;
           topic.position = { ...topic.position, after: latest.n };

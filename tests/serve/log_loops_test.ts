@@ -50,6 +50,7 @@ async function served() {
     node.host("chat", chat, { logs: { answer: { pipedBy: "think" } } });
     const view = (text: string) => {
       world.viewed.push(text);
+      assert.notEqual(text, world.throwsAt);
       return text.startsWith("#") ? undefined : text;
     };
     const api = serve(node, {
@@ -82,6 +83,7 @@ async function served() {
     authorizing: (_snapshot: () => unknown): unknown => undefined,
     /** The entries that the view has got. */
     viewed: [] as string[],
+    throwsAt: undefined as string | undefined,
     errors: [] as unknown[],
     network: (body: string): string | Promise<string> => body,
     settle: <Value>(work: Promise<Value>) => all.sim.settle(work),
@@ -348,4 +350,42 @@ Deno.test("after a restore that has lost only hidden entries, a page gets those 
   await world.note("new");
   await world.pass(1_000);
   assert.deepEqual(log.getSnapshot().map(({ value }) => value), ["a", "new"]);
+});
+
+Deno.test("a loop that has begun with the last entries skips none after a reconnect or a retry", async () => {
+  for (const [before, expected] of [["", "abcd"], ["xyz", "yzabcd"]] as const) {
+    for (const fault of ["network", "view"]) {
+      await using world = await served();
+      await world.note(...before);
+      const loop = world.page.log("messages", { last: 2 }).follow();
+      let text = "";
+      const read = (async () => {
+        for await (const { value } of loop) {
+          if ((text += value).endsWith("d")) break;
+        }
+      })();
+      await world.pass(1_000);
+      const online = Promise.withResolvers<void>();
+      world.network = (body) => online.promise.then(() => body);
+      if (fault === "network") world.client.reconnect();
+      else world.throwsAt = "a";
+      await world.note(..."abcd");
+      await world.pass(1_000);
+      world.throwsAt = undefined;
+      online.resolve();
+      await world.settle(read);
+      assert.equal(text, expected, fault);
+    }
+  }
+});
+
+Deno.test("a signal ends the subscription of a loop that nobody reads on", async () => {
+  await using world = await served();
+  await world.note("a", "b");
+  const stop = new AbortController();
+  const loop = world.page.log("messages").follow({ signal: stop.signal });
+  await world.settle(loop.next());
+  stop.abort();
+  assert.equal(world.client.connection.getSnapshot().status, "idle");
+  await assert.rejects(loop.next(), { name: "AbortError" });
 });

@@ -17,6 +17,7 @@ import {
   storm,
   tokens,
 } from "./trial_connection/fault_scenes.ts";
+import { gaps } from "./trial_connection/gaps_scene.ts";
 import { logins } from "./trial_connection/logins_scene.ts";
 import { scrolling } from "./trial_connection/scrolling_scene.ts";
 import {
@@ -42,6 +43,7 @@ const scenes = [
   backlog,
   scrolling,
   logins,
+  gaps,
 ];
 
 for (const [at, play] of scenes.entries()) {

@@ -17,7 +17,10 @@ export type Network = ReturnType<typeof networkOf>;
 export function networkOf({ clock, now, sleep, check }: Trial) {
   /** The balancer gives each new connection to one of these servers, and leaves old connections alone. */
   const listed: any[] = [];
-  const balancer = { turn: 0, refusal: undefined as ResponseInit | undefined };
+  const balancer = {
+    turn: 0,
+    refusal: undefined as ResponseInit & { body?: string } | undefined,
+  };
   const lines = new Set<
     { page: any; server: any; cut(isSilent: boolean): void }
   >();
@@ -84,7 +87,9 @@ export function networkOf({ clock, now, sleep, check }: Trial) {
       const server = page.idle.pop() ?? dial(page), { refusal } = balancer;
       if (!server) {
         return void sleep(page.latencyMs).then(() =>
-          refusal ? resolve(new Response("Down", refusal)) : reject(failure)
+          refusal
+            ? resolve(new Response(refusal.body ?? "Down", refusal))
+            : reject(failure)
         );
       }
       const up = pipeOf(page, page.up), down = pipeOf(page, page.down);

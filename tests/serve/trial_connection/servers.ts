@@ -41,7 +41,7 @@ export function serversOf(
     }
     return node;
   }
-  function listen(node: any, more = {}, hasLog = false) {
+  function listen(node: any, more = {}, hasLog = false, limits = {}) {
     const api = serve(node, {
       board: {
         events: ["edit", "hide", "leave", "finish", "export"],
@@ -69,6 +69,7 @@ export function serversOf(
         ? { socket: true, socketHeaders: ["authorization"] }
         : { batches: transport === "batches" }),
       identify,
+      limits,
       // The scenes cause errors on purpose, and check what clients see of them.
       onError() {},
     } as any);
