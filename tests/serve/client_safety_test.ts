@@ -185,3 +185,14 @@ Deno.test("the JSON of a gateway or a service worker confirms no event", async (
     assert.equal(await sent, "ok");
   }
 });
+
+Deno.test("an answer that middleware has extended confirms its event", async () => {
+  using server = new PlayedServer();
+  const sent = server.send();
+  const headers = { "cache-control": "no-store, no-transform" };
+  (await server.one()).response.resolve(
+    Response.json({ traceId: 1 }, { headers }),
+  );
+  assert.equal((await server.next(1_000)).length, 0);
+  assert.equal(await sent, "ok");
+});
