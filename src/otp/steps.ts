@@ -61,6 +61,10 @@ export function watchSteps(ref: object): void {
   actor.mailbox._process = step.bind(actor);
 }
 
+export function watchInput(ref: object): void {
+  watchValue((ref as Actor).options.input, "the input");
+}
+
 export function asFirstStep<Result>(ref: object, run: () => Result): Result {
   const outer = stepping.ref;
   stepping.ref = ref as AnyRef;
@@ -73,7 +77,7 @@ export function asFirstStep<Result>(ref: object, run: () => Result): Result {
 
 function initState(this: Actor, stored: unknown): void {
   asFirstStep(this, () => {
-    if (this._parent) watchValue(this.options.input, "the input");
+    if (this._parent) watchInput(this);
     this.constructor.prototype._initState.call(this, stored);
   });
 }

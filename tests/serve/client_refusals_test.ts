@@ -17,7 +17,7 @@ for (const kind of ["event", "edit"]) {
     const batchesIn = async (ms?: number) =>
       (await server.next(ms)).filter(({ body }) => body.events);
     const outcomes = [1, 2].map(() =>
-      room.send({ type: "move" }).catch(({ code }) => code)
+      room.send({ type: "move" }).catch(({ code }: { code: string }) => code)
     );
     const [first] = await batchesIn();
     first!.write([0, { turn: "early", last: 0 }]);
