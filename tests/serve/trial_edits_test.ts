@@ -4,7 +4,7 @@
  * 1. An edit shows before `send` returns.
  * 2. A page shows a view from the server, plus exactly those of its own edits that this view lacks, in order.
  * 3. An edit vanishes only if its promise rejects, or if a crash or a partition loses the state that had it.
- * 4. An edit waits as long as the page is open, and counts once. `unconfirmed` counts the waiting ones.
+ * 4. An edit waits as long as the page is open, unless three hosts die meanwhile, and counts once. `unconfirmed` counts the waiting ones.
  * 5. Others' changes keep arriving meanwhile. At rest, the page shows the server's view.
  * 6. An edit costs bytes in proportion to its change.
  *
@@ -39,7 +39,7 @@ const mayFail = (call: Promise<unknown>) => Promise.allSettled([call]);
 const name = "edits show at once and count once";
 const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
   [];
-if (!from) scenario(name, run, { known: [173], count: 24 });
+if (!from) scenario(name, run, { known: [173, 255], count: 24 });
 else {for (let seed = from; seed <= to!; seed++) {
     Deno.test(`${name}: seed ${seed}`, () => run(seed));
   }}

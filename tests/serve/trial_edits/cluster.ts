@@ -34,7 +34,7 @@ export async function clusterOf(trial: Trial) {
   /** The digests of the views that a server has made. */
   const given = new Set<string>();
   const hosts: { node: any; address: string }[] = [], nodes: any[] = [];
-  const state = { isAuthorizeSlow: false, isChanging: false };
+  const state = { isAuthorizeSlow: false, isChanging: false, deaths: 0 };
 
   function lose(forMs = 0): void {
     if (kind === "durable") return;
@@ -80,6 +80,7 @@ export async function clusterOf(trial: Trial) {
       boom: {
         actions(): never {
           lose();
+          if (kind === "memory") state.deaths++;
           throw new Error("boom");
         },
       },
@@ -160,6 +161,7 @@ export async function clusterOf(trial: Trial) {
     async killHost(): Promise<void> {
       const { address } = hosts.shift()!;
       lose();
+      state.deaths++;
       sim.network.host(address).kill();
       sim.host(address).clock.sleep();
       await start(true);

@@ -13,6 +13,7 @@ interface Edit {
   readonly event: { type: string; id: string; isForbidden: boolean };
   isOver?: boolean;
   error?: ClientError;
+  hasLostThreeHosts?: boolean;
   wasMissing?: boolean;
 }
 
@@ -122,9 +123,14 @@ export function pageOf(
   ): string {
     const id = name + (edits.length + 1),
       made: Edit = { event: { type, id, isForbidden } };
+    const deathsBefore = cluster.state.deaths;
     edits.push(made);
     shown.send(made.event).catch((error: ClientError) => {
       made.error = error;
+      // Its first host may have died unnoticed before it was sent.
+      made.hasLostThreeHosts =
+        cluster.state.deaths >= Math.max(3, deathsBefore + 2) &&
+        error.message.includes("died 3 times");
       check(
         !page.latest?.guessed.includes(id),
         `3: ${id} still shows when its promise rejects`,
@@ -140,8 +146,13 @@ export function pageOf(
   /** Takes the room's snapshot. */
   function checkAtRest({ context, status }: any): void {
     for (
-      const { event: { id, type, isForbidden }, isOver, error, wasMissing }
-        of edits
+      const {
+        event: { id, type, isForbidden },
+        isOver,
+        error,
+        wasMissing,
+        hasLostThreeHosts,
+      } of edits
     ) {
       const what = `${id} (${type}, ${error ?? "confirmed"})`,
         hasCounted = context.done.includes(id);
@@ -158,7 +169,7 @@ export function pageOf(
           losses.some(([, ms]) => ms === times.at(-1)));
       check(isOver, `4: ${id} never ended`);
       check(
-        !error || isRefused || hasEnded,
+        !error || isRefused || hasEnded || hasLostThreeHosts,
         `4: ${what} failed without being refused`,
       );
       check(
