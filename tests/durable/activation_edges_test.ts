@@ -100,7 +100,7 @@ Deno.test("an error while an activation ends is reported, and doesn't end it twi
   rig.activation.drain(() => {
     if (rig.activation.state.type === "ended") assert.fail("late");
   });
-  expect(rig, "unloaded", "problem action");
+  expect(rig, "unloaded", "problem unreadable");
 });
 
 Deno.test("a parked actor whose row has changed loads it before it postpones its inbox again", () => {
