@@ -48,4 +48,5 @@ scenario(
       assert.deepEqual(nodes.map(({ keyed }) => keyed.count("room")), [0, 0]);
     }
   },
+  { known: [2] },
 );
