@@ -117,7 +117,7 @@ scenario("a copy that is cut off takes no step", async (seed) => {
     }
     for (let second = 0; second < 60; second += 2) {
       for (const key of keys) {
-        // A report fails while its key is out of reach.
+        // A report fails while its key is unreachable.
         void Promise.allSettled([a.actor("room", key).reportPresent(["ann"])]);
       }
       await all.pass(2_000);
