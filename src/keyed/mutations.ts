@@ -7,12 +7,11 @@
  * @module
  */
 import type { AnyStateMachine } from "xstate";
-import { isObject } from "../wire/patch.ts";
-import { hasPlainPrototype } from "../wire/values/encode.ts";
+import { hasChanged, sampleOf } from "../processes/context_sample.ts";
 import type { Warnings } from "./warnings.ts";
 
-/** Limits of the values in a sample, and of the types of events, which callers can make up. */
-const VALUES_MAX = 2_000, TYPES_MAX = 256;
+/** Limit of the types of events, which callers can make up. */
+const TYPES_MAX = 256;
 
 interface Actor {
   snapshot(): { readonly context?: unknown };
@@ -46,41 +45,5 @@ export class Mutations {
         this.#warnings.uses(id, "mutation");
       }
     };
-  }
-}
-
-/** Returns the value and its parts, breadth first. */
-function sampleOf(root: unknown): readonly unknown[] {
-  const values = [root];
-  for (const value of values) {
-    if (!isObject(value)) continue;
-    for (const part of partsOf(value)) {
-      if (values.push(part) >= VALUES_MAX) return values;
-    }
-  }
-  return values;
-}
-
-function hasChanged(sample: readonly unknown[]): boolean {
-  const now = sampleOf(sample[0]);
-  return now.length !== sample.length ||
-    now.some((value, at) => !Object.is(value, sample[at]));
-}
-
-/** Runs no getters. Leaves out actors, which change by themselves, and requests, which notice who reads them. */
-function* partsOf(value: object): Generator<unknown, void, void> {
-  if (value instanceof Date) yield value.getTime();
-  else if (Array.isArray(value)) {
-    yield value.length;
-    yield* value;
-  } else if (value instanceof Map || value instanceof Set) {
-    yield value.size;
-    for (const entry of value.entries()) yield* entry;
-  } else if (hasPlainPrototype(value)) {
-    if ("send" in value || "type" in value && "reply" in value) return;
-    for (const key of Object.keys(value)) {
-      yield key;
-      yield Object.getOwnPropertyDescriptor(value, key)?.value;
-    }
   }
 }

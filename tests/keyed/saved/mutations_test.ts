@@ -68,3 +68,34 @@ Deno.test("a saved key keeps what an async action changes in place after an awai
   await all.pass(3_600);
   assert.deepEqual(await all.storedOf("1"), { n: 1 });
 });
+
+Deno.test("a durable type warns once when a key starts with what another has changed in place", async () => {
+  const warnedKeys = async (
+    context: any,
+    change: any,
+    culprit: number,
+    keys: number,
+  ) => {
+    await using all = new SavingNodes();
+    const node = await all.withStore({ distribution: undefined });
+    const actions = assign(({ context, event }: any) => {
+      if (event.n === culprit) change(context);
+      return {};
+    });
+    node.host("room", createMachine({ context, on: { edit: { actions } } }));
+    for (let n = 1; n <= keys; n++) {
+      await all.ask(node, `${n}`, { type: "edit", n });
+    }
+    return all.seen("store_warning").map(({ message }) =>
+      message.replace(/: .*all keys.*/, "")
+    );
+  };
+  for (const change of changes) {
+    assert.deepEqual(await warnedKeys(first(), change, 2, 4), ["room/3"]);
+  }
+  assert.deepEqual(await warnedKeys(first(), changes[0], 70, 130), [
+    "room/128",
+  ]);
+  assert.deepEqual(await warnedKeys(first, changes[0], 2, 4), []);
+  assert.deepEqual(await warnedKeys(first(), () => {}, 2, 4), []);
+});
