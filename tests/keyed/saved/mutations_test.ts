@@ -5,6 +5,7 @@ import { saved, SavingNodes } from "./nodes.ts";
 
 const first = () => ({
   n: NaN,
+  none: null,
   deep: { list: [{ n: 0 }] },
   map: new Map([["a", { n: 0 }]]),
   set: new Set(),
@@ -53,6 +54,11 @@ Deno.test("a machine that changes nothing in place gets no warning, and its call
   assert.equal(await warningsOf(first(), () => {}), "");
   const keep = assign({ last: ({ event }: any) => event });
   assert.equal(await warningsOf(first(), keep), "");
+  const peer = { sent: 0, send: () => peer.sent++ };
+  assert.doesNotMatch(
+    await warningsOf({ peer }, peer.send, { store: false }),
+    /in place/,
+  );
 });
 
 Deno.test("a saved key keeps what an async action changes in place after an await", async () => {
