@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { Buffer } from "node:buffer";
 import { registerClass } from "rookery";
-import { freeze } from "../../src/serve/json.ts";
+import { freeze, jsonOf } from "../../src/serve/json.ts";
 import { runView, writable } from "../../src/serve/writable.ts";
 import { moves, room } from "./room.ts";
 
@@ -120,11 +120,47 @@ Deno.test("plain parts stay shared, and records and lists outside maps stay read
   assert.equal(writable(rich), writable(rich));
   assert.equal(writable(rich).context.list, plain.context.list);
   const snapshot = ({ context }: typeof rich) => context.tables.pop();
-  assert.throws(() => runView({ snapshot }, rich, 0), TypeError);
+  assert.throws(() => runView(rich, snapshot), TypeError);
 });
 
 Deno.test("maps and sets count as frozen, so that Immer doesn't redefine their methods", () => {
   const state = table();
   freeze(state);
   assert.ok([state.hands, state.seats].every(Object.isFrozen));
+});
+
+Deno.test("a view that only reads runs once, and shares the JSON of what it passes on", () => {
+  const state = { ...table(), files: new Map([[1, Uint8Array.of(1)]]) };
+  freeze(state);
+  let runs = 0;
+  const [ann, bob] = [1, 2].map((): any =>
+    jsonOf(runView(state, ({ hands, seats, bytes, files, purse }) => {
+      runs += purse.coins.length;
+      return [hands, hands.get("ann"), ...seats, bytes, ...bytes, files];
+    }))
+  );
+  assert.equal(runs, 2);
+  for (const at in ann) assert.equal(ann[at], bob[at]);
+});
+
+Deno.test("bytes that stay in a changed list are restored, also after a view that throws", () => {
+  const bytes = Uint8Array.of(1);
+  const before = { list: [bytes] }, after = { list: [bytes, 1] };
+  freeze(before);
+  freeze(after, before);
+  const view = ({ list }: any): never => {
+    throw new RangeError(`${++list[0][0]}`);
+  };
+  assert.throws(() => runView(after, view), { message: "2" });
+  assert.equal(bytes[0], 1);
+});
+
+Deno.test("a property that a view adds reaches nobody else", () => {
+  const { at, hands, seats, bytes, purse } = table();
+  for (const part of [at, hands, seats, ...bytes, purse, /a/, new Error()]) {
+    const state: any = { part };
+    freeze(state);
+    assert.equal(runView(state, ({ part }) => (part.own = 1, part.own)), 1);
+    assert.ok(!("own" in part));
+  }
 });
