@@ -4,7 +4,7 @@
  * XState delivers an event at once, unless its recipient is in the middle of a step. So in each cycle of `sendTo`, one actor
  * gets new events during its own steps, and its mailbox never empties. Only such steps count, so a burst of any size passes.
  *
- * This replaces the actor's `_process` and `_initState` (XState 5.33.4; `tests/processes/mistakes_test.ts` checks this).
+ * This replaces the actor's `_process` and `_initState` (XState 5.33.4; `tests/processes/machines_trial` checks this).
  *
  * @module
  */
@@ -19,10 +19,15 @@ interface Event {
 
 interface Queued {
   readonly next: Queued | null;
+  /** Not XState's: one more than that of the event before it. */
+  place?: number;
 }
 
 /** Each event of a burst may lead to so many more, even if that exceeds the limit. */
 const ROUNDS_PER_EVENT = 100;
+
+/** A cycle that multiplies its events would fill the memory first. So many may wait for each step of the limit, besides a burst. */
+const WAITING_PER_STEP = 10;
 
 /** What a child's cycle counts for in its parent, which may restart the child endlessly. */
 const CHILD_CYCLE_STEPS = ITERATIONS_MAX / 2;
@@ -65,11 +70,14 @@ export function watchInput(ref: object): void {
   watchValue((ref as Actor).options.input, "the input");
 }
 
+/** `run` returns the first snapshot. */
 export function asFirstStep<Result>(ref: object, run: () => Result): Result {
   const outer = stepping.ref;
   stepping.ref = ref as AnyRef;
   try {
-    return run();
+    const first = run();
+    watchValue((first as Actor["_snapshot"] | undefined)?.context, "context");
+    return first;
   } finally {
     stepping.ref = outer;
   }
@@ -79,6 +87,7 @@ function initState(this: Actor, stored: unknown): void {
   asFirstStep(this, () => {
     if (this._parent) watchInput(this);
     this.constructor.prototype._initState.call(this, stored);
+    return this._snapshot;
   });
 }
 
@@ -99,14 +108,31 @@ function countRefill(actor: Actor, event: Event, last: Queued | null): void {
   const { mailbox } = actor, { refills = 0 } = mailbox;
   // The first step also counts what was sent before the actor started.
   const burst = mailbox.burst = refills
-    ? Math.max(mailbox.burst!, countAfter(last))
-    : countAfter(mailbox._current);
+    ? Math.max(mailbox.burst!, numberAfter(last ?? mailbox._current!))
+    : numberAfter(mailbox._current!);
   const count = mailbox.refills = refills +
     (event.error instanceof CycleError ? CHILD_CYCLE_STEPS : 1);
-  const limit = Math.max(limitOf(actor), burst * ROUNDS_PER_EVENT);
-  if (count <= limit) return;
+  const allowed = limitOf(actor), waitingMax = allowed * WAITING_PER_STEP;
+  const limit = Math.max(allowed, burst * ROUNDS_PER_EVENT);
+  const waiting = mailbox._last!.place! - mailbox._current!.place!;
+  if (count > limit) {
+    fail(
+      actor,
+      event,
+      `took more than ${limit} steps in a row that led to further events for itself`,
+    );
+  } else if (waiting - burst > waitingMax) {
+    fail(
+      actor,
+      event,
+      `has more than ${waitingMax} events waiting that its own steps led to`,
+    );
+  }
+}
+
+function fail(actor: Actor, event: Event, excess: string): void {
   const error = new CycleError(
-    `The actor ${actor.id} took more than ${limit} steps in a row that led to further events for itself, last for "${event.type}". ` +
+    `The actor ${actor.id} ${excess}, last for "${event.type}". ` +
       "Look for a cycle of sendTo. If it needs more, set options: { maxIterations } in createMachine",
   );
   // As XState does when a step throws.
@@ -114,9 +140,13 @@ function countRefill(actor: Actor, event: Event, last: Queued | null): void {
   actor._error(error);
 }
 
-function countAfter(queued: Queued | null): number {
+/** Gives the later events their places, and returns how many they are. */
+function numberAfter(queued: Queued): number {
+  const start = queued.place ??= 0;
   let count = 0;
-  for (let each = queued?.next; each; each = each.next) count++;
+  for (let each = queued.next; each; each = each.next) {
+    each.place = start + ++count;
+  }
   return count;
 }
 
