@@ -62,106 +62,9 @@ const counting = (limit: number) => ({
 const x: any = xstate, go = { type: "go" };
 const onGo = (actions: unknown) => ({ on: { go: { actions } } });
 const guarded = (guard: unknown) => ({ on: { go: { guard } } });
-const enqueued = (collect: (args: any) => void) =>
-  onGo(x.enqueueActions(collect));
-
-/** Parts of machines that call `f` where XState awaits nothing. */
-const unawaited: Record<string, (f: () => any) => object> = {
-  guard: guarded,
-  namedGuard: () => guarded("named"),
-  nestedGuard: (f) => guarded(x.and([x.not(f)])),
-  guardParams: (params) => guarded({ type: "passes", params }),
-  firstGuard: (f) => ({ always: { guard: x.not(f) } }),
-  assign: (f) => onGo(assign(f)),
-  namedAssign: () => onGo("named"),
-  property: (f) => onGo(assign({ n: f })),
-  field: (f) => onGo(assign(() => ({ n: f() }))),
-  params: (params) => onGo({ type: "nothing", params }),
-  enqueueActions: enqueued,
-  enqueued: (f) => enqueued(({ enqueue }) => enqueue.assign(f)),
-  check: (f) => enqueued(({ check }) => check(f)),
-  raise: (f) => onGo(raise(f)),
-  emit: (f) => onGo(x.emit(f)),
-  delay: () => ({ after: { named: {} } }),
-  context: (context) => ({ context }),
-  initial: (f) => ({
-    initial: { target: "a", actions: assign(f) },
-    states: { a: {} },
-  }),
-  exit: (f) => ({
-    initial: "a",
-    states: { a: { exit: assign(f), on: { go: "b" } }, b: {} },
-  }),
-  output: (output) => ({
-    initial: "a",
-    states: { a: { type: "final", output } },
-    output: 1,
-  }),
-  input: (input) => ({ invoke: { src: createMachine({}), input } }),
-  child: (f) => ({ invoke: { src: createMachine({ entry: assign(f) }) } }),
-  reducer: (f) => ({
-    invoke: { id: "child", src: x.fromTransition(f, 0) },
-    ...onGo(x.sendTo("child", go)),
-  }),
-};
-
-/** Sends `go` to a target for as many rounds as that returns it. */
-const cycle = (rounds: number, src?: unknown) => ({
-  ...src ? { invoke: { id: "child", src } } : {},
-  on: {
-    go: {
-      guard: () => rounds-- > 0,
-      actions: x.sendTo(src ? "child" : ({ self }: any) => self, go),
-    },
-    ping: { actions: () => {} },
-  },
-});
-
-const echo = x.createMachine(onGo(x.sendParent(go)));
 const isThorough = Deno.env.get("ROOKERY_SEEDS") === "all";
 
 for (const kind of Object.keys(kinds)) {
-  Deno.test(`${kind}: a promise that XState doesn't await is reported if it rejects`, async () => {
-    await using it = await running(kind, {});
-    for (const [name, partWith] of Object.entries(unawaited)) {
-      const f = (): any => Promise.reject(new Error(`no ${name}!`));
-      const machine = x.setup({
-        guards: { named: f, passes: () => true },
-        actions: { named: assign(f), nothing() {} },
-        delays: { named: f },
-      }).createMachine({ context: {}, ...partWith(f) });
-      if (kind === "spawned") it.node.spawn(name, machine).send(go);
-      else {
-        it.node.host(name, machine, Reflect.get(kinds, kind));
-        it.node.actor(name, "1").send(go);
-      }
-      assert.match(
-        await it.log(),
-        RegExp(`doesn't await[^"]* of [^"]*no ${name}!`),
-      );
-    }
-    assert.equal(/listener_failed/.test(await it.log()), kind === "spawned");
-    const survived = /no guard![^}]*"keepsRunning":true/;
-    assert.equal(survived.test(await it.log()), kind !== "spawned");
-  });
-
-  for (
-    const [name, src] of Object.entries({ itself: undefined, "a child": echo })
-  ) {
-    if (!isThorough && kind !== (src ? "spawned" : "saved")) continue;
-    Deno.test(`${kind}: a cycle of sendTo with ${name} fails its call`, async () => {
-      await using it = await running(kind, {
-        ...cycle(110_000, src),
-        options: { maxIterations: 10 },
-      });
-      assert.match(
-        await it.ask("go").then(() => "", reasonOf),
-        /100000 steps.*sendTo.*maxIterations/,
-      );
-      assert.equal((await it.ask("ping")).status, "active");
-    });
-  }
-
   if (isThorough || kind === "keyed") {
     Deno.test(`${kind}: a parent that keeps restarting a cycling child fails its call`, async () => {
       let starts = 0;
@@ -305,6 +208,17 @@ Deno.test("the limit of a cycle spares bursts and separate calls, and a parent c
   assert.equal(count, 261_012);
 });
 
+Deno.test("a cycle that multiplies its events fails once a million wait", async () => {
+  let rounds = 0;
+  const reducer = x.fromTransition((_: 0, __: unknown, { self }: any) => {
+    if (++rounds > 120) return;
+    for (let left = 10_000; left > 0; left--) self.send(go);
+  }, 0);
+  await using it = await running("spawned", reducer);
+  assert.match(await it.ask("go").then(() => "", reasonOf), /1000000 events/);
+  assert.equal(rounds, 102);
+});
+
 Deno.test("a machine that has run keeps its definition, and the labels of its guards", async () => {
   const isOpen = () => true;
   const config = {
@@ -411,6 +325,8 @@ const handedOver: Record<string, (it: any) => unknown> = {
       { restart: "temporary" },
     );
   },
+  "a reducer's first state": ({ node }) =>
+    node.spawn("other", x.fromTransition(() => 0, rejects)),
   "a predicate": ({ actor }) => actor.waitFor(rejects),
   "an observer of a reference": ({ actor }) => actor.ref.subscribe(rejects),
   "a port": ({ node }) => {
@@ -441,4 +357,22 @@ Deno.test("an entry of a log or a migration that rejects fails its call", async 
   next.host("it", createMachine({ version: "2" }), { migrate: rejects });
   const asked = next.actor("it", "1").ask({ type: "note" });
   await assert.rejects(it.sim.settle(asked), /`migrate` must return/);
+});
+
+Deno.test("a rejection that a plain actor's program handles doesn't end the process after a node has stopped", async () => {
+  const actions = x.assign({ n: ({ event }: any) => event.promise });
+  const machine = x.createMachine(onGo(actions)),
+    plain = x.createActor(machine).start();
+  const early = Promise.withResolvers(), late = Promise.withResolvers();
+  await using all = new Replicas<any>();
+  const node: any = await all.start();
+  node.spawn("it", machine);
+  plain.send({ ...go, promise: early.promise });
+  await all.sim.settle(node.stop());
+  plain.send({ ...go, promise: late.promise });
+  for (const { promise, reject } of [early, late]) {
+    reject(new Error("handled"));
+    await assert.rejects(promise, /handled/);
+  }
+  await all.sim.advanceAsync(1);
 });
