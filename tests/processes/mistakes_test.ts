@@ -369,7 +369,9 @@ Deno.test("a rejection that a plain actor's program handles doesn't end the proc
   node.spawn("it", machine);
   plain.send({ ...go, promise: early.promise });
   await all.sim.settle(node.stop());
+  late.promise.catch = () => assert.fail("a stopped node hides the rejection");
   plain.send({ ...go, promise: late.promise });
+  assert.equal(plain.getSnapshot().status, "active");
   for (const { promise, reject } of [early, late]) {
     reject(new Error("handled"));
     await assert.rejects(promise, /handled/);
