@@ -223,14 +223,17 @@ Deno.test("a machine that has run keeps its definition, and the labels of its gu
   const isOpen = () => true;
   const config = {
     entry: Object.freeze(x.raise(go)),
-    on: { go: [{ guard: () => false }, { guard: isOpen }] },
+    on: { go: [{ guard: () => !isOpen() }, { guard: isOpen }] },
   };
   const machine = createMachine(config);
   await using _ = await running("spawned", machine);
   assert.equal(config.on.go[1]!.guard, isOpen);
   assert.deepEqual(
     machine.root.transitions.get("go")!.map(({ guard }) => guardOf(guard)),
-    [{ type: "inline", code: "false" }, { type: "named", name: "isOpen" }],
+    [{ type: "inline", code: "!isOpen()" }, {
+      type: "named",
+      name: "isOpen",
+    }],
   );
 });
 
