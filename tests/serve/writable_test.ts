@@ -164,3 +164,14 @@ Deno.test("a property that a view adds reaches nobody else", () => {
     assert.ok(!("own" in part));
   }
 });
+
+Deno.test("a view that throws for a plain state runs once", () => {
+  const state = { list: [1] };
+  freeze(state);
+  let runs = 0;
+  assert.throws(
+    () => runView(state, ({ list }) => list.push(++runs)),
+    TypeError,
+  );
+  assert.equal(runs, 1);
+});
