@@ -6,19 +6,14 @@
  *
  * @module
  */
+import {
+  DELAY_MS,
+  DELAY_MS_MAX,
+  QUICK_ATTEMPTS,
+  RETRY_AFTER_MS_MAX,
+  STABLE_MS,
+} from "./limits.ts";
 import { isTabHidden, listen, type Platform } from "./platform.ts";
-
-/** The first delay, in ms. It doubles each time, up to the maximum. */
-const DELAY_MS = 200, DELAY_MS_MAX = 5_000;
-
-/** So many attempts come within a second of each other, which covers the time for which a client stays present. */
-const QUICK_ATTEMPTS = 14;
-
-/** After an attempt that has lasted this long, delays start small again; in ms. */
-const STABLE_MS = 15_000;
-
-/** Limit of `Retry-After`, in ms. Pages for maintenance often name an hour, and are gone much sooner. */
-const RETRY_AFTER_MS_MAX = 300_000;
 
 /** The failures in a row of one caller, and when its latest attempt is due or has begun. */
 interface Streak {
@@ -33,7 +28,8 @@ export class Backoff {
   readonly #waiting = new Map<() => void, Streak>();
   /** The probes of an outage. Undefined while requests reach the server. */
   #outage: Streak | undefined;
-  #heldUntilMs = 0;
+  /** The end of `Retry-After`. */
+  heldUntilMs = 0;
 
   constructor(platform: Platform) {
     this.#platform = platform;
@@ -63,7 +59,7 @@ export class Backoff {
     };
     const look = (): void => {
       const nowMs = clock.nowMs(), probeMs = this.#outage?.atMs ?? 0;
-      const leftMs = Math.max(streak.atMs, probeMs, this.#heldUntilMs) - nowMs;
+      const leftMs = Math.max(streak.atMs, probeMs, this.heldUntilMs) - nowMs;
       clock.clearTimeout(timer);
       if (leftMs >= 1) return void (timer = clock.setTimeout(look, leftMs));
       streak.atMs = nowMs;
@@ -99,7 +95,7 @@ export class Backoff {
       : +retryAfter * 1_000;
     const untilMs = clock.nowMs() +
       Math.min(ms, RETRY_AFTER_MS_MAX) * (1 + random() / 4);
-    if (untilMs > this.#heldUntilMs) this.#heldUntilMs = untilMs;
+    if (untilMs > this.heldUntilMs) this.heldUntilMs = untilMs;
   }
 
   #next(failures: number): Streak {

@@ -4,15 +4,10 @@
  * @module
  */
 import { checksumOf, HASH_CHARS, type Held, heldOf } from "../wire/chunks.ts";
+import { FIELD_BYTES, HELD_CHARS_MIN } from "./limits.ts";
 
 /** Hashes fill a body to this size at most, which a socket and the usual body parsers take. */
 export const HASHED_BODY_BYTES = 30_000;
-
-/** A shorter view costs about as much as its hash and the reference to that. */
-const HELD_CHARS_MIN = 256;
-
-/** What the field `have` needs besides its hashes. */
-const FIELD_BYTES = 32;
 
 export interface Holder {
   readonly data: unknown;

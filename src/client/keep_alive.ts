@@ -6,14 +6,9 @@
  */
 import type { Answers, Wanted } from "../protocol/served.ts";
 import { clientErrorOf, mayPass } from "./error.ts";
+import { ANSWER_MS, LATE_MS } from "./limits.ts";
 import type { Receiver } from "./socket.ts";
 import type { Transport } from "./transport.ts";
-
-/** Time limit of an answer, in ms: nearly until the next keep-alive, since new streams would add to a busy server's load. */
-const ANSWER_MS = 4_500;
-
-/** On a slow link, keep-alives wait behind large updates. So this long after the last answer, any bytes get one; in ms. */
-const LATE_MS = 6_000;
 
 /**
  * Returns a function for all that arrives on a new stream, whose request has announced `answers`. It calls `replace` if the

@@ -6,24 +6,22 @@
 import type { Position, Result, Shown, Update } from "../protocol/served.ts";
 import { type Held, textOf } from "../wire/chunks.ts";
 import { bytesOf, heldIn, type Holder, parsed } from "./held.ts";
+import { ASK_CHUNK_CHARS } from "./limits.ts";
 import { shared } from "./shared_parts.ts";
 import { type Snapshot, snapshotOf } from "./snapshot.ts";
 
 /** `unordered`: the view is of another epoch, which may be earlier or later. */
 type Outcome = "taken" | "older" | "unordered";
 
-/** An `ask` nearly always changes the view, so small chunks pay off. */
-const ASK_CHUNK_CHARS = 512;
-
 export class ConfirmedView implements Holder {
   partial = "";
   /** The program's copy of `data`. */
-  snapshot: Snapshot | undefined;
-  data: Shown["snapshot"];
+  declare snapshot: Snapshot | undefined;
+  declare data: Shown["snapshot"];
   /** A new object whenever a view is taken. */
-  version: Position | undefined;
+  declare version: Position | undefined;
   /** What the subscription has brought last. Its next patch applies to this. */
-  streamed: Shown["snapshot"];
+  declare streamed: Shown["snapshot"];
   readonly #hasKey: boolean;
   readonly #newSalt: () => number;
   /** The chunks of `data`, once an `ask` has needed them. */

@@ -154,6 +154,19 @@ Deno.test("Retry-After holds a retry for its seconds or until its date, but five
   }
 });
 
+Deno.test("Retry-After also holds a component that mounts again", async () => {
+  using server = new PlayedServer(undefined, steady);
+  const { unsubscribe } = server.room.subscribe({});
+  (await server.one()).response.resolve(
+    new Response("", { status: 429, headers: { "retry-after": "20" } }),
+  );
+  await server.next();
+  unsubscribe();
+  server.room.subscribe({});
+  assert.deepEqual(await server.next(19_990), []);
+  await server.one(20);
+});
+
 Deno.test("a socket that fails while requests work waits four times as long each time", async () => {
   using server = new PlayedServer({ ...batches, socket: true }, steady);
   server.room.subscribe({});

@@ -149,3 +149,56 @@ Deno.test("a new listener hears of no gap if its client closes", async () => {
   await world.pass(6_000);
   assert.deepEqual(heard, []);
 });
+
+for (
+  const [name, type, waitMs, due] of [
+    ["replaces another catches up in its place", "said", 0, [2, 3]],
+    ["follows one of another type is new", "other", 0, [3]],
+    ["follows another in a later turn is new", "said", 1, [3]],
+  ] as const
+) {
+  Deno.test(`a listener that ${name}`, async () => {
+    await using world = await page();
+    world.node.spawn("room", room);
+    const old = world.actor.on(type, () => {});
+    await world.tell("say");
+    world.page.isOffline = true;
+    world.page.cut();
+    await world.tell("say");
+    old.unsubscribe();
+    if (waitMs) await world.pass(waitMs);
+    const heard = world.listen();
+    world.page.isOffline = false;
+    await world.sim.settle(world.actor.send({ type: "say" }));
+    await world.pass(2_000);
+    assert.deepEqual(heard, due);
+  });
+}
+
+Deno.test("listeners that replace each other hear of a gap if none is registered within 5 s", async () => {
+  await using world = await page();
+  world.page.isOffline = true;
+  const told: number[] = [];
+  for (let n = 0; n < 4; n++) {
+    const { unsubscribe } = world.actor.on("said", () => {}, {
+      onMissed: () => told.push(n),
+    });
+    await world.pass(2_000);
+    unsubscribe();
+  }
+  assert.deepEqual(told, [2]);
+});
+
+Deno.test("calls don't wait for a listener that replaces a registered one", async () => {
+  await using world = await page();
+  world.node.spawn("room", room);
+  const old = world.actor.on("said", () => {});
+  await world.pass(1_000);
+  const heard = world.listen();
+  old.unsubscribe();
+  await world.sim.settle(
+    world.actor.send({ type: "say" }, { timeoutMs: 1_000 }),
+  );
+  await world.pass(6_000);
+  assert.deepEqual(heard, [1]);
+});
