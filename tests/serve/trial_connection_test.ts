@@ -18,7 +18,10 @@ import {
   tokens,
 } from "./trial_connection/fault_scenes.ts";
 import { gaps } from "./trial_connection/gaps_scene.ts";
+import { listeners } from "./trial_connection/listeners_scene.ts";
 import { logins } from "./trial_connection/logins_scene.ts";
+import { finished, revocations } from "./trial_connection/logouts_scene.ts";
+import { predictions } from "./trial_connection/predictions_scene.ts";
 import { scrolling } from "./trial_connection/scrolling_scene.ts";
 import {
   backlog,
@@ -44,6 +47,10 @@ const scenes = [
   scrolling,
   logins,
   gaps,
+  listeners,
+  revocations,
+  finished,
+  predictions,
 ];
 
 for (const [at, play] of scenes.entries()) {

@@ -96,6 +96,8 @@ export function programOf({ random, now, sleep, check }: Trial) {
   // A token is "user expiry role".
   const faults = new Map<string, string>(), given = new Map<string, string[]>();
   const reads: string[] = [], viewed: string[] = [];
+  /** The users that `identify` no longer knows. */
+  const revoked = new Set<string>();
   const hooks = {
     identify: (_user: string): any => {},
     authorize: (_user: string): any => {},
@@ -150,7 +152,8 @@ export function programOf({ random, now, sleep, check }: Trial) {
   }
   function identify(request: Request) {
     const user = tokenIn(request)?.user;
-    return user && after(hooks.identify(user), user);
+    return user &&
+      after(hooks.identify(user), revoked.has(user) ? undefined : user);
   }
   function entry(text: string) {
     if (faults.get("chat") === "throws") throw new Error("A faulty view");
@@ -166,6 +169,7 @@ export function programOf({ random, now, sleep, check }: Trial) {
     faults,
     reads,
     viewed,
+    revoked,
     hooks,
     identify,
     authorize,
