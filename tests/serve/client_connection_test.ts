@@ -167,6 +167,16 @@ Deno.test("Retry-After also holds a component that mounts again", async () => {
   await server.one(20);
 });
 
+Deno.test("a listener that replaces a refused one tries again", async () => {
+  using server = new PlayedServer(undefined, steady);
+  const { unsubscribe } = server.room.on("said", () => {});
+  (await server.one()).response.resolve(new Response("", { status: 401 }));
+  assert.deepEqual(await server.next(2_000), []);
+  unsubscribe();
+  server.room.on("said", () => {});
+  await server.one();
+});
+
 Deno.test("a socket that fails while requests work waits four times as long each time", async () => {
   using server = new PlayedServer({ ...batches, socket: true }, steady);
   server.room.subscribe({});

@@ -202,3 +202,13 @@ Deno.test("calls don't wait for a listener that replaces a registered one", asyn
   await world.pass(6_000);
   assert.deepEqual(heard, [1]);
 });
+
+Deno.test("a new listener of a quiet actor is registered beside a running subscription", async () => {
+  await using world = await page();
+  world.node.spawn("room", room);
+  world.subscribe();
+  await world.pass(1_000);
+  const heard = world.listen();
+  await world.tell("say");
+  assert.deepEqual(heard, [1]);
+});
