@@ -212,3 +212,30 @@ Deno.test("a new listener of a quiet actor is registered beside a running subscr
   await world.tell("say");
   assert.deepEqual(heard, [1]);
 });
+
+for (
+  const [name, type, isFirst, due] of [
+    ["hears of a gap if the event was still due", "said", false, ["missed", 2]],
+    ["doesn't get the event again", "said", true, [1, 2]],
+    ["hears of no gap for an event of another type", "other", false, []],
+  ] as const
+) {
+  Deno.test(`a listener that another replaces during an event ${name}`, async () => {
+    await using world = await page();
+    world.node.spawn("room", room);
+    const heard: unknown[] = [], onMissed = () => heard.push("missed");
+    let said = 0;
+    const listen = () =>
+      world.actor.on(type, () => heard.push(said), { onMissed });
+    let old = isFirst ? listen() : undefined;
+    world.actor.on("said", () => {
+      if (said > 1) return;
+      old!.unsubscribe();
+      listen();
+    }, { onMissed });
+    old ??= listen();
+    await world.pass(1_000);
+    while (++said <= 2) await world.tell("say");
+    assert.deepEqual(heard, due);
+  });
+}
