@@ -175,3 +175,29 @@ Deno.test("a view that throws for a plain state runs once", () => {
   );
   assert.equal(runs, 1);
 });
+
+Deno.test("a view's copy of a registered error has its class, stack and cause", () => {
+  class Declined extends Error {
+    readonly #codes: number[];
+    constructor(readonly codes: number[], options?: ErrorOptions) {
+      super("Declined", options);
+      this.#codes = codes;
+    }
+    add(code: number): void {
+      this.#codes.push(code);
+    }
+  }
+  registerClass("Declined", Declined, {
+    encode: ({ codes }) => codes,
+    decode: (codes) => new Declined(codes),
+  });
+  const shared = new Declined([1], { cause: "bank" }),
+    state = { error: shared };
+  freeze(state);
+  const seen = runView(state, ({ error }) => {
+    error.add(2);
+    return [error.codes, error.stack, error.cause];
+  });
+  assert.deepEqual(seen, [[1, 2], shared.stack, "bank"]);
+  assert.deepEqual(shared.codes, [1]);
+});
