@@ -133,6 +133,42 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   assert.equal(room.dueMs, Infinity);
 });
 
+Deno.test("a message for a group doesn't wait behind a retry that has tried every member", () => {
+  const directory = new Directory();
+  const room = new WaitingRoom(directory, () => false);
+  const pid = new Pid("b@h", 1, 0, 1);
+  directory.changed({
+    type: "joined",
+    group: directoryTerm("group", "jobs"),
+    members: [pid],
+  });
+  const wanted = { group: "jobs", tried: new Set<string>() };
+  assert.equal(room.find(wanted), pid);
+  room.add({ wanted, deadlineMs: 1_000, run: () => assert.fail(), fail() {} });
+  assert.equal(room.find({ group: "jobs", tried: new Set() }), pid);
+  assert.equal(room.dueMs, 1_000);
+});
+
+Deno.test("messages leave in order once their node can be tried, without a change of the directory", () => {
+  let mayBeOn = false;
+  const room = new WaitingRoom(new Directory(), () => mayBeOn);
+  const wanted = { name: "room", node: "b@h" }, sent: string[] = [];
+  function send(text: string) {
+    const run = () => {
+      sent.push(text);
+      if (text === "first") send("caused by first");
+    };
+    if (room.find(wanted)) run();
+    else room.add({ wanted, deadlineMs: 1_000, run, fail() {} });
+  }
+  send("first");
+  send("second");
+  mayBeOn = true;
+  send("last");
+  assert.deepEqual(sent, ["first", "second", "caused by first", "last"]);
+  assert.equal(room.dueMs, Infinity);
+});
+
 Deno.test("a delayed task runs once, and not before its time", async () => {
   const { messaging, pass, nowMs } = loneNode(), ranAtMs: number[] = [];
   messaging.after(1_000, () => ranAtMs.push(nowMs()));

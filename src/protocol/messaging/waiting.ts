@@ -32,12 +32,13 @@ export interface Waiting {
 }
 
 interface Queue {
-  items: Waiting[];
+  readonly items: Set<Waiting>;
+  isFlushing: boolean;
   /** Stops watching the directory. */
   readonly unwatch: () => void;
 }
 
-/** Queues of messages, one for each name or group. Messages leave in order. */
+/** Queues of messages, one for each name or group. A message waits only while no actor can take it, and the others leave in order. */
 export class WaitingRoom {
   readonly #directory: Directory;
   readonly #mayBeOn: (wanted: NamedActor) => boolean;
@@ -59,14 +60,15 @@ export class WaitingRoom {
     return firstDeadline(this.#queues.values().flatMap(({ items }) => items));
   }
 
-  /** The address for a message that needn't wait. */
+  /** The address for a message that needn't wait. Sends the earlier ones first that can leave too. */
   find(wanted: Wanted): Address | undefined {
     if ("isDirect" in wanted) return wanted;
-    if (this.#queues.size > 0 && this.#queues.has(keyOf(wanted))) {
-      return undefined;
-    }
+    const queue = this.#queues.size > 0 && this.#queues.get(keyOf(wanted));
+    if (queue && queue.isFlushing) return undefined;
     const found = this.#lookUp(wanted);
-    return found && "node" in found ? found : undefined;
+    if (!found || !("node" in found)) return undefined;
+    if (queue) this.#flush(keyOf(wanted));
+    return found;
   }
 
   add(item: Waiting): void {
@@ -75,13 +77,19 @@ export class WaitingRoom {
     const nodes = this.#namesakes(wanted);
     if (nodes && !("isPatient" in wanted)) return item.fail("ambiguous", nodes);
     const known = this.#queues.get(key);
-    if (known && known.items.length >= WAITING_MAX) return item.fail("busy");
-    if (known) return void known.items.push(item);
+    if (known && known.items.size >= WAITING_MAX) return item.fail("busy");
+    if (known) return void known.items.add(item);
     const [kind, name] = "group" in wanted
       ? ["group", wanted.group] as const
       : ["name", "anywhere" in wanted ? wanted.anywhere : wanted.name] as const;
-    const unwatch = this.#directory.watch(kind, name, () => this.#flush(key));
-    this.#queues.set(key, { items: [item], unwatch });
+    const watches = [kind, `stopping_${kind}` as const].map((each) =>
+      this.#directory.watch(each, name, () => this.#flush(key))
+    );
+    this.#queues.set(key, {
+      items: new Set([item]),
+      isFlushing: false,
+      unwatch: () => watches.forEach((unwatch) => unwatch()),
+    });
   }
 
   /** Removes a message whose sender has given up. */
@@ -89,15 +97,17 @@ export class WaitingRoom {
     const key = keyOf(item.wanted);
     const queue = this.#queues.get(key);
     if (!queue) return;
-    queue.items = queue.items.filter((other) => other !== item);
+    queue.items.delete(item);
     this.#tidy(key, queue);
   }
 
   /** Ends messages that have timed out. */
   sweep(nowMs: number): void {
     for (const [key, queue] of this.#queues) {
-      const late = queue.items.filter(({ deadlineMs }) => deadlineMs <= nowMs);
-      queue.items = queue.items.filter(({ deadlineMs }) => deadlineMs > nowMs);
+      const late = [...queue.items].filter(({ deadlineMs }) =>
+        deadlineMs <= nowMs
+      );
+      for (const item of late) queue.items.delete(item);
       this.#tidy(key, queue);
       for (const item of late) {
         const nodes = this.#namesakes(item.wanted);
@@ -109,7 +119,8 @@ export class WaitingRoom {
   /** Ends all messages. */
   close(): void {
     for (const [key, queue] of this.#queues) {
-      const items = queue.items.splice(0);
+      const items = [...queue.items];
+      queue.items.clear();
       this.#tidy(key, queue);
       for (const item of items) item.fail("closed");
     }
@@ -144,24 +155,31 @@ export class WaitingRoom {
     return this.#mayBeOn(wanted) ? wanted : undefined;
   }
 
-  /** Sends waiting messages after a change of the directory. */
+  /** Sends the waiting messages that an actor can take. */
   #flush(key: string): void {
     const queue = this.#queues.get(key);
     if (!queue) return;
-    const left: Waiting[] = [];
-    // `run` and `fail` may add or remove items.
-    for (let item; (item = queue.items.shift());) {
-      const found = this.#lookUp(item.wanted);
-      if (found && "node" in found) item.run(found);
-      else if (!found || "isPatient" in item.wanted) left.push(item);
-      else item.fail("ambiguous", found);
+    const wasFlushing = queue.isFlushing;
+    queue.isFlushing = true;
+    try {
+      // `run` and `fail` may add or remove items, and change the directory.
+      for (const item of queue.items) {
+        const found = this.#lookUp(item.wanted);
+        if (!found || !("node" in found) && "isPatient" in item.wanted) {
+          continue;
+        }
+        queue.items.delete(item);
+        if ("node" in found) item.run(found);
+        else item.fail("ambiguous", found);
+      }
+    } finally {
+      queue.isFlushing = wasFlushing;
     }
-    queue.items = left;
     this.#tidy(key, queue);
   }
 
   #tidy(key: string, queue: Queue): void {
-    if (queue.items.length > 0) return;
+    if (queue.items.size > 0 || this.#queues.get(key) !== queue) return;
     queue.unwatch();
     this.#queues.delete(key);
   }
