@@ -90,6 +90,11 @@ export const membersMachine = setup({
   actors: { pool: pool<MemberEvent, MemberInput>({ logic: memberMachine }) },
   delays: { untilSweep: membersSweepMs, atOnce: 0 },
   guards: {
+    stillMember: ({ context, event }) => {
+      assertEvent(event, "pool.lost");
+      const record = context.state.registry.table.get(event.id);
+      return record !== undefined && record.stage !== "dropped";
+    },
     nothingLeft: ({ context: { state } }) =>
       state.registry.table.size === 0 && state.refused.size === 0 &&
       !state.rateLimits.hasReports,
@@ -100,6 +105,10 @@ export const membersMachine = setup({
       for (const { name } of context.state.registry.table.all()) {
         outbox.sendTo("pool", startOf(context, name, true)!);
       }
+    }),
+    restartMachine: sendTo("pool", ({ context, event }) => {
+      assertEvent(event, "pool.lost");
+      return startOf(context, event.id, true)!;
     }),
     notify: effect(({ context, outbox, event, self }) => {
       assertEvent(event, "member.alive");
@@ -186,7 +195,10 @@ export const membersMachine = setup({
       actions: ["setStage", "reportChange", "notifyClients"],
     },
     "pool.completed": { actions: "forget" },
-    "pool.lost": { actions: "forget" },
+    "pool.lost": [
+      { guard: "stillMember", actions: "restartMachine" },
+      { actions: "forget" },
+    ],
   },
   initial: "watching",
   states: {
