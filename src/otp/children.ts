@@ -4,6 +4,7 @@
  * @module
  */
 import { type AnyActorLogic, createActor } from "xstate";
+import { isInInternalTree } from "./internal.ts";
 import { kindOf } from "./kind.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import type { Intensity, Restart, Spending } from "./strategy.ts";
@@ -96,6 +97,27 @@ export function restartChild(supervisor: AnyRef, id: string): boolean {
   const known = has(supervisor, id);
   supervisor.send({ type: "child.restart", id });
   return known;
+}
+
+/** Restarts a child, and the siblings that its crash would restart. */
+export interface RestartWithSiblings {
+  readonly type: "child.restart";
+  readonly id: string;
+  readonly withSiblings: true;
+}
+
+/** Restarts a child for an operator. A node's own actors take the siblings with them that depend on them. */
+export function restartByHand(supervisor: AnyRef, id: string): boolean {
+  const isOwn = isInInternalTree(supervisor) &&
+    !pathOf(supervisor).startsWith("actors/");
+  if (!isOwn || !has(supervisor, id)) return restartChild(supervisor, id);
+  const event: RestartWithSiblings = {
+    type: "child.restart",
+    id,
+    withSiblings: true,
+  };
+  supervisor.send(event);
+  return true;
 }
 
 /** The child with that id, running or waiting for its restart. */

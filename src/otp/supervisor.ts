@@ -19,6 +19,7 @@ import {
   forgetTemporary,
   refuseDuplicates,
   restart,
+  type RestartWithSiblings,
   start,
   type State,
   stop,
@@ -69,7 +70,7 @@ export interface ChildEnded {
   readonly error?: unknown;
 }
 
-type HandledEvent = SupervisorEvent | WaitingChanged;
+type HandledEvent = SupervisorEvent | RestartWithSiblings | WaitingChanged;
 
 /** Shortest time between checks for waiting children, in ms. It limits the cost of thousands of failing ones. */
 const resumeEveryMsMin = 100;
@@ -140,7 +141,9 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
       stopOne: afterStep(({ event, self }) => stop(self, idOf(event))),
       restartOne: afterStep(({ context, event, self }) => {
         const id = idOf(event);
-        const ids = context.waiting.has(id) ? affectedBy(context, id) : [id];
+        const ids = "withSiblings" in event || context.waiting.has(id)
+          ? affectedBy(context, id)
+          : [id];
         context.spent.delete(id);
         restart(self, ids);
         checkWaiting(self);

@@ -13,9 +13,9 @@ import {
   kindOf,
   parentOf,
   pathOf,
-  restartChild,
   type Tree,
 } from "../../otp/mod.ts";
+import { restartByHand } from "../../otp/children.ts";
 import { stateText, type StateValue } from "../watch/frame.ts";
 import type { ActorView } from "../../api/node.ts";
 import { reasonOf } from "../../protocol/reason.ts";
@@ -45,7 +45,7 @@ export class ActorTree {
     if (!ref) return "missing";
     const parent = parentOf(ref);
     if (!parent || !isSupervised(ref)) return "unsupervised";
-    return restartChild(parent, ref.id) ? "restarted" : "missing";
+    return restartByHand(parent, ref.id) ? "restarted" : "missing";
   }
 
   #viewOf(ref: AnyRef): ActorView {

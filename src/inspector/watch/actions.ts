@@ -13,9 +13,9 @@ import {
   lifecycle,
   parentOf,
   pathOf,
-  restartChild,
   sessionIdOf,
 } from "../../otp/mod.ts";
+import { restartByHand } from "../../otp/children.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import type {
   ActionOutcome,
@@ -111,7 +111,7 @@ function restart(ref: AnyRef): ActionOutcome {
   if (!parent || !isSupervised(ref)) {
     return refused("unsupervised", "This actor has no supervisor");
   }
-  return restartChild(parent, ref.id)
+  return restartByHand(parent, ref.id)
     ? { ok: true }
     : refused("missing", "This actor doesn't exist any more");
 }
