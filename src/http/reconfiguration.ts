@@ -85,10 +85,27 @@ export class Reconfiguration {
    */
   reconfigure(text: string): Promise<ReconfigurationResult> {
     return this.#mutex.take(async () => {
-      const read = readConfiguration(text);
+      const read = readConfiguration(text, this.#present());
       if (!read.ok) return read;
       return await this.#apply(read.value.configuration, read.value.placeOf);
     });
+  }
+
+  /** The settings in force, in the places where a file has them. REST may have changed topologies and overlays. */
+  #present(): object {
+    const { http, distribution } = this.#configuration;
+    const running = (parts: Node["topologies" | "overlays"]): object =>
+      Object.fromEntries(
+        parts.names().map((name) => [name, parts.settings(name)]),
+      );
+    return {
+      distribution,
+      http,
+      rest_user: http?.rest_user,
+      superuser: http?.superuser,
+      topologies: running(this.#node.topologies),
+      overlays: running(this.#node.overlays),
+    };
   }
 
   async #apply(

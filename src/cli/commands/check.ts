@@ -19,8 +19,14 @@ export interface CheckOptions {
 export function check(path: string, { json = false }: CheckOptions): number {
   const read = readConfiguration(readSettingsText(path));
   const problems = read.ok ? [] : read.problems;
+  const warnings = read.ok ? read.value.warnings : [];
   if (json) {
-    printJson({ file: path, ok: read.ok, problems });
+    printJson({
+      file: path,
+      ok: read.ok,
+      problems,
+      ...(warnings.length > 0 && { warnings }),
+    });
   } else if (read.ok) {
     const { topologies, overlays } = read.value.configuration;
     const names = (parts: object) => Object.keys(parts).join(", ") || "none";
@@ -31,6 +37,9 @@ export function check(path: string, { json = false }: CheckOptions): number {
     );
     const ignored = ignoredLine(path, read.value.ignored);
     if (ignored) console.log(ignored);
+    for (const warning of warnings) {
+      console.error(`Warning: ${problemLine(path, warning)}`);
+    }
   } else {
     for (const problem of problems) console.error(problemLine(path, problem));
   }

@@ -89,7 +89,10 @@ export const reconfigureOverlay: Route = route({
   async handle(call) {
     const { host, body, timestamp } = call;
     const overlay = overlayOf(call);
-    await host.overlays.reconfigure(overlay, body);
+    // The whole answer of a GET may come back.
+    const isAnswer = "configuration" in body && "operation" in body;
+    const settings = isAnswer ? body.configuration as typeof body : body;
+    await host.overlays.reconfigure(overlay, settings);
     const operation = "reconfigure_overlay";
     return { status: 200, body: { overlay, operation, timestamp } };
   },

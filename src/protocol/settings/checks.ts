@@ -10,7 +10,7 @@ import { withoutPassword } from "../password.ts";
 import { printable } from "../reason.ts";
 
 /** Settings whose values never appear in messages. */
-const secretNames: ReadonlySet<string> = new Set([
+export const secretNames: ReadonlySet<string> = new Set([
   "secret",
   "cookie",
   "key",

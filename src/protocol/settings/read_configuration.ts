@@ -14,6 +14,7 @@ import {
   problemsMax,
   readText,
 } from "./configuration_text.ts";
+import { fillPlaceholders, placeholdersIn } from "./placeholders.ts";
 
 /** Finds the position of the setting at `path`, or where it would be. */
 export type PlaceOf = (path: readonly string[]) => Place;
@@ -27,20 +28,31 @@ type ReadConfiguration =
       readonly placeOf: PlaceOf;
       /** Settings that the node accepts and ignores. */
       readonly ignored: readonly string[];
+      readonly warnings: readonly Problem[];
     };
   }
   | { readonly ok: false; readonly problems: readonly Problem[] };
 
-/** Never throws, and never repeats a secret. */
-export function readConfiguration(text: string): ReadConfiguration {
+/** Never throws, and never repeats a secret. For a running node, `present` has the secrets that placeholders stand for. */
+export function readConfiguration(
+  text: string,
+  present?: object,
+): ReadConfiguration {
   const read = readText(text);
   if (!read.ok) return read;
   const { value, placeOf } = read.value;
-  const checked = checkConfiguration(value);
+  const { filled, findings } = fillPlaceholders(value, present);
+  const checked = present && findings.length > 0
+    ? { ok: false as const, findings }
+    : checkConfiguration(filled);
   if (checked.ok) {
     const configuration = checked.value;
     const ignored = ignoredIn(value);
-    return { ok: true, value: { configuration, placeOf, ignored } };
+    const warnings = placeholdersIn(filled).map(({ path, text: message }) => ({
+      ...placeOf(path),
+      message,
+    }));
+    return { ok: true, value: { configuration, placeOf, ignored, warnings } };
   }
   if (Object.hasOwn(Object(value), "symmetric_key")) {
     const message =
