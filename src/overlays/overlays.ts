@@ -20,6 +20,12 @@ import {
   type ResolvedOverlay,
   resolveOverlaySettings,
 } from "../protocol/overlay/settings.ts";
+import { fromShownSettings } from "../protocol/overlay/shown_settings.ts";
+import {
+  placeholdersIn,
+  placeholderWarning,
+  withPresentSecrets,
+} from "../protocol/settings/placeholders.ts";
 import { isFinal } from "../protocol/socket_changes.ts";
 import { ofOverlay, SettingsError } from "../protocol/settings/checks.ts";
 import { type OverlaysHost, RunningOverlay } from "./overlay.ts";
@@ -102,7 +108,10 @@ export class RunningOverlays implements Overlays {
   async reconfigure(name: string, given: OverlaySettings): Promise<void> {
     const overlay = this.#of(name);
     await overlay.reconfigure((before) =>
-      this.#resolve(name, { member_name: before.member_name, ...given })
+      this.#resolve(name, {
+        member_name: before.member_name,
+        ...withPresentSecrets(given, before),
+      })
     );
     this.#host.publish({ type: "overlay_reconfigured", overlay: name });
     this.#warn(overlay);
@@ -218,13 +227,22 @@ export class RunningOverlays implements Overlays {
 
   #resolve(name: string, given: unknown): ResolvedOverlay {
     const { ambient, world } = this.#host;
-    const settings = resolveOverlaySettings(name, given, ambient.uuid());
+    const written = fromShownSettings(name, given);
+    const settings = resolveOverlaySettings(name, written, ambient.uuid());
     return withInterface(settings, world);
   }
 
   #warn({ parts: { state } }: RunningOverlay): void {
     const { world, publish } = this.#host;
     warningsOf(state.settings, world.udp).forEach(publish);
+    for (const { path } of placeholdersIn(state.settings)) {
+      publish({
+        type: "overlay_warning",
+        overlay: state.settings.name,
+        setting: path.join("."),
+        message: placeholderWarning,
+      });
+    }
   }
 
   #of(name: string): RunningOverlay {
