@@ -1,11 +1,30 @@
 /**
- * Looks up the address of a network interface, and the interface of an address.
+ * Lists network interfaces, and looks up the address of one, or the interface of an address.
  *
  * @module
  */
 import { networkInterfaces } from "node:os";
 import { isPermitted } from "./permissions.ts";
 import type { InterfaceAddress, World } from "./world.ts";
+
+/** Each address of a family with its interface; undefined without the permission, for which it never prompts. */
+export function listInterfaces(
+  wanted: "IPv4" | "IPv6",
+): readonly Record<"name" | "address" | "subnet", string>[] | undefined {
+  if (!isPermitted({ name: "sys", kind: "networkInterfaces" })) return;
+  try {
+    return Object.entries(networkInterfaces()).flatMap(([name, all = []]) =>
+      all.filter(({ family }) => family === wanted)
+        .map(({ address, cidr }) => ({
+          name,
+          address,
+          subnet: cidr ?? address,
+        }))
+    );
+  } catch {
+    return undefined; // Android and some sandboxes deny it
+  }
+}
 
 /** The first address of the interface `name`, IPv4 before IPv6. Never prompts for a permission. */
 export function interfaceAddress(name: string): InterfaceAddress {

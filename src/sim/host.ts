@@ -1,7 +1,7 @@
 /**
  * A host of the simulated network: a test opens sockets on it and makes them fail.
  *
- * A host has loopback (127.0.0.1) and one interface, which has the host's address. As on Linux:
+ * A host has loopback (127.0.0.1) and one interface, `eth0`, which has the host's address. As on Linux:
  * - A _down_ interface keeps its address and group memberships, and works again when it is up.
  * - A _deleted_ interface loses both silently. Sends fail, and when the interface exists again, sockets receive from
  *   their groups only after `rejoin`.

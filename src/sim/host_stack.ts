@@ -62,7 +62,7 @@ interface HostNetwork {
 }
 
 export class HostStack implements SimHost, SocketHost, TcpHost {
-  readonly address: string;
+  address: string;
   readonly segment: string;
   readonly tcp: TcpStack = new TcpStack(this);
   readonly #network: HostNetwork;
@@ -139,7 +139,21 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
       : "address_unavailable";
   }
 
-  join({ options }: SimSocket): Via | { readonly refused: NetworkFailureCode } {
+  interfaces(): ReturnType<SocketHost["interfaces"]> {
+    const { address } = this;
+    const subnet = `${address}/${address.includes(":") ? 64 : 24}`;
+    return [
+      ...this.#interface === "deleted"
+        ? []
+        : [{ name: "eth0", address, subnet }],
+      { name: "lo", address: "127.0.0.1", subnet: "127.0.0.1/8" },
+    ];
+  }
+
+  join(
+    { options }: SimSocket,
+    on: string,
+  ): Via | { readonly refused: NetworkFailureCode } {
     const { ttl, groups, interfaceAddress } = options.multicast!;
     if (this.#joinsRefused) return { refused: this.#joinsRefused };
     const isUnsupported = ttl < 1 || ttl > 255 || !Number.isInteger(ttl) ||
@@ -148,19 +162,19 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     if (!groups.every(addresses.isMulticast)) {
       return { refused: "interface_gone" };
     }
-    const isRouted = interfaceAddress === undefined;
-    return groupsVia(this.#routing, interfaceAddress) ??
+    const isRouted = interfaceAddress === undefined && addresses.isWildcard(on);
+    return groupsVia(this.#routing, on) ??
       { refused: isRouted ? "no_route" : "interface_gone" };
   }
 
   send(
-    { options }: SimSocket,
+    { options, interfaceAddress }: SimSocket,
     local: Endpoint,
     bytes: Uint8Array,
     to: Endpoint,
   ): NetworkFailureCode | undefined {
     if (bytes.length > PAYLOAD_BYTES_MAX) return "too_large";
-    const via = route(this.#routing, options, to);
+    const via = route(this.#routing, options, to, interfaceAddress);
     if (!via) return "no_route";
     const address = sourceAddress(
       this.#routing,
@@ -209,10 +223,12 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     return isForOne ? undefined : "address_unavailable";
   }
 
-  /** Sends a segment. It is lost if there is no route. */
+  /** Sends a segment. It is lost if there is no route, or the host has another address by now. */
   sendSegment(segment: Segment): void {
     const via = this.#viaFor(segment.to);
-    if (via === "interface") this.#network.carrySegment(segment, this);
+    if (via === "interface" && this.#owns(segment.from.address)) {
+      this.#network.carrySegment(segment, this);
+    }
     if (via === "loopback") {
       this.clock.setTimeout(() => this.tcp.receive(segment), 0);
     }

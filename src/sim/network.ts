@@ -78,6 +78,24 @@ export class SimNetwork {
     return created;
   }
 
+  /**
+   * Gives a host another address, as DHCP may. Its programs keep running, and this network knows it by `to` from now on.
+   *
+   * @throws {RangeError} If no host has `from`, or one has `to`.
+   */
+  changeAddress(from: string, to: string): void {
+    const host = this.#hosts.get(from);
+    if (!host || this.#hosts.has(to)) {
+      const why = host ? "the new one is in use" : "no host has it";
+      throw new RangeError(
+        `Cannot change the address ${from} to ${to}: ${why}`,
+      );
+    }
+    this.#hosts.delete(from);
+    this.#hosts.set(to, host);
+    host.address = to;
+  }
+
   /** Changes the conditions of all links for datagrams sent from now on. */
   setConditions(conditions: Partial<LinkConditions>): void {
     this.#conditions = { ...this.#conditions, ...conditions };

@@ -15,10 +15,7 @@ export interface HostInterface {
   readonly state: InterfaceState;
 }
 
-type RouteOptions = Pick<
-  UdpOptions,
-  "address" | "broadcast" | "multicast"
->;
+type RouteOptions = Pick<UdpOptions, "address" | "broadcast">;
 
 /** The route of multicast datagrams for the interface that a socket chose; undefined if the host doesn't have it. */
 export function groupsVia(
@@ -38,6 +35,7 @@ export function route(
   host: HostInterface,
   options: RouteOptions,
   to: Endpoint,
+  interfaceAddress?: string,
 ): Via | undefined {
   if (!addresses.isAddress(to.address) || !isPort(to.port)) return undefined;
   if (addresses.isLoopback(to.address)) return "loopback";
@@ -45,7 +43,7 @@ export function route(
     return host.state === "deleted" ? undefined : "loopback";
   }
   const way = addresses.isMulticast(to.address)
-    ? groupsVia(host, options.multicast?.interfaceAddress)
+    ? groupsVia(host, interfaceAddress)
     : unicastVia(host, options, to.address);
   return way === "interface" && host.state !== "up" ? undefined : way;
 }

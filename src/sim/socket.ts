@@ -15,15 +15,21 @@ import type {
   UdpOptions,
   UdpSocket,
 } from "../ports/world.ts";
+import type { NetworkInterface } from "../protocol/interfaces.ts";
+import { type GroupSocket, Memberships } from "../ports/udp/memberships.ts";
 import type { Via } from "./routes.ts";
 import { endpointText } from "../wire/endpoint_text.ts";
 
 export interface SocketHost {
   readonly clock: Clock;
+  interfaces(): readonly NetworkInterface[];
   /** Assigns a port, or returns the reason for refusing it. */
   bind(socket: SimSocket): Endpoint | NetworkFailureCode;
-  /** The route of the socket's groups, or the reason why it can't join them. */
-  join(socket: SimSocket): Via | { readonly refused: NetworkFailureCode };
+  /** The route of the socket's groups on an interface, or the reason why it can't join them. */
+  join(
+    socket: SimSocket,
+    on: string,
+  ): Via | { readonly refused: NetworkFailureCode };
   /** Sends a datagram, or returns the reason for refusing it. */
   send(
     socket: SimSocket,
@@ -40,6 +46,9 @@ export class SimSocket implements UdpSocket {
   readonly #host: SocketHost;
   readonly #handlers: UdpHandlers;
   readonly #beforeBound: [Uint8Array, Endpoint][] = [];
+  readonly #memberships: Memberships | undefined;
+  /** Why the latest join was refused. */
+  #refusal: NetworkFailureCode = "interface_gone";
   #state: "opening" | "bound" | "useless" | "closed" = "opening";
   #local: Endpoint | undefined;
   /** The route of its groups; undefined if it has joined none. */
@@ -50,12 +59,21 @@ export class SimSocket implements UdpSocket {
     this.options = options;
     this.#handlers = handlers;
     this.#host = host;
+    this.#memberships = options.multicast &&
+      new Memberships(this.#groupSocket(), options.multicast);
     this.#later(() => this.#open());
   }
 
   /** Address and port; undefined until it is bound. */
   get local(): Endpoint | undefined {
     return this.#local;
+  }
+
+  /** The interface on which it sends to groups. */
+  get interfaceAddress(): string | undefined {
+    return this.#memberships?.joined[0] ??
+      this.options.multicast?.interfaceAddress ??
+      this.options.multicast?.follows;
   }
 
   send(bytes: Uint8Array, to: Endpoint): void {
@@ -70,19 +88,15 @@ export class SimSocket implements UdpSocket {
   }
 
   rejoin(): void {
-    if (this.#state !== "bound" || !this.options.multicast) return;
-    this.#via = undefined;
-    const refused = this.#join();
-    if (refused) {
-      this.#later(() =>
-        this.#fail("join", refused, this.options.multicast!.groups.join())
-      );
+    if (this.#state === "bound" && this.#memberships?.join() === false) {
+      this.#later(() => this.#failJoin());
     }
   }
 
   close(): void {
     if (this.#state === "closed") return;
     this.#state = "closed";
+    this.#memberships?.stop();
     this.#host.closed(this);
   }
 
@@ -97,6 +111,7 @@ export class SimSocket implements UdpSocket {
 
   /** Passes a datagram to the owner, truncated to the size that it accepts. */
   receive(bytes: Uint8Array, from: Endpoint): void {
+    if (this.#memberships?.admits(bytes, from.address) === false) return;
     this.#handlers.datagram(bytes.slice(0, this.options.receiveBytesMax), from);
   }
 
@@ -121,22 +136,35 @@ export class SimSocket implements UdpSocket {
       return this.#fail("bind", bound, endpointText(address, port));
     }
     this.#local = bound;
-    const refused = this.#join();
-    if (refused) {
-      return this.#fail("join", refused, this.options.multicast!.groups.join());
-    }
+    if (this.#memberships?.join() === false) return this.#failJoin();
     this.#state = "bound";
     // Earlier datagrams first: the owner may send more from its handler.
     for (const [bytes, to] of this.#beforeBound.splice(0)) this.send(bytes, to);
     this.#handlers.bound(bound);
   }
 
-  #join(): NetworkFailureCode | undefined {
-    const { multicast } = this.options;
-    if (!multicast) return undefined;
-    const way = this.#host.join(this);
-    if (typeof way === "object") return way.refused;
-    this.#via = way;
+  #groupSocket(): GroupSocket {
+    const host = this.#host;
+    return {
+      clock: host.clock,
+      absenceMs: 0,
+      interfaces: () => host.interfaces(),
+      isOwn: (address) =>
+        host.interfaces().some((it) => it.address === address),
+      join: (on) => {
+        const way = host.join(this, on);
+        if (typeof way === "object") this.#refusal = way.refused;
+        else this.#via = way;
+        return typeof way !== "object";
+      },
+      leave: () => this.#via = undefined,
+      checked: (isJoined) => isJoined || this.#failJoin(),
+      doubted: (message) => this.#handlers.doubted?.(message),
+    };
+  }
+
+  #failJoin(): void {
+    this.#fail("join", this.#refusal, this.#memberships!.text);
   }
 
   #fail(

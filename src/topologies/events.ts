@@ -23,7 +23,9 @@ export function publicEvent(
   const type = inner.replace(".", "_");
   const isAdvised = emitted.type === "socket.refused" ||
     emitted.type === "announcement.refused";
-  const advice = isAdvised ? { advice: adviceFor(emitted.reason) } : {};
+  const advice = isAdvised && !("advice" in rest)
+    ? { advice: adviceFor(emitted.reason) }
+    : {};
   return { type, topology, ...rest, ...advice } as NodeNotification;
 }
 

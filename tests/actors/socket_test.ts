@@ -122,10 +122,10 @@ const table: Record<string, Row> = {
     state: "open.bound.isolated.waiting",
     does: isRefused,
   },
-  "a datagram that is too large doesn't affect the socket": {
+  "a datagram that is too large is reported, and doesn't affect the socket": {
     when: [bound, refused("send", "too_large")],
     state: "open.bound.probing",
-    does: [],
+    does: ["emits socket.refused"],
     remembers: { dropped: 1 },
   },
   "sending too fast doesn't affect the socket": {

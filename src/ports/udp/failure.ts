@@ -7,6 +7,7 @@
  * @module
  */
 
+import { platform } from "node:os";
 import type { NetworkFailure, NetworkFailureCode } from "../world.ts";
 
 type Attempt = NetworkFailure["during"];
@@ -48,6 +49,20 @@ const ADVICE: { readonly [code in NetworkFailureCode]?: string } = {
   permission_denied: "does --allow-net cover it?",
 };
 
+/** macOS reports a denied permission as a host without a route. */
+const LOCAL_NETWORK_ADVICE =
+  "macOS denies access to the local network, or no route leads there. Allow this program or its terminal in System Settings > Privacy & Security > Local Network, and restart it";
+
+/**
+ * Whether a receive error only says that one datagram was lost, which UDP allows. Windows reports a closed port or an
+ * expired TTL at the sender's next receive. Deno calls all of them `UNKNOWN`, and reads on.
+ */
+export function isAboutOneDatagram(error: unknown): boolean {
+  const { code = "" } = error as { code?: string };
+  return /^(UNKNOWN|EMSGSIZE|ECONNREFUSED|E(CONN|NET)RESET|E(HOST|NET)UNREACH)$/
+    .test(code);
+}
+
 /**
  * Converts `error`, which `during` on `what` caused. `routed` says that a join names no interface: the system then
  * picks the one on its route to the group, and reports the same error if there is no route.
@@ -56,7 +71,10 @@ export function networkFailure(
   during: Attempt,
   what: string,
   error: unknown,
-  { routed = false }: { readonly routed?: boolean } = {},
+  { routed = false, system = platform() }: {
+    readonly routed?: boolean;
+    readonly system?: string;
+  } = {},
 ): NetworkFailure {
   const { code: platformCode, name, message } = error as {
     code?: string;
@@ -64,9 +82,20 @@ export function networkFailure(
     message?: string;
   };
   const key = platformCode ?? name ?? "";
-  const meant = CODES_WHILE[during]?.[key] ?? CODES[key] ?? "unknown";
+  // Windows has no privileged ports. It denies those that another program or Hyper-V holds.
+  const isTaken = system === "win32" && during === "bind" && key === "EACCES";
+  const meant = isTaken
+    ? "address_in_use"
+    : CODES_WHILE[during]?.[key] ?? CODES[key] ?? "unknown";
   const code = routed && meant === "interface_gone" ? "no_route" : meant;
   const advice = ADVICE[code];
   const reason = advice === undefined ? `${message}` : `${message} (${advice})`;
-  return { during, code, message: `Cannot ${during} ${what}: ${reason}` };
+  const mayBeDenied = system === "darwin" && during === "send" &&
+    (key === "EHOSTUNREACH" || key === "UNKNOWN");
+  return {
+    during,
+    code,
+    message: `Cannot ${during} ${what}: ${reason}`,
+    ...(mayBeDenied && { advice: LOCAL_NETWORK_ADVICE }),
+  };
 }
