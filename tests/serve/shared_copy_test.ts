@@ -94,7 +94,9 @@ Deno.test("a host keeps three mirrors for a server, one for a quiet actor, and t
 });
 
 Deno.test("viewers share the JSON of each part, and an update converts only what has changed", () => {
-  const state = richState(20), mirrors = mirrorsOf(), copy = new SharedCopy();
+  // Each viewer gets its own copy of bytes.
+  const { bytes: _, ...state } = richState(20);
+  const mirrors = mirrorsOf(), copy = new SharedCopy();
   const views = (): any[] => {
     const reading = copy.follow(), seen: any = {};
     const snapshot = reading.view(

@@ -129,21 +129,22 @@ Deno.test("maps and sets count as frozen, so that Immer doesn't redefine their m
   assert.ok([state.hands, state.seats].every(Object.isFrozen));
 });
 
-Deno.test("a view that only reads runs once, and shares the JSON of what it passes on", () => {
+Deno.test("a view that only reads runs once, and shares the JSON of what it passes on, apart from bytes", () => {
   const state = { ...table(), files: new Map([[1, Uint8Array.of(1)]]) };
   freeze(state);
   let runs = 0;
   const [ann, bob] = [1, 2].map((): any =>
     jsonOf(runView(state, ({ hands, seats, bytes, files, purse }) => {
       runs += purse.coins.length;
-      return [hands, hands.get("ann"), ...seats, bytes, ...bytes, files];
+      return { shared: [hands, hands.get("ann"), ...seats], bytes, files };
     }))
   );
   assert.equal(runs, 2);
-  for (const at in ann) assert.equal(ann[at], bob[at]);
+  assert.deepEqual(ann, bob);
+  for (const at in ann.shared) assert.equal(ann.shared[at], bob.shared[at]);
 });
 
-Deno.test("bytes that stay in a changed list are restored, also after a view that throws", () => {
+Deno.test("bytes that stay in a changed list are kept from a view that throws", () => {
   const bytes = Uint8Array.of(1);
   const before = { list: [bytes] }, after = { list: [bytes, 1] };
   freeze(before);
