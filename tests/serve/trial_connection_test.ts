@@ -30,6 +30,7 @@ import {
   subscriptions,
   views,
 } from "./trial_connection/traffic_scenes.ts";
+import { votes } from "./trial_connection/votes_scene.ts";
 import { worldOf } from "./trial_connection/world.ts";
 
 const scenes = [
@@ -51,6 +52,7 @@ const scenes = [
   revocations,
   finished,
   predictions,
+  votes,
 ];
 
 for (const [at, play] of scenes.entries()) {
