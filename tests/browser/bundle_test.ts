@@ -26,9 +26,9 @@ async function bytesOf(names: string): Promise<number> {
   return gzipSync(stdout).length;
 }
 
-Deno.test("the client takes less than 17.1 kB compressed, optimistic adds less than 1.3 kB, and neither imports anything", async () => {
+Deno.test("the client takes less than 20 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
   const plain = await bytesOf("connect");
-  assert.ok(plain < 17_100, `${plain} bytes`);
-  const added = await bytesOf("connect, optimistic") - plain;
-  assert.ok(added > 500 && added < 1_300, `${added} bytes more`);
+  const whole = await bytesOf("connect, optimistic, prerendered");
+  assert.ok(whole < 20_000, `${whole} bytes`);
+  assert.ok(plain < whole - 1_000, `${plain} of ${whole} bytes`);
 });

@@ -17,6 +17,7 @@ import {
   storm,
   tokens,
 } from "./trial_connection/fault_scenes.ts";
+import { cookies } from "./trial_connection/cookies_scene.ts";
 import { gaps } from "./trial_connection/gaps_scene.ts";
 import { listeners } from "./trial_connection/listeners_scene.ts";
 import { logins } from "./trial_connection/logins_scene.ts";
@@ -53,6 +54,7 @@ const scenes = [
   finished,
   predictions,
   votes,
+  cookies,
 ];
 
 for (const [at, play] of scenes.entries()) {

@@ -7,6 +7,8 @@
  * 4. An edit waits as long as the page is open, unless three hosts die meanwhile, and counts once. `unconfirmed` counts the waiting ones.
  * 5. Others' changes keep arriving meanwhile. At rest, the page shows the server's view.
  * 6. An edit costs bytes in proportion to its change.
+ * 7. An edit runs only as the user who made it. It outlasts an expired login, and a brief failure of `authorize`.
+ * 8. Its permission never rests on a state that the page's earlier edits have changed.
  *
  * `TRIAL_SEEDS=101-200` runs this range of seeds.
  *
@@ -15,6 +17,7 @@
 // deno-lint-ignore-file no-explicit-any
 import { scenario } from "../support/sim_scenario.ts";
 import { type Trial, trialOf } from "./trial/rules.ts";
+import { changeAccess } from "./trial_edits/access.ts";
 import { type Cluster, clusterOf, digestOf } from "./trial_edits/cluster.ts";
 import {
   type Page,
@@ -71,6 +74,7 @@ async function run(seed: number): Promise<void> {
       "6: 41 small edits have cost as much as a view of 8 kB",
     );
     await crashAfterSlowEdit(world, player);
+    await changeAccess(trial, cluster);
     await finish(world, player);
   } finally {
     for (const { client } of [...pages, bystander]) client.close();

@@ -36,6 +36,13 @@ export async function clusterOf(trial: Trial) {
   const hosts: { node: any; address: string }[] = [], nodes: any[] = [];
   const state = { isAuthorizeSlow: false, isChanging: false, deaths: 0 };
 
+  /** Who is logged in at a browser, if not its first user. */
+  const logins = new Map<string, string>();
+  /** Takes the place of `authorize` for events. */
+  const hooks: {
+    authorize?: ((attempt: any) => boolean | Promise<boolean>) | undefined;
+  } = {};
+
   function lose(forMs = 0): void {
     if (kind === "durable") return;
     const nowMs = clock.nowMs();
@@ -123,8 +130,10 @@ export async function clusterOf(trial: Trial) {
 
   const exposed = {
     events: ["put", "take", "ring", "close", "tick"],
-    authorize({ event }: any): boolean | Promise<boolean> {
+    authorize(attempt: any): boolean | Promise<boolean> {
+      const { event } = attempt;
       if (!event) return true;
+      if (hooks.authorize) return hooks.authorize(attempt);
       const ms = state.isAuthorizeSlow
         ? 1_000
         : !trial.isCalm && chance(20)
@@ -143,7 +152,10 @@ export async function clusterOf(trial: Trial) {
       serve(await sim.settle(start(isHost)), { room: exposed } as any, {
         clock,
         ...transport !== "plain" && { [transport]: true },
-        identify: (request: Request) => request.headers.get("cookie"),
+        identify({ headers }: Request) {
+          const cookie = headers.get("cookie")!;
+          return logins.get(cookie) ?? cookie;
+        },
         // The faults cause errors all the time.
         onError: () => {},
       }),
@@ -204,6 +216,8 @@ export async function clusterOf(trial: Trial) {
     losses,
     given,
     state,
+    logins,
+    hooks,
     change,
   };
 }
