@@ -16,7 +16,8 @@ import type { Observable, Rendered } from "./types.ts";
 
 /**
  * Returns a store that has `snapshot` until its component has hydrated, and then follows `source`: an actor, or the result
- * of `optimistic`. Create one for each component, in React with `useMemo`. Rendering it on a server makes no request.
+ * of `optimistic`. Create one for each component, in React with `useMemo`. On a server, it keeps `snapshot` and makes no
+ * request. It passes undefined to every subscriber when the view is withdrawn, as after a logout.
  *
  * @throws {TypeError} If `snapshot` is neither undefined nor the result of a client's `snapshot()`.
  */
@@ -44,6 +45,11 @@ export function prerendered<Value extends { readonly status: string }>(
     getSnapshot,
     subscribe(given): { unsubscribe(): void } {
       const observer = observerOf(given);
+      // A component that awaits stays subscribed, while the actor belongs to all of the server's requests.
+      if (first && actor.platform.isServer) {
+        if (typeof given === "function") notify(() => given(getSnapshot()));
+        return { unsubscribe(): void {} };
+      }
       const inner: { unsubscribe(): void }[] = [];
       let hasEnded = false;
       let known: Value | undefined | null = null;
@@ -63,8 +69,9 @@ export function prerendered<Value extends { readonly status: string }>(
       };
       // Vue and Svelte subscribe before they hydrate, and for a moment on the server too.
       const timer = actor.platform.clock.setTimeout(() => {
-        checkLogin();
-        // An edit needs a view to show in.
+        // A component may mount again long after the page has loaded, with the same snapshot.
+        if (actor.view.version) notify(next);
+        else checkLogin();
         if (first && !isLive && !actor.isCurrent) edits?.start(first);
         inner.push(
           actor.subscribe({ next: checkLogin, error: checkLogin }),
