@@ -10,12 +10,13 @@ import type { World } from "./world.ts";
 
 const KEY = "secret-0";
 
-/** What components show of the actor, in each form that the guide recommends. */
+/** What components show of the actor, in each form that a logout clears. */
 function componentsOf(actor: any): Record<string, any> {
   const shown: Record<string, any> = {}, noop = (): void => {};
   const show = (name: string) => (view: unknown): unknown => shown[name] = view;
   const render = (): unknown => shown.React = actor.getSnapshot();
   actor.subscribe({ next: render, error: render });
+  actor.subscribe(() => shown.useSyncExternalStore = actor.getSnapshot());
   actor.subscribe({ next: show("Vue"), error: noop, complete: noop });
   actor.subscribe(show("Svelte"), undefined);
   optimistic(actor, () => ({})).subscribe(show("optimistic"));

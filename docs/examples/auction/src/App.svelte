@@ -1,5 +1,6 @@
 <script lang="ts">
   import { useSelector } from "@xstate/svelte";
+  import { prerendered } from "rookery/client";
   import { dollars } from "../shared/bids.ts";
   import { client } from "./client.ts";
   import Form from "./Form.svelte";
@@ -8,7 +9,7 @@
   import { changeSession, session } from "./session.svelte.ts";
   import TimeLeft from "./TimeLeft.svelte";
 
-  const catalog = client.actor("catalog", "main");
+  const catalog = prerendered(client.actor("catalog", "main"), undefined);
   const status = useSelector(client.connection, ({ status }) => status);
   let key = $state(location.hash.slice(1));
   let name = $state("");

@@ -1,5 +1,5 @@
 <script lang="ts">
-  import { optimistic } from "rookery/client";
+  import { optimistic, prerendered } from "rookery/client";
   import { dollars, minimumCents, objection, withBid } from "../shared/bids.ts";
   import { client } from "./client.ts";
   import { session } from "./session.svelte.ts";
@@ -15,7 +15,9 @@
   }));
   const winner = $derived($lot?.value === "sold" && $lot.bids[0]?.by);
   const payment = $derived(
-    winner === session.name ? client.actor("payment", key) : undefined,
+    winner === session.name
+      ? prerendered(client.actor("payment", key), undefined)
+      : undefined,
   );
   let amount = $state<number | null>(null);
   let refusal = $state("");
