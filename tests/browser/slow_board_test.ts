@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { launchChromium } from "../support/browser/browser.ts";
-import { startNginx } from "../support/browser/nginx.ts";
+import { nginxBlockIn, startNginx } from "../support/browser/nginx.ts";
 import { slowLinkTo } from "../support/browser/slow_link.ts";
 import { eventually } from "../support/eventually.ts";
 import { freePort } from "../support/free_port.ts";
@@ -10,9 +10,6 @@ import { needs } from "../support/needs.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
-
-const guide = Deno.readTextFileSync(pathOf("../../docs/guides/browser.md"));
-const advised = /^```nginx\n([^]*?)^```/m.exec(guide)![1]!;
 
 /** Once it has its board, it edits four times a second without waiting, and every fourth time with `ask`. */
 const editor =
@@ -70,17 +67,12 @@ async function startSite(made: AsyncDisposableStack) {
     return replica;
   }
   const replicas = [await start(0), await start(1)];
+  const advised = nginxBlockIn("docs/guides/browser.md")
+    .replace(/:300([12])/g, (_, n) => `:${ports[n - 1]}`)
+    .replace("listen 8080;", `listen 127.0.0.1:${front}; root ${folder};`);
   made.use(
     await startNginx(
-      `types { text/html html; text/javascript js; }
-    upstream replicas { ${
-        ports.map((port) => `server 127.0.0.1:${port} fail_timeout=3s;`).join(
-          " ",
-        )
-      } }
-    server { listen 127.0.0.1:${front}; root ${folder}; ${
-        advised.replace("127.0.0.1:3000", "replicas")
-      } }`,
+      `types { text/html html; text/javascript js; } ${advised}`,
       front,
     ),
   );

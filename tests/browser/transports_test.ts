@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { launchChromium } from "../support/browser/browser.ts";
 import { openFirefox } from "../support/browser/firefox.ts";
-import { startNginx } from "../support/browser/nginx.ts";
+import { nginxBlockIn, startNginx } from "../support/browser/nginx.ts";
 import {
   farWayTo,
   startRooms,
@@ -19,12 +19,11 @@ import { freePort } from "../support/free_port.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { TcpLink } from "../support/tcp_link.ts";
 
-const guide = Deno.readTextFileSync(
-  new URL("../../docs/guides/browser.md", import.meta.url),
-);
-const advised = /^```nginx\n([^]*?)^```/m.exec(guide)![1]!;
+const [advised] = /location [^}]*}/.exec(
+  nginxBlockIn("docs/guides/browser.md"),
+)!;
 const uncured = advised.replace(/.*X-Accel-Buffering.*/, "");
-const bare = "location /api/ { proxy_pass http://127.0.0.1:3000; }";
+const bare = "location /api/ { proxy_pass http://replicas; }";
 
 /** The end of the path that an input takes. */
 const paths = { socket: "socket", batches: "events" };
@@ -96,7 +95,9 @@ async function startSite(made: AsyncDisposableStack) {
   const blocks: string[] = [];
   const nginx = (location: string, to: number, port = freePort()): number => {
     blocks.push(`server {
-      listen 127.0.0.1:${port}; ${location.replace(":3000", `:${to}`)}
+      listen 127.0.0.1:${port}; ${
+      location.replace("http://replicas", originOf(to))
+    }
       location / { proxy_pass ${originOf(to)}; }
     }`);
     return port;

@@ -5,6 +5,14 @@
  */
 import { eventually } from "../eventually.ts";
 
+/** The configuration in a document, whose path starts at the project's root. */
+export function nginxBlockIn(path: string): string {
+  const text = Deno.readTextFileSync(
+    new URL(`../../../${path}`, import.meta.url),
+  );
+  return /^```nginx$([^]*?)^```/m.exec(text)![1]!;
+}
+
 /** `http` is the content of the block of that name. Resolves once `port` takes connections. */
 export async function startNginx(
   http: string,
