@@ -11,7 +11,7 @@ const documents = ["docs/guides/browser.md", "docs/examples/auction/README.md"];
 
 Deno.test({
   name: "a rolling deployment behind the documented nginx has no outage",
-  ignore: needs("ip", "nginx"),
+  ignore: needs("ip", "unshare", "nginx"),
 }, async () => {
   const program = fileURLToPath(
     new URL("../support/browser/rolling_deployment.ts", import.meta.url),

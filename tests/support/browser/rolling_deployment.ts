@@ -19,6 +19,7 @@ const counter = createMachine({
 });
 const node = await startNode<{ counter: ByKey<typeof counter> }>({
   topologies: {},
+  warnings: false,
 });
 node.host("counter", counter, { store: false });
 
