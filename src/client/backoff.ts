@@ -61,7 +61,10 @@ export class Backoff {
       const nowMs = clock.nowMs(), probeMs = this.#outage?.atMs ?? 0;
       const leftMs = Math.max(streak.atMs, probeMs, this.heldUntilMs) - nowMs;
       clock.clearTimeout(timer);
-      if (leftMs >= 1) return void (timer = clock.setTimeout(look, leftMs));
+      if (leftMs >= 1) {
+        timer = clock.setTimeout(look, leftMs);
+        return;
+      }
       streak.atMs = nowMs;
       this.#outage &&= this.#next(this.#outage.failures);
       end();

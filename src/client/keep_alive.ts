@@ -38,8 +38,8 @@ export function keepAliveOf(
         (stop) => transport.post<{ isHere: boolean }>("alive", body, stop),
       );
       if (subscriptions || signal.aborted) return;
-      if (isHere) return void (spare = 1);
-      replace("anywhere");
+      if (isHere) spare = 1;
+      else replace("anywhere");
     } catch (error) {
       isRefused = spare === Infinity && !mayPass(clientErrorOf(error));
       if (spare-- <= 0 && !signal.aborted) replace();

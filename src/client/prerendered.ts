@@ -55,9 +55,9 @@ export function prerendered<Value extends { readonly status: string }>(
       let known: Value | undefined | null = null;
       const next = (): void => {
         isLive = true;
-        if (known !== getSnapshot()) {
-          return observer.next?.(known = getSnapshot());
-        }
+        if (known === getSnapshot()) return;
+        known = getSnapshot();
+        return observer.next?.(known);
       };
       const checkLogin = (): void => {
         if (login !== actor.login) notify(next);

@@ -16,12 +16,12 @@ type Outcome = "taken" | "older" | "unordered";
 export class ConfirmedView implements Holder {
   partial = "";
   /** The program's copy of `data`. */
-  declare snapshot: Snapshot | undefined;
-  declare data: Shown["snapshot"];
+  snapshot: Snapshot | undefined;
+  data: Shown["snapshot"];
   /** A new object whenever a view is taken. */
-  declare version: Position | undefined;
+  version: Position | undefined;
   /** What the subscription has brought last. Its next patch applies to this. */
-  declare streamed: Shown["snapshot"];
+  streamed: Shown["snapshot"];
   readonly #hasKey: boolean;
   readonly #newSalt: () => number;
   /** The chunks of `data`, once an `ask` has needed them. */
@@ -38,11 +38,10 @@ export class ConfirmedView implements Holder {
 
   /** The version stays, so that no older view follows. */
   clear(): void {
-    this.snapshot =
-      this.data =
-      this.streamed =
-      this.#held =
-        undefined;
+    this.snapshot = undefined;
+    this.data = undefined;
+    this.streamed = undefined;
+    this.#held = undefined;
     this.partial = "";
   }
 

@@ -35,12 +35,12 @@ export async function cookies(world: World): Promise<void> {
     const trouble = pick("other user", "expiry", "database"), calls: any[] = [];
     page.isOffline = pick(true, false);
     if (page.isOffline) page.cut();
-    async function edit(): Promise<void> {
+    const edit = async (): Promise<void> => {
       for (let n = between(1, 4); n > 0 && store.getSnapshot(); n--) {
         calls.push(page.call("send", KEY, {}, store));
         await pass(between(0, page.latencyMs));
       }
-    }
+    };
     await edit();
     if (trouble === "other user") user = `user${turn}`;
     else if (trouble === "expiry") expiry = 0;
