@@ -336,3 +336,31 @@ Deno.test(
     await run(host, "customer.ts").waitFor(/"assistant".*teapot/);
   },
 );
+
+/** Renders a list as a server does, bids for a lot, and prints what became of both. */
+const bidder = `
+  import { startNode } from "rookery";
+  import { catalog } from "./6d8e0c79/examples/auction/server/catalog.ts";
+  import { lot } from "./6d8e0c79/examples/auction/server/lot.ts";
+  import { payment } from "./6d8e0c79/examples/auction/server/payment.ts";
+  import { snapshotFor } from "./6d8e0c79/examples/frameworks/snapshot.ts";
+  const { items: [title] } = await snapshotFor(new Request("http://localhost/"), "1");
+  const node = await startNode({ topologies: {}, durable: { store: "auction.db" } });
+  node.host("lot", lot, { store: { everyMs: 1000 }, input: (key) => key });
+  node.host("catalog", catalog, { singleton: "main" });
+  node.host("payment", payment);
+  await node.actor("lot", "1").ask({ type: "offer", title, startCents: 100, seconds: 600, by: "ada" });
+  const { context } = await node.actor("lot", "1").ask({ type: "bid", cents: 500, by: "bob" });
+  await node.actor("catalog", "main").waitFor(({ context }) => JSON.stringify(context.rows).includes(title));
+  console.log(title, context.bids[0].cents);`;
+
+Deno.test(
+  "the overlay, the list and the auction of 6d8e0c79 work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    await run(host, "6d8e0c79/examples/first/overlay.ts").waitFor(/^hello$/);
+    await write("bidder.ts", bidder);
+    await run(host, "bidder.ts").waitFor(/^Tea 500$/);
+  },
+);
