@@ -1,12 +1,13 @@
 /**
- * Optimistic edits with servers and hosts of the latest release, which know no marks.
+ * Optimistic edits with servers and hosts of the latest release, and of 0.4.0, which knows no marks.
  *
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
-import { needsRelease, released } from "./checkout.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { needsRelease, released, sixthRelease } from "./checkout.ts";
 import { loadVersions, Site } from "./pages.ts";
 
 const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
@@ -14,12 +15,18 @@ const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
   "old",
 ], ["new", "batches", "old"]] as const;
 
-for (const [host, ...servers] of mixes) {
+const cases = [sixthRelease, released].flatMap((release) =>
+  mixes.slice(release === released && !isFullRun ? -1 : 0).map((mix) =>
+    [release, ...mix] as const
+  )
+);
+
+for (const [release, host, ...servers] of cases) {
   Deno.test(
-    `an edit shows once, although its answer is lost: host ${host}, servers ${servers}`,
-    { ignore: needsRelease(released) },
+    `an edit shows once, although its answer is lost: host ${host}, servers ${servers}, release ${release}`,
+    { ignore: needsRelease(release) },
     async () => {
-      await using site = new Site(await loadVersions(released));
+      await using site = new Site(await loadVersions(release));
       await site.host(host, true);
       for (const kind of servers) site.inUse.push(await site.server(kind));
       await site.sim.advanceAsync(3_000);

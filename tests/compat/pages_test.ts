@@ -6,7 +6,13 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
-import { fifthRelease, needsRelease, released } from "./checkout.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import {
+  fifthRelease,
+  needsRelease,
+  released,
+  sixthRelease,
+} from "./checkout.ts";
 import {
   loadVersions,
   type ServerKind,
@@ -15,8 +21,9 @@ import {
   type Version,
 } from "./pages.ts";
 
+const earlier = isFullRun ? [fifthRelease] : [];
 const releases = await Promise.all(
-  [fifthRelease, released].map(async (release) => {
+  [...earlier, sixthRelease, released].map(async (release) => {
     const ignore = needsRelease(release);
     return {
       release,

@@ -1,17 +1,22 @@
 /**
- * Clients and nodes of the two latest releases get only the patches that they understand.
+ * Clients and nodes of the three latest releases get only the patches that they understand.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import { documentSite, editInPlace, EDITS } from "../serve/documents.ts";
-import { fifthRelease, needsRelease, released } from "./checkout.ts";
+import {
+  fifthRelease,
+  needsRelease,
+  released,
+  sixthRelease,
+} from "./checkout.ts";
 import { loadVersions } from "./pages.ts";
 
 const hasSplice = (texts: readonly string[]): boolean =>
   texts.some((text) => /"text\\?":\[3,/.test(text));
 
-for (const release of [fifthRelease, released]) {
+for (const release of [fifthRelease, sixthRelease, released]) {
   const ignore = needsRelease(release);
   const old = ignore ? undefined! : (await loadVersions(release)).old;
   for (const kind of ["memory", "durable"] as const) {
@@ -42,9 +47,11 @@ for (const release of [fifthRelease, released]) {
             [site.betweenNodes, ...viewers.map(({ received }) => received)].map(
               hasSplice,
             ),
-            [part === "client", part !== "server", false],
+            release === released
+              ? [true, true, true]
+              : [part === "client", part !== "server", false],
           );
-          if (release !== released || kind !== "memory") return;
+          if (release === fifthRelease || kind !== "memory") return;
           // Whole states for each update would overload a cluster during its upgrade.
           const patches = site.betweenNodes.filter((text) =>
             text.includes('"patch":')

@@ -7,16 +7,16 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import {
   checkOutRelease,
-  fifthRelease,
   needsRelease,
   released,
+  sixthRelease,
 } from "./checkout.ts";
 import { fileOf, writePrograms } from "./releases.ts";
 
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
-  for (const release of [fifthRelease, released]) {
+  for (const release of [sixthRelease, released]) {
     if (needsRelease(release)) continue;
     const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;
     checkOutRelease(root, release);
@@ -87,7 +87,7 @@ const argumentsOf = new Map(
   Object.entries({
     "<Press>": "ClientLog StepsArguments StepsArgumentsWithPolicy StepsLogic " +
       "Reply StandardSchema TermReader TermWriter TermType ErlangShapes Schedule Creation Field ErlangProcess PubSub " +
-      "Events Json ClientObserver Observable Accepted Result Viewer ServeOptions PortState WorkPolicy",
+      "Events Json ClientObserver Observable Accepted Result Viewer ServeOptions PortState WorkPolicy Rendered",
     "<Press, { on: boolean }>":
       "Actor ActorHandle SpawnedActor SpawnedHandle Member MemberHandle Group GroupHandle DurableActor DurableHandle " +
       "ClassCodec PortScope EffectArgs PoolSpec PoolEvent",
@@ -101,7 +101,7 @@ const argumentsOf = new Map(
     "<Actors, Lamp>": "SpawnOptions",
     "<'a@b'>": "DeprecatedRemote",
     "<Actors>": "Node WorkIn",
-    "<Contract>": "ClientSnapshot ClientActor",
+    "<Contract>": "ClientSnapshot ClientActor OptimisticActor Prediction",
     "<{ room: Contract }>": "Client Served ServedWithSockets",
     "<{ on: 'dim' }>": "PathsIn",
     "<typeof t.int>": "ValueOf",
