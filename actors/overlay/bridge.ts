@@ -23,6 +23,7 @@ import {
   type OverlaySocketInput,
   react,
   relayTo,
+  sendFrames,
 } from "./effects.ts";
 import { socketMachine, type SocketNotice } from "../socket.ts";
 
@@ -50,6 +51,10 @@ export const bridgeMachine = setup({
     answer: effect(({ context, outbox, event }) => {
       assertReceived(event);
       react("bridge", event, context, outbox);
+    }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
     }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");
@@ -84,6 +89,8 @@ export const bridgeMachine = setup({
         "digestUnsubscribe.received": { actions: "answer" },
         "digestForwardedAck.received": { actions: "answer" },
         "digestExit.received": { actions: "answer" },
+        "frames.received": { actions: "answer" },
+        "frames.send": { actions: "sendFrames" },
         "own.received": { actions: "answer" },
         "envelope.send": { actions: "sendEnvelope" },
         "member.changed": { actions: "notifyClients" },

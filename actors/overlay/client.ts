@@ -12,8 +12,9 @@ import { effect } from "../../src/otp/mod.ts";
 import {
   clientRoundMs,
   clientSilenceMs,
+  publishedAgeMsMax,
 } from "../../src/protocol/overlay/client_session.ts";
-import { assertReceived, droppedEvent } from "./effects.ts";
+import { assertReceived, droppedEvent, sendFrames } from "./effects.ts";
 import {
   answers,
   digestOf,
@@ -25,9 +26,7 @@ import {
   postToNode,
 } from "./client_effects.ts";
 import { socketMachine } from "../socket.ts";
-
-/** Maximum number of envelopes resent at once. */
-const resentMax = 64;
+import { envelopesInFlightMax } from "../../src/protocol/overlay/envelopes/client_envelopes.ts";
 
 /** The client's state machine. `src/overlays/client.ts` provides `socket`. */
 export const overlayClientMachine = setup({
@@ -69,14 +68,18 @@ export const overlayClientMachine = setup({
       }
     }),
     resend: effect(({ context, outbox }) => {
-      const { published, ambient } = context.session;
-      for (const { bytes } of published.due(ambient.nowMs(), resentMax)) {
+      const { envelopes, ambient } = context.session;
+      const due = envelopes.pending.due(ambient.nowMs(), envelopesInFlightMax);
+      const resent = due.map(({ bytes }) => bytes);
+      for (const bytes of new Set([...resent, ...envelopes.takeUnsent()])) {
         postToNode({ type: "relay", bytes }, context, outbox);
       }
     }),
     reportDropped: effect(({ context: { session }, outbox }) => {
-      session.published.expire(session.ambient.nowMs());
-      for (const dropped of session.published.takeDropped()) {
+      const { streams, envelopes: { pending }, ambient } = session;
+      streams.sender.expire(publishedAgeMsMax, "expired", ambient.nowMs());
+      pending.expire(ambient.nowMs());
+      for (const dropped of pending.takeDropped()) {
         outbox.emit(droppedEvent(dropped));
       }
     }),
@@ -88,6 +91,7 @@ export const overlayClientMachine = setup({
       assertEvent(event, "subscription.remove");
       const { session } = context;
       if (!session.removeSubscription(event.eventType)) return;
+      if (!session.needsDigest(event.eventType)) return;
       const nowMs = session.ambient.nowMs();
       postToNode(
         session.unsubscribe([event.eventType], nowMs),
@@ -95,13 +99,27 @@ export const overlayClientMachine = setup({
         outbox,
       );
     }),
-    publish: effect(({ context, outbox, event }) => {
-      assertEvent(event, "envelope.publish");
-      const { bytes } = event.envelope;
-      postToNode({ type: "relay", bytes }, context, outbox);
+    publish: effect(({ context, outbox }) => {
+      for (const bytes of context.session.envelopes.takeUnsent()) {
+        postToNode({ type: "relay", bytes }, context, outbox);
+      }
+    }),
+    receiveFrames: effect(({ context, outbox, event }) => {
+      assertReceived(event);
+      const { session } = context;
+      const { digest, trailer } = event.value;
+      session.heard("name" in digest ? digest.name : "", trailer, event.atMs);
+      session.streams.output.takeDatagrams((_, sendings) =>
+        sendFrames({ sendings }, context, outbox)
+      );
+    }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
     }),
     settle: effect(({ context, event }) => {
-      context.session.settle(digestOf(event, "digestForwardedAck").replyId);
+      const { replyId } = digestOf(event, "digestForwardedAck");
+      context.session.envelopes.settle(replyId);
     }),
     confirm: effect(({ context: { session }, event }) => {
       const { eventTypes } = digestOf(event, "digestSubscribeAck");
@@ -119,10 +137,6 @@ export const overlayClientMachine = setup({
       const { session } = context;
       const nowMs = session.ambient.nowMs();
       const { id, payloadType } = digest;
-      const sighting = session.seen.note(id, nowMs);
-      // Without an acknowledgement, the node repeats it. Then there may be room.
-      if (sighting === "refused") return;
-      postToNode(session.received(id), context, outbox);
       if (!session.hasSubscription(payloadType)) {
         return postToNode(
           session.unsubscribe([payloadType], nowMs),
@@ -130,6 +144,10 @@ export const overlayClientMachine = setup({
           outbox,
         );
       }
+      const sighting = session.seen.note(id, nowMs);
+      // Without an acknowledgement, the node repeats it. Then there may be room.
+      if (sighting === "refused") return;
+      postToNode(session.received(id), context, outbox);
       if (sighting === "seen") return;
       outbox.emit({ type: "envelope.delivered", envelope: digest });
     }),
@@ -165,8 +183,13 @@ export const overlayClientMachine = setup({
     "overlay.leave": { actions: "sendExit" },
     "digest.received": { guard: "fromNode", actions: "answerDigest" },
     "digestSubscribeAck.received": { guard: "fromNode", actions: "confirm" },
-    "digestForwardedAck.received": { guard: "fromNode", actions: "settle" },
+    "digestForwardedAck.received": {
+      guard: "fromNode",
+      actions: ["settle", "publish"],
+    },
     "digestEvent.received": { guard: "fromNode", actions: "reportMember" },
+    "frames.received": { guard: "fromNode", actions: "receiveFrames" },
+    "frames.send": { actions: "sendFrames" },
     "own.received": { guard: "fromNode", actions: "receive" },
     "envelope.publish": { actions: "publish" },
   },
@@ -219,6 +242,7 @@ export const overlayClientMachine = setup({
                 guard: "rightAnswer",
                 target: "connected",
                 actions: [
+                  "receiveFrames",
                   "noteMembers",
                   "reportConnected",
                   "subscribeWhatIsDue",
@@ -241,7 +265,12 @@ export const overlayClientMachine = setup({
                 guard: "rightAnswer",
                 target: "connected",
                 reenter: true,
-                actions: ["noteMembers", "subscribeWhatIsDue", "resend"],
+                actions: [
+                  "receiveFrames",
+                  "noteMembers",
+                  "subscribeWhatIsDue",
+                  "resend",
+                ],
               },
               {
                 guard: "clockOff",
@@ -266,6 +295,7 @@ export const overlayClientMachine = setup({
               guard: "rightAnswer",
               target: "connected",
               actions: [
+                "receiveFrames",
                 "noteMembers",
                 "reportConnected",
                 "subscribeWhatIsDue",

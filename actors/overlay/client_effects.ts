@@ -5,16 +5,13 @@
  */
 import type { AnyRef, Outbox } from "../../src/otp/mod.ts";
 import type { ClientSession } from "../../src/protocol/overlay/client_session.ts";
-import {
-  type Envelope,
-  type Outgoing,
-  sending,
-} from "../../src/protocol/overlay/reaction.ts";
+import { type Outgoing, sending } from "../../src/protocol/overlay/reaction.ts";
 import type { SocketNotice } from "../socket.ts";
 import {
   assertReceived,
   type DigestReceived,
   type EnvelopeEvent,
+  type FramesSend,
 } from "./effects.ts";
 
 export interface OverlayClientInput {
@@ -24,10 +21,11 @@ export interface OverlayClientInput {
 export type OverlayClientEvent =
   | DigestReceived
   | SocketNotice
+  | FramesSend
   /** This process subscribes to a type, or removes a subscription. */
   | { type: "subscription.add" | "subscription.remove"; eventType: string }
   /** This process publishes an envelope, which the session has already stored. */
-  | { type: "envelope.publish"; envelope: Envelope }
+  | { type: "envelope.publish" }
   /** Announces to the node that the client leaves. */
   | { type: "overlay.leave" };
 

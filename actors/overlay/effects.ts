@@ -5,17 +5,21 @@
  */
 import type { EventObject } from "xstate";
 import type { AnyRef, Outbox } from "../../src/otp/mod.ts";
-import type { Endpoint, Received } from "../../src/ports/world.ts";
+import type { Endpoint, Received, Sending } from "../../src/ports/world.ts";
 import { secondsOf } from "../../src/protocol/overlay/ack_rows.ts";
 import type { Answers } from "../../src/protocol/overlay/answers.ts";
 import type { OverlayState } from "../../src/protocol/overlay/state.ts";
-import type { DeliveryPlan } from "../../src/protocol/overlay/delivery.ts";
+import {
+  type DeliveryPlan,
+  recipientsOf,
+} from "../../src/protocol/overlay/delivery.ts";
 import {
   type Envelope,
   type Incoming,
   type Outgoing,
   type Reaction,
   sending,
+  type StreamEvent,
 } from "../../src/protocol/overlay/reaction.ts";
 import type {
   Attempt,
@@ -57,8 +61,15 @@ export function assertReceived<Event extends EventObject>(
   }
 }
 
+/** Sends datagrams of streams. Their senders retransmit what a closed socket or a crash loses. */
+export interface FramesSend {
+  readonly type: "frames.send";
+  readonly sendings: readonly Sending<Outgoing>[];
+}
+
 /** Commands to the overlay's socket actors. */
 export type OverlayCommand =
+  | FramesSend
   /** Sends an envelope to these members, for the first time or again. */
   | { readonly type: "envelope.send" } & Attempt
   /** Announces to other nodes that this one leaves. */
@@ -67,8 +78,10 @@ export type OverlayCommand =
   | { readonly type: "settings.changed" };
 
 export type EnvelopeEvent =
+  /** A member has dropped events for this process. */
+  | { readonly type: "digests.missed"; readonly member: string }
   /** For subscribers in this process. */
-  | { readonly type: "envelope.delivered"; readonly envelope: Envelope }
+  | { readonly type: "envelope.delivered"; readonly envelope: StreamEvent }
   | {
     /** The envelope was sent to other members. */
     readonly type: "digest.forwarded";
@@ -86,7 +99,7 @@ export type EnvelopeEvent =
     readonly id: string;
     /** These recipients. */
     readonly to: readonly string[];
-    readonly reason: DropReason | "no_subscriber" | "slow_subscriber";
+    readonly reason: DropReason | "slow_subscriber";
   };
 
 export interface OverlaySocketContext extends OverlaySocketInput {
@@ -105,6 +118,21 @@ export function react(
   perform(reaction, context, outbox);
   const { delivery } = reaction;
   if (delivery) deliver(delivery, context.paths, outbox);
+  const own = side === "bridge" ? "clients" : "nodes";
+  context.state.streams.output.takeDatagrams((socket, sendings) => {
+    const event: FramesSend = { type: "frames.send", sendings };
+    if (socket === own) sendFrames(event, context, outbox);
+    else outbox.sendToPath(context.paths[socket], event);
+  });
+}
+
+export function sendFrames(
+  { sendings }: Pick<FramesSend, "sendings">,
+  { udp }: Pick<OverlaySocketContext, "udp">,
+  outbox: Outbox,
+): void {
+  if (!udp) return;
+  for (const each of sendings) outbox.sendTo(udp, each);
 }
 
 /** Sends a message to an endpoint, or to the group if `to` is undefined. Does nothing while the socket is closed. */
@@ -152,13 +180,13 @@ export function deliver(
 ): void {
   const emit = (event: EnvelopeEvent) => outbox.emit(event);
   if (plan.isForUs) emit({ type: "envelope.delivered", envelope });
-  const { toClients, toNodes } = plan;
-  const to = [...toClients, ...toNodes];
-  const { id, payloadType: digest, bytes } = envelope;
+  const to = recipientsOf(plan);
+  const { id, payloadType: digest } = envelope;
+  const { bytes } = plan;
   if (to.length > 0) {
     emit({ type: "digest.forwarded", digest, id, to });
-    sendEnvelope({ id, bytes }, plan, paths, outbox);
-  } else if (!plan.isForUs) {
+    if (bytes) sendEnvelope({ id, bytes }, plan, paths, outbox);
+  } else if (!plan.isForUs && !plan.isAccounted) {
     emit({ type: "digest.dropped", digest, id, to, reason: "no_subscriber" });
   }
 }

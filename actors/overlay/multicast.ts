@@ -18,6 +18,7 @@ import {
   type OverlaySocketInput,
   post,
   react,
+  sendFrames,
 } from "./effects.ts";
 import type { Sending } from "../../src/ports/world.ts";
 import type { Outgoing } from "../../src/protocol/overlay/reaction.ts";
@@ -83,6 +84,14 @@ export const multicastMachine = setup({
       if (context.state.groupAcks.dueAtMs === undefined) return;
       outbox.sendTo<MulticastEvent>(self, { type: "answer.requested" });
     }),
+    greet: effect(({ context: { state: { streams, ambient }, answers } }) =>
+      streams.opened((isFirst) => {
+        if (!isFirst) return;
+        streams.output.post(answers.presence(ambient.nowMs()), {
+          socket: "nodes",
+        });
+      })
+    ),
     sendDigest: effect(({ context, outbox }) => {
       const { state, answers } = context;
       const nowMs = state.ambient.nowMs();
@@ -114,10 +123,15 @@ export const multicastMachine = setup({
       assertEvent(event, "datagram.send");
       post(event.value, event.to, context, outbox);
     }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
+    }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");
       context.state.expectEcho(event.id);
-      const message = { type: "relay", bytes: event.bytes } as const;
+      const trailer = context.state.streams.trailer();
+      const message = { type: "relay", bytes: event.bytes, trailer } as const;
       post(message, undefined, context, outbox);
     }),
   },
@@ -131,7 +145,10 @@ export const multicastMachine = setup({
       description: "The socket is not open yet.",
       tags: "waiting",
       on: {
-        "socket.ready": { target: "gossiping", actions: "rememberSocket" },
+        "socket.ready": {
+          target: "gossiping",
+          actions: ["rememberSocket", "greet"],
+        },
       },
     },
     gossiping: {
@@ -149,6 +166,8 @@ export const multicastMachine = setup({
         "digestExit.received": { actions: "receive" },
         "digestSubscribe.received": { actions: "receive" },
         "digestUnsubscribe.received": { actions: "receive" },
+        "frames.received": { actions: "receive" },
+        "frames.send": { actions: "sendFrames" },
         "own.received": { actions: "receive" },
       },
       states: {

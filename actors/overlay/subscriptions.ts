@@ -35,7 +35,7 @@ const behindSweepMs = 50;
 /** Maximum number of envelopes resent in one sweep. */
 export const resentMax = 256;
 
-const sweep = ["endStale", "resend", "reportDropped"] as const;
+const sweep = ["endStale", "expireStreams", "resend", "reportDropped"] as const;
 
 export const subscriptionsMachine = setup({
   types: {
@@ -67,7 +67,8 @@ export const subscriptionsMachine = setup({
         const plan = { toClients, toNodes };
         sendEnvelope({ id, bytes }, plan, paths, outbox);
       }
-      const isPending = redelivery.size > 0;
+      const isPending = redelivery.size > 0 ||
+        !context.state.streams.sender.isIdle;
       if (attempts.length === resentMax) {
         outbox.sendTo(self, { type: "sweep.unfinished" });
       } else if (isPending === (self.getSnapshot().value === "idle")) {
@@ -77,6 +78,9 @@ export const subscriptionsMachine = setup({
     }),
     endStale: effect(({ context: { state } }) =>
       state.endStaleSubscriptions(state.ambient.nowMs())
+    ),
+    expireStreams: effect(({ context: { state } }) =>
+      state.streams.sweep(state.ambient.nowMs())
     ),
     reportDropped: effect(({ context: { state }, outbox }) => {
       for (const dropped of state.redelivery.takeDropped()) {

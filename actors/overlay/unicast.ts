@@ -19,6 +19,7 @@ import {
   post,
   react,
   relayTo,
+  sendFrames,
 } from "./effects.ts";
 import { socketMachine, type SocketNotice } from "../socket.ts";
 
@@ -59,6 +60,11 @@ export const unicastMachine = setup({
       assertReceived(event);
       react("unicast", event, context, outbox);
     }),
+    greet: effect(({ context: { reactions, seeds, ownAddresses } }) =>
+      reactions.introductions.start(
+        seeds().filter((seed) => !ownAddresses().includes(seed)),
+      )
+    ),
     gossip: effect(({ context, outbox }) => {
       const { state, answers, seeds, ownAddresses } = context;
       const { registry, settings: { port }, ambient } = state;
@@ -71,9 +77,17 @@ export const unicastMachine = setup({
         ownAddresses: ownAddresses(),
         port,
       };
-      for (const target of gossipTargets(choice, ambient.random)) {
+      const targets = new Set([
+        ...gossipTargets(choice, ambient.random),
+        ...context.reactions.introductions.indirect(),
+      ]);
+      for (const target of targets) {
         post(answers.presence(nowMs), target, context, outbox);
       }
+    }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
     }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");
@@ -102,7 +116,10 @@ export const unicastMachine = setup({
       description: "The port is not open yet.",
       tags: "waiting",
       on: {
-        "socket.ready": { target: "gossiping", actions: "rememberSocket" },
+        "socket.ready": {
+          target: "gossiping",
+          actions: ["rememberSocket", "greet"],
+        },
       },
     },
     gossiping: {
@@ -120,6 +137,8 @@ export const unicastMachine = setup({
         "digestUnsubscribe.received": { actions: "answer" },
         "digestForwardedAck.received": { actions: "answer" },
         "digestExit.received": { actions: "answer" },
+        "frames.received": { actions: "answer" },
+        "frames.send": { actions: "sendFrames" },
         "own.received": { actions: "answer" },
         "envelope.send": { actions: "sendEnvelope" },
         "member.changed": { actions: "notifyClients" },

@@ -16,11 +16,18 @@ export class EventQueue<Event>
   readonly #readers: ((result: Result<Event>) => void)[] = [];
   readonly #eventsMax: number;
   readonly #onClose: () => void;
+  readonly #bytesOf: (event: Event) => number;
+  #bytes = 0;
   #dropped = 0;
   #isClosed = false;
 
   /** Holds up to `eventsMax` events. Calls `onClose` once. */
-  constructor(eventsMax: number, onClose: () => void) {
+  constructor(
+    eventsMax: number,
+    onClose: () => void,
+    bytesOf: (event: Event) => number = () => 0,
+  ) {
+    this.#bytesOf = bytesOf;
     this.#eventsMax = eventsMax;
     this.#onClose = onClose;
   }
@@ -28,6 +35,11 @@ export class EventQueue<Event>
   /** Number of events dropped because the reader was too slow. */
   get dropped(): number {
     return this.#dropped;
+  }
+
+  /** The size of the waiting events, by `bytesOf`. */
+  get bytes(): number {
+    return this.#bytes;
   }
 
   /** Adds an event. Returns the event that was dropped to make room, if any. */
@@ -38,9 +50,21 @@ export class EventQueue<Event>
       reader({ done: false, value: event });
       return undefined;
     }
+    this.#bytes += this.#bytesOf(event);
     if (this.#events.push(event) <= this.#eventsMax) return undefined;
+    return this.dropOldest();
+  }
+
+  /** Drops the event that has waited longest, and returns it. */
+  dropOldest(): Event {
     this.#dropped++;
-    return this.#events.shift();
+    return this.#shift();
+  }
+
+  #shift(): Event {
+    const event = this.#events.shift()!;
+    this.#bytes -= this.#bytesOf(event);
+    return event;
   }
 
   /** Accepts no more events. The reader still receives those in the queue. */
@@ -53,7 +77,7 @@ export class EventQueue<Event>
 
   next(): Promise<Result<Event>> {
     if (this.#events.length > 0) {
-      return Promise.resolve({ done: false, value: this.#events.shift()! });
+      return Promise.resolve({ done: false, value: this.#shift() });
     }
     if (this.#isClosed) return Promise.resolve(end);
     return new Promise((resolve) => void this.#readers.push(resolve));

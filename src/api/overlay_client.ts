@@ -29,10 +29,11 @@ export interface OverlayClient extends AsyncDisposable {
    *
    * @param fields The event's fields, each with its Thrift id and type.
    * @returns The event's id.
+   * @throws {RangeError} If the fields take more than 1 MiB.
    * @throws {OverlayError} If too many events wait for the node (`queue_full`), or the client has ended (`stopped`).
    */
   publish(eventType: string, fields: readonly ThriftField[]): string;
-  /** Leaves the overlay. You can call it more than once. */
+  /** Waits up to two seconds for published events, and leaves the overlay. You can call it more than once. */
   close(): Promise<void>;
 }
 
@@ -69,6 +70,8 @@ export type ClientNotification =
     /** Number of refused datagrams since the last report. */
     readonly count: number;
   }
+  /** A publisher has dropped events that this client may not have received. Later ones follow. */
+  | { readonly type: "digests_missed" }
   /** A published event may not have reached the node, or a subscription had no room for a received one. */
   | {
     readonly type: "digest_dropped";
@@ -79,8 +82,14 @@ export type ClientNotification =
      * - `expired`: the node did not acknowledge it within a minute
      * - `queue_full`: removed to make room for newer events
      * - `stopped`: the client ended before the node acknowledged it
-     * - `slow_subscriber`: a subscription already held 4,096 events
+     * - `slow_subscriber`: a subscription already held 4,096 events or 48 MiB
+     * - `too_large`: the node is older than Rookery 0.6, and takes about 12,000 bytes
      */
-    readonly reason: "expired" | "queue_full" | "stopped" | "slow_subscriber";
+    readonly reason:
+      | "expired"
+      | "queue_full"
+      | "stopped"
+      | "slow_subscriber"
+      | "too_large";
   }
   | Extract<NodeNotification, { type: "listener_failed" }>;

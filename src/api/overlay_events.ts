@@ -83,7 +83,8 @@ export type OverlayNotification =
      * - `expired`: not acknowledged within `redelivery_age_max`
      * - `too_many_attempts`: not acknowledged after `redelivery_retry_max` attempts
      * - `queue_full`: removed to make room for newer events of the same sender
-     * - `slow_subscriber`: a subscription of this process already held 4,096 events
+     * - `slow_subscriber`: a subscription of this process already held 4,096 events or 48 MiB
+     * - `too_large`: the member is older than Rookery 0.6 or one of gossiperl's, and takes about 12,000 bytes
      * - `unsubscribed`: the member unsubscribed before it acknowledged the event
      * - `stopped`: the overlay or its node stopped
      */
@@ -94,7 +95,14 @@ export type OverlayNotification =
       | "queue_full"
       | "slow_subscriber"
       | "unsubscribed"
+      | "too_large"
       | "stopped";
+  }
+  /** A member has dropped events that this node may not have received. Later ones follow. */
+  | {
+    readonly type: "digests_missed";
+    readonly overlay: string;
+    readonly member: string;
   }
   /** The node refused messages. Reported at most once a second for each reason. */
   | {
@@ -130,6 +138,7 @@ const types: Readonly<Record<OverlayNotification["type"], true>> = {
   member_out: true,
   digest_forwarded: true,
   digest_dropped: true,
+  digests_missed: true,
   digests_refused: true,
   sender_limited: true,
 };

@@ -30,7 +30,7 @@ export interface Overlays {
    * @throws {OverlayError} If there is no such overlay or a new address is taken. The old settings stay in effect.
    */
   reconfigure(name: string, settings: OverlaySettings): Promise<void>;
-  /** Leaves and stops an overlay. Returns false if there was none. */
+  /** Waits up to two seconds for published events, then leaves and stops an overlay. Returns false if there was none. */
   remove(name: string): Promise<boolean>;
   /**
    * The settings in effect, with all defaults filled in. Keys and secrets are opaque.
@@ -63,6 +63,7 @@ export interface Overlays {
    * @param fields The event's fields, each with its Thrift id and type.
    * @param to Sends the event only to this address, once and without acknowledgement.
    * @returns The event's id.
+   * @throws {RangeError} If the fields take more than 1 MiB, or with `to` about 12,000 bytes.
    * @throws {OverlayError} If too many events wait for acknowledgements (`queue_full`), if there is no such overlay, or
    * if the socket for `to` is not open.
    */

@@ -26,6 +26,42 @@ export interface Drops {
   readonly count: number;
 }
 
+/** What one overlay keeps for its subscribers. */
+export interface Backlog {
+  readonly overlay: string;
+  readonly events: number;
+  readonly bytes: number;
+  readonly retransmissions: number;
+}
+
+export function backlogFamilies(
+  backlogs: readonly Backlog[],
+): readonly Family[] {
+  const samples = (key: Exclude<keyof Backlog, "overlay">): Sample[] =>
+    backlogs.map((each) => ({ labels: [each.overlay], value: each[key] }));
+  return [
+    gauge(
+      "rookery_overlay_backlog_events",
+      "Events that subscribers have not acknowledged, counted for each stream.",
+      ["overlay"],
+      samples("events"),
+    ),
+    gauge(
+      "rookery_overlay_backlog_bytes",
+      "Estimated memory of the events that wait in streams.",
+      ["overlay"],
+      samples("bytes"),
+    ),
+    {
+      name: "rookery_overlay_retransmissions_total",
+      help: "Segments and envelopes that were sent again.",
+      type: "counter",
+      labels: ["overlay"],
+      samples: samples("retransmissions"),
+    },
+  ];
+}
+
 export function sampledFamilies(
   node: Node,
   root: AnyRef,

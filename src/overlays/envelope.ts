@@ -4,7 +4,11 @@
  * @module
  */
 import type { OverlayEvent } from "../api/overlays.ts";
-import { isBuiltIn } from "../protocol/overlay/events.ts";
+import {
+  eventTypeRule,
+  isBuiltIn,
+  isEventType,
+} from "../protocol/overlay/events.ts";
 import {
   decodeFields,
   encodeEnvelope,
@@ -13,12 +17,42 @@ import {
   isKnownType,
   type ThriftField,
 } from "../wire/gossiperl/mod.ts";
+import {
+  PAYLOAD_BYTES_MAX,
+  type StreamEvent,
+} from "../wire/gossiperl/batch.ts";
 
 /** Maximum size of a received datagram in bytes. */
 export const datagramBytesMax = 16_384;
 
 /**
- * Encodes an event that a user publishes.
+ * Encodes the fields of an event that a user publishes.
+ *
+ * @throws {TypeError} If the type is reserved or invalid, or a field doesn't match its type.
+ * @throws {RangeError} If they take more than 1 MiB.
+ */
+export function ownPayload(
+  payloadType: string,
+  fields: readonly ThriftField[],
+): Uint8Array {
+  if (!isEventType(payloadType)) {
+    const shown = String(JSON.stringify(payloadType)).slice(0, 80);
+    throw new TypeError(`Cannot publish ${shown}: ${eventTypeRule}`);
+  }
+  if (isBuiltIn(payloadType) || isKnownType(payloadType)) {
+    throw new TypeError(
+      `Cannot publish ${payloadType}: gossiperl reserves this type`,
+    );
+  }
+  const payload = encodeFields(fields);
+  if (payload.length <= PAYLOAD_BYTES_MAX) return payload;
+  throw new RangeError(
+    `Cannot publish ${payloadType}: the event takes ${payload.length} bytes; the limit is ${PAYLOAD_BYTES_MAX}`,
+  );
+}
+
+/**
+ * Encodes an event that a user sends in a single datagram.
  *
  * @param codec Limits the size of an envelope.
  * @throws {TypeError} If the type is reserved or invalid, or a field doesn't match its type.
@@ -30,12 +64,7 @@ export function ownEnvelope(
   id: string,
   codec: { envelopeBytesMax(datagramBytesMax: number): number },
 ): Envelope {
-  if (isBuiltIn(payloadType) || isKnownType(payloadType)) {
-    throw new TypeError(
-      `Cannot publish ${payloadType}: gossiperl reserves this type`,
-    );
-  }
-  const payload = encodeFields(fields);
+  const payload = ownPayload(payloadType, fields);
   const bytes = encodeEnvelope({ id, payloadType, payload });
   const bytesMax = codec.envelopeBytesMax(datagramBytesMax);
   if (bytes.length > bytesMax) {
@@ -48,8 +77,10 @@ export function ownEnvelope(
 
 /** Decodes an envelope for subscribers. */
 export function eventOf(
-  { id, payloadType: type, payload }: Envelope,
+  { id, payloadType: type, payload: view }: StreamEvent,
 ): OverlayEvent {
+  // A view would retain its whole batch.
+  const payload = view.slice();
   return { type, id, fields: fieldsOf(payload), payload };
 }
 

@@ -11,8 +11,10 @@ import {
 } from "../../actors/overlay/effects.ts";
 import { OverlayError, type OverlayEvent } from "../api/overlays.ts";
 import type { AnyRef } from "../otp/mod.ts";
-import { accept } from "../protocol/overlay/delivery.ts";
-import type { Envelope } from "../protocol/overlay/reaction.ts";
+import { eventTypeRule } from "../protocol/overlay/events.ts";
+import type { StreamEvent } from "../protocol/overlay/reaction.ts";
+import type { Outcome } from "../protocol/overlay/streams/output.ts";
+import { Flushes } from "./flushes.ts";
 import type { Dropped } from "../protocol/overlay/redelivery.ts";
 import { eventOf } from "./envelope.ts";
 import { Subscribers, type Subscription } from "./subscription.ts";
@@ -30,6 +32,7 @@ interface MessagesHost {
 }
 
 export class Messages {
+  readonly flushes: Flushes;
   readonly #host: MessagesHost;
   readonly #subscribers = new Subscribers(({ type: digest, id }) => {
     const to = [this.#host.parts().state.settings.member_name];
@@ -37,10 +40,17 @@ export class Messages {
     this.emitted({ type: "digest.dropped", digest, id, to, reason });
   });
 
+  readonly #outbox = {
+    emit: (event: EnvelopeEvent): void => this.emitted(event),
+    sendToPath: (path: string, event: { type: string }): void =>
+      this.#host.supervisor()?.system.get(path)?.send(event),
+  };
   #isReporting = false;
 
   constructor(host: MessagesHost) {
     this.#host = host;
+    const { state: { streams, redelivery }, world: { clock } } = host.parts();
+    this.flushes = new Flushes(streams, redelivery, clock);
   }
 
   /**
@@ -48,26 +58,43 @@ export class Messages {
    *
    * @throws {OverlayError} If too many envelopes wait for acknowledgements.
    */
-  publish(envelope: Envelope): void {
+  publish(envelope: StreamEvent): void {
     const { state, name, paths } = this.#host.parts();
-    const { ambient, crossings, redelivery } = state;
-    const source = { from: "us" } as const;
-    const copy = { source, sighting: "new", sender: "" } as const;
-    const plan = accept(envelope, copy, state, ambient.nowMs());
+    const source = { kind: "us", sender: "" } as const;
+    const plan = state.dispatch.accept(envelope, source, state.ambient.nowMs());
     this.#reportDropped();
     if (!plan) {
       const message =
-        `Cannot publish in overlay ${name}: ${redelivery.size} events wait for acknowledgements. Publish it again later`;
+        `Cannot publish in overlay ${name}: too many events wait for acknowledgements. Publish it again later`;
       throw new OverlayError(message, "queue_full");
     }
-    crossings.note("us", plan);
-    const outbox = {
-      emit: (event: EnvelopeEvent) => this.emitted(event),
-      sendToPath: (path: string, event: { type: string }) =>
-        this.#host.supervisor()?.system.get(path)?.send(event),
-    };
-    deliver({ envelope, plan }, paths, outbox);
+    deliver({ envelope, plan }, paths, this.#outbox);
   }
+
+  /** Waits until subscribers have what was published so far. Returns the members that are silent and still lack some. */
+  async flush(): Promise<readonly string[]> {
+    const { streams, redelivery, ambient } = this.#host.parts().state;
+    const calledAtMs = ambient.nowMs();
+    await this.flushes.flush();
+    const absent = streams.sender.pending()
+      .filter((stream) => stream.isAbsent(ambient.nowMs()))
+      .map(({ to }) => streams.directory.subscriber(to)!.link.name);
+    return [
+      ...new Set([...absent, ...redelivery.awaited(-Infinity, calledAtMs)]),
+    ];
+  }
+
+  /** Passes on an outcome of the overlay's streams. */
+  readonly handle = (outcome: Outcome): void => {
+    switch (outcome.type) {
+      case "routed":
+        return deliver(outcome, this.#host.parts().paths, this.#outbox);
+      case "dropped":
+        return this.emitted(droppedEvent(outcome));
+      case "missed":
+        return this.emitted({ type: "digests.missed", member: outcome.member });
+    }
+  };
 
   /**
    * Subscribes this process.
@@ -108,7 +135,11 @@ export class Messages {
 
   /** Ends all subscriptions, and reports unacknowledged envelopes as dropped. */
   end(): void {
-    this.#host.parts().state.redelivery.end();
+    const { streams, redelivery, ambient } = this.#host.parts().state;
+    streams.end(ambient.nowMs());
+    streams.output.takeOutcomes(Infinity).forEach(this.handle);
+    redelivery.end();
+    this.flushes.end();
     this.#reportDropped();
     this.#subscribers.close();
   }
@@ -140,7 +171,7 @@ export class Messages {
     if (!refusal) return undefined;
     const why = refusal === "subscriptions_full"
       ? `it already has ${subscriptions_max} subscriptions. Increase subscriptions_max`
-      : "a type needs 1 to 255 bytes and no control characters";
+      : eventTypeRule;
     const message =
       `Cannot subscribe to ${eventType} in overlay ${name}: ${why}`;
     return new OverlayError(message, refusal);

@@ -97,7 +97,7 @@ export class RunningOverlay {
   /** Starts its actors again after the supervisor of all overlays has restarted. */
   restore(): void {
     if (this.#isReplaced) return;
-    const spec = overlayChild(this.#parts);
+    const spec = overlayChild(this.#parts, this.messages.handle);
     this.#host.supervisor()?.send({ type: "child.start", spec });
   }
 
@@ -138,6 +138,8 @@ export class RunningOverlay {
 
   /** Announces to other nodes that this one leaves. */
   leave(): void {
+    this.#parts.state.streams.receiver.acknowledgeAll();
+    this.actor(`overlays/${this.name}/streams`)?.send({ type: "streams.run" });
     this.actor(this.#parts.paths.nodes)?.send({ type: "overlay.leave" });
   }
 
@@ -210,7 +212,10 @@ export class RunningOverlay {
     return this.#bound(socketsOf(this.settings), () => {
       const supervisor = this.#host.supervisor();
       if (supervisor) {
-        return void startChild(supervisor, overlayChild(this.#parts));
+        return void startChild(
+          supervisor,
+          overlayChild(this.#parts, this.messages.handle),
+        );
       }
       const message = `Cannot start overlay ${this.name}: the node has stopped`;
       throw new OverlayError(message, "stopped");

@@ -4,8 +4,8 @@
  * @module
  */
 import type { AnyRef } from "../otp/mod.ts";
-import type { Drops } from "../metrics/node_samples.ts";
-import { ownEnvelope } from "./envelope.ts";
+import type { Backlog, Drops } from "../metrics/node_samples.ts";
+import { ownEnvelope, ownPayload } from "./envelope.ts";
 import { type EmittedInOverlay, warningsOf } from "./events.ts";
 import {
   type MemberView,
@@ -45,6 +45,8 @@ export class RunningOverlays implements Overlays {
   readonly #running = new Map<string, RunningOverlay>();
   /** Numbers of dropped deliveries by overlay and reason. Includes removed overlays. */
   readonly #dropped = new Map<string, Map<string, number>>();
+  /** Removed overlays that still wait for acknowledgements. */
+  readonly #leaving = new Map<string, RunningOverlay>();
   #hasEnded = false;
 
   constructor(host: OverlaysHost) {
@@ -68,6 +70,11 @@ export class RunningOverlays implements Overlays {
     if (this.#running.has(name)) {
       const message = `Cannot start overlay ${name}: it already exists`;
       throw new OverlayError(message, "exists");
+    }
+    for (const other of this.#leaving.values()) {
+      const isInTheWay = other.name === name ||
+        other.settings.port === settings.port;
+      if (isInTheWay) this.#finishRemoval(other);
     }
     const overlay = new RunningOverlay(
       settings,
@@ -120,10 +127,12 @@ export class RunningOverlays implements Overlays {
   async remove(name: string): Promise<boolean> {
     const overlay = this.#running.get(name);
     if (!overlay) return false;
-    overlay.leave();
-    const stopped = this.#stop(overlay);
-    this.#host.publish({ type: "overlay_stopped", overlay: name });
-    await stopped;
+    this.#running.delete(name);
+    this.#leaving.set(name, overlay);
+    const drained = overlay.messages.flushes.drain();
+    if (drained) await drained;
+    this.#finishRemoval(overlay);
+    await this.#host.world.udp.settled?.();
     return true;
   }
 
@@ -145,7 +154,7 @@ export class RunningOverlays implements Overlays {
   }
 
   subscriptions(name: string): readonly DigestSubscription[] {
-    return this.#of(name).parts.state.subscriptions.all();
+    return this.#of(name).parts.state.allSubscriptions();
   }
 
   subscribe(name: string, eventTypes: readonly string[]): OverlaySubscription {
@@ -160,11 +169,44 @@ export class RunningOverlays implements Overlays {
   ): string {
     const overlay = this.#of(name);
     const { codec, state } = overlay.parts;
-    const id = state.ownId();
-    const envelope = ownEnvelope(eventType, fields, id, codec);
-    if (to) overlay.sendTo(to, envelope.bytes);
-    else overlay.messages.publish(envelope);
-    return id;
+    if (to) {
+      const { id, bytes } = ownEnvelope(
+        eventType,
+        fields,
+        state.ownId(),
+        codec,
+      );
+      overlay.sendTo(to, bytes);
+      return id;
+    }
+    const payload = ownPayload(eventType, fields);
+    const event = state.streams.ids.eventOf(eventType, payload);
+    overlay.messages.publish(event);
+    return event.id;
+  }
+
+  /** Waits until subscribers have what was published so far. Returns the members that are silent and still lack some. */
+  async flush(name: string): Promise<readonly string[]> {
+    return await this.#of(name).messages.flush();
+  }
+
+  /** Waits briefly for events that are on their way. Undefined if there are none. */
+  drain(limitMs: number): Promise<unknown> | undefined {
+    const waits = [...this.#running.values(), ...this.#leaving.values()]
+      .flatMap(({ messages }) => messages.flushes.drain(limitMs) ?? []);
+    return waits.length > 0 ? Promise.all(waits) : undefined;
+  }
+
+  /** What waits for acknowledgements in each overlay, and how much was sent again. */
+  backlogs(): readonly Backlog[] {
+    return [...this.#running].map(([overlay, { parts: { state } }]) => {
+      const { streams: { sender }, redelivery } = state;
+      const events = sender.pending()
+        .reduce((sum, stream) => sum + stream.backlog(), redelivery.size);
+      const retransmissions = sender.retransmissions +
+        redelivery.retransmissions;
+      return { overlay, events, bytes: sender.bytes, retransmissions };
+    });
   }
 
   /** Numbers of envelopes that passed between the group, clients and this process. */
@@ -182,6 +224,7 @@ export class RunningOverlays implements Overlays {
 
   /** Leaves all overlays before the node stops. */
   leave(): void {
+    for (const overlay of this.#leaving.values()) this.#finishRemoval(overlay);
     for (const overlay of this.#running.values()) overlay.leave();
   }
 
@@ -206,7 +249,7 @@ export class RunningOverlays implements Overlays {
     const isSilent = port !== undefined ||
       inner !== undefined && inner !== "socket";
     if (overlay === undefined || actor === undefined || isSilent) return;
-    const running = this.#running.get(overlay);
+    const running = this.#running.get(overlay) ?? this.#leaving.get(overlay);
     ref.on(
       "*",
       (emitted: EmittedInOverlay) => running?.emitted(emitted, actor),
@@ -249,6 +292,14 @@ export class RunningOverlays implements Overlays {
     const overlay = this.#running.get(name);
     if (overlay) return overlay;
     throw new OverlayError(`Overlay ${name} does not exist`, "missing");
+  }
+
+  #finishRemoval(overlay: RunningOverlay): void {
+    if (this.#leaving.get(overlay.name) !== overlay) return;
+    this.#leaving.delete(overlay.name);
+    overlay.leave();
+    overlay.stop();
+    this.#host.publish({ type: "overlay_stopped", overlay: overlay.name });
   }
 
   /** Stops an overlay. Resolves once its sockets are closed. */

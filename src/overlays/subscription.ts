@@ -9,13 +9,16 @@ import type { OverlayEvent, OverlaySubscription } from "../api/overlays.ts";
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped and counted. */
 export const overlayEventsMax = 4_096;
 
+/** The same limit for their payloads. It holds 4,096 of the largest events that fit into a datagram. */
+export const overlayBytesMax = 48 * 1_024 * 1_024;
+
 export class Subscription extends EventQueue<OverlayEvent>
   implements OverlaySubscription {
   readonly eventTypes: ReadonlySet<string>;
 
   /** Calls `onClose` once. */
   constructor(eventTypes: ReadonlySet<string>, onClose: () => void) {
-    super(overlayEventsMax, onClose);
+    super(overlayEventsMax, onClose, ({ payload }) => payload.length);
     this.eventTypes = eventTypes;
   }
 }
@@ -46,6 +49,9 @@ export class Subscribers {
       if (!subscription.eventTypes.has(event.type)) continue;
       const missed = subscription.push(event);
       if (missed) this.#missed(missed);
+      while (subscription.bytes > overlayBytesMax) {
+        this.#missed(subscription.dropOldest());
+      }
     }
   }
 

@@ -23,6 +23,7 @@ import {
 import { ownRow, type RowsView, secondsOf, takeRows } from "./ack_rows.ts";
 import type { OverlayState } from "./state.ts";
 import type { MemberKind, MemberRecord } from "./member.ts";
+import { TRAILER_BYTES } from "../../wire/gossiperl/trailer.ts";
 
 /** Returns the size of the largest envelope that fits into a datagram of the given size. */
 export type EnvelopeBytesMax = (datagramBytesMax: number) => number;
@@ -67,14 +68,19 @@ export class Answers {
     const { member_name: name, port, secret } = settings;
     const heartbeat = this.#second(nowMs);
     const id = ambient.uuid();
-    return this.digest({ type: "digest", name, port, heartbeat, id, secret });
+    const { streams, envelopes } = this.#state;
+    return {
+      ...this.digest({ type: "digest", name, port, heartbeat, id, secret }),
+      trailer: streams.trailer(!settings.multicast && envelopes.wantsLists),
+    };
   }
 
   /** The digest that announces that this node leaves. */
   leave(nowMs: number): Outgoing {
     const { member_name: name, secret } = this.#state.settings;
     const heartbeat = this.#second(nowMs);
-    return this.digest({ type: "digestExit", name, heartbeat, secret });
+    const exit = this.digest({ type: "digestExit", name, heartbeat, secret });
+    return { ...exit, trailer: this.#state.streams.trailer() };
   }
 
   /**
@@ -84,14 +90,16 @@ export class Answers {
   ackTo(requester: MemberRecord, replyId: string, nowMs: number): Outgoing {
     const { kind } = requester;
     const view = this.#state.ackRows.rows(kind, nowMs);
-    const room = this.#room("digestAck", replyId, kind);
+    const room = this.#room("digestAck", replyId, kind) - TRAILER_BYTES;
     const { lists } = this.#keptFor(kind, view.version, room, nowMs);
     const place = requester.rowsCursor % Math.max(1, view.rows.length);
     const list = lists.get(place) ??
       this.#listFor(requester, view, room, nowMs);
     if (lists.size < listsKeptMax) lists.set(place, list);
     requester.rowsCursor = list.cursor;
-    return this.#list("digestAck", replyId, list.rows, nowMs);
+    const ack = this.#list("digestAck", replyId, list.rows, nowMs);
+    if (requester.isOlder) return ack;
+    return { ...ack, trailer: this.#state.streams.trailer() };
   }
 
   /** Answers the group if an answer is due. See {@linkcode GroupAcks}. */
@@ -112,11 +120,28 @@ export class Answers {
 
   /** The subscriptions to send to the group now. Call it right after sending our digest. */
   subscriptionsToGroup(nowMs: number): readonly Outgoing[] {
-    const { subscriptions, groupSubscriptions, groupAcks, ambient } =
-      this.#state;
-    const rows = groupSubscriptions.take(subscriptions.shareable(), nowMs);
+    const { envelopes, groupSubscriptions, groupAcks, ambient } = this.#state;
+    if (!envelopes.hasOlderNodes) return [];
+    const rows = groupSubscriptions.take(this.shareable(nowMs), nowMs);
     const replyId = groupAcks.lastRequestId || ambient.uuid();
     return this.subscriptions(rows, replyId, nowMs);
+  }
+
+  /** The rows for the group, or for a unicast node. Only the latter needs those of other nodes that read streams. */
+  shareable(nowMs: number, requester?: string): readonly DigestSubscription[] {
+    const { subscriptions, settings: { member_name: memberName } } =
+      this.#state;
+    const heartbeat = this.#second(nowMs);
+    const ours = new Map<string, DigestSubscription>();
+    const others: DigestSubscription[] = [];
+    const paged = this.#state.pagedSubscriptions().filter(({ origin }) =>
+      requester === undefined ? origin === memberName : origin !== requester
+    );
+    for (const row of [...subscriptions.shareable(requester), ...paged]) {
+      if (row.origin !== memberName) others.push(row);
+      else ours.set(row.eventType, { ...row, memberName, heartbeat });
+    }
+    return [...ours.values(), ...others];
   }
 
   /** Splits subscriptions into as many packets as they need. */

@@ -5,12 +5,15 @@
  * @module
  */
 import type { DigestAck, DigestMember } from "../../wire/gossiperl/digests.ts";
-import type { Envelope } from "../../wire/gossiperl/envelope.ts";
+import type { StreamEvent } from "../../wire/gossiperl/batch.ts";
+import type { Trailer } from "../../wire/gossiperl/frames.ts";
 import type { Outgoing } from "../../wire/gossiperl/message.ts";
 import { secondsOf } from "./ack_rows.ts";
 import type { ResolvedClient } from "./client_settings.ts";
 import type { OverlayAmbient } from "./state.ts";
-import { Redelivery } from "./redelivery.ts";
+import { ClientEnvelopes } from "./envelopes/client_envelopes.ts";
+import { isBuiltIn } from "./events.ts";
+import { ClientStreams } from "./streams/client_streams.ts";
 import { Seen } from "./seen.ts";
 
 /** Time between two digests, in ms, as in gossiperl's clients. */
@@ -34,9 +37,6 @@ const requestsMax = 16;
 /** Event types per digest. Each may take 255 bytes. */
 const typesADigestMax = 32;
 
-/** The name under which {@linkcode Redelivery} tracks the node. */
-const theNode = "node";
-
 export type AckVerdict = "right" | "clock_off" | "unrequested";
 
 export class ClientSession {
@@ -44,8 +44,9 @@ export class ClientSession {
   readonly settings: ResolvedClient;
   /** Ids of received envelopes. */
   readonly seen: Seen = new Seen();
-  /** Published envelopes that the node has not acknowledged. */
-  readonly published: Redelivery = new Redelivery({
+  readonly streams: ClientStreams;
+  /** Published events, while the node reads only envelopes. */
+  readonly envelopes: ClientEnvelopes = new ClientEnvelopes({
     everyMs: clientRoundMs,
     attemptsMax: 0,
     ageMsMax: publishedAgeMsMax,
@@ -57,10 +58,41 @@ export class ClientSession {
   /** When the node last confirmed each subscription, in ms. */
   readonly #confirmed = new Map<string, number>();
   #requests: string[] = [];
+  /** The name of the node, if it reads only envelopes. */
+  #olderNode: string | undefined;
 
   constructor(settings: ResolvedClient, ambient: OverlayAmbient) {
     this.settings = settings;
     this.ambient = ambient;
+    this.streams = new ClientStreams(this);
+  }
+
+  /** Whether the node reads only envelopes. */
+  get hasOlderNode(): boolean {
+    return this.#olderNode !== undefined;
+  }
+
+  /** Handles frames of the node, or an answer without any. Either may show that another node has taken its place. */
+  heard(name: string, trailer: Trailer | undefined, nowMs: number): void {
+    const { streams, envelopes } = this;
+    if (trailer && trailer.session !== streams.node) {
+      this.#olderNode = undefined;
+      this.forgetConfirmed();
+      streams.follow(trailer.session, envelopes.takeAll(), nowMs);
+    } else if (!trailer && name !== this.#olderNode) {
+      this.#olderNode = name;
+      this.forgetConfirmed();
+      for (const { event, atMs } of streams.unfollow()) {
+        const refusal = envelopes.publish(event, atMs);
+        if (refusal) streams.output.reportDropped(event, [], refusal);
+      }
+    }
+    for (const frame of trailer?.frames ?? []) streams.receive(frame, nowMs);
+  }
+
+  /** Whether a subscription goes to the node in gossiperl's digests instead of pages. */
+  needsDigest(eventType: string): boolean {
+    return this.streams.node === undefined || isBuiltIn(eventType);
   }
 
   hasSubscription(eventType: string): boolean {
@@ -69,6 +101,7 @@ export class ClientSession {
 
   addSubscription(eventType: string): void {
     this.#subscribed.set(eventType, (this.#subscribed.get(eventType) ?? 0) + 1);
+    if (!isBuiltIn(eventType)) this.streams.setSubscribed(eventType, true);
   }
 
   /** Removes one subscription. Returns whether it was the last one for this type. */
@@ -79,6 +112,7 @@ export class ClientSession {
       return false;
     }
     this.#confirmed.delete(eventType);
+    this.streams.setSubscribed(eventType, false);
     return this.#subscribed.delete(eventType);
   }
 
@@ -100,7 +134,10 @@ export class ClientSession {
     const id = this.ambient.uuid();
     this.#requests = [...this.#requests, id].slice(-requestsMax);
     const heartbeat = this.#second(nowMs);
-    return this.#digest({ type: "digest", name, port, heartbeat, id, secret });
+    return {
+      ...this.#digest({ type: "digest", name, port, heartbeat, id, secret }),
+      trailer: this.streams.trailer(),
+    };
   }
 
   /** Checks an ack against our recent digests and clock. */
@@ -114,7 +151,7 @@ export class ClientSession {
   subscriptions(nowMs: number): readonly Outgoing[] {
     const due = [...this.#subscribed.keys()].filter((type) => {
       const atMs = this.#confirmed.get(type) ?? -Infinity;
-      return nowMs - atMs >= subscriptionAgeMsMax;
+      return this.needsDigest(type) && nowMs - atMs >= subscriptionAgeMsMax;
     });
     const digests: Outgoing[] = [];
     for (let i = 0; i < due.length; i += typesADigestMax) {
@@ -153,17 +190,17 @@ export class ClientSession {
   exit(nowMs: number): Outgoing {
     const { member_name: name, secret } = this.settings;
     const heartbeat = this.#second(nowMs);
-    return this.#digest({ type: "digestExit", name, heartbeat, secret });
+    const exit = this.#digest({ type: "digestExit", name, heartbeat, secret });
+    return { ...exit, trailer: this.streams.trailer() };
   }
 
-  /** Keeps an envelope until the node acknowledges it. Returns false if there is no room. */
-  publish(envelope: Envelope, nowMs: number): boolean {
-    return this.published.await(envelope, [theNode], nowMs);
-  }
-
-  /** Records that the node acknowledged an envelope. */
-  settle(id: string): void {
-    this.published.settle(id, theNode);
+  /** Keeps an event until it is acknowledged, or returns why it can't. */
+  publish(
+    event: StreamEvent,
+    nowMs: number,
+  ): "too_large" | "queue_full" | undefined {
+    if (this.hasOlderNode) return this.envelopes.publish(event, nowMs);
+    return this.streams.publish(event, nowMs) ? undefined : "queue_full";
   }
 
   /** The value of `heartbeat` fields: the date in seconds. */

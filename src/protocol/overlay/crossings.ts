@@ -26,10 +26,11 @@ export class Crossings {
     return { ...this.#counts };
   }
 
-  note(from: MemberKind | "us", { toClients, toNodes }: DeliveryPlan): void {
+  note(from: MemberKind | "us", plan: DeliveryPlan): void {
+    const { toClients, toNodes, streamed } = plan;
     if (from === "remote") this.#counts.from_group++;
     if (from === "local") this.#counts.from_clients++;
-    if (toNodes.length > 0) this.#counts.to_group++;
-    if (toClients.length > 0) this.#counts.to_clients++;
+    if (toNodes.length || streamed?.nodes.length) this.#counts.to_group++;
+    if (toClients.length || streamed?.clients.length) this.#counts.to_clients++;
   }
 }

@@ -12,10 +12,8 @@
  *
  * @module
  */
-import type { Envelope } from "../../wire/gossiperl/envelope.ts";
-import type { Redelivery } from "./redelivery.ts";
 import type { Sighting } from "./seen.ts";
-import type { Subscribers, Subscriptions } from "./subscriptions.ts";
+import type { Subscribers } from "./subscriptions.ts";
 
 export type EnvelopeSource =
   /** A client on this host, or a node of a unicast overlay. Without `name`, no member has the sender's endpoint. */
@@ -24,6 +22,18 @@ export type EnvelopeSource =
   | { readonly from: "group" }
   /** This process: its own code, or its REST API. */
   | { readonly from: "us" };
+
+/** Where an event comes from. */
+export interface Source {
+  /** This process, a client on this host, or another node. */
+  readonly kind: "us" | "local" | "remote";
+  /** The member, which doesn't get the event back. */
+  readonly name?: string | undefined;
+  /** Identifies who uses the room for pending envelopes, which senders share. */
+  readonly sender: string;
+  /** Whether the event came in a stream, and can't be refused any more. */
+  readonly isStreamed?: boolean;
+}
 
 /** What to do with an envelope. */
 export interface DeliveryPlan {
@@ -38,6 +48,14 @@ export interface DeliveryPlan {
    * it.
    */
   readonly toNodes: readonly string[];
+  /** The encoded envelope, if it has recipients. */
+  readonly bytes?: Uint8Array | undefined;
+  /** Further members, which receive the event in streams. */
+  readonly streamed?:
+    | Readonly<Record<"clients" | "nodes", readonly string[]>>
+    | undefined;
+  /** Whether a lack of recipients needs no report now: the event is kept for them, or its loss has been reported. */
+  readonly isAccounted?: boolean | undefined;
 }
 
 const nothing: DeliveryPlan = { toClients: [], isForUs: false, toNodes: [] };
@@ -58,34 +76,19 @@ export function planDelivery(
   const others = (names: readonly string[]) =>
     names.filter((name) => name !== sender);
   return {
-    ...answer,
+    ackTo: answer.ackTo,
     toClients: others(local),
     isForUs: isHere,
     toNodes: source.from === "group" ? [] : others(remote),
   };
 }
 
-/**
- * Plans the delivery of one copy of an envelope, and tracks the envelope until all its recipients acknowledge it.
- *
- * @param sender Identifies who used the room for pending envelopes, which senders share.
- * @returns The plan, or undefined without room. Then refuse the envelope.
- */
-export function accept(
-  envelope: Envelope,
-  { source, sighting, sender }: {
-    readonly source: EnvelopeSource;
-    readonly sighting: Sighting;
-    readonly sender: string;
-  },
-  { subscriptions, redelivery }: {
-    readonly subscriptions: Subscriptions;
-    readonly redelivery: Redelivery;
-  },
-  nowMs: number,
-): DeliveryPlan | undefined {
-  const subscribers = subscriptions.subscribersOf(envelope.payloadType);
-  const plan = planDelivery(source, sighting, subscribers);
-  const members = [...plan.toClients, ...plan.toNodes];
-  return redelivery.await(envelope, members, nowMs, sender) ? plan : undefined;
+/** The names of all other members that receive the event. */
+export function recipientsOf(plan: DeliveryPlan): readonly string[] {
+  const { clients = [], nodes = [] } = plan.streamed ?? {};
+  return [...plan.toClients, ...clients, ...plan.toNodes, ...nodes];
+}
+
+export function reachesAnyone(plan: DeliveryPlan): boolean {
+  return plan.isForUs || recipientsOf(plan).length > 0;
 }

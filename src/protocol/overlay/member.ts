@@ -22,6 +22,8 @@ export interface MemberRecord {
   endpoint: Endpoint;
   /** Whether this client of a multicast overlay uses the overlay's `port` instead of `local_port`. */
   isOnOverlayPort?: boolean | undefined;
+  /** Whether its latest digest or answer showed that it doesn't read streams. */
+  isOlder?: boolean;
   /** The secret of a local client. Remote members use the overlay's. */
   readonly secret?: Secret;
   /** Whether it has sent a digest with the right secret itself. Otherwise only other nodes reported it. */

@@ -8,8 +8,9 @@ import type { Envelope } from "../../wire/gossiperl/envelope.ts";
 import type { Incoming, Outgoing } from "../../wire/gossiperl/message.ts";
 import type { DeliveryPlan } from "./delivery.ts";
 import type { MemberNotification } from "./reported_members.ts";
+import type { StreamEvent } from "../../wire/gossiperl/batch.ts";
 
-export type { Envelope, Incoming, Outgoing };
+export type { Envelope, Incoming, Outgoing, StreamEvent };
 
 export interface Reaction {
   /** Replies to send. */
@@ -20,7 +21,7 @@ export interface Reaction {
   readonly left?: string;
   /** An envelope to deliver. */
   readonly delivery?: {
-    readonly envelope: Envelope;
+    readonly envelope: StreamEvent;
     readonly plan: DeliveryPlan;
   };
   readonly refused?: ReadonlyMap<string, number>;

@@ -15,32 +15,31 @@ import type {
   DigestForwardedAck,
   DigestSubscribe,
   DigestSubscriptions,
-  OwnDigest,
 } from "../../wire/gossiperl/digests.ts";
-import type { Incoming, Outgoing } from "../../wire/gossiperl/message.ts";
-import { Secret } from "../../wire/secret.ts";
+import type { Incoming } from "../../wire/gossiperl/message.ts";
 import { secondsOf } from "./ack_rows.ts";
-import { isLoopback } from "./addresses.ts";
-import type { Endpoint, Sending } from "../../ports/world.ts";
+import type { Endpoint } from "../../ports/world.ts";
 import type { Answers } from "./answers.ts";
-import { accept, type EnvelopeSource } from "./delivery.ts";
 import type { OverlayState } from "./state.ts";
 import type { MemberKind, Origin } from "./member.ts";
 import { nothing, type Reaction, refusedFor, sending } from "./reaction.ts";
 import { kindOf, type Side, sideOf } from "./side.ts";
-
-/** For senders without a secret, so that nobody else's is revealed. */
-const noSecret = new Secret("");
+import type { Trailer } from "../../wire/gossiperl/frames.ts";
+import { EnvelopeReactions } from "./envelopes/envelope_reactions.ts";
+import { Introductions } from "./introductions.ts";
 
 export class Reactions {
   readonly #state: OverlayState;
   readonly #answers: Answers;
-  /** The source address of our own packets, known once the group has returned one. */
-  #echo: Endpoint | undefined;
+  readonly #envelopes: EnvelopeReactions;
+  /** Finds the other nodes of a unicast overlay. */
+  readonly introductions: Introductions;
 
   constructor(state: OverlayState, answers: Answers) {
     this.#state = state;
     this.#answers = answers;
+    this.#envelopes = new EnvelopeReactions(state, answers);
+    this.introductions = new Introductions(state, answers);
   }
 
   /** Returns the effects of one datagram and updates the state. */
@@ -48,6 +47,17 @@ export class Reactions {
     const { digest } = incoming;
     const side = sideOf(via, from, this.#state.settings.port);
     const kind = kindOf(side, from);
+    // Two nodes of a unicast overlay on loopback take each other for clients, and exchange no frames.
+    const isClient = incoming.trailer?.clientPort === 0;
+    const trailer = isClient === (kind === "local")
+      ? incoming.trailer
+      : undefined;
+    const isLate = trailer && this.#state.streams.isLate(trailer, nowMs);
+    if (isLate) return nothing;
+    // Streams have windows instead of rate limits.
+    if (trailer && digest.type === "digestForwardedAck") {
+      return this.#frames(digest, trailer, side, from, nowMs);
+    }
     // Clients on this host are exempt: they could harm it in worse ways.
     const sender = `${from.address} ${from.port}`;
     const { rateLimits } = this.#state;
@@ -56,22 +66,26 @@ export class Reactions {
     }
     // Skips pattern matching, which costs more than the decision. Nearly every datagram is a digest.
     if (digest.type === "digest") {
-      return this.#digest(digest, side, from, nowMs);
+      return this.#digest(digest, trailer, side, from, nowMs);
     }
     const origin: Origin = { address: from.address, kind };
     return match(digest)
       .with(
         { type: "own" },
-        (it) => this.#own(it, side, from, nowMs),
+        // A trailer marks the copy of a streamed event that is meant for older programs.
+        (it) => trailer ? nothing : this.#envelopes.to(it, side, from, nowMs),
       )
       .with(
         { type: "digestAck" },
         (it) =>
-          kind === "local" ? nothing : this.#ack(it, side, origin, from, nowMs),
+          kind === "local"
+            ? nothing
+            : this.#ack(it, trailer, side, origin, from, nowMs),
       )
       .with(
         { type: "digestSubscriptions" },
-        (it) => kind === "local" ? nothing : this.#rows(it, sender, nowMs),
+        (it) =>
+          kind === "local" ? nothing : this.#rows(it, side, sender, nowMs),
       )
       .with(
         { type: "digestForwardedAck" },
@@ -80,6 +94,7 @@ export class Reactions {
       .with({ type: "digestExit" }, ({ name, secret }) => {
         const checked = this.#state.registry.authenticate(name, secret, kind);
         if (checked.refusal) return refusal(checked.refusal);
+        if (trailer) this.#state.streams.left(name, trailer, nowMs);
         return { left: name };
       })
       .with(
@@ -110,20 +125,49 @@ export class Reactions {
       digest.name === this.#state.settings.member_name;
   }
 
-  #digest(digest: Digest, side: Side, from: Endpoint, nowMs: number): Reaction {
+  /** Frames show that their sender is alive, as a digest does. */
+  #frames(
+    { name, secret }: DigestForwardedAck,
+    trailer: Trailer,
+    side: Side,
+    from: Endpoint,
+    nowMs: number,
+  ): Reaction {
+    const { registry, streams } = this.#state;
+    const { address, port } = from;
+    const isOnOverlayPort = side === "overlay_port";
+    const origin = { address, kind: kindOf(side, from), isOnOverlayPort };
+    const result = registry.receive({ name, port, secret }, origin, nowMs);
+    if (result.refusal) return refusal(result.refusal);
+    const { member, isNew } = result;
+    member.isOlder = false;
+    streams.receive(member, trailer, nowMs);
+    const isRefreshed = isNew || member.stage !== "reachable";
+    return isRefreshed ? { refreshed: [result] } : nothing;
+  }
+
+  #digest(
+    digest: Digest,
+    trailer: Trailer | undefined,
+    side: Side,
+    from: Endpoint,
+    nowMs: number,
+  ): Reaction {
     const { registry, groupAcks, ambient } = this.#state;
     const kind = kindOf(side, from);
     const isOnOverlayPort = side === "overlay_port";
     const origin = { address: from.address, kind, isOnOverlayPort };
     const result = registry.receive(digest, origin, nowMs);
     if (result.refusal === "own_name") {
-      if (side === "group") this.#echo = from;
+      if (side === "group") this.#envelopes.echo = from;
       return nothing;
     }
     if (result.refusal) {
       return { ...refusal(result.refusal), ...result.departure };
     }
     const { member, isNew } = result;
+    member.isOlder = !trailer;
+    if (trailer) this.#state.streams.receive(member, trailer, nowMs);
     const refreshed = isNew || member.stage !== "reachable" ? [result] : [];
     if (side === "group") {
       const nodes = registry.table.size + 1;
@@ -134,8 +178,8 @@ export class Reactions {
     const { endpoint } = member;
     const ack = this.#answers.ackTo(member, digest.id, nowMs);
     const sendings = [sending(ack, endpoint)];
-    if (kind === "remote") {
-      const rows = this.#state.subscriptions.shareable(member.name);
+    if (kind === "remote" && (trailer?.wantsLists ?? true)) {
+      const rows = this.#answers.shareable(nowMs, member.name);
       const packets = this.#answers.subscriptions(rows, digest.id, nowMs);
       sendings.push(...packets.map((packet) => sending(packet, endpoint)));
     }
@@ -144,6 +188,7 @@ export class Reactions {
 
   #ack(
     ack: DigestAck,
+    trailer: Trailer | undefined,
     side: Side,
     origin: Origin,
     from: Endpoint,
@@ -155,6 +200,7 @@ export class Reactions {
     if (!rateLimits.allows(sender, "lists", nowMs)) return nothing;
     const { refreshed, alive, refused } = registry.report(ack, origin, nowMs);
     if (side === "group") groupAcks.noteAnswer(ack.name, alive, nowMs);
+    else this.introductions.answered(ack.name, trailer, from, refreshed, nowMs);
     return {
       refreshed: refreshed.filter(({ member, isNew }) =>
         isNew || member.stage !== "reachable"
@@ -164,14 +210,21 @@ export class Reactions {
   }
 
   #rows(
-    { name, subscriptions: rows }: DigestSubscriptions,
+    { name, subscriptions: listed }: DigestSubscriptions,
+    side: Side,
     sender: string,
     nowMs: number,
   ): Reaction {
     const { registry, subscriptions, groupSubscriptions } = this.#state;
     if (name === this.#state.settings.member_name) return nothing;
-    if (!this.#state.rateLimits.allows(sender, "lists", nowMs)) return nothing;
-    groupSubscriptions.noteSent(rows, nowMs);
+    const { rateLimits, envelopes } = this.#state;
+    // Only what a node repeats for others is limited, and only if we haven't asked for it.
+    const own = listed.filter(({ origin }) => origin === name);
+    const isAllowed = side !== "group" || own.length === listed.length ||
+      rateLimits.allows(sender, "lists", nowMs);
+    const allowed = isAllowed ? listed : own;
+    groupSubscriptions.noteSent(allowed, nowMs);
+    const rows = allowed.filter((row) => !envelopes.hasPages(row.memberName));
     const isRemoteMember = (member: string) =>
       registry.table.get(member)?.kind === "remote";
     const refused = subscriptions.merge(name, rows, { isRemoteMember }, nowMs);
@@ -217,79 +270,6 @@ export class Reactions {
     });
     const { endpoint: { port } } = checked.member;
     return { sendings: [sending(message, { ...from, port })], refused };
-  }
-
-  #own(
-    envelope: OwnDigest,
-    side: Side,
-    from: Endpoint,
-    nowMs: number,
-  ): Reaction {
-    const { id } = envelope;
-    const state = this.#state;
-    const { seen, redelivery, rateLimits, registry, crossings } = state;
-    if (side === "group" && state.isEcho(id) && this.#isOurs(from)) {
-      return nothing;
-    }
-    const sender = `${from.address} ${from.port}`;
-    const sighting = state.isOwn(id) ? "seen" : seen.note(id, nowMs, sender);
-    if (sighting === "refused") return refusedFor("seen_full");
-    if (sighting === "seen" && !rateLimits.allows(sender, "copies", nowMs)) {
-      return refusedFor("rate_limited");
-    }
-    const [name] = registry.table.at(from);
-    const source: EnvelopeSource = side === "group"
-      ? { from: "group" }
-      : { from: "member", name };
-    // The sender has the envelope, so it needs no redelivery.
-    if (side !== "group" && name !== undefined) redelivery.settle(id, name);
-    const copy = { source, sighting, sender };
-    const plan = accept(envelope, copy, state, nowMs);
-    if (!plan) {
-      seen.forget(id);
-      return refusedFor("queue_full");
-    }
-    const isToGroup = plan.ackTo === "group";
-    // Real gossiperl nodes relay their own packets, and each acknowledgement of a copy causes more.
-    const isAcknowledged = !isToGroup || state.acknowledged.allows(id, nowMs);
-    const ackTo = isToGroup ? undefined : from;
-    const sendings = isAcknowledged ? [this.#forwarded(id, ackTo, name)] : [];
-    const { toClients, toNodes, isForUs } = plan;
-    const reaches = isForUs || toClients.length > 0 || toNodes.length > 0;
-    if (reaches) crossings.note(kindOf(side, from), plan);
-    // Other nodes receive it from the group, too.
-    else if (sighting === "seen" || side === "group") return { sendings };
-    return { sendings, delivery: { envelope, plan } };
-  }
-
-  /** Acknowledges an envelope, with the secret that its sender already knows. */
-  #forwarded(
-    replyId: string,
-    to: Endpoint | undefined,
-    sender: string | undefined,
-  ): Sending<Outgoing> {
-    const { registry, settings } = this.#state;
-    const member = sender === undefined
-      ? undefined
-      : registry.table.get(sender);
-    const secret = member
-      ? registry.secretOf(member)
-      : to && isLoopback(to.address)
-      ? noSecret
-      : settings.secret;
-    const message = this.#answers.digest({
-      type: "digestForwardedAck",
-      name: settings.member_name,
-      replyId,
-      secret,
-    });
-    return sending(message, to);
-  }
-
-  /** Until the group has returned one of our packets, treats every packet with an id of ours as returned. */
-  #isOurs({ address, port }: Endpoint): boolean {
-    const echo = this.#echo;
-    return !echo || (echo.address === address && echo.port === port);
   }
 }
 

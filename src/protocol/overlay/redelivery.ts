@@ -7,7 +7,10 @@
  * @module
  */
 import { getOrInsert } from "../../wire/built_ins.ts";
-import type { Envelope } from "../../wire/gossiperl/envelope.ts";
+import {
+  decodeEnvelope,
+  type Envelope,
+} from "../../wire/gossiperl/envelope.ts";
 import { AgeMap } from "../age_map.ts";
 import { FairShares } from "../fair_shares.ts";
 
@@ -38,6 +41,9 @@ export type DropReason =
   | "queue_full"
   /** The member unsubscribed. */
   | "unsubscribed"
+  /** The member reads only envelopes, and the event doesn't fit into one. */
+  | "too_large"
+  | "no_subscriber"
   /** The overlay or its node stopped. */
   | "stopped";
 
@@ -52,6 +58,9 @@ export const pendingBytesMax = 32 * 1_024 * 1_024;
 
 /** Time that members have to acknowledge an envelope before it may be removed for newer ones, in ms. */
 const answerMsMax = 5_000;
+
+/** Rounds of redelivery without any acknowledgement after which a member counts as deaf. */
+const deafRounds = 4;
 
 /** Estimated size of a pending envelope without its own bytes. */
 const envelopeBytes = 1_024;
@@ -72,6 +81,8 @@ interface Pending extends Omit<Envelope, "payload"> {
 
 /** Pending envelopes. */
 export class Redelivery {
+  /** Envelopes that were sent again. */
+  retransmissions = 0;
   #settings: RedeliverySettings;
   readonly #pending = new Map<string, Pending>();
   /** By sender, the oldest envelope first. */
@@ -80,6 +91,11 @@ export class Redelivery {
   readonly #bySubscription = new Map<string, Set<string>>();
   readonly #shares = new FairShares(pendingBytesMax);
   #dropped: Dropped[] = [];
+  /** For members that have acknowledged nothing since a redelivery: when that was, and when they got the latest, in ms. */
+  readonly #unanswered = new Map<
+    string,
+    { sinceMs: number; latestMs: number }
+  >();
 
   constructor(settings: RedeliverySettings) {
     this.#settings = settings;
@@ -133,8 +149,37 @@ export class Redelivery {
 
   /** Records an acknowledgement. Returns whether the member's delivery was pending. */
   settle(id: string, member: string): boolean {
+    this.#unanswered.delete(member);
     const pending = this.#pending.get(id);
     return pending !== undefined && this.#release(pending, member);
+  }
+
+  has(id: string): boolean {
+    return this.#pending.has(id);
+  }
+
+  /** The members that have not acknowledged envelopes of this period. */
+  awaited(fromMs: number, untilMs: number): readonly string[] {
+    const members = new Set<string>();
+    for (const { sinceMs, waiting } of this.#pending.values()) {
+      if (sinceMs < fromMs || sinceMs > untilMs) continue;
+      for (const member of waiting) members.add(member);
+    }
+    return [...members];
+  }
+
+  /** Removes pending deliveries to a member without a report, and returns their events. */
+  take(
+    member: string,
+    isTaken: (envelope: Omit<Envelope, "payload">) => boolean,
+  ): { event: Envelope; atMs: number }[] {
+    return [...this.#pending.values()].flatMap((pending) => {
+      if (!pending.waiting.has(member) || !isTaken(pending)) return [];
+      const decoded = decodeEnvelope(pending.bytes);
+      if (!decoded.ok) return [];
+      this.#release(pending, member);
+      return [{ event: decoded.value, atMs: pending.sinceMs }];
+    });
   }
 
   /** Drops pending deliveries to a member that unsubscribed. */
@@ -174,6 +219,7 @@ export class Redelivery {
         return value !== undefined;
       });
     }
+    this.retransmissions += attempts.length;
     return attempts;
   }
 
@@ -188,12 +234,25 @@ export class Redelivery {
     const { everyMs, isReachable = () => true } = this.#settings;
     for (const pending of queue.values()) {
       if (pending.dueAtMs > nowMs) continue;
-      const members = [...pending.waiting].filter(isReachable);
-      if (members.length === 0) continue;
+      const reachable = [...pending.waiting].filter(isReachable);
+      if (reachable.length === 0) continue;
       pending.attempts++;
       pending.dueAtMs = nowMs + everyMs;
+      const members = reachable.filter((name) => this.#admits(name, nowMs));
+      if (members.length === 0) continue;
       yield { id: pending.id, bytes: pending.bytes, members };
     }
+  }
+
+  /** A member that has ignored several rounds of redelivery gets one envelope in each, until it acknowledges something. */
+  #admits(member: string, nowMs: number): boolean {
+    const { everyMs } = this.#settings;
+    const fresh = { sinceMs: nowMs, latestMs: nowMs };
+    const times = getOrInsert(this.#unanswered, member, () => fresh);
+    const isDeaf = nowMs - times.sinceMs >= deafRounds * everyMs;
+    if (isDeaf && nowMs - times.latestMs < everyMs) return false;
+    times.latestMs = nowMs;
+    return true;
   }
 
   #overdue(
@@ -247,6 +306,7 @@ export class Redelivery {
     if (ids?.size === 0) this.#bySubscription.delete(subscription);
     if (pending.waiting.size > 0) return true;
     this.#pending.delete(id);
+    if (this.#pending.size === 0) this.#unanswered.clear();
     this.#shares.release(sender, size);
     const queue = this.#queues.get(sender);
     queue?.delete(id);

@@ -17,6 +17,11 @@ import type { ResolvedOverlay } from "./settings.ts";
 import { OncePerSecond, RateLimits } from "./rate_limits.ts";
 import { Subscriptions } from "./subscriptions.ts";
 import { thresholdsOf } from "./thresholds.ts";
+import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
+import { Dispatch } from "./dispatch.ts";
+import { Envelopes } from "./envelopes/envelopes.ts";
+import { isBuiltIn } from "./events.ts";
+import { NodeStreams } from "./streams/node_streams.ts";
 
 /** Number of remembered envelopes that we sent to the group for clients. */
 const echoesMax = 8_192;
@@ -42,6 +47,9 @@ export class OverlayState {
   readonly acknowledged: OncePerSecond = new OncePerSecond();
   /** Envelopes that recipients have not acknowledged. */
   readonly redelivery: Redelivery;
+  readonly streams: NodeStreams;
+  readonly envelopes: Envelopes = new Envelopes(this);
+  readonly dispatch: Dispatch = new Dispatch(this);
   readonly rateLimits: RateLimits = new RateLimits();
   readonly crossings: Crossings = new Crossings();
   /** Numbers of refused messages by reason, since the last report. */
@@ -73,6 +81,10 @@ export class OverlayState {
     this.groupSubscriptions = new GroupSubscriptions(groupSettings(settings));
     this.redelivery = before?.redelivery ??
       new Redelivery(this.#redeliverySettings());
+    const streams = this.streams = before?.streams ?? new NodeStreams(this);
+    this.subscriptions.onChange = (type, isSubscribed) => {
+      if (!isBuiltIn(type)) streams.setSubscribed(type, isSubscribed);
+    };
   }
 
   get settings(): ResolvedOverlay {
@@ -87,6 +99,24 @@ export class OverlayState {
     this.subscriptions.reconfigure(subscriptionSettings(settings));
     this.groupSubscriptions.reconfigure(groupSettings(settings));
     this.redelivery.reconfigure(this.#redeliverySettings());
+    this.streams.reconfigure(this);
+  }
+
+  /** All subscriptions, with the names of our clients. */
+  allSubscriptions(): readonly DigestSubscription[] {
+    const own = this.#settings.member_name;
+    const listed = this.subscriptions.all().filter(({ origin, memberName }) =>
+      origin === own || !this.envelopes.hasPages(memberName)
+    );
+    return [...listed, ...this.pagedSubscriptions()];
+  }
+
+  /** The subscriptions of members that read streams. Their heartbeat is when the member was last heard from. */
+  pagedSubscriptions(): readonly DigestSubscription[] {
+    return this.streams.directory.rows(({ name }) => {
+      const member = this.registry.table.get(name);
+      return member?.isOlder ? undefined : member?.heartbeat;
+    });
   }
 
   /** Creates an id for an envelope of this process. */

@@ -9,7 +9,7 @@
  */
 import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
 import { secondsOf } from "./ack_rows.ts";
-import { isBuiltIn } from "./events.ts";
+import { isBuiltIn, isEventType } from "./events.ts";
 import { isMemberName } from "./member.ts";
 import {
   RemoteSubscriptions,
@@ -33,6 +33,8 @@ export interface Names {
 }
 
 export class Subscriptions {
+  /** Receives each type that gets its first subscriber here, or loses its last. */
+  onChange: (eventType: string, isSubscribed: boolean) => void = () => {};
   #settings: SubscriptionSettings;
   /** For each event type, the clients, and how many subscriptions this process has under our own name. */
   readonly #ours = new Map<string, Map<string, number>>();
@@ -66,7 +68,7 @@ export class Subscriptions {
     subscriber: string,
     dateMs: number,
   ): SubscriptionRefusal | undefined {
-    if (!isMemberName(eventType)) return "bad_row";
+    if (!isEventType(eventType)) return "bad_row";
     const known = this.#ours.get(eventType);
     const times = known?.get(subscriber) ?? 0;
     const isFull = this.#oursCount >= this.#settings.subscriptionsMax;
@@ -78,6 +80,7 @@ export class Subscriptions {
     const types = this.#typesOf.get(subscriber) ?? new Set();
     this.#typesOf.set(subscriber, types.add(eventType));
     this.#confirmed = Math.max(this.#confirmed, secondsOf(dateMs));
+    if (!known) this.onChange(eventType, true);
     return undefined;
   }
 
@@ -96,6 +99,7 @@ export class Subscriptions {
     types?.delete(eventType);
     if (types?.size === 0) this.#typesOf.delete(subscriber);
     this.#oursCount--;
+    if (subscribers.size === 0) this.onChange(eventType, false);
     return true;
   }
 

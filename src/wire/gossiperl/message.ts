@@ -1,5 +1,5 @@
 /**
- * The content of a datagram after decryption: one envelope with one digest.
+ * The content of a datagram after decryption: one envelope with one digest, and optionally a trailer with frames.
  *
  * @module
  */
@@ -15,11 +15,16 @@ import {
 } from "./envelope.ts";
 import type { GossiperlErrorCode } from "./limits.ts";
 import { decodePayload, isKnownType, writePayload } from "./payload.ts";
+import type { Secret } from "../secret.ts";
+import type { Trailer } from "./frames.ts";
+import { readTrailer, writeTrailer } from "./trailer.ts";
+import { copyOf } from "../pool.ts";
 
 /** A received message. */
 export interface Incoming {
-  /** The type of the digest. */
-  readonly type: (KnownDigest | OwnDigest)["type"];
+  /** The type of the digest, unless that only carries frames. */
+  readonly type: (KnownDigest | OwnDigest)["type"] | "frames";
+  readonly trailer?: Trailer;
   readonly id: string;
   readonly digest: KnownDigest | OwnDigest;
   /** Number of invalid rows, which were skipped. */
@@ -27,7 +32,9 @@ export interface Incoming {
 }
 
 /** A message to send. */
-export type Outgoing =
+export type Outgoing = Content & { readonly trailer?: Trailer };
+
+type Content =
   | {
     readonly type: "digest";
     /** The envelope's id, a new UUID. */
@@ -36,23 +43,48 @@ export type Outgoing =
   }
   /** A digest with an encoded payload: a user-defined one, or a list of cached rows. */
   | { readonly type: "payload" } & Omit<Envelope, "bytes">
-  /** An encoded envelope, such as a forwarded one. */
-  | { readonly type: "relay" } & Pick<Envelope, "bytes">;
+  /** An encoded envelope, such as a forwarded one, or the carrier of frames. */
+  | { readonly type: "relay" | "frames" } & Pick<Envelope, "bytes">;
+
+/** The envelope before frames. It shows the sender's secret, and other programs ignore it: it acknowledges no event. */
+export function carrierOf(name: string, secret: Secret): Uint8Array {
+  const type = "digestForwardedAck";
+  const digest = { type, name, replyId: "-", secret } as const;
+  return new MessageCoder().encode(
+    { type: "digest", id: "-", digest },
+    () => 0,
+  );
+}
+
+/** Appends the frames of `later` to those of `first`, if nothing else differs between them. */
+export function joinFrames(first: Incoming, later: Incoming): boolean {
+  const { trailer } = first;
+  const isSame = first.digest === later.digest &&
+    trailer?.session === later.trailer?.session &&
+    trailer?.revision === later.trailer?.revision;
+  if (isSame) trailer!.frames.push(...later.trailer!.frames);
+  return isSame;
+}
 
 /** Encodes and decodes messages in reusable buffers. */
 export class MessageCoder {
   readonly #room = new PayloadRoom();
   readonly #payload = new ThriftWriter(1_024);
   readonly #envelope = new ThriftWriter(2_048);
+  /** The latest carrier, which each datagram of a stream repeats. */
+  #carrier: { bytes: Uint8Array; id: string; digest: KnownDigest } | undefined;
 
   /** Decodes an envelope and its payload, and adds the cost to `work`. Never throws. */
   decode(
     input: Uint8Array,
     work?: ThriftWork,
   ): Result<Incoming, GossiperlErrorCode> {
+    const frames = this.#decodeFrames(input);
+    if (frames) return accept(frames);
     const opened = decodeEnvelope(input, { room: this.#room, work });
     if (!opened.ok) return opened;
     const { id, payloadType, payload, bytes } = opened.value;
+    const trailer = readTrailer(input, bytes.length);
     if (!isKnownType(payloadType)) {
       const digest: OwnDigest = {
         type: "own",
@@ -62,12 +94,35 @@ export class MessageCoder {
         payload: new Uint8Array(payload),
         bytes: new Uint8Array(bytes),
       };
-      return accept({ type: "own", id, digest, rowsRefused: 0 });
+      return accept({
+        type: "own",
+        id,
+        digest,
+        rowsRefused: 0,
+        ...(trailer && { trailer }),
+      });
     }
     const decoded = decodePayload(payloadType, payload, work);
     if (!decoded.ok) return decoded;
     const { digest, rowsRefused } = decoded.value;
-    return accept({ type: digest.type, id, digest, rowsRefused });
+    const { type } = digest;
+    if (!trailer) return accept({ type, id, digest, rowsRefused });
+    if (type !== "digestForwardedAck") {
+      return accept({ type, id, digest, rowsRefused, trailer });
+    }
+    this.#carrier = { bytes: copyOf(bytes, 0, bytes.length), id, digest };
+    return accept({ type: "frames", id, digest, rowsRefused, trailer });
+  }
+
+  /** Decodes a datagram that begins with the latest carrier. */
+  #decodeFrames(input: Uint8Array): Incoming | undefined {
+    if (!this.#carrier) return undefined;
+    const { bytes, id, digest } = this.#carrier;
+    for (let at = 0; at < bytes.length; at++) {
+      if (input[at] !== bytes[at]) return undefined;
+    }
+    const trailer = readTrailer(input, bytes.length);
+    return trailer && { type: "frames", id, digest, rowsRefused: 0, trailer };
   }
 
   /**
@@ -83,13 +138,14 @@ export class MessageCoder {
     const writer = this.#envelope;
     writer.clear();
     this.#write(writer, message);
+    if (message.trailer) writeTrailer(writer, message.trailer);
     writer.space(padding(writer.length)).fill(0);
     return writer.view();
   }
 
   #write(writer: ThriftWriter, message: Outgoing): void {
-    if (message.type === "relay") return writer.bytes(message.bytes);
     if (message.type === "payload") return writeEnvelope(writer, message);
+    if (message.type !== "digest") return writer.bytes(message.bytes);
     const { id, digest } = message;
     this.#payload.clear();
     writePayload(this.#payload, digest);

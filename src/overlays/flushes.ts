@@ -1,0 +1,78 @@
+/**
+ * Waits until what a node or a client has published is acknowledged. Nobody waits for a member that has been silent for
+ * two seconds.
+ *
+ * @module
+ */
+import { waitUpTo } from "../ports/wait_up_to.ts";
+import type { Clock } from "../ports/world.ts";
+import type { Redelivery } from "../protocol/overlay/redelivery.ts";
+import type { Output } from "../protocol/overlay/streams/output.ts";
+import type { Sender } from "../protocol/overlay/streams/sender.ts";
+import { absentAfterMs } from "../protocol/overlay/streams/stream.ts";
+
+interface Streams {
+  readonly sender: Sender;
+  readonly output: Output;
+  /** Whether events wait for subscribers that are not known yet. */
+  readonly isStarting?: boolean;
+}
+
+/** Longest wait before leaving an overlay, in ms. */
+const drainMsMax = 2_000;
+
+/** Time between two looks at unacknowledged envelopes, in ms. */
+const lookEveryMs = 10;
+
+export class Flushes {
+  readonly #streams: Streams;
+  readonly #envelopes: Redelivery;
+  readonly #clock: Clock;
+  readonly #waiting = new Set<() => void>();
+
+  constructor(streams: Streams, envelopes: Redelivery, clock: Clock) {
+    this.#streams = streams;
+    this.#envelopes = envelopes;
+    this.#clock = clock;
+  }
+
+  /** Resolves once all members that answer have what was published so far, or on `end`. */
+  flush(): Promise<void> {
+    const clock = this.#clock;
+    const calledAtMs = clock.nowMs();
+    return new Promise((resolve) => {
+      let timer: unknown;
+      const done = (): void => {
+        this.#waiting.delete(done);
+        clock.clearTimeout(timer);
+        resolve();
+      };
+      const awaitEnvelopes = (): void => {
+        if (!this.#expectsAcks(calledAtMs)) return done();
+        timer = clock.setTimeout(awaitEnvelopes, lookEveryMs);
+      };
+      this.#waiting.add(done);
+      this.#streams.sender.whenSettled(awaitEnvelopes);
+      this.#streams.output.wake();
+    });
+  }
+
+  /** A brief flush before leaving. Undefined if no event is on its way, so that the caller needn't wait at all. */
+  drain(limitMs: number = drainMsMax): Promise<unknown> | undefined {
+    const { sender, isStarting } = this.#streams;
+    const nowMs = this.#clock.nowMs();
+    const isBusy = isStarting || this.#expectsAcks(nowMs) ||
+      sender.pending().some((stream) => !stream.isAbsent(nowMs));
+    if (!isBusy) return undefined;
+    return waitUpTo(this.flush(), Math.min(limitMs, drainMsMax), this.#clock);
+  }
+
+  end(): void {
+    for (const done of this.#waiting) done();
+  }
+
+  #expectsAcks(untilMs: number): boolean {
+    const sinceMs = this.#clock.nowMs() - absentAfterMs;
+    return this.#envelopes.awaited(sinceMs, untilMs).length > 0;
+  }
+}

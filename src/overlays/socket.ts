@@ -1,0 +1,107 @@
+/**
+ * Creates the socket machines of overlays and their clients.
+ *
+ * @module
+ */
+import type { AnyActorLogic } from "xstate";
+import { socketMachine } from "../../actors/socket.ts";
+import type { Logic } from "../otp/mod.ts";
+import { udpPort, type UdpPortSpec } from "../ports/udp/port.ts";
+import { UnicastBesideGroup } from "../ports/udp/unicast_beside_group.ts";
+import { withLoopback } from "../ports/udp/with_loopback.ts";
+import type { Endpoint, UdpOptions, World } from "../ports/world.ts";
+import type { Ambient } from "../protocol/ambient.ts";
+import { isLoopback, isUnspecified } from "../protocol/overlay/addresses.ts";
+import { joinFrames } from "../wire/gossiperl/message.ts";
+import {
+  type Incoming,
+  isKnownType,
+  type Outgoing,
+  type OverlayCodec,
+} from "../wire/gossiperl/mod.ts";
+
+type Paths = Pick<
+  UdpPortSpec<Incoming, Outgoing>,
+  "world" | "allows" | "ignores"
+>;
+
+export interface OverlaySocketParts {
+  readonly world: World;
+  readonly codec: OverlayCodec<string>;
+  readonly ambient: Ambient;
+  /** A node's session, by which it recognises the datagrams that the group returns. */
+  readonly session?: number;
+  /** Releases the ciphers. */
+  readonly release: () => void;
+}
+
+/** Creates a socket machine that encodes and decodes messages and serves the actor at `path`. */
+export function overlaySocket(
+  { world, codec, ambient, session, release }: OverlaySocketParts,
+  options: () => UdpOptions,
+  path: string,
+): AnyActorLogic {
+  const targets = (): readonly Endpoint[] => {
+    const { multicast, port } = options();
+    return multicast?.groups.map((address) => ({ address, port })) ?? [];
+  };
+  const udp: Logic = udpPort<Incoming, Outgoing>({
+    ...options().multicast
+      ? groupPaths(world, session)
+      : ownPaths(world, options().address),
+    options,
+    codec,
+    listener: path,
+    kindOf,
+    joins: joinFrames,
+    targets,
+    release,
+  });
+  const machine = socketMachine.provide({
+    actors: { udp: udp as AnyActorLogic },
+  });
+  const input = { followers: [path], isToEach: !options().multicast, ambient };
+  return withInput(machine as AnyActorLogic, input);
+}
+
+/** Frames may also take unicast. The node learns its addresses from its echo, and accepts only frames there. */
+function groupPaths(world: World, session: number | undefined): Paths {
+  const udp = new UnicastBesideGroup(world.udp);
+  return {
+    world: { ...world, udp },
+    allows: ({ type }, to) => type !== "frames" || udp.allows(to),
+    ignores(from, value): boolean {
+      const isEcho = value?.trailer?.session === session;
+      if (isEcho) udp.listenOn(from.address);
+      return value?.type === "frames" ? isEcho : udp.isFromListener(from);
+    },
+  };
+}
+
+/** Clients reach a unicast overlay on loopback, whatever address it binds. */
+function ownPaths(world: World, address: string): Paths {
+  if (isLoopback(address) || isUnspecified(address)) return { world };
+  const loopback = address.includes(":") ? "::1" : "127.0.0.1";
+  return { world: { ...world, udp: withLoopback(world.udp, loopback) } };
+}
+
+/** The message type for statistics. Users' types share the name `own`, since their number is unlimited. */
+function kindOf(message: Incoming | Outgoing): string {
+  if (message.type === "frames") {
+    const hasEvents = message.trailer!.frames
+      .some((frame) => frame.kind === "data" && frame.segment);
+    return hasEvents ? "own" : "frames";
+  }
+  if ("digest" in message) return message.digest.type;
+  const isList = message.type === "payload" && isKnownType(message.payloadType);
+  return isList ? message.payloadType : "own";
+}
+
+/** Makes logic start with a fixed input. */
+function withInput(logic: AnyActorLogic, input: object): AnyActorLogic {
+  const { getInitialSnapshot } = logic;
+  logic.getInitialSnapshot = (
+    scope: Parameters<typeof getInitialSnapshot>[0],
+  ) => getInitialSnapshot(scope, input);
+  return logic;
+}

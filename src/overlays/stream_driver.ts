@@ -1,0 +1,84 @@
+/**
+ * The actor `streams`, which runs the streams of a node or a client: at the end of each turn with work, and when their
+ * next deadline is due. It owns their only timer, and has no state that a crash could lose.
+ *
+ * @module
+ */
+import type { FramesSend } from "../../actors/overlay/effects.ts";
+import { fromPort, type Logic } from "../otp/mod.ts";
+import type { Clock } from "../ports/world.ts";
+import type {
+  Outcome,
+  Output,
+  SocketName,
+} from "../protocol/overlay/streams/output.ts";
+
+export interface DriverSpec {
+  readonly streams: { readonly output: Output; run(nowMs: number): number };
+  readonly clock: Clock;
+  /** System ids of the actors that own the sockets. */
+  readonly paths: Readonly<Record<SocketName, string>>;
+  readonly handle: (outcome: Outcome) => void;
+}
+
+/** Outcomes passed on in one turn. A subscription holds 4,096 events, and its loop can't run during the turn. */
+const outcomesPerTurnMax = 1_024;
+
+/** Any event makes the actor run the streams at once. */
+export function streamDriver(
+  { streams, clock, paths, handle }: DriverSpec,
+): Logic<{ readonly type: "streams.run" }, unknown> {
+  const { output } = streams;
+  // A test may advance such a clock without running microtasks.
+  const isSimulated = (clock.plain ?? clock).watchJumps !== undefined;
+  return fromPort(({ deliver, fail }) => {
+    let state: "asleep" | "awake" | "stopped" = "asleep";
+    let timer: unknown;
+    let timerAtMs = Infinity;
+
+    function runAt(atMs: number): void {
+      if (atMs >= timerAtMs || state === "stopped") return;
+      clock.clearTimeout(timer);
+      timerAtMs = atMs;
+      timer = clock.setTimeout(() => {
+        timerAtMs = Infinity;
+        run();
+      }, Math.ceil(atMs - clock.nowMs()));
+    }
+
+    function run(): void {
+      state = "asleep";
+      try {
+        const nowMs = clock.nowMs();
+        runAt(streams.run(nowMs));
+        output.takeDatagrams((socket, sendings) => {
+          const event: FramesSend = { type: "frames.send", sendings };
+          deliver(paths[socket], event);
+        });
+        output.takeOutcomes(outcomesPerTurnMax).forEach(handle);
+        if (output.hasOutcomes) runAt(nowMs + 1);
+      } catch (error) {
+        fail(error);
+      }
+    }
+
+    function runIfAwake(): void {
+      if (state === "awake") run();
+    }
+
+    output.wake = (): void => {
+      if (state !== "asleep") return;
+      state = "awake";
+      queueMicrotask(runIfAwake);
+      if (isSimulated) runAt(clock.nowMs());
+    };
+    output.wake();
+    return {
+      receive: run,
+      [Symbol.dispose](): void {
+        state = "stopped";
+        clock.clearTimeout(timer);
+      },
+    };
+  });
+}

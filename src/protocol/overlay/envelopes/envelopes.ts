@@ -1,0 +1,142 @@
+/**
+ * Delivery to members that don't read our streams: gossiperl's programs, Rookery before 0.6, and unicast nodes that are
+ * known only through others. They get each event in an envelope of its own, and learn subscriptions from lists.
+ *
+ * @module
+ */
+import { sessionOf, type StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import { encodeEnvelope } from "../../../wire/gossiperl/envelope.ts";
+import { type DeliveryPlan, planDelivery, type Source } from "../delivery.ts";
+import type { MemberRecord } from "../member.ts";
+import type { MemberRegistry } from "../member_registry.ts";
+import type { Redelivery } from "../redelivery.ts";
+import type { Link } from "../streams/link.ts";
+import type { NodeStreams } from "../streams/node_streams.ts";
+import type { TakenEvent } from "../streams/stream.ts";
+import type { Subscriptions } from "../subscriptions.ts";
+
+interface EnvelopesHost {
+  readonly streams: NodeStreams;
+  readonly registry: MemberRegistry;
+  readonly subscriptions: Subscriptions;
+  readonly redelivery: Redelivery;
+}
+
+export class Envelopes {
+  /** The largest envelope that fits into a datagram, which depends on the cipher. */
+  bytesMax: () => number = () => Infinity;
+  readonly #host: EnvelopesHost;
+
+  constructor(host: EnvelopesHost) {
+    this.#host = host;
+  }
+
+  /** Whether some node learns subscriptions only from lists. */
+  get hasOlderNodes(): boolean {
+    return Iterator.from(this.#host.registry.table.all())
+      .some(({ kind, isOlder }) => kind === "remote" && isOlder);
+  }
+
+  /** Whether this node needs the lists of other nodes, because it can't ask some subscribers itself. */
+  get wantsLists(): boolean {
+    return this.hasOlderNodes ||
+      !this.#host.streams.greeting.isEarly && this.indirect().length > 0;
+  }
+
+  /** The nodes that are known only through others. */
+  indirect(): readonly MemberRecord[] {
+    return [...this.#host.registry.table.all()]
+      .filter((member) => this.#isIndirect(member));
+  }
+
+  /** Whether a member's subscriptions come in pages, so that lists must not count. */
+  hasPages(name: string): boolean {
+    const { streams, registry } = this.#host;
+    const isKnown = streams.directory.linkTo(name)?.isKnown ?? false;
+    return isKnown && !registry.table.get(name)?.isOlder;
+  }
+
+  /** Whether other nodes must relay an event to some of these. */
+  needRelay(nodes: readonly string[]): boolean {
+    const { registry } = this.#host;
+    return nodes.some((name) => this.#isIndirect(registry.table.get(name)));
+  }
+
+  /** Plans an event's envelope, and keeps it until its recipients acknowledge it. Returns undefined without room. */
+  accept(
+    event: StreamEvent & { readonly bytes?: Uint8Array },
+    source: Source,
+    nowMs: number,
+  ): DeliveryPlan | undefined {
+    const { subscriptions, redelivery, streams } = this.#host;
+    const { id, payloadType } = event;
+    const { local, isHere, remote } = subscriptions.subscribersOf(payloadType);
+    const plan = planDelivery({ from: "member", name: source.name }, "new", {
+      local,
+      isHere,
+      remote: this.#nodesFor(event, source, remote),
+    });
+    if (plan.toClients.length + plan.toNodes.length === 0) return plan;
+    const members = [...plan.toClients, ...plan.toNodes];
+    const bytes = event.bytes ?? encodeEnvelope(event);
+    const fits = event.bytes !== undefined || bytes.length <= this.bytesMax();
+    const envelope = { id, payloadType, bytes };
+    if (fits && redelivery.await(envelope, members, nowMs, source.sender)) {
+      return { ...plan, bytes };
+    }
+    if (fits && !source.isStreamed) return undefined;
+    streams.output.reportDropped(
+      event,
+      members,
+      fits ? "queue_full" : "too_large",
+    );
+    return { toClients: [], toNodes: [], isForUs: isHere, isAccounted: true };
+  }
+
+  /** Takes the envelopes that wait for a member which has turned out to read streams. */
+  takeFor({ name, subscribers }: Link): readonly TakenEvent[] {
+    const { redelivery, streams: { session } } = this.#host;
+    return redelivery.take(name, ({ id, payloadType }) =>
+      // Other nodes stream their own events.
+      (sessionOf(id) ?? session) === session &&
+      subscribers.values().some(({ types }) => types.has(payloadType)));
+  }
+
+  /** Whether an envelope from `address` only repeats an event that a stream brings. */
+  isStreamed(id: string, address: string): boolean {
+    const { streams } = this.#host;
+    const session = sessionOf(id);
+    if (session === undefined) return false;
+    if (session === streams.session) return true;
+    const publisher = streams.directory.link(session);
+    if (publisher) return publisher.destination.endpoint.address !== address;
+    return !streams.isMulticast() &&
+      (streams.greeting.isEarly || this.indirect().length === 0);
+  }
+
+  #nodesFor(
+    { payloadType, needsRelay }: StreamEvent,
+    { kind, isStreamed }: Source,
+    listed: readonly string[],
+  ): readonly string[] {
+    const { streams, registry } = this.#host;
+    if (kind !== "remote") {
+      // A node that is about to answer the greeting gets the event in its stream.
+      return streams.greeting.isEarly
+        ? listed.filter((name) => registry.table.get(name)?.isOlder)
+        : listed.filter((name) => !this.hasPages(name));
+    }
+    if (streams.isMulticast() || isStreamed && !needsRelay) return [];
+    const paged = [...streams.directory.subscribersOf(payloadType)]
+      .filter(({ link }) => !link.isLocal && !link.hasEnded)
+      .map(({ link }) => link.name);
+    return [...new Set([...listed, ...paged])];
+  }
+
+  #isIndirect(member: MemberRecord | undefined): boolean {
+    const { streams } = this.#host;
+    return member?.kind === "remote" && member.stage === "reachable" &&
+      !member.isOlder && !streams.isMulticast() &&
+      !streams.directory.linkTo(member.name);
+  }
+}

@@ -1,0 +1,341 @@
+/**
+ * The subscribers that read streams, and what becomes of their events when they go.
+ *
+ * - A goodbye ends the subscriptions of the member that says it. Silence keeps them, and their events wait.
+ * - A restarted member inherits the waiting events of each type when it subscribes to that type.
+ * - A member that stays silent is forgotten. If it returns, it learns that it may have missed events.
+ *
+ * @module
+ */
+import { getOrInsert } from "../../../wire/built_ins.ts";
+import type { DigestSubscription } from "../../../wire/gossiperl/digests.ts";
+import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
+import { AgeMap } from "../../age_map.ts";
+import type { DropReason } from "../redelivery.ts";
+import type { ResolvedOverlay } from "../settings.ts";
+import type { Link, Subscriber } from "./link.ts";
+import type { Output } from "./output.ts";
+import type { OwnPages } from "./pages.ts";
+import type { Sender } from "./sender.ts";
+
+export interface DirectoryHost {
+  readonly sender: Sender;
+  readonly output: Output;
+  /** Gets the subscriptions of clients on this host. */
+  readonly pages: OwnPages;
+  settings(): ResolvedOverlay;
+  refuse(reason: string): void;
+}
+
+/** Memory for the pages of all other members: about 450,000 subscriptions. */
+const pagesBytesMax = 64 * 1_024 * 1_024;
+
+/** Forgotten subscribers that would learn of their gap. */
+const forgottenMax = 16_384;
+
+/** Silence after which a member without subscriptions is forgotten, if events are kept for longer, in ms. */
+const unusedMsMax = 180_000;
+
+const nobody: ReadonlySet<Subscriber> = new Set();
+
+export class Directory {
+  /** Counts the events of this host, which shows whether a forgotten subscriber can have missed any. */
+  published = 0;
+  readonly #host: DirectoryHost;
+  readonly #links = new Map<number, Link>();
+  readonly #latestByName = new Map<string, Link>();
+  readonly #subscribers = new Map<number, Subscriber>();
+  readonly #byType = new Map<string, Set<Subscriber>>();
+  readonly #byIdentity = new Map<string, Set<Subscriber>>();
+  /** `published` at the time, by identity. */
+  readonly #forgotten = new AgeMap<number>();
+  #pagesBytes = 0;
+
+  constructor(host: DirectoryHost) {
+    this.#host = host;
+  }
+
+  link(session: number): Link | undefined {
+    return this.#links.get(session);
+  }
+
+  /** The link to a member's latest session. */
+  linkTo(name: string): Link | undefined {
+    return this.#latestByName.get(name);
+  }
+
+  /** The links to other nodes that haven't ended. */
+  nodes(): Link[] {
+    return [...this.#links.values()]
+      .filter((link) => !link.isLocal && !link.hasEnded);
+  }
+
+  subscriber(session: number): Subscriber | undefined {
+    return this.#subscribers.get(session);
+  }
+
+  subscribersOf(type: string): ReadonlySet<Subscriber> {
+    return this.#byType.get(type) ?? nobody;
+  }
+
+  /** All subscribers with at least one type. */
+  subscribers(): Subscriber[] {
+    return [...this.#subscribers.values()].filter(({ types }) =>
+      types.size > 0
+    );
+  }
+
+  /** The subscriptions as gossiperl's rows. Those of other hosts have the names of their nodes. */
+  rows(heartbeatOf: (link: Link) => number | undefined): DigestSubscription[] {
+    const { member_name } = this.#host.settings();
+    return [...this.#latestByName.values()].flatMap((link) => {
+      const heartbeat = heartbeatOf(link);
+      if (heartbeat === undefined || link.hasEnded) return [];
+      const memberName = link.name;
+      const origin = link.isLocal ? member_name : memberName;
+      const types = [...link.subscribers].flatMap(({ types }) => [...types]);
+      return [...new Set(types)]
+        .map((eventType) => ({ eventType, memberName, origin, heartbeat }));
+    });
+  }
+
+  /** Adds a new session, which ends earlier ones of its member. Returns false if it is refused. */
+  add(link: Link, nowMs: number): boolean {
+    // Sessions that have ended stay for a while.
+    const isFull =
+      this.#links.size >= this.#host.settings().members_max + 4_096;
+    if (isFull || this.#subscribers.has(link.session)) {
+      this.#host.refuse(isFull ? "members_full" : "name_taken");
+      return false;
+    }
+    for (const earlier of this.#byIdentity.get(link.identity) ?? []) {
+      this.#end(earlier.link, nowMs);
+    }
+    this.#links.set(link.session, link);
+    this.#latestByName.set(link.name, link);
+    this.#addSubscriber(link, link.session, "", nowMs);
+    return true;
+  }
+
+  /** Resumes a session that has not ended after all: its member has a clone, or has changed its sockets. */
+  revive(link: Link): void {
+    link.endedAtMs = undefined;
+    link.pages.touchAll();
+    this.#latestByName.set(link.name, link);
+    for (const subscriber of link.subscribers) {
+      if (subscriber.replacedAtMs !== undefined) this.#remember(subscriber);
+      subscriber.replacedAtMs = undefined;
+      subscriber.stream.isSuspended = false;
+    }
+  }
+
+  /** Handles a goodbye. The clients of a node haven't said it, so their events wait for the node's return. */
+  leave(link: Link, nowMs: number): void {
+    this.#end(link, nowMs);
+    for (const each of this.#byIdentity.get(link.identity) ?? []) {
+      if (each.link.hasEnded) this.#unsubscribeAll(each, "unsubscribed");
+    }
+  }
+
+  store({ pages }: Link, page: PageFrame): void {
+    const before = pages.bytes;
+    const isStored = pages.store(page, pagesBytesMax - this.#pagesBytes);
+    this.#pagesBytes += pages.bytes - before;
+    if (!isStored) this.#host.refuse("subscriptions_full");
+  }
+
+  /** Puts the changes of a link's complete pages in effect. */
+  update(link: Link, nowMs: number): void {
+    const removals = new Map<Subscriber, ReadonlySet<string>>();
+    for (const [given, change] of link.pages.takeChanges()) {
+      const session = link.isLocal ? link.session : given;
+      const subscriber = this.#subscribers.get(session) ??
+        this.#addSubscriber(link, session, change.client, nowMs);
+      // A node speaks only for itself and its clients.
+      if (subscriber.link !== link) continue;
+      this.#subscribe(subscriber, change.after.difference(subscriber.types));
+      removals.set(subscriber, change.before.difference(change.after));
+    }
+    // Last, so that a restarted client is there to inherit.
+    for (const [subscriber, types] of removals) {
+      const { stream } = subscriber;
+      const reason = stream.isAbsent(nowMs) ? "expired" : "unsubscribed";
+      this.#unsubscribe(subscriber, types, reason);
+      const isGone = subscriber.types.size === 0 && stream.to !== link.session;
+      if (isGone) this.#remove(subscriber);
+    }
+  }
+
+  /** Silence after which a member is forgotten, in ms. */
+  keepMs(link: Link): number {
+    const settings = this.#host.settings();
+    const ageMs = settings.redelivery_age_max * 1_000 || Infinity;
+    const isUsed = link.subscribers.values().some(({ types }) =>
+      types.size > 0
+    );
+    return Math.max(
+      isUsed ? ageMs : Math.min(ageMs, unusedMsMax),
+      settings.quarantine_after * 1_000,
+      settings.gossip_round_every * 4_000,
+    );
+  }
+
+  /** Ends the subscriptions that restarted members haven't renewed, and forgets silent members. */
+  sweep(nowMs: number): void {
+    const staleMs = this.#host.settings().drop_stale_subscriptions_after *
+      1_000;
+    for (const subscriber of this.#subscribers.values()) {
+      const ageMs = nowMs - (subscriber.replacedAtMs ?? nowMs);
+      if (ageMs >= staleMs) this.#unsubscribeAll(subscriber, "unsubscribed");
+    }
+    for (const link of this.#links.values()) {
+      if (nowMs - link.heardAtMs >= this.keepMs(link)) this.#forget(link);
+    }
+  }
+
+  #end(link: Link, nowMs: number): void {
+    link.endedAtMs ??= nowMs;
+    for (const { stream } of link.subscribers) stream.isSuspended = true;
+  }
+
+  #forget(link: Link): void {
+    for (const subscriber of link.subscribers) {
+      const { types, replacedAtMs } = subscriber;
+      const isAwaited = types.size > 0 && replacedAtMs === undefined;
+      if (isAwaited) this.#remember(subscriber);
+      this.#unsubscribeAll(subscriber, "expired");
+      this.#remove(subscriber);
+    }
+    this.#pagesBytes -= link.pages.bytes;
+    this.#links.delete(link.session);
+    if (this.linkTo(link.name) === link) this.#latestByName.delete(link.name);
+  }
+
+  /** Notes that a subscriber gets no events from now on. A client's own node reports that for all publishers. */
+  #remember({ identity, link, stream }: Subscriber): void {
+    const hasMissed = link.isLocal || !stream.isEmpty;
+    this.#forgotten.set(identity, hasMissed ? -1 : this.published);
+    if (this.#forgotten.size <= forgottenMax) return;
+    this.#forgotten.delete(this.#forgotten.oldest()![0]);
+  }
+
+  #addSubscriber(
+    link: Link,
+    session: number,
+    client: string,
+    nowMs: number,
+  ): Subscriber {
+    const identity = client ? `${link.identity}\n${client}` : link.identity;
+    const stream = this.#host.sender.open(session);
+    const types = new Set<string>();
+    const subscriber = { link, client, identity, types, stream };
+    const sessions = getOrInsert(this.#byIdentity, identity, () => new Set());
+    for (const earlier of sessions) {
+      if (earlier.link.hasEnded) earlier.replacedAtMs ??= nowMs;
+    }
+    sessions.add(subscriber);
+    link.subscribers.add(subscriber);
+    this.#subscribers.set(session, subscriber);
+    return subscriber;
+  }
+
+  #remove(subscriber: Subscriber): void {
+    const { link, identity, stream } = subscriber;
+    this.#drop(subscriber, undefined, "expired");
+    link.subscribers.delete(subscriber);
+    this.#subscribers.delete(stream.to);
+    deleteFrom(this.#byIdentity, identity, subscriber);
+  }
+
+  #subscribe(subscriber: Subscriber, types: ReadonlySet<string>): void {
+    if (types.size === 0) return;
+    const { sender, pages } = this.#host;
+    const { link, identity, stream } = subscriber;
+    const { subscriptions_max } = this.#host.settings();
+    const forgottenAt = this.#forgotten.get(identity) ?? Infinity;
+    if (forgottenAt < this.published) sender.addGap(stream);
+    this.#forgotten.delete(identity);
+    for (const earlier of this.#byIdentity.get(identity)!) {
+      if (!earlier.link.hasEnded) continue;
+      this.#bequeath(earlier, subscriber, earlier.types.intersection(types));
+    }
+    for (const type of types) {
+      const count = link.isLocal ? pages.size : subscriber.types.size;
+      if (count >= subscriptions_max) {
+        this.#host.refuse("subscriptions_full");
+        continue;
+      }
+      subscriber.types.add(type);
+      getOrInsert(this.#byType, type, () => new Set()).add(subscriber);
+      if (link.isLocal) pages.add(type, stream.to, link.name);
+    }
+  }
+
+  #unsubscribe(
+    subscriber: Subscriber,
+    types: ReadonlySet<string>,
+    reason: DropReason,
+  ): void {
+    if (types.size === 0) return;
+    for (const heir of this.#byIdentity.get(subscriber.identity)!) {
+      if (heir === subscriber || heir.link.hasEnded) continue;
+      this.#bequeath(subscriber, heir, heir.types.intersection(types));
+    }
+    this.#deleteTypes(subscriber, types);
+    this.#drop(
+      subscriber,
+      subscriber.types.size > 0 ? types : undefined,
+      reason,
+    );
+  }
+
+  #unsubscribeAll(subscriber: Subscriber, reason: DropReason): void {
+    this.#deleteTypes(subscriber, subscriber.types);
+    this.#drop(subscriber, undefined, reason);
+  }
+
+  /** Moves the waiting events of these types to a later session of the same member. */
+  #bequeath(from: Subscriber, heir: Subscriber, types: Set<string>): void {
+    if (types.size === 0) return;
+    const { sender } = this.#host;
+    if (from.stream.hasGap) sender.addGap(heir.stream);
+    this.#deleteTypes(from, types);
+    const taken = sender.take(
+      from.stream,
+      from.types.size > 0 ? types : undefined,
+    );
+    sender.addEarlier(taken, heir.stream);
+  }
+
+  #deleteTypes(subscriber: Subscriber, types: ReadonlySet<string>): void {
+    for (const type of types) {
+      subscriber.types.delete(type);
+      deleteFrom(this.#byType, type, subscriber);
+      if (subscriber.link.isLocal) {
+        this.#host.pages.remove(type, subscriber.stream.to);
+      }
+    }
+  }
+
+  /** Drops and reports the waiting events of these types, or all of them. */
+  #drop(
+    { stream, link }: Subscriber,
+    types: ReadonlySet<string> | undefined,
+    reason: DropReason,
+  ): void {
+    const { sender, output } = this.#host;
+    for (const { event } of sender.take(stream, types)) {
+      output.reportDropped(event, [link.name], reason);
+    }
+  }
+}
+
+function deleteFrom(
+  index: Map<string, Set<Subscriber>>,
+  key: string,
+  subscriber: Subscriber,
+): void {
+  const subscribers = index.get(key);
+  subscribers?.delete(subscriber);
+  if (subscribers?.size === 0) index.delete(key);
+}

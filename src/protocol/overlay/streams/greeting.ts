@@ -1,0 +1,92 @@
+/**
+ * A node's first 250 ms in an overlay. It asks the others for their subscriptions, and keeps its events for those that
+ * answer.
+ *
+ * @module
+ */
+import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import type { Subscriber } from "./link.ts";
+
+/** A node counts its greetings instead of the time, so that a busy start doesn't use them up. */
+const greetings = 10;
+const greetEveryMs = 25;
+
+/** Memory for kept events, and an estimate for each without its payload. */
+const earlyBytesMax = 32 * 1_024 * 1_024;
+const eventBytes = 256;
+
+interface EarlyEvent {
+  readonly event: StreamEvent;
+  readonly atMs: number;
+  /** The identities of subscribers that have it, and the names of members that got its envelope. */
+  readonly recipients: Set<string>;
+}
+
+export interface GreetingHost {
+  greet(isFirst: boolean, nowMs: number): void;
+  /** Receives each kept event that has reached nobody. */
+  unwanted(event: StreamEvent): void;
+}
+
+export class Greeting {
+  readonly #host: GreetingHost;
+  #left = greetings;
+  #dueAtMs: number;
+  /** Undefined after the first series of greetings. */
+  #early: EarlyEvent[] | undefined = [];
+  #bytes = 0;
+
+  constructor(host: GreetingHost, nowMs: number) {
+    this.#host = host;
+    this.#dueAtMs = nowMs + greetEveryMs;
+  }
+
+  /** Whether the node still keeps its events. */
+  get isEarly(): boolean {
+    return this.#early !== undefined;
+  }
+
+  get hasEvents(): boolean {
+    return this.#bytes > 0;
+  }
+
+  /** Greets again, because a socket has opened. */
+  restart(nowMs: number): void {
+    this.#left = greetings;
+    this.#dueAtMs = nowMs;
+  }
+
+  /** Greets if that is due. Returns when to call it again, in ms. */
+  run(nowMs: number): number {
+    if (nowMs < this.#dueAtMs) return this.#dueAtMs;
+    this.#dueAtMs = this.#left > 0 ? nowMs + greetEveryMs : Infinity;
+    if (this.#left > 0) this.#host.greet(this.#left-- === greetings, nowMs);
+    else this.end();
+    return this.#dueAtMs;
+  }
+
+  keep(event: StreamEvent, recipients: readonly string[], atMs: number): void {
+    this.#early!.push({ event, atMs, recipients: new Set(recipients) });
+    this.#bytes += eventBytes + event.payload.length;
+    if (this.#bytes > earlyBytesMax) this.end();
+  }
+
+  /** The kept events that a subscriber wants and has not got yet. */
+  takeFor({ identity, link, types }: Subscriber): readonly EarlyEvent[] {
+    const events = (this.#early ?? []).filter(({ event, recipients }) =>
+      types.has(event.payloadType) && !recipients.has(identity) &&
+      !recipients.has(link.name)
+    );
+    for (const { recipients } of events) recipients.add(identity);
+    return events;
+  }
+
+  /** Stops keeping events. */
+  end(): void {
+    for (const { event, recipients } of this.#early ?? []) {
+      if (recipients.size === 0) this.#host.unwanted(event);
+    }
+    this.#early = undefined;
+    this.#bytes = 0;
+  }
+}

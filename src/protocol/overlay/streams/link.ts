@@ -1,0 +1,124 @@
+/**
+ * The members with which a node exchanges frames, and the subscribers behind them.
+ *
+ * @module
+ */
+import {
+  decodeBatch,
+  isInMask,
+  type StreamEvent,
+} from "../../../wire/gossiperl/batch.ts";
+import { ReplayWindow } from "../../../wire/gossiperl/replay_window.ts";
+import type {
+  DataFrame,
+  Recipient,
+  Trailer,
+} from "../../../wire/gossiperl/frames.ts";
+import type { Endpoint } from "../../../ports/world.ts";
+import type { MemberRecord } from "../member.ts";
+import type { Destination } from "./output.ts";
+import { PagesCopy } from "./pages.ts";
+import type { Stream } from "./stream.ts";
+
+/** One session of a node or a client, on any host. */
+export interface Subscriber {
+  /** The subscriber itself, or the node of a client on another host. */
+  readonly link: Link;
+  /** Its name if it is a client on another host, otherwise empty. */
+  readonly client: string;
+  /** What stays the same when it restarts. */
+  readonly identity: string;
+  readonly types: Set<string>;
+  readonly stream: Stream;
+  /** When a later session with its identity appeared, in ms. */
+  replacedAtMs?: number | undefined;
+}
+
+/** A client on this host, and its part of a frame. */
+export interface ClientRecipient {
+  readonly client: Link;
+  readonly recipient: Recipient;
+}
+
+/** One session of another node, or of a client on this host. */
+export class Link {
+  readonly session: number;
+  readonly name: string;
+  readonly isLocal: boolean;
+  /** What stays the same when the member restarts. */
+  readonly identity: string;
+  readonly pages: PagesCopy = new PagesCopy();
+  readonly subscribers: Set<Subscriber> = new Set();
+  destination: Destination & { readonly endpoint: Endpoint };
+  heardAtMs: number;
+  /** When it said goodbye or a later session replaced it, in ms. */
+  endedAtMs: number | undefined;
+  /** Whether its subscriptions have been complete at least once. */
+  isKnown = false;
+  /** The revision of our pages that it has confirmed, or -1. */
+  confirmed = -1;
+  /** False from a timeout until a ping shows that unicast works. */
+  isDirect = true;
+  pingedAtMs: number = -Infinity;
+  /** The segments that were passed from this node to each local client. */
+  readonly #passed = new WeakMap<Link, ReplayWindow>();
+
+  constructor(member: MemberRecord, trailer: Trailer, nowMs: number) {
+    this.session = trailer.session;
+    this.name = member.name;
+    this.isLocal = member.kind === "local";
+    this.identity = identityOf(member, trailer);
+    this.destination = destinationOf(member);
+    this.heardAtMs = nowMs;
+  }
+
+  get hasEnded(): boolean {
+    return this.endedAtMs !== undefined;
+  }
+
+  heard(member: MemberRecord, nowMs: number): void {
+    this.heardAtMs = nowMs;
+    if (member.endpoint === this.destination.endpoint) return;
+    this.destination = destinationOf(member);
+  }
+
+  /** The events that begin in a frame of this node, each with the clients that it passes to for the first time. */
+  firstPassed(
+    { segment }: DataFrame,
+    recipients: readonly ClientRecipient[],
+  ): [StreamEvent, string[]][] {
+    if (segment?.offset !== 0 || recipients.length === 0) return [];
+    const fresh = recipients.filter(({ client, recipient: { sequence } }) => {
+      const window = this.#passed.get(client) ?? new ReplayWindow();
+      this.#passed.set(client, window);
+      const isFresh = window.isFresh(sequence);
+      if (isFresh) window.record(sequence);
+      return isFresh;
+    });
+    const passed: [StreamEvent, string[]][] = [];
+    decodeBatch(segment.body, true).forEach((event, index) => {
+      const names = fresh
+        .filter(({ recipient }) => isInMask(recipient.mask, index))
+        .map(({ client }) => client.name);
+      if (names.length > 0) passed.push([event, names]);
+    });
+    return passed;
+  }
+}
+
+function destinationOf(
+  { kind, endpoint, isOnOverlayPort }: MemberRecord,
+): Link["destination"] {
+  const isLoopback = kind === "local";
+  const socket = isLoopback && !isOnOverlayPort ? "clients" : "nodes";
+  return { socket, endpoint, isLoopback };
+}
+
+/** A default `member_name` changes with each start. But only one node of a host can have a given port for clients. */
+function identityOf(
+  { name, kind, endpoint }: MemberRecord,
+  { clientPort }: Trailer,
+): string {
+  const isUnnamed = kind === "remote" && /:\d+@[\da-f-]{36}$/.test(name);
+  return isUnnamed ? `${endpoint.address} ${clientPort}` : `${kind} ${name}`;
+}

@@ -1,0 +1,316 @@
+/**
+ * The streams of a node. It sends its own and its clients' events to each subscriber, also to clients of other nodes.
+ *
+ * Frames between other nodes and its own clients only pass through. So it never acknowledges for them, and its crash
+ * loses nothing of theirs. It does no I/O, and outlives the overlay's actors.
+ *
+ * @module
+ */
+import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import type {
+  AckFrame,
+  DataFrame,
+  Frame,
+  Trailer,
+} from "../../../wire/gossiperl/frames.ts";
+import type { MemberRecord } from "../member.ts";
+import type { RateLimits } from "../rate_limits.ts";
+import type { Seen } from "../seen.ts";
+import type { ResolvedOverlay } from "../settings.ts";
+import { Announcer } from "./announcer.ts";
+import { Directory } from "./directory.ts";
+import { Duplicates, EventIds } from "./event_ids.ts";
+import { Greeting } from "./greeting.ts";
+import { Link } from "./link.ts";
+import { Output } from "./output.ts";
+import { OwnPages } from "./pages.ts";
+import { Receiver } from "./receiver.ts";
+import { Router } from "./router.ts";
+import { Sender } from "./sender.ts";
+
+/** The rest of an overlay. */
+export interface StreamsHost {
+  readonly settings: ResolvedOverlay;
+  readonly ambient: { nowMs(): number; random(): number; uuid(): string };
+  readonly seen: Seen;
+  readonly rateLimits: RateLimits;
+  readonly dispatch: {
+    /** An event has arrived for this node, or from one of its clients. */
+    arrived(event: StreamEvent, from: Link, nowMs: number): void;
+    /** An event of another node has passed through to clients. */
+    passed(event: StreamEvent, clients: readonly string[]): void;
+    /** A member's subscriptions have changed. */
+    subscribed(link: Link): void;
+  };
+  refuse(reasons: ReadonlyMap<string, number>): void;
+}
+
+/** Memory for unacknowledged events. Clients may exceed the limit of this process, so that it can't starve them. */
+export const ownBytesMax = 32 * 1_024 * 1_024;
+export const clientsBytesMax = 48 * 1_024 * 1_024;
+
+/** How long a session's last datagrams may follow its goodbye or its successor, in ms. */
+const lateMsMax = 1_000;
+
+export class NodeStreams {
+  readonly session: number;
+  readonly ids: EventIds;
+  readonly pages: OwnPages = new OwnPages();
+  readonly output: Output = new Output(() => this.trailer());
+  readonly sender: Sender;
+  readonly receiver: Receiver;
+  readonly directory: Directory = new Directory(this);
+  readonly router: Router = new Router(this);
+  readonly greeting: Greeting;
+  readonly #announcer = new Announcer(this);
+  #host: StreamsHost;
+  #sendDigests: (isFirst: boolean) => void = () => {};
+  #hasUnsubscribed = false;
+
+  constructor(host: StreamsHost) {
+    const { ambient, settings, seen } = host;
+    const { output, directory, router } = this;
+    const linkOf = (session: number): Link =>
+      directory.subscriber(session)!.link;
+    const duplicates = new Duplicates(seen);
+    this.#host = host;
+    this.session = ambient.random() * 2 ** 32 | 0;
+    this.ids = new EventIds(ambient.uuid, this.session);
+    output.identify(settings.member_name, settings.secret);
+    this.sender = new Sender({
+      session: () => this.session,
+      frameBytesMax: () => output.frameBytesMax,
+      send: (frame) => router.send(frame),
+      dropped: (event, { to }, reason) =>
+        output.reportDropped(event, [linkOf(to).name], reason),
+    }, ambient.nowMs());
+    this.receiver = new Receiver({
+      session: () => this.session,
+      send: (frame) => router.send(frame),
+      arrived: (event, from, nowMs) => {
+        if (!duplicates.isNew(event, nowMs)) return;
+        this.#host.dispatch.arrived(event, linkOf(from), nowMs);
+      },
+      missed: (from) => this.#missed(linkOf(from)),
+    });
+    this.greeting = new Greeting({
+      greet: (isFirst, nowMs) => {
+        this.#sendDigests(isFirst);
+        if (this.isMulticast()) this.#announcer.query(nowMs);
+      },
+      unwanted: (event) => output.reportDropped(event, [], "no_subscriber"),
+    }, ambient.nowMs());
+  }
+
+  /** Whether events wait for the first answers of other nodes. */
+  get isStarting(): boolean {
+    return this.greeting.hasEvents;
+  }
+
+  settings(): ResolvedOverlay {
+    return this.#host.settings;
+  }
+
+  isMulticast(): boolean {
+    return this.#host.settings.multicast !== undefined;
+  }
+
+  nowMs(): number {
+    return this.#host.ambient.nowMs();
+  }
+
+  refuse(reason: string): void {
+    this.#host.refuse(new Map([[reason, 1]]));
+  }
+
+  /** Applies changed settings, which may belong to a new host. */
+  reconfigure(host: StreamsHost): void {
+    this.#host = host;
+    this.output.identify(host.settings.member_name, host.settings.secret);
+  }
+
+  trailer(wantsLists: boolean = false): Trailer {
+    const { multicast, port } = this.#host.settings;
+    const clientPort = multicast?.local_port ?? port;
+    const { session, pages: { revision } } = this;
+    return { session, clientPort, revision, wantsLists, frames: [] };
+  }
+
+  /** Greets other nodes through a socket that has opened. `sendDigests` runs with each greeting. */
+  opened(sendDigests: (isFirst: boolean) => void): void {
+    this.#sendDigests = sendDigests;
+    this.greeting.restart(this.nowMs());
+    this.output.wake();
+  }
+
+  /** Sets whether this node wants a type, for itself or for clients that read only envelopes. */
+  setSubscribed(type: string, isSubscribed: boolean): void {
+    if (isSubscribed) this.pages.add(type, this.session);
+    else this.pages.remove(type, this.session);
+    this.#hasUnsubscribed ||= !isSubscribed;
+    this.output.wake();
+  }
+
+  /** Whether a datagram was overtaken by the end of its session. */
+  isLate({ session }: Trailer, nowMs: number): boolean {
+    const endedAtMs = this.directory.link(session)?.endedAtMs ?? -Infinity;
+    return nowMs - endedAtMs < lateMsMax;
+  }
+
+  /** Handles the trailer of a member that has shown its secret. */
+  receive(member: MemberRecord, trailer: Trailer, nowMs: number): void {
+    const link = this.#linkOf(member, trailer, nowMs);
+    if (!link) return;
+    link.heard(member, nowMs);
+    const { pages } = link;
+    let expectsMore = false;
+    pages.announced = Math.max(pages.announced, trailer.revision);
+    for (const frame of trailer.frames) {
+      if (frame.kind !== "page") continue;
+      this.directory.store(link, frame);
+      expectsMore = frame.hasMore;
+    }
+    if (pages.isComplete) this.#update(link, nowMs);
+    for (const frame of trailer.frames) this.#receiveFrame(frame, link, nowMs);
+    this.#announcer.check(link, nowMs, expectsMore);
+  }
+
+  /** Handles a member's goodbye. */
+  left(name: string, { session }: Trailer, nowMs: number): void {
+    const link = this.directory.link(session);
+    if (link?.name === name) this.directory.leave(link, nowMs);
+    this.output.wake();
+  }
+
+  /** Sends what is due. Returns when to call it again, in ms. */
+  run(nowMs: number): number {
+    if (this.#hasUnsubscribed) this.receiver.acknowledgeAll();
+    this.#hasUnsubscribed = false;
+    const dueAtMs = Math.min(
+      this.greeting.run(nowMs),
+      this.#announcer.run(nowMs),
+      this.sender.run(nowMs),
+    );
+    if (!this.isStarting) this.sender.settle(nowMs);
+    return dueAtMs;
+  }
+
+  /** Drops old events, and forgets silent members. Call it every few seconds. */
+  sweep(nowMs: number): void {
+    const { sender, directory, pages: { revision } } = this;
+    const settings = this.settings();
+    const { redelivery_age_max: ageMax, redelivery_retry_max: retries } =
+      settings;
+    if (ageMax > 0) sender.expire(ageMax * 1_000, "expired", nowMs);
+    const triedMs = (retries + 1) * settings.redelivery_retry_every * 1_000;
+    if (retries > 0) sender.expire(triedMs, "too_many_attempts", nowMs);
+    directory.sweep(nowMs);
+    // Two nodes of a large unicast overlay may not exchange a digest for minutes.
+    for (const link of this.isMulticast() ? [] : directory.nodes()) {
+      if (nowMs - link.heardAtMs < directory.keepMs(link) / 3) continue;
+      link.confirmed = -1;
+      this.#announcer.check(link, nowMs);
+    }
+    if (!sender.isIdle || this.pages.revision > revision) this.output.wake();
+  }
+
+  /** Reports all events that are still kept. */
+  end(nowMs: number): void {
+    this.sender.expire(0, "stopped", nowMs);
+    this.greeting.end();
+  }
+
+  #linkOf(
+    member: MemberRecord,
+    trailer: Trailer,
+    nowMs: number,
+  ): Link | undefined {
+    const known = this.directory.link(trailer.session);
+    if (known) {
+      if (known.name !== member.name) return undefined;
+      if (known.hasEnded) this.directory.revive(known);
+      return known;
+    }
+    const link = new Link(member, trailer, nowMs);
+    if (!this.directory.add(link, nowMs)) return undefined;
+    // Shows a client that its node has restarted.
+    if (link.isLocal) this.#announcer.confirm(link);
+    this.output.wake();
+    return link;
+  }
+
+  #update(link: Link, nowMs: number): void {
+    link.isKnown = true;
+    if (!link.pages.hasChanges) return;
+    this.directory.update(link, nowMs);
+    this.#host.dispatch.subscribed(link);
+    this.output.wake();
+  }
+
+  #receiveFrame(frame: Frame, link: Link, nowMs: number): void {
+    if ("needsRelay" in frame && frame.needsRelay) {
+      return this.router.relay(frame, link);
+    }
+    if (frame.kind === "data") return this.#receiveData(frame, link, nowMs);
+    if (frame.kind === "ack") return this.#receiveAck(frame, link, nowMs);
+    if (frame.kind === "page") return;
+    if (frame.kind === "query") {
+      const isAsked = this.isMulticast() && !frame.known.includes(this.session);
+      if (isAsked) this.#announcer.answerQuery(nowMs);
+      return;
+    }
+    if (frame.to !== this.session) return;
+    if (frame.kind !== "sync") return this.router.receivePing(link, frame);
+    const { address, port } = link.destination.endpoint;
+    // The only request whose answer is larger than itself.
+    if (this.#host.rateLimits.allows(`${address} ${port}`, "copies", nowMs)) {
+      this.#announcer.answerSync(link, frame);
+    }
+  }
+
+  #receiveAck(ack: AckFrame, via: Link, nowMs: number): void {
+    if (via.isLocal && ack.from !== via.session) return;
+    if (ack.to !== this.session) {
+      if (via.isLocal) this.router.send(ack);
+      return;
+    }
+    const from = this.directory.subscriber(ack.from);
+    if (from?.link.isLocal !== via.isLocal) return;
+    this.sender.acknowledge(from.stream, ack, nowMs);
+    this.output.wake();
+  }
+
+  #receiveData(frame: DataFrame, via: Link, nowMs: number): void {
+    const from = via.isLocal ? via : this.directory.link(frame.from);
+    if (from?.session !== frame.from || from.hasEnded) return;
+    // A reply to an event must not precede the subscription that its publisher has made for it.
+    if (frame.segment && !from.pages.isComplete) return;
+    const own = frame.recipients.find(({ to }) => to === this.session);
+    const clients = from.isLocal ? [] : this.router.passToClients(frame);
+    if (frame.isUrgent && (own || clients.length > 0)) from.isDirect = false;
+    for (const [event, names] of from.firstPassed(frame, clients)) {
+      this.#host.dispatch.passed(event, names);
+    }
+    if (!own || frame.segment && !this.#hasRoom(from, nowMs)) return;
+    const hold = from.isLocal ? this.#whenSettled : undefined;
+    this.receiver.receive(frame, own, nowMs, hold);
+  }
+
+  #hasRoom({ isLocal }: Link, nowMs: number): boolean {
+    return !this.output.isFull &&
+      (!isLocal || this.sender.makeRoom(clientsBytesMax, nowMs));
+  }
+
+  readonly #whenSettled = (done: () => void): void => {
+    this.sender.whenSettled(done);
+    this.output.wake();
+  };
+
+  /** The types of a client's lost events are unknown, so all subscribers may have missed them. */
+  #missed(from: Link): void {
+    this.output.report({ type: "missed", member: from.name });
+    for (const each of from.isLocal ? this.directory.subscribers() : []) {
+      if (each.link !== from) this.sender.addGap(each.stream);
+    }
+  }
+}

@@ -1,0 +1,136 @@
+/**
+ * What the streams of a node or a client produce: datagrams to send, and outcomes for the program.
+ *
+ * @module
+ */
+import type { Endpoint, Sending } from "../../../ports/world.ts";
+import { getOrInsert } from "../../../wire/built_ins.ts";
+import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import type { Frame, Trailer } from "../../../wire/gossiperl/frames.ts";
+import { carrierOf, type Outgoing } from "../../../wire/gossiperl/message.ts";
+import { frameBytes, TRAILER_BYTES } from "../../../wire/gossiperl/trailer.ts";
+import type { Secret } from "../../../wire/secret.ts";
+import type { DeliveryPlan } from "../delivery.ts";
+import { sending } from "../reaction.ts";
+import type { Dropped, DropReason } from "../redelivery.ts";
+
+export type SocketName = "nodes" | "clients";
+
+/** Where frames go. Those with the same object share datagrams. */
+export interface Destination {
+  readonly socket: SocketName;
+  /** Undefined for the group. */
+  readonly endpoint?: Endpoint;
+  readonly isLoopback?: boolean;
+}
+
+export type Outcome =
+  | {
+    readonly type: "routed";
+    readonly envelope: StreamEvent;
+    readonly plan: DeliveryPlan;
+  }
+  | { readonly type: "dropped" } & Dropped
+  | { readonly type: "missed"; readonly member: string };
+
+/** Stays within the 1,500 bytes of an Ethernet frame, with IPv6 and either cipher. */
+const packetBytesMax = 1_360;
+
+/** Stays within the 9,216 bytes that macOS sends. */
+const loopbackBytesMax = 9_120;
+
+/** Outcomes that may wait for the program. Beyond this, streams accept no segments. */
+const outcomesMax = 16_384;
+
+export class Output {
+  /** Requests a run of the streams. The actor that drives them sets it. */
+  wake: () => void = () => {};
+  readonly #trailer: () => Trailer;
+  readonly #outcomes: Outcome[] = [];
+  /** The members in the reports that wait in `#outcomes`, by reason and id. */
+  readonly #reports = new Map<string, string[]>();
+  /** The last datagram for each destination, which may have room for more frames. */
+  readonly #open = new Map<Destination, { frames: Frame[]; room: number }>();
+  readonly #datagrams = new Map<SocketName, Sending<Outgoing>[]>();
+  #carrier: Uint8Array = new Uint8Array(0);
+
+  /** @param trailer Creates a trailer without frames. */
+  constructor(trailer: () => Trailer) {
+    this.#trailer = trailer;
+  }
+
+  /** The largest frame that fits into a packet. */
+  get frameBytesMax(): number {
+    return packetBytesMax - this.#carrier.length - TRAILER_BYTES;
+  }
+
+  get hasOutcomes(): boolean {
+    return this.#outcomes.length > 0;
+  }
+
+  get isFull(): boolean {
+    return this.#outcomes.length >= outcomesMax;
+  }
+
+  /** Sets the name and secret that each datagram shows. */
+  identify(name: string, secret: Secret): void {
+    this.#carrier = carrierOf(name, secret);
+  }
+
+  send(frame: Frame, destination: Destination): void {
+    const bytes = frameBytes(frame);
+    let open = this.#open.get(destination);
+    if (!open || open.room < bytes) {
+      const trailer = this.#trailer();
+      const more = destination.isLoopback
+        ? loopbackBytesMax - packetBytesMax
+        : 0;
+      open = { frames: trailer.frames, room: this.frameBytesMax + more };
+      this.#open.set(destination, open);
+      this.post({ type: "frames", bytes: this.#carrier, trailer }, destination);
+    }
+    open.frames.push(frame);
+    open.room -= bytes;
+  }
+
+  post(message: Outgoing, { socket, endpoint }: Destination): void {
+    getOrInsert(this.#datagrams, socket, () => [])
+      .push(sending(message, endpoint));
+  }
+
+  /** Passes the waiting datagrams of each socket to `send`. */
+  takeDatagrams(
+    send: (socket: SocketName, sendings: readonly Sending<Outgoing>[]) => void,
+  ): void {
+    if (this.#datagrams.size === 0) return;
+    this.#open.clear();
+    for (const [socket, sendings] of this.#datagrams) {
+      this.#datagrams.delete(socket);
+      send(socket, sendings);
+    }
+  }
+
+  report(outcome: Outcome): void {
+    this.#outcomes.push(outcome);
+    this.wake();
+  }
+
+  /** Reports a dropped event, once for all members that lose it together. */
+  reportDropped(
+    { id, payloadType }: StreamEvent,
+    names: readonly string[],
+    reason: DropReason,
+  ): void {
+    const members = getOrInsert(this.#reports, reason + id, () => {
+      const members: string[] = [];
+      this.report({ type: "dropped", id, payloadType, members, reason });
+      return members;
+    });
+    members.push(...names.filter((name) => !members.includes(name)));
+  }
+
+  takeOutcomes(countMax: number): readonly Outcome[] {
+    if (this.#reports.size > 0) this.#reports.clear();
+    return this.#outcomes.splice(0, countMax);
+  }
+}

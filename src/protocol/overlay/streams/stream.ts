@@ -1,0 +1,312 @@
+/**
+ * What a sender keeps for one recipient: numbered segments, and how far it has got with them.
+ *
+ *     kept ≤ acknowledged ≤ sent ≤ end
+ *
+ * @module
+ */
+import {
+  decodeBatch,
+  isInMask,
+  type StreamEvent,
+} from "../../../wire/gossiperl/batch.ts";
+import type {
+  AckFrame,
+  Recipient,
+  Segment,
+} from "../../../wire/gossiperl/frames.ts";
+import { Window } from "./window.ts";
+
+/** Time without an answer after which nobody waits for a recipient, in ms. */
+export const absentAfterMs = 2_000;
+
+/** Longest time between two requests for an acknowledgement, in ms. A recipient that crashes gets this much again. */
+const requestEveryMs = 20;
+
+/** Most segments between two such requests. */
+const requestEverySegments = 32;
+
+/** Longest pause between two probes, in ms. The first few follow each other without backoff. */
+const probeMsMax = 1_000;
+const quickProbes = 4;
+
+/** How far unicast and the group may overtake each other, in ms, if the round trip is shorter. */
+const reorderMsMin = 10;
+
+export interface Batch {
+  /** Its position among all batches of the sender. */
+  readonly order: number;
+  /** When its first event was published, in ms. */
+  readonly atMs: number;
+  readonly bytes: Uint8Array;
+  /** Called once by each stream that no longer needs it. */
+  readonly release: () => void;
+}
+
+export interface QueuedSegment extends Segment {
+  readonly batch: Batch;
+  /** Whether it has gone to all recipients that kept up. The others get their own copies. */
+  hasLeft: boolean;
+}
+
+/** An event that a stream no longer delivers. */
+export interface TakenEvent {
+  readonly event: StreamEvent;
+  readonly atMs: number;
+}
+
+interface Slot {
+  readonly segment: QueuedSegment;
+  mask: number;
+  /** Of the latest transmission. */
+  timestamp: number;
+  isShared: boolean;
+}
+
+const empty = new Uint8Array(0);
+
+/** Tells the recipient that events are missing at this place. It never expires. */
+export const gap: QueuedSegment = {
+  batch: { order: 0, atMs: Infinity, bytes: empty, release: () => {} },
+  batchBytes: 0,
+  offset: 0,
+  body: empty,
+  hasLeft: true,
+};
+
+export class Stream {
+  /** The recipient's session. */
+  readonly to: number;
+  readonly window: Window = new Window();
+  /** Whether the recipient is known to be gone. It is sent nothing. */
+  isSuspended = false;
+  retransmissions = 0;
+  readonly #slots = new Map<number, Slot>();
+  #kept: number;
+  #acknowledged: number;
+  #sent: number;
+  #end: number;
+  /** The timestamps of the latest request for an acknowledgement, and of the latest answer. */
+  #requested = -Infinity;
+  #answered = -Infinity;
+  #sentSinceRequest = 0;
+  #silentSinceMs = Infinity;
+  #probeAtMs = Infinity;
+  #probes = 0;
+  /** Retransmissions of the first unacknowledged segment. */
+  #attempts = 0;
+
+  constructor(to: number, first: number) {
+    this.to = to;
+    this.#kept = this.#acknowledged = first;
+    this.#sent = this.#end = first;
+  }
+
+  get isEmpty(): boolean {
+    return this.#kept === this.#end;
+  }
+
+  /** The first segment that has not been sent. */
+  get next(): QueuedSegment | undefined {
+    return this.#slots.get(this.#sent)?.segment;
+  }
+
+  /** The oldest batch of events that it keeps. */
+  get oldest(): Batch | undefined {
+    let sequence = this.#kept;
+    while (this.#slots.get(sequence)?.segment === gap) sequence++;
+    return this.#slots.get(sequence)?.segment.batch;
+  }
+
+  /** Whether the recipient has yet to learn that it has missed events. */
+  get hasGap(): boolean {
+    return this.#slots.get(this.#kept)?.segment === gap;
+  }
+
+  /** Whether a request for an acknowledgement is unanswered. */
+  get isSilent(): boolean {
+    return this.#silentSinceMs !== Infinity;
+  }
+
+  /** Whether retransmissions keep getting lost. */
+  get isStuck(): boolean {
+    return this.#attempts > 1;
+  }
+
+  /** When to ask the recipient what it has, in ms. */
+  get probeAtMs(): number {
+    const isWaiting = this.#kept < this.#sent || this.isSilent;
+    return isWaiting && !this.isSuspended ? this.#probeAtMs : Infinity;
+  }
+
+  /** Whether the latest segment took the group. */
+  get wasShared(): boolean {
+    return this.#slots.get(this.#sent - 1)?.isShared ?? false;
+  }
+
+  isAbsent(nowMs: number): boolean {
+    return this.isSuspended || nowMs - this.#silentSinceMs >= absentAfterMs;
+  }
+
+  hasRoom(nowMs: number): boolean {
+    return this.#sent - this.#acknowledged < this.window.size &&
+      !this.isAbsent(nowMs);
+  }
+
+  /** Counts the events that it keeps. */
+  backlog(): number {
+    let events = 0;
+    for (const { segment, mask } of this.#slots.values()) {
+      if (!isLast(segment)) continue;
+      for (let bits = mask; bits !== 0; bits >>>= 1) events += bits & 1;
+    }
+    return events;
+  }
+
+  push(segment: QueuedSegment, mask: number): void {
+    if (this.isEmpty) this.#silentSinceMs = Infinity;
+    this.#slots.set(this.#end++, slotOf(segment, mask));
+  }
+
+  segmentAt(sequence: number): QueuedSegment {
+    return this.#slots.get(sequence)!.segment;
+  }
+
+  /** Whether the next segment should request an acknowledgement. */
+  needsAck(timestamp: number): boolean {
+    const most = Math.min(requestEverySegments, this.window.size / 2);
+    return this.#sentSinceRequest + 1 >= most ||
+      timestamp - this.#requested >= (requestEveryMs - 1) * 1_000;
+  }
+
+  /** Records the transmission of a segment, by default of the next one. */
+  transmit(
+    timestamp: number,
+    isShared: boolean,
+    nowMs: number,
+    sequence: number = this.#sent++,
+  ): Recipient {
+    const slot = this.#slots.get(sequence)!;
+    slot.timestamp = timestamp;
+    slot.isShared = isShared;
+    const pauseMs = (timestamp - this.#requested) / 1_000;
+    if (pauseMs >= absentAfterMs) this.window.restart();
+    this.#sentSinceRequest++;
+    if (!this.isSilent) this.#probeAtMs = nowMs + requestEveryMs;
+    const outstanding = sequence - this.#acknowledged;
+    return { to: this.to, sequence, outstanding, mask: slot.mask };
+  }
+
+  /** Records a request for an acknowledgement. */
+  request(timestamp: number, nowMs: number): void {
+    this.#requested = timestamp;
+    this.#sentSinceRequest = 0;
+    if (this.isSilent) return;
+    this.#silentSinceMs = nowMs;
+    this.#probeLater(nowMs);
+  }
+
+  /** Records a probe. */
+  probe(timestamp: number, nowMs: number): Recipient {
+    this.#probes++;
+    this.request(timestamp, nowMs);
+    this.#probeLater(nowMs);
+    const sequence = this.#acknowledged;
+    return { to: this.to, sequence, outstanding: 0, mask: 0 };
+  }
+
+  /** Handles an acknowledgement that took `tookMs`. Returns the sequence numbers that it proves lost. */
+  acknowledge(ack: AckFrame, tookMs: number, nowMs: number): number[] {
+    if (ack.timestamp < this.#answered || ack.next > this.#sent) return [];
+    const queued = this.#end - this.#acknowledged;
+    const progress = Math.max(0, ack.next - this.#acknowledged);
+    this.#acknowledged += progress;
+    while (this.#kept < Math.min(ack.kept, ack.next)) this.#shift();
+    if (ack.timestamp === this.#answered) return [];
+
+    this.#answered = ack.timestamp;
+    this.#silentSinceMs = ack.timestamp < this.#requested ? nowMs : Infinity;
+    this.window.measure(Math.min(tookMs, absentAfterMs), nowMs);
+    if (queued > 0) this.#probes = 0;
+    if (this.isSilent || this.#sentSinceRequest === 0) this.#probeLater(nowMs);
+    else this.#probeAtMs = nowMs + requestEveryMs;
+    const lost = this.#lost(ack);
+    if (progress > 0) this.#attempts = 0;
+    if (lost[0] === this.#acknowledged) this.#attempts++;
+    this.window.adjust(progress, lost.length, queued);
+    // The rest follows with later acknowledgements, so that retransmissions don't overflow the link again.
+    return lost.slice(0, this.window.size);
+  }
+
+  /** Removes the events whose type is in `types`, or all of them. */
+  take(types?: ReadonlySet<string>): TakenEvent[] {
+    const taken: TakenEvent[] = [];
+    for (const slot of this.#slots.values()) {
+      if (!isLast(slot.segment)) continue;
+      const { bytes, atMs } = slot.segment.batch;
+      decodeBatch(bytes).forEach((event, index) => {
+        if (!isInMask(slot.mask, index)) return;
+        if (types && !types.has(event.payloadType)) return;
+        slot.mask ^= 1 << index;
+        taken.push({ event, atMs });
+      });
+    }
+    while (!types && !this.isEmpty) this.#shift();
+    this.#skipToKept();
+    return taken;
+  }
+
+  /** Drops the oldest batch, and returns the events that the recipient may lack. */
+  dropOldest(nowMs: number): StreamEvent[] {
+    const { hasGap } = this;
+    const batch = this.oldest!;
+    let mask = 0;
+    while (this.oldest === batch) mask = this.#shift().mask;
+    // A node that has the batch of its client reports any loss itself.
+    if (this.#kept <= this.#acknowledged && !this.isAbsent(nowMs)) return [];
+    if (hasGap || mask !== 0) this.#slots.set(--this.#kept, slotOf(gap, 0));
+    this.#skipToKept();
+    return decodeBatch(batch.bytes).filter((_, at) => isInMask(mask, at));
+  }
+
+  /** A segment is lost if it is missing although a later frame has arrived. */
+  #lost({ next, arrived, timestamp, isShared }: AckFrame): number[] {
+    const reorderMs = Math.max(reorderMsMin, this.window.roundTripMs);
+    const lost: number[] = [];
+    for (let at = this.#acknowledged; at < this.#sent; at++) {
+      const index = at - next;
+      if (isInMask(arrived[index >> 3] ?? 0, index & 7)) continue;
+      const slot = this.#slots.get(at)!;
+      const slack = slot.isShared === isShared ? 0 : reorderMs * 1_000;
+      if (slot.timestamp + slack < timestamp) lost.push(at);
+    }
+    return lost;
+  }
+
+  #probeLater(nowMs: number): void {
+    const backoff = 1.5 ** Math.max(0, this.#probes - quickProbes);
+    const pauseMs = Math.min(probeMsMax, this.window.timeoutMs * backoff);
+    this.#probeAtMs = nowMs + pauseMs;
+  }
+
+  #shift(): Slot {
+    const slot = this.#slots.get(this.#kept)!;
+    this.#slots.delete(this.#kept++);
+    if (isLast(slot.segment)) slot.segment.batch.release();
+    return slot;
+  }
+
+  #skipToKept(): void {
+    this.#acknowledged = Math.max(this.#acknowledged, this.#kept);
+    this.#sent = Math.max(this.#sent, this.#kept);
+  }
+}
+
+function slotOf(segment: QueuedSegment, mask: number): Slot {
+  return { segment, mask, timestamp: 0, isShared: false };
+}
+
+/** The mask of a batch's last segment decides which events the recipient takes. */
+function isLast({ offset, body, batchBytes }: Segment): boolean {
+  return offset + body.length === batchBytes;
+}
