@@ -30,7 +30,7 @@ export function streamDriver(
 ): Logic<{ readonly type: "streams.run" }, unknown> {
   const { output } = streams;
   // A test may advance such a clock without running microtasks.
-  const isSimulated = (clock.plain ?? clock).watchJumps !== undefined;
+  const isSimulated = !(clock.plain ?? clock).isSystem;
   return fromPort(({ deliver, fail }) => {
     let state: "asleep" | "awake" | "stopped" = "asleep";
     let timer: unknown;

@@ -30,6 +30,7 @@ let offsetMs = 0;
 
 /** Nodes read it through `AwakeClock`. */
 export const realClock: Clock = {
+  isSystem: true,
   nowMs,
   wallMs: (atMs) =>
     atMs === undefined ? Date.now() : Date.now() - nowMs() + atMs,

@@ -195,6 +195,7 @@ Deno.test("events for a member that never returns are reported and counted in me
 Deno.test("an event without subscribers is reported", async () => {
   await using world = new Worlds();
   const one = await world.node("10.0.0.1", multicast());
+  await world.sim.advanceAsync(250);
   const id = publish(one, "anybody?");
   assert.deepEqual(dropped(one), [[id, "no_subscriber"]]);
   const client = await world.client("10.0.0.1", "printer");

@@ -184,9 +184,9 @@ const unfit: [string, string, unknown[], RegExp][] = [
     /field 1: i32 must be/,
   ],
   [
-    "an event larger than a datagram",
+    "an event larger than 1 MiB",
     "chat",
-    textField("x".repeat(20_000)) as never,
+    textField("x".repeat(1_024 * 1_024)) as never,
     /the event takes \d+ bytes; the limit is \d+/,
   ],
 ];
@@ -255,7 +255,7 @@ Deno.test("an interface's address is read without asking for a permission", asyn
     await world.done(knowing.overlays.add("office", unicast));
     assert.deepEqual(requested, ["eth0"]);
     const bound = world.sim.network.openSockets().map((open) => open.address);
-    assert.deepEqual(bound, ["10.0.0.2"]);
+    assert.deepEqual(bound, ["10.0.0.2", "127.0.0.1"]);
     const other = { ...unicast, iface: "eth7" };
     await assert.rejects(knowing.overlays.add("other", other), {
       message:

@@ -252,7 +252,7 @@ Deno.test("changing from multicast to unicast keeps this process's subscriptions
   await world.done(node.overlays.reconfigure("office", unicast));
   assert.deepEqual(
     world.sim.network.openSockets().map(({ address, port }) => [address, port]),
-    [["10.0.0.1", 6666]],
+    [["10.0.0.1", 6666], ["127.0.0.1", 6666]],
   );
   node.overlays.publish("office", "chat", textField("still here"));
   await world.sim.advanceAsync(10);

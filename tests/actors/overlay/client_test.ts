@@ -97,10 +97,9 @@ Deno.test("client: delivers an envelope once and acknowledges every copy", () =>
   assert.deepEqual(send(fromNode(own())), [ack]);
 });
 
-Deno.test("client: acknowledges an event without a subscription, and unsubscribes", () => {
+Deno.test("client: doesn't acknowledge an event without a subscription, and unsubscribes", () => {
   const { send } = started();
   assert.deepEqual(send(fromNode(own("noise"))), [
-    `sends digestForwardedAck ${toNode}`,
     `sends digestUnsubscribe ${toNode}`,
   ]);
 });

@@ -63,11 +63,16 @@ Deno.test("multicast: restarts the round's timer when settings change", () => {
 });
 
 Deno.test("multicast: acknowledges copies of an event once a second, also from different senders", () => {
-  const { ready, send } = startActor("multicast", logic);
+  const { ready, send, state } = startActor("multicast", logic);
   ready();
   const copy = (host: number, atMs: number) =>
     send({ ...received(own(), `10.0.0.${host}`), atMs: 1_000_000 + atMs });
-  assert.deepEqual(copy(2, 0), ["sends digestForwardedAck"]);
+  assert.deepEqual(copy(2, 0), [], "it reaches nobody yet");
+  state.subscriptions.subscribe("chat", "a", 0);
+  assert.deepEqual(copy(2, 0), [
+    "sends digestForwardedAck",
+    "emits envelope.delivered",
+  ]);
   assert.deepEqual(copy(2, 1), []);
   assert.deepEqual(copy(3, 999), []);
   assert.deepEqual(copy(3, 1_000), ["sends digestForwardedAck"]);

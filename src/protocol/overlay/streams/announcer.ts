@@ -96,10 +96,7 @@ export class Announcer {
   /** Sends what is due. Returns when to call it again, in ms. */
   run(nowMs: number): number {
     if (this.#announced < this.#host.pages.revision) this.#announce(nowMs);
-    if (this.#repeatAtMs() <= nowMs) {
-      this.#repeats++;
-      this.#repeat(nowMs);
-    }
+    if (this.#repeatAtMs() <= nowMs) this.#repeat(nowMs);
     let dueAtMs = this.#repeatAtMs();
     for (const [link, retry] of this.#retries) {
       if (retry.dueAtMs <= nowMs) this.#retry(link, retry, nowMs);
@@ -123,13 +120,15 @@ export class Announcer {
   }
 
   #repeatAtMs(): number {
-    return this.#announcedAtMs + (repeatAfterMs[this.#repeats] ?? Infinity);
+    const pauseMs = repeatAfterMs[this.#repeats];
+    return pauseMs === undefined ? Infinity : this.#announcedAtMs + pauseMs;
   }
 
   #repeat(nowMs: number): void {
     const { pages, output } = this.#host;
     for (const page of pages.latest()) output.send(page, group);
     this.#announcedAtMs = nowMs;
+    this.#repeats++;
   }
 
   #retry(link: Link, retry: Retry, nowMs: number): void {

@@ -63,7 +63,7 @@ export class ClientStreams {
       frameBytesMax: () => frameBytesMax,
       send: (frame) => this.#send(frame),
       dropped: (event, _, reason) => output.reportDropped(event, [], reason),
-    }, ambient.nowMs());
+    });
     this.receiver = new Receiver({
       session: () => this.#session,
       send: (frame) => this.#send(frame),

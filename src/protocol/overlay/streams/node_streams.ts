@@ -46,8 +46,8 @@ export interface StreamsHost {
 }
 
 /** Memory for unacknowledged events. Clients may exceed the limit of this process, so that it can't starve them. */
-export const ownBytesMax = 32 * 1_024 * 1_024;
-export const clientsBytesMax = 48 * 1_024 * 1_024;
+export const ownBytesMax = 16 * 1_024 * 1_024;
+export const clientsBytesMax = 32 * 1_024 * 1_024;
 
 /** How long a session's last datagrams may follow its goodbye or its successor, in ms. */
 const lateMsMax = 1_000;
@@ -83,7 +83,7 @@ export class NodeStreams {
       send: (frame) => router.send(frame),
       dropped: (event, { to }, reason) =>
         output.reportDropped(event, [linkOf(to).name], reason),
-    }, ambient.nowMs());
+    });
     this.receiver = new Receiver({
       session: () => this.session,
       send: (frame) => router.send(frame),

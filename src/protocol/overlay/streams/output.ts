@@ -36,6 +36,9 @@ export type Outcome =
 /** Stays within the 1,500 bytes of an Ethernet frame, with IPv6 and either cipher. */
 const packetBytesMax = 1_360;
 
+/** A carrier with a default name. Frames leave room for it, since another node may relay them. */
+const usualCarrierBytes = 184;
+
 /** Stays within the 9,216 bytes that macOS sends. */
 const loopbackBytesMax = 9_120;
 
@@ -61,7 +64,8 @@ export class Output {
 
   /** The largest frame that fits into a packet. */
   get frameBytesMax(): number {
-    return packetBytesMax - this.#carrier.length - TRAILER_BYTES;
+    const carrierBytes = Math.max(this.#carrier.length, usualCarrierBytes);
+    return packetBytesMax - carrierBytes - TRAILER_BYTES;
   }
 
   get hasOutcomes(): boolean {

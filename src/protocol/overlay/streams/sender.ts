@@ -53,7 +53,6 @@ export class Sender {
   /** Segments that were sent again, in all streams. */
   retransmissions = 0;
   readonly #host: SenderHost;
-  readonly #startedAtMs: number;
   /** The streams that keep segments. */
   readonly #busy = new Set<Stream>();
   /** Segments that no recipient has been sent yet, by their number. */
@@ -67,12 +66,13 @@ export class Sender {
   #segments = 0;
   #gaps = 0;
   #bytes = 0;
+  /** When the first frame was sent, from which timestamps count. */
+  #startedAtMs = Infinity;
   #timestamp = 0;
   #blockedAtMs = Infinity;
 
-  constructor(host: SenderHost, nowMs: number) {
+  constructor(host: SenderHost) {
     this.#host = host;
-    this.#startedAtMs = nowMs;
   }
 
   /** Estimated memory of all kept events. */
@@ -341,6 +341,7 @@ export class Sender {
   }
 
   #nextTimestamp(nowMs: number): number {
+    this.#startedAtMs = Math.min(this.#startedAtMs, nowMs);
     const now = Math.floor((nowMs - this.#startedAtMs) * 1_000);
     this.#timestamp = Math.max(this.#timestamp + 1, now);
     return this.#timestamp;

@@ -21,8 +21,8 @@ export const timeoutMsMin = 30;
 /** Variation of the round-trip time that doesn't count as a queue, in ms. */
 const jitterMs = 5;
 
-/** Age at which the shortest round-trip time is measured again, in ms. The route may have changed. */
-const shortestAgeMsMax = 10_000;
+/** Round trips after which the shortest is measured again, since the route may have changed. */
+const shortestAgeMax = 8;
 
 export class Window {
   /** How many segments may be unacknowledged. */
@@ -41,7 +41,8 @@ export class Window {
   measure(tookMs: number, nowMs: number): void {
     const isFirst = this.#shortestMs === Infinity;
     this.roundTripMs += (tookMs - this.roundTripMs) / (isFirst ? 1 : 4);
-    const isStale = nowMs - this.#shortestAtMs >= shortestAgeMsMax;
+    const ageMsMax = shortestAgeMax * Math.max(timeoutMsMin, this.roundTripMs);
+    const isStale = nowMs - this.#shortestAtMs >= ageMsMax;
     if (tookMs <= this.#shortestMs || isStale) {
       this.#shortestMs = tookMs;
       this.#shortestAtMs = nowMs;
@@ -59,6 +60,5 @@ export class Window {
   /** Forgets what the link carried before a pause. */
   restart(): void {
     this.size = windowAtFirst;
-    this.#shortestMs = Infinity;
   }
 }

@@ -1,0 +1,398 @@
+/**
+ * A random overlay for the trial of delivery: its members, what they publish, and the checks of what they receive.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import * as current from "../../../mod.ts";
+import type {
+  ClientNotification,
+  NodeEvent,
+  OverlayEvent,
+  OverlaySettings,
+} from "../../../mod.ts";
+import type { RunningNode } from "../../../src/node.ts";
+import {
+  SeededRandom,
+  type Simulation,
+  simulation,
+} from "../../../src/sim/mod.ts";
+import { group, Run } from "./run.ts";
+
+export type Code = Pick<typeof current, "startNode" | "connectOverlay">;
+
+/** Only members with today's code on their whole way use `newTypes`. */
+export const oldTypes = ["a", "b"];
+export const newTypes = ["c", "d"];
+export const allTypes = [...oldTypes, ...newTypes];
+
+/** Longest delays in ms. A round trip takes up to 2. */
+export const calmMs = 10;
+export const repairMs = 150;
+export const lossyMs = 3_000;
+const returnMs = 4_000;
+
+/** How long events are kept, in ms. */
+export const ageMs = 30_000;
+
+/** A node or a client, across its restarts. */
+export interface Member {
+  readonly name: string;
+  readonly ip: string;
+  readonly port: number;
+  /** A client's node. */
+  readonly node?: Member;
+  readonly isOld: boolean;
+  readonly isNamed: boolean;
+  /** Since when it subscribes to each type. */
+  readonly types: Map<string, number>;
+  run: Run;
+  upAtMs: number;
+  gaps: number;
+}
+
+export interface Sent {
+  readonly number: number;
+  id: string;
+  readonly type: string;
+  readonly size: number;
+  readonly atMs: number;
+  readonly by: Member;
+  readonly run: Run;
+  /** The members that must get it. */
+  readonly owed: Set<Member>;
+  readonly got: Map<Member, { run: Run; atMs: number }>;
+}
+
+export const isNew = (member: Member) => !member.isOld && !member.node?.isOld;
+export const nodeOf = (member: Member) => member.node ?? member;
+export const typesOf = (member: Member) => isNew(member) ? allTypes : oldTypes;
+export const nameOf = ({ number, type, by, atMs }: Sent) =>
+  `event ${number} (${type}, of ${by.name} at ${Math.round(atMs)})`;
+export const lacking = ({ owed, by, got }: Sent) =>
+  [...owed].filter((to) => isNew(to) && isNew(by) && !got.has(to));
+const textOf = ({ number, size }: Sent) =>
+  "".padEnd(size, `${number} is its number; `);
+
+export class Bus {
+  readonly sim: Simulation;
+  readonly isMulticast: boolean;
+  readonly hasFirewall: boolean;
+  readonly members: Member[] = [];
+  readonly nodes: Member[] = [];
+  readonly sent: Sent[] = [];
+  /** Reasons by id. */
+  readonly reported = new Map<string, string>();
+  keys = [{ id: "1", key: "first key" }, { id: "2", key: "second key" }];
+  round = "start";
+  isLossy = false;
+  readonly #random: SeededRandom;
+  readonly #cipher: "aes-256-cbc" | "aes-256-gcm";
+  readonly #beganAtMs: number;
+  readonly #story: string[] = [];
+  #fault: string | undefined;
+  #checked = 0;
+
+  /** @param old Runs a third of the members. */
+  constructor(seed: number, readonly old?: Code) {
+    this.#random = new SeededRandom(`bus ${seed}`);
+    this.sim = simulation({ seed });
+    this.#beganAtMs = this.sim.clock.nowMs();
+    this.isMulticast = this.chance(0.65);
+    this.hasFirewall = this.isMulticast && this.chance(0.2);
+    this.#cipher = this.pick(["aes-256-cbc", "aes-256-gcm"] as const);
+    this.tell(`multicast: ${this.isMulticast}, firewall: ${this.hasFirewall}`);
+    for (let n = 1, count = 3 + this.below(3); n <= count; n++) {
+      const sharesHost = this.isMulticast && n > 2 && this.chance(0.3);
+      const ip = `10.0.0.${sharesHost ? 1 : n}`;
+      const port = this.isMulticast ? 6666 + n : 6666;
+      const node = this.#add({
+        name: `n${n}`,
+        ip,
+        port,
+        isNamed: this.chance(0.6),
+      });
+      this.nodes.push(node);
+      for (let c = this.below(3); c > 0; c--) {
+        this.#add({ name: `n${n}.c${c}`, ip, port, node, isNamed: true });
+      }
+    }
+  }
+
+  below = (limit: number) => Math.floor(this.#random.next() * limit);
+  chance = (share: number) => this.#random.next() < share;
+  pick = <Item>(items: readonly Item[]) => items[this.below(items.length)]!;
+  now = () => this.sim.clock.nowMs() - this.#beganAtMs;
+  wait = (ms: number) => this.sim.advanceAsync(ms);
+  anyNew = () => this.pick(this.members.filter(isNew));
+  unchecked = () => this.sent.slice(this.#checked);
+
+  /** Whether unicast from other hosts may fail to reach a node. */
+  lacksUnicast = ({ ip }: Member) =>
+    this.hasFirewall || this.nodes.filter((node) => node.ip === ip).length > 1;
+
+  /** The packets that a node may send anyway in this time. */
+  gossip = (ms: number) => (1 + Math.ceil(ms / 2_000)) * (this.old ? 12 : 4);
+
+  tell(text: string) {
+    this.#story.push(`${Math.round(this.now())} ms: ${text}`);
+  }
+
+  /** Keeps the first fault for `assertSound`, since most are found in callbacks. */
+  must(holds: unknown, text: () => string) {
+    if (holds || this.#fault) return;
+    this.#fault = `${this.isLossy ? "lossy " : ""}${this.round}: ${text()}`;
+    this.tell(this.#fault);
+  }
+
+  assertSound() {
+    if (this.#fault) assert.fail([this.#fault, ...this.#story].join("\n"));
+  }
+
+  budget(what: string, used: number, limit: number) {
+    this.must(
+      this.isLossy || used <= limit,
+      () => `${used} ${what}, budget ${limit}`,
+    );
+  }
+
+  settingsOf({ isNamed, name, ip, port }: Member): OverlaySettings {
+    const racks = { default: ["10.0.0.1", "10.0.0.2"] };
+    return {
+      port: 6666,
+      ...this.#protection(),
+      redelivery_age_max: ageMs / 1_000,
+      ...isNamed && { member_name: name },
+      ...this.isMulticast
+        ? { multicast: { ip: group, local_port: port } }
+        : { ip: "0.0.0.0", ip_hint: ip, racks },
+    };
+  }
+
+  /** Starts a member, which subscribes after `lateMs`. */
+  async start(member: Member, lateMs = 0) {
+    const run = member.run = new Run(this.sim, member.ip, this.hasFirewall);
+    const subscribe = () => this.listen(member, [...member.types.keys()]);
+    await this.sim.settle(
+      this.#launch(member).then(() => lateMs || subscribe()),
+    );
+    member.upAtMs = this.now();
+    const { name, ip, isOld, isNamed } = member;
+    const types = [...member.types.keys()].slice(0, 5);
+    this.tell(
+      `${name} starts: ${JSON.stringify({ ip, isOld, isNamed, types })}`,
+    );
+    (run.node ?? run.client!).events.subscribe(
+      (event: NodeEvent | ClientNotification) => {
+        if (run.isRunning) this.#observe(member, event);
+      },
+    );
+    if (lateMs === 0) return;
+    await this.wait(lateMs);
+    subscribe();
+  }
+
+  async end(member: Member, isKill: boolean) {
+    const { run } = member;
+    this.tell(`${member.name} ${isKill ? "is killed" : "stops"}`);
+    if (!isKill) await this.sim.settle(run.node?.stop() ?? run.client!.close());
+    run.end(this.now());
+    const isAffected = (other: Member) =>
+      other === member || other.node === member;
+    for (const event of this.sent) {
+      const wasCutOff = this.isLossy &&
+        this.reported.get(event.id) === "stopped";
+      for (const to of event.owed) {
+        const isExcused = isNew(to) && isNew(event.by)
+          ? event.run === run && (isKill || wasCutOff)
+          : isAffected(to) || isAffected(event.by);
+        if (isExcused) event.owed.delete(to);
+      }
+    }
+  }
+
+  /** One loop for all types shows their order. The new one opens before the old one closes. */
+  listen(member: Member, types: readonly string[], key = "main") {
+    const { run } = member;
+    const loop = run.node?.overlays.subscribe("o", types) ??
+      run.client!.subscribe(types);
+    run.loops.get(key)?.close();
+    run.loops.set(key, loop);
+    (async () => {
+      for await (const event of loop) this.#received(member, run, event);
+    })();
+  }
+
+  publish(
+    by: Member,
+    type = this.pick(typesOf(by)),
+    size = this.below(120),
+  ): Sent {
+    const atMs = this.now();
+    const isSettled = (member: Member) =>
+      [member, nodeOf(member)].every(({ run, upAtMs }) =>
+        run.isRunning && atMs - upAtMs > 20_000
+      );
+    const isOwed = (to: Member) => {
+      if (!to.types.has(type) || to === by && by.node) return false;
+      return isNew(to) && isNew(by) ||
+        isSettled(to) && isSettled(by) && atMs - to.types.get(type)! > 20_000;
+    };
+    const { run } = by;
+    const number = this.sent.length;
+    const owed = new Set(this.members.filter(isOwed));
+    const event: Sent = {
+      number,
+      id: "",
+      type,
+      size,
+      atMs,
+      by,
+      run,
+      owed,
+      got: new Map(),
+    };
+    const fields = [
+      { id: 1, type: "i32", value: number },
+      { id: 2, type: "string", value: textOf(event) },
+    ] as const;
+    this.sent.push(event);
+    event.id = run.node?.overlays.publish("o", type, fields) ??
+      run.client!.publish(type, fields);
+    return event;
+  }
+
+  async traffic(ms: number, turns = 10) {
+    for (let turn = 0; turn < turns; turn++) {
+      const by = this.pick(this.members.filter(({ run }) => run.isRunning));
+      for (let n = 1 + this.below(4); n > 0; n--) {
+        if (isNew(by) && this.chance(0.04)) {
+          this.publish(by, this.pick(newTypes), 6_000);
+        } else this.publish(by);
+        if (this.chance(0.3)) await this.wait(this.below(10));
+      }
+      await this.wait(this.#random.next() * 2 * ms / turns);
+    }
+  }
+
+  /** All new events must arrive: within `limitMs`, or, if trouble has touched their way, within `backMs` from now. */
+  async check(
+    limitMs = calmMs,
+    isTouched = (_: Member) => false,
+    backMs = returnMs,
+  ) {
+    const events = this.unchecked().filter(({ by }) => isNew(by));
+    const allowedMs = limitMs + (this.isLossy ? lossyMs : 0);
+    const endMs = this.now() + allowedMs + backMs;
+    const isIncomplete = () =>
+      events.some((event) => lacking(event).length > 0);
+    while (this.now() < endMs && isIncomplete()) await this.wait(20);
+    for (const event of events) {
+      for (const to of [...event.owed].filter(isNew)) {
+        const tookMs = (event.got.get(to)?.atMs ?? Infinity) - event.atMs;
+        const isExcused = event.got.has(to) &&
+          (isTouched(to) || isTouched(event.by));
+        this.must(
+          isExcused || tookMs <= allowedMs,
+          () =>
+            `${nameOf(event)} takes ${tookMs} ms to ${to.name}; reported: ${
+              this.reported.get(event.id)
+            }`,
+        );
+      }
+    }
+    for (const { run: { bytesMax } } of this.old ? [] : this.nodes) {
+      this.must(bytesMax <= 1_452, () => `a datagram has ${bytesMax} bytes`);
+    }
+    this.#checked = this.sent.length;
+  }
+
+  #add(
+    given: Pick<Member, "name" | "ip" | "port" | "node" | "isNamed">,
+  ): Member {
+    const isOld = this.old !== undefined && given.name !== "n1" &&
+      this.chance(0.35);
+    const run = new Run(this.sim, given.ip, this.hasFirewall);
+    const member = {
+      ...given,
+      isOld,
+      types: new Map(),
+      run,
+      upAtMs: 0,
+      gaps: 0,
+    };
+    for (const type of typesOf(member)) {
+      if (this.chance(0.45)) member.types.set(type, 0);
+    }
+    this.members.push(member);
+    return member;
+  }
+
+  #protection() {
+    const symmetric_key = "32 random characters, not a word";
+    return { cipher: this.#cipher, symmetric_key, symmetric_keys: this.keys };
+  }
+
+  async #launch(member: Member) {
+    const { run, port, name, node, isOld } = member;
+    const code = isOld ? this.old! : current;
+    if (node) {
+      const own = {
+        port,
+        member_name: name.split(".")[1]!,
+        secret: "its own",
+        overlay: "o",
+      };
+      run.client = await code.connectOverlay(
+        { ...own, ...this.#protection() },
+        run.world(),
+      );
+    } else {
+      const overlays = { o: this.settingsOf(member) };
+      const settings = { warnings: false, topologies: {}, overlays };
+      run.node = await code.startNode(
+        settings,
+        run.world(),
+      ) as unknown as RunningNode;
+    }
+  }
+
+  #observe(member: Member, event: NodeEvent | ClientNotification) {
+    const text = () => `${member.name} reports ${JSON.stringify(event)}`;
+    switch (event.type) {
+      case "digest_dropped":
+        return void this.reported.set(event.id, event.reason);
+      case "digests_missed":
+        member.gaps++;
+        return this.must(["outage", "absence"].includes(this.round), text);
+      case "actor_crashed":
+        return this.must(/on purpose/.test(event.reason), text);
+      case "digests_refused":
+        return this.must(
+          /unknown_member|replayed|ended|no_listener/.test(event.reason),
+          text,
+        );
+    }
+  }
+
+  #received(member: Member, run: Run, { id, type, fields }: OverlayEvent) {
+    const event = this.sent[fields[0]!.value as number]!;
+    const before = event.got.get(member);
+    const never = (happens: unknown, how: string) =>
+      this.must(!happens, () => `${member.name} gets ${nameOf(event)} ${how}`);
+    never(id !== event.id || type !== event.type, "with another id or type");
+    never(fields[1]!.value !== textOf(event), "with another text");
+    never(member.node && isNew(member) && event.run === run, "from itself");
+    never(before?.run === run, "twice");
+    if (isNew(member) && isNew(event.by)) {
+      const againMs = this.isLossy ? lossyMs : 25;
+      never(
+        before && before.run.endedAtMs! - before.atMs >= againMs,
+        "again after its restart",
+      );
+      never(event.number <= (run.latest.get(event.run) ?? -1), "out of order");
+    }
+    run.latest.set(event.run, event.number);
+    event.got.set(member, { run, atMs: this.now() });
+  }
+}

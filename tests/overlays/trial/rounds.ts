@@ -1,0 +1,430 @@
+/**
+ * The trial of delivery: a subscriber gets each publisher's events once, in order, soon and with few packets; or both
+ * sides learn of the loss.
+ *
+ * Each seed builds an overlay, and plays rounds with one trouble each. Half of them also lose, double and reorder packets.
+ * The checks allow these exceptions, and no others:
+ *
+ * - A restarted subscriber may get again what it got in its last 25 ms, or in its last seconds if packets are lost.
+ * - A killed publisher takes its last events with it. A killed node doesn't take those of its clients.
+ * - A member that has said goodbye, or a node without `member_name`, needn't get what was published while it was away.
+ * - A restarted node's own events needn't reach its clients before they have returned.
+ * - After `redelivery_age_max` of silence, the publisher needn't report each further event.
+ * - With old code on the way, an event arrives once, in any order, or is reported. Around restarts it may vanish.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { crash } from "../../../src/otp/mod.ts";
+import { LAN, type LinkConditions } from "../../../src/sim/mod.ts";
+import {
+  ageMs,
+  allTypes,
+  Bus,
+  calmMs,
+  type Code,
+  isNew,
+  lacking,
+  lossyMs,
+  type Member,
+  nameOf,
+  newTypes,
+  nodeOf,
+  repairMs,
+  typesOf,
+} from "./bus.ts";
+
+const on = (ip: string) => (member: Member) => member.ip === ip;
+const behind = (member: Member) => (other: Member) =>
+  other === member || other.node === member;
+const times = <Item>(length: number, make: (index: number) => Item) =>
+  Array.from({ length }, (_, index) => make(index));
+
+export async function playDelivery(seed: number, old?: Code): Promise<void> {
+  const bus = new Bus(seed, old);
+  const { network, clock } = bus.sim;
+  for (const member of bus.members) {
+    await bus.start(member);
+    const { owed } = bus.publish(member);
+    for (const to of owed) if (!to.run.isRunning) owed.delete(to);
+  }
+  await bus.check(500);
+  await bus.wait(old ? 21_000 : 6_000);
+
+  for (let n = 0; n < 6; n++) {
+    bus.assertSound();
+    bus.round = bus.pick(Object.keys(rounds));
+    bus.isLossy = bus.chance(0.5);
+    const conditions = !bus.isLossy ? {} : {
+      lossRate: bus.pick([0.02, 0.1, 0.2]),
+      duplicateRate: bus.pick([0, 0.1]),
+      reorderRate: bus.pick([0, 0.1]),
+    };
+    bus.tell(`${bus.round} ${JSON.stringify(conditions)}`);
+    network.setConditions(conditions);
+    await rounds[bus.round]!(bus, conditions);
+    network.setConditions(LAN);
+    await bus.wait(2_500);
+  }
+
+  bus.round = "end";
+  bus.isLossy = false;
+  if (old) await bus.wait(ageMs + 6_000);
+  for (const event of bus.sent.filter(({ id }) => !bus.reported.has(id))) {
+    for (const to of event.owed) {
+      bus.must(
+        event.got.has(to),
+        () => `${nameOf(event)} for ${to.name} vanishes`,
+      );
+    }
+  }
+  const sentBy = countPackets(bus);
+  await bus.wait(4_000);
+  for (const node of bus.nodes) {
+    bus.budget(
+      `idle packets of ${node.name}`,
+      sentBy(node),
+      2 * bus.gossip(4_000),
+    );
+  }
+  const hadEnds = bus.sent.some(({ run }) => !run.isRunning);
+  for (const { run } of bus.members.toReversed()) {
+    await bus.sim.settle(run.node?.stop() ?? run.client!.close());
+  }
+  await bus.wait(10);
+  bus.assertSound();
+  assert.deepEqual(network.openSockets(), []);
+  if (!hadEnds) assert.equal(clock.timersWaiting, 0);
+}
+
+type Round = (bus: Bus, conditions: Partial<LinkConditions>) => Promise<void>;
+
+const rounds: Record<string, Round> = {
+  async calm(bus) {
+    await bus.traffic(bus.pick([100, 2_000]), 25);
+    await bus.check();
+  },
+
+  burst: (bus) => bulk(bus, bus.pick([50, 500, 2_000]), 60),
+
+  async large(bus) {
+    await bulk(bus, 1, bus.pick([2_000, 30_000, 30_000, 1_000_000]));
+    bus.publish(bus.anyNew(), "a", 20_000);
+    await bus.check(50);
+  },
+
+  kill: (bus) => restart(bus, [bus.pick(bus.members)], true),
+  stop: (bus) => restart(bus, [bus.pick(bus.members)], false),
+  reboot: (bus) =>
+    restart(bus, bus.members.filter(behind(bus.pick(bus.nodes))), true),
+
+  /** The last packet is lost. */
+  async tail(bus) {
+    const { run } = bus.anyNew();
+    run.loses = 1;
+    bus.publish(bus.anyNew(), bus.pick(newTypes), 750);
+    await bus.check(repairMs);
+    run.loses = 0;
+  },
+
+  async subscribe(bus) {
+    for (let n = 0; n < 4; n++) {
+      const member = bus.pick(bus.members);
+      const type = bus.pick(typesOf(member));
+      if (member.types.delete(type)) {
+        for (const event of bus.sent) {
+          if (event.type === type) event.owed.delete(member);
+        }
+      } else member.types.set(type, bus.now());
+      bus.listen(member, [...member.types.keys()]);
+      await bus.wait(bus.isLossy ? lossyMs : 3);
+      await bus.traffic(50, 5);
+    }
+    await bus.check();
+  },
+
+  /** Old nodes learn only a few hundred types. */
+  async many(bus) {
+    if (bus.old) return;
+    const member = bus.anyNew();
+    const types = times(bus.pick([60, 3_000]), (n) => `sensor/${n}`);
+    bus.listen(member, types, "many");
+    for (const type of types) member.types.set(type, bus.now());
+    await bus.wait(bus.isLossy ? 2 * lossyMs : 20);
+    for (const type of [types.at(-1), bus.pick(types), bus.pick(types)]) {
+      bus.publish(bus.anyNew(), type);
+    }
+    await bus.check();
+    bus.listen(member, [], "many");
+    for (const type of types) member.types.delete(type);
+  },
+
+  async partition(bus) {
+    const { ip } = bus.pick(bus.nodes);
+    await bus.traffic(50);
+    bus.sim.network.partition([[ip]]);
+    await bus.traffic(bus.pick([500, 5_000, 14_000]), 20);
+    bus.sim.network.heal();
+    await bus.traffic(50);
+    await bus.check(repairMs, on(ip));
+  },
+
+  /** A partition for longer than events are kept. */
+  async outage(bus) {
+    const { ip } = bus.pick(bus.nodes);
+    const beganAtMs = bus.now();
+    for (const member of bus.members) member.gaps = 0;
+    bus.sim.network.partition([[ip]]);
+    await bus.traffic(5_000);
+    await bus.wait(bus.pick([28_000, 60_000]));
+    await bus.traffic(500);
+    bus.sim.network.heal();
+    await bus.wait(bus.isMulticast ? 10_000 : 25_000);
+    const withGap = new Set<Member>();
+    for (const event of bus.unchecked()) {
+      for (const to of event.owed) {
+        if (event.got.has(to) || on(ip)(to) === on(ip)(event.by)) continue;
+        const isKnown = bus.reported.has(event.id) ||
+          event.atMs - beganAtMs > ageMs;
+        bus.must(isKnown, () => `${nameOf(event)} for ${to.name} vanishes`);
+        event.owed.delete(to);
+        if (isNew(to) && isNew(event.by)) withGap.add(to);
+      }
+    }
+    for (const member of bus.members) member.upAtMs = bus.now();
+    for (const by of bus.members.filter(isNew)) {
+      for (const type of allTypes) bus.publish(by, type);
+    }
+    await bus.check(repairMs, on(ip));
+    for (const { gaps, name } of withGap) {
+      bus.must(gaps > 0, () => `${name} reports no gap`);
+    }
+  },
+
+  /** A killed client returns after its events have expired. */
+  async absence(bus) {
+    const clients = bus.members.filter((each) =>
+      isNew(each) && each.node && each.types.size > 0
+    );
+    const client = bus.pick(clients);
+    const by = bus.anyNew();
+    if (!client || client === by) return;
+    const type = bus.pick([...client.types.keys()]);
+    client.gaps = 0;
+    await bus.end(client, true);
+    const event = bus.publish(by, type);
+    event.owed.delete(client);
+    await bus.wait(bus.pick([38_000, 65_000]));
+    await bus.start(client);
+    await bus.wait(bus.isLossy ? lossyMs : calmMs);
+    bus.publish(by, type);
+    await bus.check();
+    bus.must(bus.reported.has(event.id), () => `${nameOf(event)} vanishes`);
+    bus.must(client.gaps > 0, () => `${client.name} reports no gap`);
+  },
+
+  /** Multicast doesn't reach a node, but unicast does. */
+  async oneway(bus) {
+    const node = nodeOf(bus.anyNew());
+    node.run.isDeaf = !bus.lacksUnicast(node);
+    await bus.traffic(3_000, 20);
+    await bus.check(2 * repairMs);
+    node.run.isDeaf = false;
+  },
+
+  /** A host sends, but receives nothing. */
+  async deaf(bus) {
+    const { nodes, sim: { network } } = bus;
+    const by = bus.anyNew();
+    const { ip } = bus.pick(nodes.filter(({ ip }) => ip !== by.ip));
+    const sentBy = countPackets(bus);
+    for (const node of nodes) network.setLink(node.ip, ip, { lossRate: 1 });
+    for (let n = 0; n < 60; n++) {
+      bus.publish(by, "c");
+      await bus.wait(200);
+    }
+    const copies = 60 * (bus.isMulticast ? 1 : nodes.length - 1);
+    const probes = 45 * bus.members.filter(on(ip)).length;
+    bus.budget(
+      "packets",
+      sentBy(nodeOf(by)),
+      copies + probes + bus.gossip(12_000),
+    );
+    for (const node of nodes) network.setLink(node.ip, ip, null);
+    await bus.check(repairMs, on(ip));
+  },
+
+  /** A program takes 125 datagrams a second. */
+  async slow(bus) {
+    const by = bus.anyNew();
+    const slow = bus.anyNew();
+    const toGroup = () =>
+      bus.nodes.reduce((sum, { run }) => sum + run.groupPackets, 0);
+    const before = toGroup();
+    const beganAtMs = bus.now();
+    slow.run.isSlow = nodeOf(slow) !== nodeOf(by);
+    for (let n = 0; n < 150; n++) bus.publish(by, "c", 700);
+    await bus.check(repairMs, behind(slow), 15_000);
+    slow.run.isSlow = false;
+    const gossip = bus.nodes.length * bus.gossip(bus.now() - beganAtMs);
+    const limit = bus.nodes.some(bus.lacksUnicast) ? 1_200 : 200;
+    bus.budget("packets to the group", toGroup() - before, limit + gossip);
+  },
+
+  /** The publisher's uplink carries 1 Mbit/s, of which retransmissions must not waste much. */
+  async narrow(bus) {
+    const by = bus.anyNew();
+    const { run } = nodeOf(by);
+    run.bitsPerMs = 1_000;
+    for (let n = 0; n < 200; n++) bus.publish(by, "c", 900);
+    const subscribers =
+      bus.members.filter(({ types }) => types.has("c")).length;
+    const copies = bus.isMulticast && !bus.isLossy ? 1 : subscribers;
+    await bus.check(200 * 10 * copies * (bus.isLossy ? 3 : 2));
+    run.bitsPerMs = Infinity;
+  },
+
+  /** A host is 50 ms away. It keeps up with 12 Mbit/s, and doesn't hold up the others. */
+  async distant(bus, conditions) {
+    const by = bus.anyNew();
+    const { ip } = bus.pick(bus.nodes.filter(({ ip }) => ip !== by.ip));
+    setLinks(bus, by.ip, ip, { ...conditions, delayMsMin: 25, delayMsMax: 25 });
+    for (let n = 0; n < (bus.isLossy ? 5 : 40); n++) {
+      bus.publish(by, "c", 30_000);
+      await bus.wait(20);
+    }
+    await bus.check(repairMs, on(ip), 0);
+    setLinks(bus, by.ip, ip, null);
+  },
+
+  /** Two nodes of a unicast overlay reach each other only through a third. */
+  async hub(bus) {
+    const [east, west, hub] = bus.nodes.filter(isNew).toReversed();
+    if (bus.isMulticast || !hub) return;
+    setLinks(bus, east!.ip, west!.ip, { lossRate: 1 });
+    await bus.traffic(3_000, 20);
+    await bus.check(
+      repairMs,
+      (member) => [east, west].includes(nodeOf(member)),
+    );
+    setLinks(bus, east!.ip, west!.ip, null);
+  },
+
+  async crash(bus) {
+    const member = bus.pick(bus.members);
+    const { sockets, node } = member.run;
+    for (let n = 0; n < 2; n++) {
+      await bus.traffic(30, 5);
+      bus.publish(member);
+      await bus.wait(bus.below(10) / 10);
+      const path = `overlays/o${
+        bus.pick(["", "/streams", "/subscriptions", "/members"])
+      }`;
+      if (node && isNew(member) && bus.chance(0.5)) {
+        assert(
+          crash(node.root.system.get(path)!, new Error("broken on purpose")),
+        );
+      } else bus.pick([...sockets])?.crash();
+    }
+    await bus.traffic(100);
+    await bus.check(repairMs, behind(member));
+    await bus.wait(5_000);
+  },
+
+  async keys(bus) {
+    bus.keys = bus.keys.toReversed();
+    for (const node of bus.nodes) {
+      await bus.traffic(30, 3);
+      await bus.sim.settle(
+        node.run.node!.overlays.reconfigure("o", bus.settingsOf(node)),
+      );
+    }
+    await bus.check();
+  },
+
+  async flush(bus) {
+    const by = bus.anyNew();
+    const events = times(
+      1 + bus.below(200),
+      () => bus.publish(by, bus.pick(newTypes)),
+    );
+    const beganAtMs = bus.now();
+    const client = by.run.client as unknown as {
+      flush(): Promise<readonly string[]>;
+    };
+    const silent = await bus.sim.settle(
+      by.run.node?.overlays.flush("o") ?? client.flush(),
+    );
+    const tookMs = bus.now() - beganAtMs;
+    const isComplete = (bus.old || silent.length === 0) &&
+      events.every((event) => lacking(event).length === 0);
+    bus.must(
+      isComplete || bus.isLossy && tookMs >= 2_000,
+      () => `flush of ${by.name} ends early, without ${silent}`,
+    );
+    bus.budget("ms for flush", tookMs, bus.old ? 2_100 : repairMs);
+    await bus.check(20);
+  },
+};
+
+/** Returns a function that counts a node's packets from now on. */
+function countPackets({ nodes }: Bus): (node: Member) => number {
+  const before = new Map(nodes.map((node) => [node, node.run.packets]));
+  return (node) => node.run.packets - before.get(node)!;
+}
+
+function setLinks(
+  { sim }: Bus,
+  one: string,
+  other: string,
+  conditions: Partial<LinkConditions> | null,
+) {
+  sim.network.setLink(one, other, conditions);
+  sim.network.setLink(other, one, conditions);
+}
+
+async function bulk(bus: Bus, count: number, size: number) {
+  const by = bus.anyNew();
+  const sentBy = countPackets(bus);
+  const beganAtMs = bus.now();
+  const events = times(count, () => bus.publish(by, bus.pick(newTypes), size));
+  const far = new Set(events.flatMap(({ owed }) => [...owed].map(nodeOf)));
+  far.delete(nodeOf(by));
+  const segments = count * (size + 80) / 850;
+  await bus.check(20 + segments * (bus.isLossy ? 20 : 0.5));
+  const gossip = bus.gossip(bus.now() - beganAtMs);
+  const data = (segments + 3) * (bus.isMulticast ? 1 : far.size);
+  for (const node of bus.nodes) {
+    const paths = [by, node].some(bus.lacksUnicast) ? 2 : 1;
+    const acks = far.has(node) ? (6 + segments / 4) * paths : 0;
+    const limit = node === nodeOf(by) ? data : acks;
+    bus.budget(`packets of ${node.name}`, sentBy(node), limit + gossip);
+  }
+}
+
+/** Restarts one member, or a node with its clients. */
+async function restart(bus: Bus, members: readonly Member[], isKill: boolean) {
+  const first = members[0]!;
+  await bus.traffic(100);
+  bus.publish(first);
+  for (const member of members) await bus.end(member, isKill);
+  await bus.traffic(bus.pick([50, 1_000, 8_000]));
+  for (const member of members) {
+    await bus.start(
+      member,
+      member.node || bus.chance(0.5) ? bus.pick([0, 0, 1_500]) : 0,
+    );
+  }
+  if (!first.isNamed || !isKill) {
+    for (const { owed } of bus.unchecked()) owed.delete(first);
+    await bus.wait(bus.isLossy ? lossyMs : calmMs);
+  }
+  bus.publish(first);
+  await bus.traffic(200);
+  for (const { run, owed } of bus.unchecked()) {
+    if (run !== first.run || members.length > 1) continue;
+    for (const to of owed) if (to.node === first) owed.delete(to);
+  }
+  await bus.check(repairMs, behind(first));
+  await bus.wait(5_000);
+}

@@ -1,0 +1,125 @@
+/**
+ * One run of a program in the trial of delivery, and the faults of its sockets.
+ *
+ * @module
+ */
+import type { OverlayClient, OverlaySubscription } from "../../../mod.ts";
+import type { RunningNode } from "../../../src/node.ts";
+import type {
+  Endpoint,
+  UdpHandlers,
+  UdpOptions,
+  UdpSocket,
+  World,
+} from "../../../src/ports/world.ts";
+import type { Simulation } from "../../../src/sim/mod.ts";
+
+export const group = "239.255.1.1";
+
+export class Run {
+  node: RunningNode | undefined;
+  client: OverlayClient | undefined;
+  endedAtMs: number | undefined;
+  readonly loops = new Map<string, OverlaySubscription>();
+  /** The number of the latest event that it has received from each publisher. */
+  readonly latest = new Map<Run, number>();
+  readonly sockets = new Set<UdpSocket & { crash(): void }>();
+  /** Datagrams that it has sent to other hosts, those to the group, and the largest. */
+  packets = 0;
+  groupPackets = 0;
+  bytesMax = 0;
+  /** Takes only 125 datagrams a second. */
+  isSlow = false;
+  /** Gets no multicast from other hosts. */
+  isDeaf = false;
+  /** Large datagrams still to lose. */
+  loses = 0;
+  /** The speed of its uplink, whose queue holds 200 ms. */
+  bitsPerMs = Infinity;
+  #uplinkFreeAtMs = 0;
+
+  /** @param hasFirewall Whether unicast from other hosts is blocked. */
+  constructor(
+    readonly sim: Simulation,
+    readonly ip: string,
+    readonly hasFirewall: boolean,
+  ) {}
+
+  get isRunning() {
+    return (this.node ?? this.client) !== undefined &&
+      this.endedAtMs === undefined;
+  }
+
+  /** Silences it, as the end of its process would. */
+  end(nowMs: number) {
+    this.endedAtMs = nowMs;
+    for (const socket of this.sockets) socket.close();
+  }
+
+  world(): World {
+    const host = this.sim.host(this.ip);
+    const { clock } = host;
+    return {
+      ...host,
+      udp: { open: (options, handlers) => this.#open(options, handlers) },
+      clock: {
+        nowMs: () => clock.nowMs(),
+        wallMs: (atMs) => clock.wallMs(atMs),
+        setTimeout: (fire, ms) =>
+          clock.setTimeout(() => this.endedAtMs ?? fire(), ms),
+        clearTimeout: (timer) => clock.clearTimeout(timer),
+        isAdvancing: () => true,
+        watchJumps: () => () => {},
+      },
+    };
+  }
+
+  #open(options: UdpOptions, handlers: UdpHandlers): UdpSocket {
+    const { clock } = this.sim;
+    let buffered = 0;
+    const datagram = (bytes: Uint8Array, from: Endpoint) => {
+      const isFar = from.address !== "127.0.0.1" && from.address !== this.ip;
+      if (isFar && (options.multicast ? this.isDeaf : this.hasFirewall)) return;
+      if (this.loses > 0 && bytes.length > 900) return void this.loses--;
+      if (!this.isSlow) return handlers.datagram(bytes, from);
+      if (buffered >= 90) return;
+      clock.setTimeout(() => {
+        buffered--;
+        if (this.sockets.has(socket)) handlers.datagram(bytes, from);
+      }, 8 * ++buffered);
+    };
+    // As on Linux, the group's socket receives no unicast.
+    const inner = this.sim.host(this.ip).udp.open(
+      options.multicast ? { ...options, address: group } : options,
+      { bound: handlers.bound, failed: handlers.failed, datagram },
+    );
+    const socket = {
+      send: (bytes: Uint8Array, to: Endpoint) => {
+        if (!this.sockets.has(socket)) return;
+        if (to.address === "127.0.0.1") return inner.send(bytes, to);
+        this.packets++;
+        if (to.address === group) this.groupPackets++;
+        this.bytesMax = Math.max(this.bytesMax, bytes.length);
+        if (this.bitsPerMs === Infinity) return inner.send(bytes, to);
+        const queueMs = Math.max(0, this.#uplinkFreeAtMs - clock.nowMs());
+        if (queueMs > 200) return;
+        const delayMs = queueMs + 8 * bytes.length / this.bitsPerMs;
+        this.#uplinkFreeAtMs = clock.nowMs() + delayMs;
+        clock.setTimeout(() => inner.send(bytes, to), delayMs);
+      },
+      rejoin: () => inner.rejoin(),
+      close: () => {
+        this.sockets.delete(socket);
+        inner.close();
+      },
+      crash: () =>
+        handlers.failed({
+          during: "receive",
+          code: "unknown",
+          message: "broken on purpose",
+        }),
+    };
+    this.sockets.add(socket);
+    return socket;
+  }
+}
