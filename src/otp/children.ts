@@ -3,15 +3,15 @@
  *
  * @module
  */
-import { type AnyActorLogic, createActor } from "xstate";
 import { isInInternalTree } from "./internal.ts";
 import { kindOf } from "./kind.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
+import { allowObservers } from "./own_system.ts";
+import { startInOrder } from "./start_order.ts";
 import type { Intensity, Restart, Spending } from "./strategy.ts";
 import {
   childPath,
   childrenOf,
-  isNew,
   isRunning,
   parentOf,
   pathOf,
@@ -59,27 +59,40 @@ export interface Context {
   resumesAtMs: number;
 }
 
+/** The failures of a child while `startChild` runs. */
+interface Attempt {
+  failures: number;
+  error?: unknown;
+}
+
+export const attempts: WeakMap<ChildSpec, Attempt> = new WeakMap();
+
 /**
- * Starts a child and returns it.
+ * Starts a child and returns it. A child that keeps failing as it starts is forgotten, and doesn't affect its siblings.
  *
- * @throws If the supervisor already has a child with that id, isn't running, gives up because of this child, or is in
- * the middle of a step; or if the child ends as soon as it starts.
+ * @throws If the supervisor already has a child with that id, isn't running, or is in the middle of a step; or if the child
+ * ends as soon as it starts. Its error is the `cause`.
  */
 export function startChild(supervisor: AnyRef, child: ChildSpec): AnyRef {
   const refuse = (reason: string, cause?: unknown) => {
-    const attempt = `Cannot start ${child.id} under ${pathOf(supervisor)}`;
-    return new Error(`${attempt}: ${reason}`, { cause });
+    const failed = `Cannot start ${child.id} under ${pathOf(supervisor)}`;
+    return new Error(`${failed}: ${reason}`, { cause });
   };
   const { status } = supervisor.getSnapshot() as State;
   if (status !== "active") throw refuse("the supervisor isn't running");
   if (has(supervisor, child.id)) throw refuse("a child with that id exists");
+  const attempt: Attempt = { failures: 0 };
+  attempts.set(child, attempt);
   supervisor.send({ type: "child.start", spec: child });
+  attempts.delete(child);
   const after = supervisor.getSnapshot() as State;
   if (after.status === "error") {
     throw refuse("the supervisor gave up", after.error);
   }
   const started = childOf(supervisor, child.id);
   if (started && isRunning(started)) return started;
+  const error = attempt.error ?? started?.getSnapshot().error;
+  if (error) throw refuse("it ended at once with an error", error);
   throw refuse(
     "it ended at once, or the supervisor is in the middle of a step. In a step, send `child.start` instead",
   );
@@ -174,17 +187,15 @@ export function inFamilyOrder<Child>(
  */
 export function start(self: AnyRef, specs: readonly ChildSpec[]): void {
   const { children, context } = self.getSnapshot() as State;
-  const made = specs.map(({ id, logic, input }) => {
-    // `createActor` accepts a parent, although its type doesn't show it.
-    const options = { parent: self, id, systemId: childPath(self, id), input };
-    context.waiting.delete(id);
-    return children[id] = createActor(
-      logic as AnyActorLogic,
-      options as object,
-    );
+  const siblings = specs.map(({ id, logic, input }) => ({
+    logic,
+    options: { parent: self, id, systemId: childPath(self, id), input },
+  }));
+  startInOrder(siblings, (child) => {
+    context.waiting.delete(child.id);
+    children[child.id] = child;
+    allowObservers(child);
   });
-  // In a second loop, since an actor may send to a sibling that starts after it.
-  for (const child of made) if (isNew(child)) child.start();
 }
 
 /** Stops a child. */

@@ -25,6 +25,7 @@ import {
   isRestarted,
   type Restart,
 } from "./strategy.ts";
+import { watchBelow } from "./supervised.ts";
 import {
   adopt,
   inputOf,
@@ -141,6 +142,7 @@ export function pool<TEvent, TInput>(
   return marked("pool", {
     getInitialSnapshot({ self }: Scope): MutableState {
       adopt(self);
+      watchBelow(self);
       return {
         status: "active",
         members: new Map(),

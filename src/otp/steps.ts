@@ -58,12 +58,12 @@ interface Mailbox {
 }
 
 /** Call it before the actor computes its first snapshot. Within `getInitialSnapshot`, also use {@linkcode asFirstStep}. */
-export function watchSteps(ref: object): void {
+export function watchSteps(ref: object, endsCycles = true): void {
   const actor = ref as Actor;
   watchMachine(actor.logic);
   actor._initState = initState;
-  actor._process = step;
-  actor.mailbox._process = step.bind(actor);
+  actor._process = endsCycles ? limitedStep : step;
+  actor.mailbox._process = actor._process.bind(actor);
 }
 
 export function watchInput(ref: object): void {
@@ -92,7 +92,7 @@ function initState(this: Actor, stored: unknown): void {
 }
 
 function step(this: Actor, event: Event): void {
-  const { mailbox } = this, last = mailbox._last, outer = stepping.ref;
+  const outer = stepping.ref;
   stepping.ref = this as unknown as AnyRef;
   try {
     this.constructor.prototype._process.call(this, event);
@@ -100,6 +100,11 @@ function step(this: Actor, event: Event): void {
   } finally {
     stepping.ref = outer;
   }
+}
+
+function limitedStep(this: Actor, event: Event): void {
+  const { mailbox } = this, last = mailbox._last;
+  step.call(this, event);
   if (!mailbox._current?.next) mailbox.refills &&= 0;
   else if (mailbox._last !== last) countRefill(this, event, last);
 }

@@ -12,6 +12,7 @@
 import { type EventObject, setup } from "xstate";
 import { reportRestart, reportSuspension, spend } from "./budget.ts";
 import {
+  attempts,
   checkWaiting,
   type ChildSpec,
   type Context,
@@ -40,6 +41,7 @@ import {
   spendOwn,
   type Strategy,
 } from "./strategy.ts";
+import { watchBelow } from "./supervised.ts";
 import { adopt, isAbout, onTermination } from "./system.ts";
 
 /** Options of a supervisor. */
@@ -115,6 +117,12 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
     },
     guards: {
       unknown: ({ context, event }) => !specOf(context, event),
+      failedToStart: ({ context, event }) => {
+        const child = specOf(context, event);
+        // A child with a budget of its own may wait for its restart, unless its siblings would wait too.
+        return !!child && attempts.has(child) &&
+          (!child.intensity || strategy === "one_for_all");
+      },
       temporary: ({ context, event }) =>
         specOf(context, event)?.restart === "temporary",
       notRestarted: ({ context, event }) =>
@@ -130,6 +138,7 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
     },
     actions: {
       startAll: afterStep(({ context, self }) => {
+        watchBelow(self);
         onTermination(self, () => stopInReverse(self.getSnapshot()));
         start(self, [...context.specs.values()]);
       }),
@@ -137,6 +146,15 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
         if (event.type !== "child.start") return;
         context.specs.set(event.spec.id, event.spec);
         start(self, [event.spec]);
+      }),
+      retryStart: afterStep(({ context, event, self }) => {
+        const child = specOf(context, event)!, attempt = attempts.get(child)!;
+        if ("error" in event) attempt.error = event.error;
+        const { restarts } = child.intensity ?? intensity;
+        if (child.restart === "temporary" || ++attempt.failures > restarts) {
+          forget(context, child.id);
+        } else reportRestart(self, child.id, attempt.failures);
+        restart(self, [child.id]);
       }),
       stopOne: afterStep(({ event, self }) => stop(self, idOf(event))),
       restartOne: afterStep(({ context, event, self }) => {
@@ -219,6 +237,7 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
       "child.stop": { actions: ["stopOne", "forget"] },
       "child.restart": { actions: "restartOne" },
       "xstate.error.actor.*": [
+        { guard: "failedToStart", actions: "retryStart" },
         { guard: "temporary", actions: ["stopOne", "forget"] },
         { guard: "exceededItsBudget", actions: "suspend" },
         { actions: "restartAffected" },
@@ -226,6 +245,7 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
       "xstate.done.actor.*": [
         { guard: "temporary", actions: ["stopOne", "forget"] },
         { guard: "notRestarted", actions: "stopOne" },
+        { guard: "failedToStart", actions: "retryStart" },
         { guard: "exceededItsBudget", actions: "suspend" },
         { actions: "restartAffected" },
       ],

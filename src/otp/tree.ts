@@ -4,7 +4,7 @@
  * @module
  */
 import { createActor } from "xstate";
-import type { Lifecycle } from "./lifecycle.ts";
+import { type Lifecycle, printError } from "./lifecycle.ts";
 import type { AnyRef, Logic } from "./logic.ts";
 import { adopt, terminate } from "./system.ts";
 
@@ -38,7 +38,7 @@ export interface Tree {
   readonly lifecycle: Lifecycle;
   /**
    * Resolves after `stop`, or when the root completes. Rejects with the root's error, whose `cause` chain leads to the
-   * first crash.
+   * first crash. If the program hasn't read this property by then, the error is printed.
    */
   readonly closed: Promise<void>;
   /** Stops all actors, newest first. Safe to call twice. */
@@ -60,8 +60,18 @@ export function startTree(
   const closed = new Promise<void>((resolve, reject) => {
     root.subscribe({ error: reject, complete: resolve });
   });
-  // Prevents an unhandled rejection if nothing awaits `closed`.
-  closed.catch(() => {});
+  let isRead = false;
+  closed.catch((error) => {
+    if (!isRead) printError(error);
+  });
   root.start();
-  return { root, lifecycle, closed, stop: () => terminate(root) };
+  return {
+    root,
+    lifecycle,
+    get closed(): Promise<void> {
+      isRead = true;
+      return closed;
+    },
+    stop: () => terminate(root),
+  };
 }

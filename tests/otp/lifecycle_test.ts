@@ -107,6 +107,7 @@ Deno.test("a listener that throws stays, its error is reported, and the others c
 
 Deno.test("a listener that throws doesn't affect the actor", () => {
   const { lifecycle, child, trace, stop } = startWorkers("one_for_one");
+  lifecycle.listenerFailed = () => {};
   lifecycle.subscribe(() => {
     throw new Error("listener");
   });

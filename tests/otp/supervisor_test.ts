@@ -158,7 +158,7 @@ Deno.test("a second child with the same id is refused, initially and at run time
   stop();
 });
 
-Deno.test("startChild throws the reason: the supervisor stopped or gave up, or the child ended at once", async () => {
+Deno.test("startChild throws the reason: the supervisor stopped, or the child ended at once", () => {
   const stillborn = { id: "stillborn", logic: createMachine({ entry: boom }) };
   const tree = startWorkers("one_for_one");
   assert.throws(
@@ -168,9 +168,9 @@ Deno.test("startChild throws the reason: the supervisor stopped or gave up, or t
   assert.throws(
     () => startChild(tree.root, stillborn),
     (error: Error) =>
-      /gave up/.test(error.message) && error.cause instanceof Error,
+      /ended at once/.test(error.message) && error.cause instanceof Error,
   );
-  await endOf(tree);
+  tree.stop();
   assert.throws(() => startChild(tree.root, stillborn), /isn't running/);
 });
 

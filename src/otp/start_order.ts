@@ -1,0 +1,94 @@
+/**
+ * Starts siblings so that each finds what the earlier ones have opened, and can send to the later ones.
+ *
+ * XState computes the first snapshot of an actor when it creates it. Here all siblings are created first, and each computes
+ * its snapshot only when it starts, or when an earlier one needs it (XState 5.33.4; `tests/otp/start_test.ts` checks this).
+ *
+ * @module
+ */
+import { Actor, type AnyActorLogic, createActor } from "xstate";
+import type { AnyRef, AnyState, Logic } from "./logic.ts";
+import { isNew, logicOf, sharedSystemOf, snapshotOf } from "./system.ts";
+
+interface Internals extends AnyRef {
+  _snapshot: AnyState | undefined;
+  _initState(): void;
+  start(): void;
+}
+
+/** XState's constructor needs some snapshot. */
+const postponed: AnyState = { status: "active" };
+
+const Base = Actor as unknown as new (
+  logic: Logic,
+  options: object,
+) => Internals;
+
+class PostponedActor extends Base {
+  override _initState(): void {
+    if (!this._snapshot) return void (this._snapshot = postponed);
+    this._snapshot = undefined;
+    super._initState();
+  }
+
+  override getSnapshot(): unknown {
+    if (this._snapshot === postponed) this._initState();
+    return super.getSnapshot();
+  }
+}
+
+interface Sibling {
+  readonly logic: Logic;
+  /** Those of `createActor`, which accepts a parent although its type doesn't show it. */
+  readonly options: object;
+}
+
+/** Calls `created` for each sibling before the first one starts. */
+export function startInOrder(
+  siblings: readonly Sibling[],
+  created: (child: AnyRef) => void,
+): void {
+  const children = siblings.map(({ logic, options }) =>
+    siblings.length > 1
+      ? new PostponedActor(logic, options)
+      : createActor(logic as AnyActorLogic, options)
+  );
+  children.forEach(created);
+  const undo = offerDeclaredIds(children.slice(1));
+  try {
+    for (const child of children) {
+      if (isNew(child)) child.getSnapshot();
+      // Its `context` may have stopped the tree.
+      if (isNew(child)) child.start();
+    }
+  } finally {
+    undo?.();
+  }
+}
+
+/** Lets `system.get` find the children of these siblings, which exist only with their parent's first snapshot. */
+function offerDeclaredIds(later: readonly AnyRef[]): (() => void) | undefined {
+  const parents = new Map(
+    later.flatMap((ref) => declaredIds(ref).map((id) => [id, ref] as const)),
+  );
+  if (parents.size === 0) return undefined;
+  const system = sharedSystemOf(later[0]!), { get } = system;
+  system.get = (id): unknown => {
+    const parent = parents.get(id);
+    if (parent && snapshotOf(parent) === postponed) parent.getSnapshot();
+    return get(id);
+  };
+  return () => void (system.get = get);
+}
+
+type StateNode = Readonly<
+  Record<"invoke" | "entry", readonly { readonly systemId?: string }[]>
+>;
+
+/** The system ids in `invoke`, and in `spawnChild` among entry actions. */
+function declaredIds(ref: AnyRef): readonly string[] {
+  const { idMap } = logicOf(ref) as { readonly idMap?: Map<string, StateNode> };
+  return [...idMap?.values() ?? []]
+    .flatMap(({ invoke, entry }) => [...invoke, ...entry])
+    .flatMap((each) => each?.systemId ?? []);
+}
