@@ -65,6 +65,8 @@ type EpmdCommand = {
 export type EpmdNotification =
   | { readonly type: "epmd.registered"; readonly port: number }
   | { readonly type: "epmd.serving"; readonly port: number }
+  /** An Erlang node has registered with this node's EPMD. */
+  | { readonly type: "epmd.needed"; readonly by: string }
   | {
     readonly type: "epmd.refused";
     readonly reason: string;
@@ -150,12 +152,19 @@ export const epmdMachine = setup({
     answer: effect(({ context: { registry, ambient }, event, outbox }) => {
       assertEvent(event, "epmd.asked");
       const { client, request } = event;
+      const wasNeeded = registry.hasErlangNodes;
       const answer = registry.answer(client, request, ambient.challenge());
       outbox.sendTo<EpmdCommand>("server", {
         type: "epmd.answer",
         client,
         answer,
       });
+      if (request.type === "alive" && !wasNeeded && registry.hasErlangNodes) {
+        outbox.emit<EpmdNotification>({
+          type: "epmd.needed",
+          by: request.name,
+        });
+      }
     }),
     forgetClient: effect(({ context, event }) => {
       assertEvent(event, "epmd.left");

@@ -9,7 +9,7 @@
 /** Shared by the handles of a node. */
 export interface OptionWarnings {
   /** Publishes a warning. */
-  warn?: (message: string) => void;
+  warn?: (message: string, reason?: string) => void;
 }
 
 /** An `id` has no effect on some calls, but those who pass it on for others can't know that. */

@@ -29,6 +29,8 @@ export function drain(
   if (callers.length === 0 && !actors.isWorking) return undefined;
   let isOver = false, timer: unknown;
   const finish = async (): Promise<void> => {
+    const released = actors.access.globalNames?.release();
+    if (released) await released;
     await Promise.all(
       callers.map(({ node }) => roundTrip(actors, node, limitMs)),
     );

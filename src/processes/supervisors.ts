@@ -43,7 +43,7 @@ export class Supervisors {
     name: string,
     { strategy = "one_for_one", intensity = intensityDefault }:
       SupervisorOptions,
-  ): void {
+  ): ChildSpec {
     const childrenOf = this.#childrenOf;
     const logic = supervisor({
       id: name,
@@ -57,6 +57,7 @@ export class Supervisors {
     const spec = { id: name, logic, intensity: intensityDefault };
     startChild(actors, spec);
     this.#specs.set(name, spec);
+    return spec;
   }
 
   stop(name: string): void {
@@ -64,10 +65,7 @@ export class Supervisors {
     if (this.#specs.delete(name) && actors) stopChild(actors, name);
   }
 
-  /** Starts all of them again, with their actors, under a supervisor that has restarted. */
-  restore(actors: AnyRef): void {
-    for (const spec of this.#specs.values()) {
-      actors.send({ type: "child.start", spec });
-    }
+  specs(): Iterable<ChildSpec> {
+    return this.#specs.values();
   }
 }

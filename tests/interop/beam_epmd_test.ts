@@ -35,6 +35,10 @@ Deno.test({
   await using rookery = await RookeryNode.start(lan.host(0));
   await rookery.waitFor("epmd_serving");
   await using local = await Beam.start(lan.host(0), { name: "local" });
+  const { message } = await rookery.waitFor("distribution_warning", {
+    reason: "epmd_needed",
+  });
+  assert.match(String(message), /node local uses .* "epmd -daemon"/);
   await using remote = await Beam.start(lan.host(1), { name: "remote" });
   assert.deepEqual(
     (await epmdNames(lan.host(0))).match(/^name \w+/gm)?.toSorted(),

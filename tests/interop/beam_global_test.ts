@@ -149,6 +149,15 @@ Deno.test({
     await beam.until(ask('{:quote, "tea"}'), "{:ok, 250}");
   }
 
+  // Each node drops the name on its own. The second time, its connection is the newest.
+  for (let count = 0; count < 2; count++) {
+    rookery.forget();
+    await b.eval(`Node.disconnect(:"${rookery.node}")`);
+    await rookery.waitFor("node_down", { node: b.node });
+    await b.eval(`Node.connect(:"${rookery.node}")`);
+    await b.until(ask('{:quote, "tea"}'), "{:ok, 250}");
+  }
+
   // The node that registered the name ends, and the name stays.
   await a.kill();
   await b.until(ask('{:quote, "tea"}'), "{:ok, 250}");
@@ -161,4 +170,32 @@ Deno.test({
   });
   const { name } = await rookery.waitFor("global_name_taken");
   assert.equal(name, "taken");
+});
+
+Deno.test({
+  name:
+    "a node that drains passes a global name to the actor that waits for it, and frees the others",
+  ignore,
+}, async () => {
+  await using lan = await segment(3);
+  await using beam = await Beam.start(lan.host(0));
+  const options = { distribution: { connect: [beam.node] } };
+  await using old = await RookeryNode.start(lan.host(1), options);
+  await using next = await RookeryNode.start(lan.host(2), options);
+  const holder = (name: string) =>
+    `with pid when is_pid(pid) <- :global.whereis_name(:${name}), do: to_string(node(pid))`;
+  await old.run(({ node, actors }) => {
+    for (const global of ["prices", "lonely"]) {
+      node.spawn(global, actors.doubler, { global });
+    }
+  });
+  await beam.until(holder("lonely"), `"${old.node}"`);
+  await next.run(({ node, actors }) => {
+    node.spawn("prices", actors.doubler, { global: "prices" });
+  });
+  await next.waitFor("global_name_taken");
+  await old.waitFor("name_ambiguous");
+  await old.run(({ node }) => void node.stop());
+  await beam.until(holder("lonely"), ":undefined");
+  assert.equal(await beam.eval(holder("prices")), `"${next.node}"`);
 });

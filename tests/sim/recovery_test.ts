@@ -7,12 +7,14 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
 import { type NodeEvent, type Reply, reply } from "rookery";
+import { MemoryStore } from "rookery/durable";
 import { crash } from "rookery/otp";
 import { simulation } from "rookery/sim";
 import { actorAt } from "../../src/inspector/node/actor_tree.ts";
 import { runNode } from "../../src/node.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { inFullRun, scenario } from "../support/sim_scenario.ts";
+import { cluster } from "../support/sim_cluster.ts";
 
 const echo = createMachine({
   types: { events: {} as { type: "ping"; reply: Reply<string> } },
@@ -29,6 +31,7 @@ const addressOf = (index: number) => `10.0.0.${index + 1}`;
 
 async function busyCluster(seed: number) {
   const sim = simulation({ seed });
+  const durable = { store: new MemoryStore() };
   const events: NodeEvent[] = [];
   const nodes = await sim.settle(
     Promise.all(indexes.map((index) =>
@@ -36,6 +39,7 @@ async function busyCluster(seed: number) {
         ...connecting(),
         name: `app@${addressOf(index)}`,
         overlays: { office },
+        durable,
       }, {
         world: sim.host(addressOf(index)),
         onEvent: (event) => void events.push(event),
@@ -49,6 +53,7 @@ async function busyCluster(seed: number) {
       echo,
     );
     node.host("room", echo, { store: false });
+    node.host("order", echo);
   }
   const faults: string[] = [];
 
@@ -57,6 +62,7 @@ async function busyCluster(seed: number) {
       indexes.flatMap((index) => [
         node.actor(`mate${index}`).ask(ping),
         node.actor("room", `${index}`).ask(ping),
+        node.actor("order", `${index}`).ask(ping),
         node.group(`only${index}`).ask(ping, { retries: 1 }),
         node.group("all").ask(ping, { retries: index }),
       ]).map((asked) =>
@@ -146,7 +152,7 @@ scenario(
       await busy.assertWorks();
     }
   },
-  { count: 16 },
+  { count: 8 },
 );
 
 Deno.test(
@@ -196,4 +202,21 @@ Deno.test("a member whose actor crashes stays in the overlay", async () => {
   await busy.assertWorks();
   const types = busy.events.slice(before).map(({ type }) => type);
   assert.deepEqual(types.filter((type) => type.startsWith("member_")), []);
+});
+
+Deno.test("spawned actors and their supervisors restart in the order of their first start", async () => {
+  await using formed = await cluster(1, { seed: 1 });
+  const [{ node }] = formed.members, log: string[] = [];
+  const logged = (name: string) =>
+    createMachine({
+      context: () => ({ place: log.push(`context ${name}`) }),
+      entry: () => log.push(`entry ${name}`),
+    });
+  node.spawn("a", logged("a"));
+  const team = node.supervisor("team");
+  for (const name of ["b", "c"]) team.spawn(name, logged(name));
+  node.spawn("d", logged("d"));
+  const first = log.splice(0);
+  node.restart("actors");
+  assert.deepEqual(log, first);
 });

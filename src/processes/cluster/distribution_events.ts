@@ -77,6 +77,13 @@ export function distributionNotificationsOf(
       return [{ type: "epmd_registered", port: emitted.port }];
     case "epmd.serving":
       return [{ type: "epmd_serving", port: emitted.port }];
+    case "epmd.needed":
+      return [
+        warning(
+          "epmd_needed",
+          `the node ${emitted.by} uses this node's EPMD. Once this node stops, other nodes can't find the Erlang nodes on this host. Run "epmd -daemon" before you start this node`,
+        ),
+      ];
     case "epmd.refused": {
       const { reason, retryInMs } = emitted;
       const advice = adviceFor(reason);

@@ -116,6 +116,10 @@ export class ClusterActors implements
       },
       memberships: [
         { scope: DIRECTORY_SCOPE, group: directoryTerm("name", name) },
+        ...global === undefined ? [] : [{
+          scope: DIRECTORY_SCOPE,
+          group: directoryTerm("global", global),
+        }],
         ...groups.flatMap((group) => [
           { scope: DIRECTORY_SCOPE, group: directoryTerm("group", group) },
           // For Erlang and Elixir: `:pg.get_members(:jobs)`.
@@ -138,7 +142,7 @@ export class ClusterActors implements
     events: EventShapes,
   ): ErlangProcess<any> {
     const process = this.#running.actor(target);
-    return new ErlangProcessHandle(process, new EventTerms(events));
+    return new ErlangProcessHandle(process, this.#terms(events));
   }
 
   pubsub(name: string, events?: EventShapes): PubSub<any> {
@@ -147,7 +151,7 @@ export class ClusterActors implements
       name,
       () => new PubSubAdapter(this.#running, name),
     );
-    return pubsubOf(adapter, events && new EventTerms(events));
+    return pubsubOf(adapter, events && this.#terms(events));
   }
 
   functions(modules: FunctionModules): void {
@@ -159,6 +163,12 @@ export class ClusterActors implements
   group(name: string): Group<any, any> {
     const { directory, handles } = this.#running.access;
     return new GroupHandle(name, directory, handles);
+  }
+
+  #terms(events: EventShapes): EventTerms {
+    const terms = new EventTerms(events);
+    this.#running.warnOf(terms);
+    return terms;
   }
 }
 

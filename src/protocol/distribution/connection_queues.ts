@@ -30,6 +30,7 @@ interface Connection {
   readonly waiting: OutgoingMessage<Term>[];
   /** When to give up a requested connection. */
   deadlineMs: number;
+  readonly openedAtMs?: number;
 }
 
 export class ConnectionQueues {
@@ -65,6 +66,10 @@ export class ConnectionQueues {
     return this.#connections.get(node)?.handle !== undefined;
   }
 
+  openedAtMs(node: string): number | undefined {
+    return this.#connections.get(node)?.openedAtMs;
+  }
+
   /** Whether senders should pause. */
   isBusy(node: string): boolean {
     const connection = this.#connections.get(node);
@@ -87,6 +92,7 @@ export class ConnectionQueues {
       isBusy: false,
       waiting,
       deadlineMs: 0,
+      openedAtMs: this.#nowMs(),
     };
     this.#connections.set(node, connection);
     this.#flush(connection);

@@ -20,13 +20,21 @@ export class EpmdRegistry {
   readonly #nodes = new Map<string, EpmdNode>();
   /** The registered name of each connection. */
   readonly #names = new Map<string, string>();
+  readonly #erlangClients = new Set<string>();
+
+  /** Whether nodes are registered that can't serve EPMD themselves. */
+  get hasErlangNodes(): boolean {
+    return this.#erlangClients.size > 0;
+  }
 
   /** Answers a request from the connection `client`. A new registration gets the number `creation`. */
   answer(client: string, request: EpmdRequest, creation: number): EpmdAnswer {
     switch (request.type) {
       case "alive": {
-        const { type: _, epmdAddress: __, ...node } = request;
+        const { type: _, epmdAddress, ...node } = request;
         const result = this.register(client, node) ? 0 : 1;
+        // Only Rookery nodes send an address.
+        if (result === 0 && !epmdAddress) this.#erlangClients.add(client);
         return { type: "alive", result, creation };
       }
       case "port_please": {
@@ -56,11 +64,13 @@ export class EpmdRegistry {
     const name = this.#names.get(client);
     if (name === undefined) return;
     this.#names.delete(client);
+    this.#erlangClients.delete(client);
     this.#nodes.delete(name);
   }
 
   clear(): void {
     this.#nodes.clear();
     this.#names.clear();
+    this.#erlangClients.clear();
   }
 }

@@ -27,14 +27,24 @@ interface Shape {
 
 /** Converts the messages for an actor to events. */
 export interface EventReader {
+  /** What is wrong with the description of the events. */
+  readonly mistakes?: readonly string[];
   read(term: Term, isCall: boolean): Message | undefined;
   replyTo(type: string): AnyTermType | undefined;
 }
 
 export class EventTerms implements EventReader {
+  readonly mistakes: readonly string[];
   readonly #shapes: ReadonlyMap<string, Shape>;
 
   constructor(shapes: EventShapes) {
+    this.mistakes = Object.keys(shapes).filter((type) =>
+      "type" in shapes[type]!
+    ).map((type) =>
+      `The Erlang message ${
+        JSON.stringify(type)
+      } has a field named "type", which replaces the type of its event. Rename the field`
+    );
     this.#shapes = new Map(
       Object.entries(shapes).map(([type, { reply, ...fields }]) => {
         const isTuple = Object.keys(fields).length > 0;
@@ -46,9 +56,15 @@ export class EventTerms implements EventReader {
 
   /** Returns the event that the term stands for, if there is one. */
   read(term: Term): Message | undefined {
+    const type = this.typeOf(term);
+    if (type === undefined) return undefined;
+    return this.#shapes.get(type)!.term.read(term) as Message | undefined;
+  }
+
+  /** The described type that the term's tag names, even if its fields don't fit. */
+  typeOf(term: Term): string | undefined {
     const tag = term instanceof Tuple ? term.elements[0] : term;
-    if (!isAtom(tag)) return undefined;
-    return this.#shapes.get(tag.name)?.term.read(term) as Message | undefined;
+    return isAtom(tag) && this.#shapes.has(tag.name) ? tag.name : undefined;
   }
 
   /** @throws {TypeError} If the event doesn't have the described fields. */

@@ -7,6 +7,7 @@ import { DEPTH_CEILING } from "../../wire/etf/limits.ts";
 import {
   atom,
   type Encodable,
+  Float,
   type Term,
   Tuple,
   tuple,
@@ -28,7 +29,7 @@ export function resultTerm(value: unknown): Term {
 
 function convert(value: unknown, depth: number): unknown {
   if (typeof value !== "object" || value === null) return value ?? null;
-  if (value instanceof Uint8Array) return value;
+  if (value instanceof Uint8Array || value instanceof Float) return value;
   if (value instanceof Date) return dateTime(value);
   if (depth > DEPTH_CEILING + 1) refuseDepth();
   const inner = (each: unknown): unknown => convert(each, depth + 1);

@@ -3,6 +3,7 @@
  *
  * Rookery nodes share them in the `pg` scope `rookery`, as `{name, <<"counter">>}`, `{group, <<"jobs">>}` and
  * `{hosts, <<"order">>}`. While a node stops, its actors are listed under `stopping_name` and `stopping_group` instead.
+ * `{global, <<"prices">>}` has the actors that want this name in Erlang's `global`.
  *
  * @module
  */
@@ -14,7 +15,13 @@ import { LeastBusy } from "./least_busy.ts";
 
 export const DIRECTORY_SCOPE = "rookery";
 
-type Kind = "name" | "group" | "hosts" | "stopping_name" | "stopping_group";
+type Kind =
+  | "name"
+  | "group"
+  | "hosts"
+  | "global"
+  | "stopping_name"
+  | "stopping_group";
 
 /** The actor with a name; the nodes, if several have such an actor. */
 export type Owner = NamedProcess | readonly string[] | undefined;

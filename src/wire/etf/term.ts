@@ -67,6 +67,13 @@ export class Float {
   }
 }
 
+// JSON shows a float as a number. The method isn't in the class, whose released type must not gain a member.
+Object.defineProperty(Float.prototype, "toJSON", {
+  value: Float.prototype.valueOf,
+  writable: true,
+  configurable: true,
+});
+
 /** A bit string whose length is not a multiple of eight. */
 export class BitString {
   /** Starts with the highest bit of the first byte. Unused bits of the last byte are 0. */
