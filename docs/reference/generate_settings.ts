@@ -194,6 +194,11 @@ new connections; existing ones stay. A new \`name\`, and adding or removing
 Two overlays can't swap their ports in one step.
 Overlays and topologies that were added over REST don't change.
 
+Secrets are shown as \`protected\`. In a change by file, REST or API, that word
+means the present secret, and is refused if there is none. So you can put back
+what GET or \`settings()\` returns. At the start of a node, an overlay or a
+topology, the word would be the secret, so the node and \`rookery check\` warn.
+
 For completion in your editor, point \`"$schema"\` to
 [settings.schema.json](settings.schema.json).
 

@@ -88,6 +88,20 @@ Deno.test("check reports problems with line and column", async () => {
   });
 });
 
+Deno.test("check warns of the placeholder of a secret", async () => {
+  await withFile(
+    '{"distribution": {\n"cookie": "protected"}}',
+    async (path) => {
+      const { code, err } = await ran([`--allow-read=${path}`], [
+        "check",
+        path,
+      ]);
+      assert.equal(code, 0);
+      assert.match(err, /^Warning: .*:2:1 distribution.cookie: "protected" is/);
+    },
+  );
+});
+
 Deno.test("gossiperl's settings.json is accepted, and one line lists ignored settings", async () => {
   const theirs = {
     rest_num_acceptors: 100,

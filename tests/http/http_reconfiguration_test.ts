@@ -81,6 +81,13 @@ Deno.test("changed users, hosts, origins and trusted proxies apply to the next r
   assert.deepEqual(ports.open(), ["127.0.0.1:8080"]);
 });
 
+Deno.test("the placeholder keeps a password", async () => {
+  await using at = await place({ superuser: root });
+  await at.take({ superuser: { ...root, password: "protected" } });
+  assert.equal(await at.status("one"), 200);
+  assert.equal(await at.status("protected"), 401);
+});
+
 Deno.test("a new address, port or certificate replaces the old one", async () => {
   await using at = await place({ superuser: root });
   await at.take({ superuser: root, port: 9_000 });

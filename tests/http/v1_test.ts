@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { simulation } from "../../src/sim/mod.ts";
-import { as, RestWorld, users } from "./rest_world.ts";
+import { as, office, RestWorld, users } from "./rest_world.ts";
 
 Deno.test("GET /v1/node describes the node", async () => {
   await using world = await RestWorld.start();
@@ -223,4 +223,26 @@ Deno.test("metrics are in Prometheus's format and include requests", async () =>
   assert.match(headers.get("content-type")!, /^text\/plain; version=0\.0\.4/);
   assert.match(text, /^# TYPE rookery_\w+ counter$/m);
   assert.match(text, /route="\/livez"/);
+});
+
+Deno.test("the settings of an overlay can be put back as GET returns them", async () => {
+  await using world = await RestWorld.start();
+  const wide = { port: 7777, ip: "10.0.0.1", symmetric_key: "another key" };
+  for (const [name, settings] of Object.entries({ office, wide })) {
+    const ask = (method: string, json?: unknown) =>
+      world.ask(method, `/v1/overlays/${name}`, { as: as.root, json });
+    await ask("POST", settings);
+    const { json } = await ask("GET");
+    for (const body of [json.configuration, json]) {
+      assert.equal((await ask("PUT", body)).status, 200);
+      assert.deepEqual(
+        (await ask("GET")).json.configuration,
+        json.configuration,
+      );
+      assert.equal(
+        world.node.overlays.settings(name).symmetric_key.reveal(),
+        settings.symmetric_key,
+      );
+    }
+  }
 });
