@@ -4,11 +4,17 @@
  * @module
  */
 import { Attached } from "./attached.ts";
-import { onInspection } from "./inspection.ts";
+import type { InspectionListener } from "./inspection.ts";
 import { isInInternalTree } from "./internal.ts";
 import type { AnyRef } from "./logic.ts";
 import { watchChild } from "./own_system.ts";
 import { parentOf } from "./system.ts";
+
+interface System {
+  /** Each system that is watched has it. */
+  actionsRunning?: number;
+  _sendInspectionEvent: InspectionListener;
+}
 
 const watchesChildren = new Attached<true>();
 
@@ -17,13 +23,16 @@ export function watchBelow(owner: AnyRef): void {
   // A node watches the program's actors itself.
   if (isInInternalTree(owner)) return;
   watchesChildren.set(owner, true);
-  // Each system that is watched has this counter.
-  if ("actionsRunning" in owner.system) return;
-  Object.assign(owner.system, { actionsRunning: 0 });
-  onInspection(owner, ({ type, actorRef }) => {
-    const parent = type === "@xstate.actor" && parentOf(actorRef);
-    if (!parent || !watchesChildren.has(parent)) return;
-    watchesChildren.set(actorRef, true);
-    watchChild(actorRef, { endsCycles: false });
-  });
+  const system = owner.system as unknown as System;
+  if (system.actionsRunning !== undefined) return;
+  system.actionsRunning = 0;
+  const { _sendInspectionEvent: inspect } = system;
+  system._sendInspectionEvent = (event): void => {
+    const parent = event.type === "@xstate.actor" && parentOf(event.actorRef);
+    if (parent && watchesChildren.has(parent)) {
+      watchesChildren.set(event.actorRef, true);
+      watchChild(event.actorRef, { endsCycles: false });
+    }
+    inspect(event);
+  };
 }
