@@ -28,6 +28,9 @@ export const RETRY_AFTER_MS_MAX = 300_000;
 /** How long a stream waits for a new socket before it goes by HTTP, in ms. */
 export const HEAD_START_MS = 1_000;
 
+/** After this time without a response, something may be holding the first stream back; in ms. */
+export const HELD_STREAM_MS = 2_000;
+
 /** The longest backoff of a socket that fails while requests work, in ms. */
 export const SOCKET_DELAY_MS_MAX = 600_000;
 

@@ -84,7 +84,7 @@ Deno.test("a client whose fetch can't stream finds the socket soon after each ou
     await world.pass(5_000);
     world.own.send({ type: "move" });
     world.network = buffered;
-    await world.pass(3_000);
+    await world.pass(4_000);
     assert.equal(page.getSnapshot()?.moves, moves);
     // After this time, the backoff starts small again.
     await world.pass(20_000);
