@@ -55,7 +55,9 @@ async function walk(numbers: number[], seen: Set<string>): Promise<void> {
   ];
   for (const number of numbers) {
     await steps[number % steps.length]!();
-    assert(asked.filter(({ signal }) => !signal.aborted).length <= 1);
+    // A stream without a response may have one request to `limits` beside it.
+    const open = pathsOf(asked.filter(({ signal }) => !signal.aborted));
+    assert.match(open.join(), /^((limits,)?stream)?$/);
     assert(sockets.filter(({ isClosed }) => !isClosed).length <= 1);
   }
   client.close();

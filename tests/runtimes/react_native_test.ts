@@ -8,7 +8,7 @@ import { fileURLToPath } from "node:url";
 import { type ByKey, startNode } from "rookery";
 import { serve } from "rookery/serve";
 import { assign, createMachine } from "xstate";
-import { room } from "./room.ts";
+import { room } from "../serve/room.ts";
 
 const counter = createMachine({
   context: { count: 0 },
