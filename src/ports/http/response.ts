@@ -97,6 +97,8 @@ function discardRest(
     return void outgoing.once("finish", () => socket.destroy());
   }
   lingering++;
+  // node:http calls this after the response. Closing would reset the connection, and Windows drops unread data then.
+  socket.destroySoon = () => void socket.end();
   const timer = setTimeout(() => socket.destroy(), lingerMsMax);
   socket.once("close", () => {
     lingering--;

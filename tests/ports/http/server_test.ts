@@ -131,6 +131,24 @@ Deno.test("a client that sends too much still gets the response", async () => {
   assert.match(answer, /connection: close/i);
 });
 
+Deno.test("an early response doesn't reset the connection of a client that still sends", async () => {
+  await using server = await serving({
+    respond: () => Promise.resolve(new Response("no", { status: 413 })),
+  });
+  const { address: host, port } = server.local;
+  const socket = connectTcp({ host, port, allowHalfOpen: true });
+  const errors: Error[] = [];
+  socket.on("error", (error) => errors.push(error));
+  socket.write("POST / HTTP/1.1\r\nHost: a\r\nContent-Length: 99\r\n\r\n");
+  await new Promise((resolve) => socket.once("data", resolve));
+  for (let sent = 0; sent < 5; sent++) {
+    socket.write("x");
+    await server.turn();
+  }
+  socket.destroy();
+  assert.deepEqual(errors, []);
+});
+
 Deno.test("a body is read only as fast as its consumer reads", async () => {
   let bytesRead = 0;
   const done = Promise.withResolvers<void>();
