@@ -12,6 +12,7 @@ import {
 } from "../client/command.ts";
 import { jsonArgument } from "../json_input.ts";
 import { printJson } from "../options/json.ts";
+import { shellWord } from "../shell_word.ts";
 
 const replyAnswer = v.object({ reply: v.unknown(), term: v.string() });
 
@@ -21,7 +22,7 @@ export function addCall(setting: ClientSetting): void {
     summary: "Call an actor as GenServer.call does",
     description:
       "Call an actor as GenServer.call does, and print the reply as an Erlang term, or as JSON with --json.",
-    example: `call counter '{"add": 1}'`,
+    example: `call counter ${shellWord('{"add": 1}')}`,
     shape: (command) =>
       command
         .argument(

@@ -18,6 +18,7 @@ import { httpOf, type HttpOption } from "../options/http.ts";
 import { invocation } from "../invocation.ts";
 import { interruption, unlessAborted } from "../interruption.ts";
 import { inspectorUrl, lineOf, tidyLine } from "../event_text.ts";
+import { shellVariable, shellWord } from "../shell_word.ts";
 
 /** Printed as they happen: enough to see supervision at work, but so few that the hints stay in view. */
 const printedEvents: ReadonlySet<NodeEvent["type"]> = new Set<
@@ -126,7 +127,9 @@ function* hints(
     yield "";
   }
   yield "From Elixir:";
-  const epmd = epmdPort === 4_369 ? "" : `ERL_EPMD_PORT=${epmdPort} `;
+  const epmd = epmdPort === 4_369
+    ? ""
+    : shellVariable("ERL_EPMD_PORT", epmdPort);
   yield `  ${epmd}iex --name me@127.0.0.1 --cookie ${cookie}`;
   yield `  Node.connect(:"${north.name}")`;
   yield `  GenServer.call({:counter, :"${north.name}"}, %{"add" => 1})`;
@@ -159,5 +162,5 @@ function* commands(
   yield `${program} chart actors/lights${reader}`;
   yield `${program} members ${overlayName}${reader}`;
   yield `${program} subscribe ${overlayName} ${readingType}${root}`;
-  yield `${program} call counter '{"add": 1}'${root}`;
+  yield `${program} call counter ${shellWord('{"add": 1}')}${root}`;
 }
