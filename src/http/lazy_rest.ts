@@ -6,6 +6,8 @@
 import type { EventStream } from "../api/event_stream.ts";
 import type { NodeEvent } from "../api/events.ts";
 import type { HttpPeer } from "../ports/world.ts";
+import { reasonOf } from "../protocol/reason.ts";
+import { Problem } from "./bodies/problem.ts";
 import type { RestParts } from "./host.ts";
 import type { Rest } from "./rest.ts";
 import { RecentEvents } from "./streams/recent_events.ts";
@@ -15,6 +17,7 @@ type LoadParts = (earlier: RestParts["earlier"]) => Promise<RestParts>;
 
 export class LazyRest {
   readonly #load: LoadParts;
+  readonly #publish: RestParts["publish"];
   /** Events from before the first request: readers may ask for them. */
   readonly #earlier: RecentEvents;
   #loading: Promise<Rest> | undefined;
@@ -24,15 +27,27 @@ export class LazyRest {
   constructor(
     events: EventStream<NodeEvent>,
     load: LoadParts,
+    publish: RestParts["publish"],
   ) {
     this.#earlier = new RecentEvents(events);
     this.#load = load;
+    this.#publish = publish;
   }
 
   /** Never rejects. */
   async respond(request: Request, peer: HttpPeer): Promise<Response> {
-    const rest = this.#rest ?? await (this.#loading ??= this.#start());
-    return await rest.respond(request, peer);
+    try {
+      const rest = this.#rest ?? await (this.#loading ??= this.#start());
+      return await rest.respond(request, peer);
+    } catch (error) {
+      // For example, the program's import map lacks a package.
+      const reason = `Cannot load the HTTP API: ${reasonOf(error)}`;
+      this.#publish({ type: "http_failed", route: request.method, reason });
+      return new Problem(
+        500,
+        "Cannot load the HTTP API. The node's events have the details",
+      ).toResponse();
+    }
   }
 
   /** Ends all streams after a change of users, so that their readers must authenticate again. */

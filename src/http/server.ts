@@ -75,6 +75,7 @@ class RunningHttp implements HttpHandle {
     this.#rest = new LazyRest(
       parts.node.events,
       (earlier) => this.#restParts(earlier),
+      parts.publish,
     );
   }
 

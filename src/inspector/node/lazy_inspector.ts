@@ -15,10 +15,11 @@ import type { ProcessAccess } from "../../processes/access.ts";
 import { SpawnedActor } from "../../processes/erlang/local_actor.ts";
 import { reasonOfCrash } from "../../protocol/distribution/exit.ts";
 import { reason } from "../../protocol/distribution/route.ts";
+import { reasonOf } from "../../protocol/reason.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { Crashes } from "../watch/crashes.ts";
 import type { NodeInspector, NodeInspectorParts } from "./inspector.ts";
-import { inspectorPath, inspectorProcess } from "./request.ts";
+import { inspectorPath, inspectorProcess, replyTerm } from "./request.ts";
 
 export class LazyInspector {
   readonly #parts: NodeInspectorParts;
@@ -62,6 +63,10 @@ export class LazyInspector {
     void this.load().then(({ remoteViewers }) => {
       this.#calls--;
       remoteViewers.answer(request, reply, node);
+    }, (error: unknown) => {
+      this.#calls--;
+      const why = `Cannot load the inspector: ${reasonOf(error)}`;
+      reply(replyTerm({ type: "error", code: "gone", why }));
     });
   }
 
