@@ -46,3 +46,14 @@ Deno.test("missing built-in functions are recognised, and similar names are not"
   assert.deepEqual(missing.filter((text) => hits(text) === 0), []);
   assert.deepEqual(present.filter((text) => hits(text) > 0), []);
 });
+
+Deno.test("the examples use neither nested CSS nor light-dark(), which Safari 16.4 lacks", () => {
+  const newer = /light-dark\(|;\n *[^;{}<]+\{/;
+  const paths = [".css", ".html"].flatMap((end) =>
+    filesUnder(["docs/examples"], end)
+  );
+  assert.deepEqual(
+    paths.filter((path) => newer.test(readSource(path).text)),
+    [],
+  );
+});

@@ -19,6 +19,7 @@ import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { resize } from "../support/browser/page.ts";
+import { oldBrowser } from "../support/browser/old_browser.ts";
 
 const main = fileURLToPath(
   new URL("../../docs/examples/agent/main.ts", import.meta.url),
@@ -209,6 +210,7 @@ async function reach(port: number): Promise<void> {
 
 async function open(made: AsyncDisposableStack, port: number): Promise<Page> {
   const page = await made.use(await launchChromium()).newPage();
+  await page.addInitScript(oldBrowser);
   const errors: Error[] = [];
   made.defer(() => assert.deepEqual(errors, []));
   page.on("pageerror", (error) => errors.push(error));

@@ -10,6 +10,7 @@ import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { oldBrowser } from "../support/browser/old_browser.ts";
 
 const pathOf = (path: string): string =>
   fileURLToPath(new URL(path, import.meta.url));
@@ -76,6 +77,7 @@ Deno.test({
   const errors: Error[] = [];
   const tab = async (user: string): Promise<Page> => {
     const page = await context.newPage();
+    await page.addInitScript(oldBrowser);
     page.on("pageerror", (error) => errors.push(error));
     await page.goto(`${base}/?user=${user}`);
     return page;

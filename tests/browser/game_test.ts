@@ -18,6 +18,7 @@ import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { patienceMs } from "../support/node_process.ts";
+import { oldBrowser } from "../support/browser/old_browser.ts";
 
 const game = fileURLToPath(
   new URL("../../docs/examples/game/", import.meta.url),
@@ -42,6 +43,7 @@ Deno.test({
   const errors: Error[] = [], withSockets = new Set<Page>();
   async function open(): Promise<Page> {
     const page = await browser.newPage();
+    await page.addInitScript(oldBrowser);
     page.on("pageerror", (error) => errors.push(error));
     page.on("websocket", (socket) =>
       socket.on("framesent", ({ payload }) => {

@@ -21,6 +21,7 @@ import { needs } from "../support/needs.ts";
 import { loneHost, type RunningProcess } from "../support/netns.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { oldBrowser } from "../support/browser/old_browser.ts";
 
 const path = "docs/examples/whiteboard/main.ts";
 const main = fileURLToPath(new URL(path, root));
@@ -342,6 +343,7 @@ async function enter(browser: Browser, user: string, board: string) {
     viewport: { width: 1_100, height: 780 },
     hasTouch: true,
   });
+  await page.addInitScript(oldBrowser);
   page.on("pageerror", (error) => errors.push(error));
   page.setDefaultTimeout(patienceMs);
   await page.goto("http://127.0.0.1:3000");

@@ -33,7 +33,8 @@ app.get(
 app.all("/api/*", (c) => api(c.req.raw));
 
 const port = Number(process.env.PORT ?? 3000);
-const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
+const hostname = process.env.HOST ?? "127.0.0.1";
+const server = Deno.serve({ hostname, port }, app.fetch);
 process.on("SIGTERM", async () => {
   // Pages move to another replica, and follow the answers that this one finishes from there.
   void server.shutdown();

@@ -14,7 +14,7 @@ declare const document: { getElementById(id: string): Element };
 declare const history: { replaceState(_: null, __: "", url: string): void };
 
 const key = new URLSearchParams(location.search).get("chat") ??
-  crypto.randomUUID();
+  newKey();
 history.replaceState(null, "", `?chat=${encodeURIComponent(key)}`);
 
 const client = connect<Api>("/api");
@@ -233,3 +233,9 @@ function Composer(
 }
 
 createRoot(document.getElementById("app")).render(<App />);
+
+/** Nobody can guess it. Pages on plain HTTP have no `randomUUID`. */
+function newKey(): string {
+  const bytes = crypto.getRandomValues(new Uint8Array(36));
+  return Array.from(bytes, (byte) => (byte % 16).toString(16)).join("");
+}

@@ -40,7 +40,8 @@ app.get("/boards", async (c) => c.json(await listBoards()));
 app.all("/api/*", (c) => api(c.req.raw));
 app.get("/readyz", (c) => c.body(null, node.health().isReady ? 200 : 503));
 
-const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
+const hostname = process.env.HOST ?? "127.0.0.1";
+const server = Deno.serve({ hostname, port }, app.fetch);
 for (const signal of ["SIGINT", "SIGTERM"]) {
   process.on(signal, async () => {
     void server.shutdown();

@@ -26,7 +26,7 @@ const common = {
   minify: true,
   write: false,
   platform: "browser",
-  target: "es2022",
+  target: ["es2022", "safari16.4"],
   // LICENSES.md has the licences.
   legalComments: "none",
 } satisfies esbuild.BuildOptions;

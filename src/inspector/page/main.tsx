@@ -3,6 +3,7 @@
  *
  * @module
  */
+import "./polyfills.ts";
 import { render } from "preact";
 import { stayConnected } from "./connection.ts";
 import { followConnections } from "./cluster/glances.ts";

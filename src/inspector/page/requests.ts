@@ -32,7 +32,7 @@ export function addressOf(
     ...(node !== undefined && { node }),
     ...more,
   });
-  return `./inspector/${path}${query.size > 0 ? `?${query}` : ""}`;
+  return `./inspector/${path}${String(query) ? `?${query}` : ""}`;
 }
 
 export async function askAbout(): Promise<About | Failure> {

@@ -11,6 +11,7 @@ import type {
   Page,
 } from "playwright-core";
 import { type BriefElements, notification, recorderOf } from "./brief.ts";
+import { oldBrowser } from "./old_browser.ts";
 
 export interface VisitOptions {
   /** Default: light. */
@@ -81,6 +82,7 @@ export class Visit implements AsyncDisposable {
       locale: "en-GB",
     });
     context.setDefaultTimeout(patienceMs);
+    await context.addInitScript(oldBrowser);
     await context.addInitScript(recorderOf(look.brief ?? notifications));
     const page = await context.newPage();
     const visit = new Visit(context, page, new URL(address).origin, look);

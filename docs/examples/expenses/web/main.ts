@@ -49,5 +49,6 @@ app.get("/keys", async (c) => {
 });
 
 const port = Number(process.env.PORT ?? 3000);
-Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
+const hostname = process.env.HOST ?? "127.0.0.1";
+Deno.serve({ hostname, port }, app.fetch);
 process.on("SIGTERM", () => node.stop().then(() => process.exit()));

@@ -64,7 +64,8 @@ function Expense({ id }: { id: string }): ReactNode {
 function NewExpense({ onCreated }: { onCreated(): void }): ReactNode {
   const [problem, create, isSending] = useActionState(
     (_: string, form: FormData) => {
-      const key = crypto.randomUUID();
+      // Pages on plain HTTP have no `randomUUID`.
+      const key = crypto.getRandomValues(new Uint32Array(3)).join("-");
       const claim = {
         purpose: String(form.get("purpose")),
         cents: Math.round(Number(form.get("amount")) * 100),

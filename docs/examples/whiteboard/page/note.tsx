@@ -19,6 +19,7 @@ import {
   size,
 } from "../notes.ts";
 import { me, tint } from "./user.ts";
+import { newId } from "./new_id.ts";
 
 const arrows: Record<string, Point> = {
   ArrowLeft: { x: -20, y: 0 },
@@ -51,7 +52,7 @@ export function StickyNote(
   }, []);
 
   function write({ value: text, selectionEnd }: HTMLTextAreaElement): void {
-    copyId.current ||= crypto.randomUUID();
+    copyId.current ||= newId();
     focusWhenShown(copyId.current, selectionEnd);
     const before = isBusy ? null : note.text;
     send({ type: "write", id, text, before, copyId: copyId.current });

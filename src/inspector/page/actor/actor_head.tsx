@@ -90,11 +90,10 @@ function Duration(): JSX.Element | null {
   nowFast.value;
   const now = nowMs();
   const known = history.peek();
+  if (!known) return null;
   // Usually the last second is enough.
-  const phases = known
-    ? [now - 1_000, 0].values().map((fromMs) => phasesOf(known, fromMs, now))
-      .find(({ length }) => length > 1)
-    : undefined;
-  if (!phases) return null;
+  const recent = phasesOf(known, now - 1_000, now);
+  const phases = recent.length > 1 ? recent : phasesOf(known, 0, now);
+  if (phases.length <= 1) return null;
   return <span>for {durationText(now - phases.at(-1)!.fromMs)}</span>;
 }

@@ -52,7 +52,7 @@ const measuredMax = 200;
 
 /** Approximate size of a state as JSON. */
 export function bytesOf({ actors, facts }: Moment): number {
-  const rows = actors.values().take(measuredMax).toArray();
+  const rows = [...actors.values()].slice(0, measuredMax);
   const share = rows.length === 0 ? 0 : actors.size / rows.length;
   return JSON.stringify(rows).length * share +
     JSON.stringify(facts ?? null).length;
