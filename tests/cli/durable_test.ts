@@ -11,6 +11,7 @@ import { appendOf } from "../durable/append_of.ts";
 import { World } from "../durable/world.ts";
 import { eventually } from "../support/eventually.ts";
 import { ran } from "./client_world.ts";
+import { isWindows } from "../support/system.ts";
 
 const order = createMachine({
   id: "order",
@@ -299,13 +300,13 @@ Not in durable_machines.ts: cart`,
 
 Deno.test("durable check lists what actors will start, and --wake makes them due", async () => {
   await using store = await storeFile();
-  const { pathname } = new URL("durable_added.ts", import.meta.url);
+  const module = fileURLToPath(new URL("durable_added.ts", import.meta.url));
   const due = async (): Promise<string[]> => {
     await using opened = new SqliteStore(store.file);
     await opened.open();
     return (await opened.due(Date.now(), 99)).map(({ id }) => id);
   };
-  const { code, out } = await store.run("check", pathname);
+  const { code, out } = await store.run("check", module);
   assert.deepEqual([code, ...out.slice(0, 4)], [
     0,
     "cart: 1 fit",
@@ -314,7 +315,7 @@ Deno.test("durable check lists what actors will start, and --wake makes them due
     "    1: cart/1",
   ]);
   assert.deepEqual(await due(), []);
-  assert.equal((await store.run("check", pathname, "--wake")).code, 0);
+  assert.equal((await store.run("check", module, "--wake")).code, 0);
   assert.deepEqual(await due(), ["cart/1"]);
 });
 
@@ -360,7 +361,9 @@ Deno.test("durable list quotes the key of the next page for a shell", async () =
   const { out } = await store.run("list", "note", "--limit", "1");
   assert.equal(
     out.at(-1),
-    String.raw`Next page: --after $'note/a\x1b[31m b\x0ac'`,
+    isWindows
+      ? String.raw`Next page: --after "note/a\u001b[31m b\u000ac"`
+      : String.raw`Next page: --after $'note/a\x1b[31m b\x0ac'`,
   );
 });
 

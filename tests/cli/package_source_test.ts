@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { writeFileSync } from "node:fs";
+import { join } from "node:path";
 import { sourceOf } from "../../src/cli/package_source.ts";
 
 Deno.test("a new project takes over a source only if other computers can reach it", async () => {
@@ -7,7 +8,7 @@ Deno.test("a new project takes over a source only if other computers can reach i
   function taken(rookery: string): string | undefined {
     const manifest = JSON.stringify({ dependencies: { rookery } });
     writeFileSync(`${project}/package.json`, manifest);
-    return sourceOf(`${project}/node_modules/rookery/dist/npm/`);
+    return sourceOf(join(project, "node_modules/rookery/dist/npm/"));
   }
   try {
     const shared = [

@@ -5,6 +5,7 @@ import { pauseMsMin, watchActors } from "../../src/cli/watch/actors.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
 import { RestWorld, users } from "../http/rest_world.ts";
 import { ran, sendTo, signalled } from "./client_world.ts";
+import { isWindows } from "../support/system.ts";
 
 const nothing: Actors = { actors: [], truncated: false };
 
@@ -90,7 +91,7 @@ Deno.test("without a terminal, a new tree is printed after each change", async (
     await clock.advanceAsync(1_000);
     await world.overlay();
     await clock.advanceAsync(1_000);
-    signal("SIGTERM");
+    signal(isWindows ? "SIGINT" : "SIGTERM");
     const { code, out } = await running;
     assert.equal(code, 0);
     const columns = out.filter((line) => line.startsWith("ACTOR"));

@@ -1,7 +1,9 @@
 import assert from "node:assert/strict";
 import { createSocket } from "node:dgram";
 import { fileURLToPath } from "node:url";
+import { shellWord } from "../../src/cli/shell_word.ts";
 import { textLines } from "../cli/text_lines.ts";
+import { needsSignals } from "../support/system.ts";
 
 const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
@@ -29,7 +31,9 @@ Deno.test("a secret file needs only the permission to read it", async () => {
     assert.equal(without.code, 2);
     assert.equal(
       without.err,
-      `error: Cannot read the secret from ${path}: run with --allow-read=${path}`,
+      `error: Cannot read the secret from ${path}: run with --allow-read=${
+        shellWord(path)
+      }`,
     );
 
     const granted = ["--allow-net", `--allow-read=${path}`];
@@ -64,7 +68,10 @@ Deno.test("`--secret -` reads the secret from standard input", async () => {
   );
 });
 
-Deno.test("a node prints its events, and stops cleanly on SIGINT", async () => {
+Deno.test({
+  name: "a node prints its events, and stops cleanly on SIGINT",
+  ignore: needsSignals(),
+}, async () => {
   const child = spawn(["--allow-net"], ["--announce", ...unavailableAddress]);
   await child.stdin.close();
   const seen: string[] = [];
@@ -82,23 +89,26 @@ Deno.test("a node prints its events, and stops cleanly on SIGINT", async () => {
   await child.stderr.cancel();
 });
 
-Deno.test("--json prints one object per line", async () => {
-  const child = spawn(["--allow-net"], ["--json", ...unavailableAddress]);
-  await child.stdin.close();
-  const seen: Record<string, unknown>[] = [];
-  for await (const line of lines(child)) {
-    const event = JSON.parse(line);
-    assert.deepEqual(Object.keys(event).slice(0, 2), ["at", "event"]);
-    seen.push(event);
-    if (event.event === "node_started") child.kill("SIGTERM");
-  }
-  assert.equal((await child.status).code, 0);
-  assert.equal(seen[0]!["event"], "socket_refused");
-  assert.equal(seen[0]!["reason"], "address_unavailable");
-  assert.equal(seen.at(-1)!["event"], "node_stopped");
-  const [warning] = await Array.fromAsync(textLines(child.stderr));
-  assert.match(warning!, /^listening only: /);
-});
+Deno.test(
+  { name: "--json prints one object per line", ignore: needsSignals() },
+  async () => {
+    const child = spawn(["--allow-net"], ["--json", ...unavailableAddress]);
+    await child.stdin.close();
+    const seen: Record<string, unknown>[] = [];
+    for await (const line of lines(child)) {
+      const event = JSON.parse(line);
+      assert.deepEqual(Object.keys(event).slice(0, 2), ["at", "event"]);
+      seen.push(event);
+      if (event.event === "node_started") child.kill("SIGTERM");
+    }
+    assert.equal((await child.status).code, 0);
+    assert.equal(seen[0]!["event"], "socket_refused");
+    assert.equal(seen[0]!["reason"], "address_unavailable");
+    assert.equal(seen.at(-1)!["event"], "node_stopped");
+    const [warning] = await Array.fromAsync(textLines(child.stderr));
+    assert.match(warning!, /^listening only: /);
+  },
+);
 
 function spawn(permissions: readonly string[], args: readonly string[]) {
   return new Deno.Command(Deno.execPath(), {

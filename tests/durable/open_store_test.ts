@@ -5,6 +5,7 @@ import { SqliteStore } from "../../src/durable/store/sqlite/sqlite_store.ts";
 import { resolveSettings } from "../../src/protocol/settings/node.ts";
 import { ran } from "../cli/client_world.ts";
 import { freePort } from "../support/free_port.ts";
+import { isWindows } from "../support/system.ts";
 
 Deno.test("a path opens a SQLite file", async () => {
   const file = await Deno.makeTempFile();
@@ -133,7 +134,8 @@ Deno.test("a file that exists opens, whatever its name is", async () => {
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(folder, { recursive: true }));
-  for (const name of ["${DB}", "a.db ", 'a.db"']) {
+  // Windows allows no quote in a name.
+  for (const name of ["${DB}", "a.db ", ...isWindows ? [] : ['a.db"']]) {
     const file = `${folder}/${name}`;
     await Deno.writeTextFile(file, "");
     assert.deepEqual(placeOf(file), { file });

@@ -24,7 +24,7 @@ async function start(env: Record<string, string>) {
   const port = freePort(), cwd = await Deno.makeTempDir();
   await Deno.writeTextFile(`${cwd}/preload.js`, preload);
   const process = new Deno.Command(Deno.execPath(), {
-    args: ["run", "-Aq", `--preload=${cwd}/preload.js`, server.pathname],
+    args: ["run", "-Aq", `--preload=${cwd}/preload.js`, server.href],
     env: {
       ...Object.fromEntries(
         Object.entries(Deno.env.toObject()).filter(([name]) =>

@@ -3,12 +3,11 @@ import {
   listenToSignals,
   type OperatorSignal,
 } from "../../src/ports/signals.ts";
-
-const isWindows = Deno.build.os === "windows";
+import { needsSignals } from "../support/system.ts";
 
 Deno.test({
   name: "signals call their handlers until the listener is removed",
-  ignore: isWindows,
+  ignore: needsSignals(),
 }, async () => {
   const { promise, resolve, reject } = Promise.withResolvers<void>();
   // A signal listener doesn't keep Deno's event loop running.

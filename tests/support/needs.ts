@@ -8,9 +8,11 @@
  *
  * @module
  */
+import { delimiter, join } from "node:path";
+import { isWindows, lacks } from "./system.ts";
 
-/** What has been reported as missing. */
-const named = new Set<string>();
+/** The tests drive all other programs with POSIX shells, signals or sockets, so those count as missing on Windows. */
+const portable = ["git", "openssl", "promtool"];
 
 /**
  * Whether to skip a test: true if one of `programs` is not on PATH. `ip` and `unshare` also need the permission to
@@ -31,26 +33,24 @@ export function needs(...programs: string[]): boolean {
     );
   }
   for (const program of missing) {
-    // tests/runner/run.ts collects these lines for its report.
-    const what = whereIs(program) ? "root" : program;
-    if (!named.has(what)) console.warn(`Skipping the tests that need ${what}`);
-    named.add(what);
+    lacks(whereIs(program) ? "root" : program, false);
   }
   return missing.length > 0;
 }
 
 /** Path of a program, the first one on PATH; undefined if it is not installed. */
 export function whereIs(program: string): string | undefined {
-  const folders = (Deno.env.get("PATH") ?? "").split(":").filter((folder) =>
-    folder !== ""
-  );
-  return [...folders, ...postgresFolders()].map((folder) =>
-    `${folder}/${program}`
-  ).find(isExecutable);
+  if (isWindows && !portable.includes(program)) return undefined;
+  const file = isWindows ? `${program}.exe` : program;
+  const folders = (Deno.env.get("PATH") ?? "").split(delimiter).filter((
+    folder,
+  ) => folder !== "");
+  return [...folders, ...postgresFolders()].map((folder) => join(folder, file))
+    .find(isExecutable);
 }
 
 function mayCreateNamespaces(): boolean {
-  if (Deno.uid() !== 0) return false;
+  if (Deno.build.os !== "linux" || Deno.uid() !== 0) return false;
   const status = Deno.readTextFileSync("/proc/self/status");
   const capabilities = BigInt(`0x${/^CapEff:\s*(\w+)/m.exec(status)![1]}`);
   const needed = 1n << 12n | 1n << 21n; // CAP_NET_ADMIN and CAP_SYS_ADMIN
@@ -60,7 +60,7 @@ function mayCreateNamespaces(): boolean {
 function isExecutable(path: string): boolean {
   try {
     const { isFile, mode } = Deno.statSync(path);
-    return isFile && (mode === null || (mode & 0o111) !== 0);
+    return isFile && (isWindows || (mode! & 0o111) !== 0);
   } catch {
     return false;
   }

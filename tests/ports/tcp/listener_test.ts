@@ -4,6 +4,7 @@ import { type AddressInfo, connect, createServer, type Socket } from "node:net";
 import { setImmediate } from "node:timers/promises";
 import { tcpNetwork } from "../../../src/ports/tcp/network.ts";
 import { SelfProbe } from "../../../src/ports/tcp/self_probe.ts";
+import { needsAddress } from "../../support/system.ts";
 
 /** A server that probes itself, and a connection from `localAddress` that it accepted. */
 async function accepted(localAddress: string) {
@@ -26,7 +27,11 @@ async function accepted(localAddress: string) {
   };
 }
 
-Deno.test("a connection from another address doesn't wait for a listener's own probe", async () => {
+Deno.test({
+  name:
+    "a connection from another address doesn't wait for a listener's own probe",
+  ignore: needsAddress("127.0.0.2"),
+}, async () => {
   await using server = await accepted("127.0.0.2");
   let sorted = 0;
   server.probe.sort(server.socket, () => sorted++);

@@ -36,7 +36,9 @@ async function makeCertificates(): Promise<Certificates> {
   const folder = await Deno.makeTempDir();
   try {
     const read = (name: string) => Deno.readTextFile(`${folder}/${name}`);
-    const key = "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -nodes";
+    // LibreSSL, which macOS has, doesn't name the curve by default.
+    const key =
+      "-newkey ec -pkeyopt ec_paramgen_curve:prime256v1 -pkeyopt ec_param_enc:named_curve -nodes";
     const selfSigning = `req -x509 -days 2 ${key}`;
     await Deno.writeTextFile(`${folder}/ext`, extensions);
     await openssl(
@@ -50,7 +52,7 @@ async function makeCertificates(): Promise<Certificates> {
       );
       await openssl(
         folder,
-        `x509 -req -days 2 -in ${name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -extfile ext -out ${name}.pem`,
+        `x509 -req -sha256 -days 2 -in ${name}.csr -CA ca.pem -CAkey ca.key -CAcreateserial -extfile ext -out ${name}.pem`,
       );
     }
     await openssl(

@@ -15,6 +15,7 @@ import {
   segment,
   type SegmentHost,
 } from "../../support/netns.ts";
+import { needsLinux } from "../../support/system.ts";
 import { Bench } from "./recording.ts";
 import { type ConformanceCase, type SuiteName, SUITES } from "./conformance.ts";
 
@@ -27,7 +28,9 @@ for (const { name, run } of SUITES.ipv6) {
   Deno.test(`simulated: ${name}`, () => runSimulated(run, "fd77::1"));
 }
 for (const { name, run } of SUITES.unicast) {
-  Deno.test(`real loopback: ${name}`, async () => {
+  // Other systems choose another of the sockets that share a port.
+  const ignore = name.includes("the last one bound") && needsLinux();
+  Deno.test({ name: `real loopback: ${name}`, ignore }, async () => {
     using bench = new Bench({ udp: udpNetwork, address: "127.0.0.1" });
     await run(bench);
   });

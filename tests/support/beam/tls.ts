@@ -31,7 +31,10 @@ export async function certificates(
     ...isIP(address) ? [`IP:${address}`] : [],
     `DNS:${address}`,
   ]).join(",");
-  const newKey = ["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"];
+  const newKey = [
+    ...["-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256"],
+    ...["-pkeyopt", "ec_param_enc:named_curve"],
+  ];
   await run(
     "openssl",
     ...["req", "-x509", ...newKey, "-nodes", "-days", "2"],
