@@ -28,13 +28,26 @@ for (const { name, run } of SUITES.ipv6) {
   Deno.test(`simulated: ${name}`, () => runSimulated(run, "fd77::1"));
 }
 for (const { name, run } of SUITES.unicast) {
-  // Other systems choose another of the sockets that share a port.
-  const ignore = name.includes("the last one bound") && needsLinux();
+  // Other systems choose another of the sockets that share a port, and Windows drops what Linux truncates.
+  const ignore = /the last one bound|is truncated/.test(name) && needsLinux();
   Deno.test({ name: `real loopback: ${name}`, ignore }, async () => {
     using bench = new Bench({ udp: udpNetwork, address: "127.0.0.1" });
     await run(bench);
   });
 }
+
+Deno.test("real loopback: a datagram far above the limit fails nothing", async () => {
+  using bench = new Bench({ udp: udpNetwork, address: "127.0.0.1" });
+  const probe = await bench.bind({ receiveBytesMax: 5 });
+  for (const text of ["first", "x".repeat(1_000), "last"]) {
+    probe.socket.send(new TextEncoder().encode(text), probe.local);
+  }
+  await bench.until(probe, "datagram last");
+  assert.deepEqual(
+    probe.events.filter((event) => event.startsWith("failed")),
+    [],
+  );
+});
 
 Deno.test({
   name: "real interface: unicast, groups, broadcast",
