@@ -418,7 +418,7 @@ async function restart(bus: Bus, members: readonly Member[], isKill: boolean) {
   if (!first.isNamed || !isKill) {
     for (const { owed } of bus.unchecked()) owed.delete(first);
     await bus.wait(bus.isLossy ? lossyMs : calmMs);
-  }
+  } else if (members.length > 1) await bus.wait(1);
   bus.publish(first);
   await bus.traffic(200);
   for (const { run, owed } of bus.unchecked()) {

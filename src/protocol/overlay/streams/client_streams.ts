@@ -60,6 +60,7 @@ export class ClientStreams {
     output.identify(settings.member_name, settings.secret);
     this.sender = new Sender({
       session: () => this.#session,
+      isMulticast: () => false,
       frameBytesMax: () => frameBytesMax,
       send: (frame) => this.#send(frame),
       dropped: (event, _, reason) => output.reportDropped(event, [], reason),

@@ -226,7 +226,7 @@ export class Directory {
     nowMs: number,
   ): Subscriber {
     const identity = client ? `${link.identity}\n${client}` : link.identity;
-    const stream = this.#host.sender.open(session);
+    const stream = this.#host.sender.open(session, link.session);
     const types = new Set<string>();
     const subscriber = { link, client, identity, types, stream };
     const sessions = getOrInsert(this.#byIdentity, identity, () => new Set());

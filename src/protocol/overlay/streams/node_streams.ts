@@ -79,6 +79,7 @@ export class NodeStreams {
     output.identify(settings.member_name, settings.secret);
     this.sender = new Sender({
       session: () => this.session,
+      isMulticast: () => this.isMulticast(),
       frameBytesMax: () => output.frameBytesMax,
       send: (frame) => router.send(frame),
       dropped: (event, { to }, reason) =>

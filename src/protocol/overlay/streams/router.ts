@@ -40,12 +40,15 @@ export class Router {
     const { output } = this.#host;
     const isMulticast = this.#host.isMulticast();
     const isShared = isMulticast && frame.kind === "data" && frame.isShared;
+    // Two copies of each segment would crowd a slow link.
+    const isBulk = frame.kind === "data" && frame.segment && !frame.isUrgent;
     let second: Destination | undefined;
     for (const link of this.#linksOf(frame)) {
       if (isShared && !link.isLocal) second = group;
       else {
-        output.send(frame, link.destination);
-        second = this.#secondPath(link, frame.isUrgent) ?? second;
+        const other = this.#secondPath(link, frame.isUrgent);
+        second = other ?? second;
+        if (other !== group || !isBulk) output.send(frame, link.destination);
       }
     }
     if (!second) return;

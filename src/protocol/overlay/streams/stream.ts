@@ -43,10 +43,17 @@ export interface Batch {
   readonly release: () => void;
 }
 
+export interface Place {
+  readonly stream: Stream;
+  readonly sequence: number;
+}
+
 export interface QueuedSegment extends Segment {
   readonly batch: Batch;
-  /** Whether it has gone to all recipients that kept up. The others get their own copies. */
-  hasLeft: boolean;
+  /** Its sequence number in the stream of each recipient. */
+  readonly places: Place[];
+  /** How far it has got with any recipient. */
+  state: "unsent" | "sent" | "retransmitted";
 }
 
 /** An event that a stream no longer delivers. */
@@ -71,16 +78,21 @@ export const gap: QueuedSegment = {
   batchBytes: 0,
   offset: 0,
   body: empty,
-  hasLeft: true,
+  places: [],
+  state: "sent",
 };
 
 export class Stream {
   /** The recipient's session. */
   readonly to: number;
+  /** The session that gets its datagrams: the recipient, or the node of a client on another host. */
+  readonly via: number;
   readonly window: Window = new Window();
   /** Whether the recipient is known to be gone. It is sent nothing. */
   isSuspended = false;
   retransmissions = 0;
+  /** Since when other streams wait for its next segment to leave, in ms. */
+  awaitedSinceMs: number | undefined;
   readonly #slots = new Map<number, Slot>();
   #kept: number;
   #acknowledged: number;
@@ -96,7 +108,8 @@ export class Stream {
   /** Retransmissions of the first unacknowledged segment. */
   #attempts = 0;
 
-  constructor(to: number, first: number) {
+  constructor(to: number, via: number, first: number) {
+    this.via = via;
     this.to = to;
     this.#kept = this.#acknowledged = first;
     this.#sent = this.#end = first;
@@ -106,9 +119,9 @@ export class Stream {
     return this.#kept === this.#end;
   }
 
-  /** The first segment that has not been sent. */
-  get next(): QueuedSegment | undefined {
-    return this.#slots.get(this.#sent)?.segment;
+  /** The sequence number of the first segment that has not been sent, if there is one. */
+  get next(): number | undefined {
+    return this.#sent < this.#end ? this.#sent : undefined;
   }
 
   /** The oldest batch of events that it keeps. */
@@ -165,7 +178,19 @@ export class Stream {
 
   push(segment: QueuedSegment, mask: number): void {
     if (this.isEmpty) this.#silentSinceMs = Infinity;
+    if (segment !== gap) {
+      segment.places.push({ stream: this, sequence: this.#end });
+    }
     this.#slots.set(this.#end++, slotOf(segment, mask));
+  }
+
+  /** How many segments must leave before this one. Negative once it has left. */
+  distanceTo(sequence: number): number {
+    return sequence - this.#sent;
+  }
+
+  isInFlight(sequence: number): boolean {
+    return sequence >= this.#acknowledged && sequence < this.#sent;
   }
 
   segmentAt(sequence: number): QueuedSegment {
@@ -179,13 +204,17 @@ export class Stream {
       timestamp - this.#requested >= (requestEveryMs - 1) * 1_000;
   }
 
-  /** Records the transmission of a segment, by default of the next one. */
+  /** Records the transmission of the next segment, or of an earlier one. */
   transmit(
     timestamp: number,
     isShared: boolean,
     nowMs: number,
-    sequence: number = this.#sent++,
+    sequence: number,
   ): Recipient {
+    if (sequence === this.#sent) {
+      this.#sent++;
+      this.awaitedSinceMs = undefined;
+    } else this.retransmissions++;
     const slot = this.#slots.get(sequence)!;
     slot.timestamp = timestamp;
     slot.isShared = isShared;

@@ -1,0 +1,179 @@
+/**
+ * Decides which segments of a sender's streams leave, and which recipients share a frame.
+ *
+ * Recipients of similar speed wait briefly for each other, so that one frame serves them all. Only segments that an
+ * acknowledgement proves lost are retransmitted, so a silent recipient costs nothing but probes.
+ *
+ * @module
+ */
+import { getOrInsert } from "../../../wire/built_ins.ts";
+import type { AckFrame, DataFrame } from "../../../wire/gossiperl/frames.ts";
+import type { Place, QueuedSegment, Stream } from "./stream.ts";
+import { timeoutMsMin } from "./window.ts";
+
+export interface TransmitterHost {
+  session(): number;
+  /** Whether one datagram can reach several nodes. */
+  isMulticast(): boolean;
+  send(frame: DataFrame): void;
+}
+
+/** Recipients of one frame. */
+export const recipientsMax = 32;
+
+/** Nobody waits for a recipient that is more segments behind. */
+const behindMax = 32;
+
+type Manner = Pick<DataFrame, "isUrgent" | "wantsAck">;
+
+const plain: Manner = { isUrgent: false, wantsAck: false };
+
+export class Transmitter {
+  retransmissions = 0;
+  readonly #host: TransmitterHost;
+  /** When the first frame was sent, from which timestamps count. */
+  #startedAtMs = Infinity;
+  #timestamp = 0;
+
+  constructor(host: TransmitterHost) {
+    this.#host = host;
+  }
+
+  /** Sends the segments that have room, and the probes that are due. Returns when to call it again, in ms. */
+  run(streams: ReadonlySet<Stream>, nowMs: number): number {
+    let dueAtMs: number;
+    let before: number;
+    // A frame of one stream may end the wait of another.
+    do {
+      before = this.#timestamp;
+      dueAtMs = Infinity;
+      for (const stream of streams) {
+        dueAtMs = Math.min(dueAtMs, this.#advance(stream, nowMs));
+      }
+    } while (this.#timestamp > before && dueAtMs < Infinity);
+    return Math.min(dueAtMs, this.#probe(streams, nowMs));
+  }
+
+  acknowledge(stream: Stream, ack: AckFrame, nowMs: number): void {
+    if (ack.timestamp > this.#timestamp) return;
+    const sentAtMs = this.#startedAtMs + ack.timestamp / 1_000;
+    const lost = stream.acknowledge(ack, Math.max(0, nowMs - sentAtMs), nowMs);
+    this.retransmissions += lost.length;
+    for (const sequence of lost) {
+      const segment = stream.segmentAt(sequence);
+      const isUrgent = stream.isStuck;
+      // What is lost a second time was probably lost on the way to all recipients.
+      const isCommon = segment.state === "retransmitted" && !isUrgent &&
+        this.#host.isMulticast();
+      const others = segment.places.filter(({ stream: other, sequence }) =>
+        other !== stream && (isCommon || other.via === stream.via) &&
+        other.isInFlight(sequence) && !other.isAbsent(nowMs)
+      );
+      const manner = { isUrgent, wantsAck: sequence === lost.at(-1) };
+      this.#transmit(segment, [{ stream, sequence }, ...others], manner, nowMs);
+      segment.state = "retransmitted";
+    }
+  }
+
+  /** Sends a stream's next segments, also to others that are ready for them. Returns until when it waits for others. */
+  #advance(stream: Stream, nowMs: number): number {
+    while (stream.next !== undefined && stream.hasRoom(nowMs)) {
+      const segment = stream.segmentAt(stream.next);
+      const ready: Place[] = [{ stream, sequence: stream.next }];
+      let untilMs = nowMs;
+      for (const place of segment.places) {
+        const { stream: other } = place;
+        const distance = other.distanceTo(place.sequence);
+        if (other === stream || distance < 0 || distance > behindMax) continue;
+        if (distance === 0 && other.hasRoom(nowMs)) ready.push(place);
+        else untilMs = Math.max(untilMs, this.#waitFor(other, stream, nowMs));
+      }
+      if (untilMs > nowMs) return untilMs;
+      this.#transmit(segment, ready, plain, nowMs);
+    }
+    return Infinity;
+  }
+
+  /** Until when `waiting` waits for `other`, in ms. */
+  #waitFor(other: Stream, waiting: Stream, nowMs: number): number {
+    const { roundTripMs, timeoutMs } = waiting.window;
+    const canShare = other.via === waiting.via || this.#host.isMulticast();
+    const isSlow = other.window.roundTripMs > 2 * roundTripMs + timeoutMsMin;
+    if (!canShare || isSlow || other.isAbsent(nowMs)) return nowMs;
+    other.awaitedSinceMs ??= nowMs;
+    return other.awaitedSinceMs + 2 * timeoutMs;
+  }
+
+  #transmit(
+    segment: QueuedSegment,
+    places: Place[],
+    manner: Manner,
+    nowMs: number,
+  ): void {
+    const { via } = places[0]!.stream;
+    const isShared = this.#host.isMulticast() &&
+      (segment.state === "unsent" ||
+        places.some(({ stream }) => stream.via !== via));
+    if (segment.state === "unsent") segment.state = "sent";
+    while (places.length > 0) {
+      const some = places.splice(0, recipientsMax);
+      const timestamp = this.#nextTimestamp(nowMs);
+      const wantsAck = manner.wantsAck ||
+        some.some(({ stream }) => stream.needsAck(timestamp));
+      const recipients = some.map(({ stream, sequence }) => {
+        const recipient = stream.transmit(timestamp, isShared, nowMs, sequence);
+        if (wantsAck) stream.request(timestamp, nowMs);
+        return recipient;
+      });
+      this.#host.send({
+        kind: "data",
+        from: this.#host.session(),
+        timestamp,
+        isShared,
+        isUrgent: manner.isUrgent,
+        wantsAck,
+        recipients,
+        segment,
+      });
+    }
+  }
+
+  /** Asks recipients what they have. Returns when the next probe is due, in ms. */
+  #probe(all: ReadonlySet<Stream>, nowMs: number): number {
+    const due = new Map<"urgent" | "shared" | "direct", Stream[]>();
+    for (const stream of all) {
+      if (stream.probeAtMs <= nowMs) {
+        // The first probe follows the segments, so that it can't overtake them.
+        const path = stream.wasShared ? "shared" : "direct";
+        getOrInsert(due, stream.isSilent ? "urgent" : path, () => [])
+          .push(stream);
+      }
+    }
+    for (const [path, streams] of due) {
+      while (streams.length > 0) {
+        const timestamp = this.#nextTimestamp(nowMs);
+        this.#host.send({
+          kind: "data",
+          from: this.#host.session(),
+          timestamp,
+          isShared: path === "shared",
+          isUrgent: path === "urgent",
+          wantsAck: true,
+          recipients: streams.splice(0, recipientsMax)
+            .map((stream) => stream.probe(timestamp, nowMs)),
+          segment: undefined,
+        });
+      }
+    }
+    let dueAtMs = Infinity;
+    for (const each of all) dueAtMs = Math.min(dueAtMs, each.probeAtMs);
+    return dueAtMs;
+  }
+
+  #nextTimestamp(nowMs: number): number {
+    this.#startedAtMs = Math.min(this.#startedAtMs, nowMs);
+    const now = Math.floor((nowMs - this.#startedAtMs) * 1_000);
+    this.#timestamp = Math.max(this.#timestamp + 1, now);
+    return this.#timestamp;
+  }
+}
