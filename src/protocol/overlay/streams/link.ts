@@ -57,8 +57,8 @@ export class Link {
   isKnown = false;
   /** The revision of our pages that it has confirmed, or -1. */
   confirmed = -1;
-  /** False from a timeout until a ping shows that unicast works. */
-  isDirect = true;
+  /** When a frame last needed a second path, in ms. Undefined once a ping has shown that unicast works. */
+  doubtedAtMs: number | undefined;
   pingedAtMs: number = -Infinity;
   /** The segments that were passed from this node to each local client. */
   readonly #passed = new WeakMap<Link, ReplayWindow>();

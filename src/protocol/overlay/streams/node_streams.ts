@@ -288,7 +288,7 @@ export class NodeStreams {
     if (frame.segment && !from.pages.isComplete) return;
     const own = frame.recipients.find(({ to }) => to === this.session);
     const clients = from.isLocal ? [] : this.router.passToClients(frame);
-    if (frame.isUrgent && (own || clients.length > 0)) from.isDirect = false;
+    if (frame.isUrgent && (own || clients.length > 0)) from.doubtedAtMs = nowMs;
     for (const [event, names] of from.firstPassed(frame, clients)) {
       this.#host.dispatch.passed(event, names);
     }

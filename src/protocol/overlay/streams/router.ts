@@ -21,6 +21,9 @@ export const group: Destination = { socket: "nodes" };
 /** Shortest time between two pings of a node, in ms. */
 const pingEveryMs = 250;
 
+/** Pause after which frames no longer go through another node, in ms. */
+const relayMsMax = 2_000;
+
 export interface RouterHost {
   readonly output: Output;
   readonly directory: Directory;
@@ -88,7 +91,7 @@ export class Router {
   }
 
   receivePing(link: Link, { kind }: PingFrame): void {
-    if (kind === "pong") link.isDirect = true;
+    if (kind === "pong") link.doubtedAtMs = undefined;
     else {
       const pong = { kind: "pong", to: link.session } as const;
       this.#host.output.send(pong, link.destination);
@@ -105,9 +108,14 @@ export class Router {
   }
 
   #secondPath(link: Link, isUrgent: boolean): Destination | undefined {
-    if (isUrgent) link.isDirect = false;
-    if (link.isDirect || link.isLocal) return undefined;
+    if (link.isLocal || !isUrgent && link.doubtedAtMs === undefined) {
+      return undefined;
+    }
     const nowMs = this.#host.nowMs();
+    // Relaying burdens another node, so after a pause it needs a new timeout.
+    const isStale = !isUrgent && nowMs - link.doubtedAtMs! >= relayMsMax;
+    if (isStale && !this.#host.isMulticast()) return undefined;
+    link.doubtedAtMs = nowMs;
     if (nowMs - link.pingedAtMs >= pingEveryMs) {
       link.pingedAtMs = nowMs;
       const ping = { kind: "ping", to: link.session } as const;
