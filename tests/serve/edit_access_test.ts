@@ -45,6 +45,23 @@ Deno.test("an event whose authorize reads the actor doesn't wait for the reply t
   assert.equal(await world.sim.settle(reply), "cancelled");
 });
 
+Deno.test("a backlog over HTTP runs an authorize that reads about once for each event", async () => {
+  let runs = 0;
+  await using world: any = await room({ batches: true }, {
+    async authorize({ snapshot }: any) {
+      runs++;
+      await snapshot();
+      await world.sleep(10);
+      return true;
+    },
+  });
+  const page = world.page();
+  await world.sim.settle(page.snapshot());
+  await world.sim.settle(Promise.all(numbers(600).map((n) => move(page, n))));
+  assert.deepEqual(world.taken, numbers(600));
+  assert(runs < 700, `${runs} runs`);
+});
+
 for (const batches of [false, true]) {
   Deno.test(`edits for which authorize always throws fail together after 30 s, and others go on; batches: ${batches}`, async () => {
     await using world = await room({ batches }, {
