@@ -1,0 +1,2 @@
+/** What `host.js` needs of Rookery, for the bundler. */
+export { connectOverlay, startNode } from "../../../mod.ts";
