@@ -5,8 +5,8 @@
  * requests memory for some 40 ms at half the speed, and the kernel's receive buffer overflows. So the arrays are small
  * while small datagrams arrive fast.
  *
- * The cost: the first large datagram among many small ones is truncated and lost. After it, the arrays stay large for a
- * while.
+ * The cost: the first large datagram among many small ones is truncated, and must be retransmitted like any lost one.
+ * After it, the arrays stay large for a while.
  *
  * @module
  */
@@ -32,6 +32,8 @@ export class ReceiveBuffer {
   #count = 0;
   #startedMs = -Infinity;
   #largeUntilMs = -Infinity;
+  /** Whether the next array may be small. Deno may have allocated it before the last change. */
+  #wasSmall = false;
 
   /** @param bytesMax Largest datagram to receive; the initial array size. */
   constructor(bytesMax: number) {
@@ -39,14 +41,23 @@ export class ReceiveBuffer {
     this.#bytes = bytesMax;
   }
 
+  /** Whether the next datagram, of `bytes`, has filled a small array. Decoding it would suggest a wrong key. */
+  isTruncated(bytes: number): boolean {
+    return bytes === smallRoomBytes &&
+      (this.#wasSmall || this.#bytes < this.#bytesMax);
+  }
+
   /** Records a datagram of `bytes`. Returns the new array size if it changes. */
   received(bytes: number, nowMs: () => number): number | undefined {
     this.#count++;
+    this.#wasSmall = this.#bytes < this.#bytesMax;
     if (bytes >= smallRoomBytes) {
       this.#largeUntilMs = nowMs() + largeForMs;
       return this.#change(this.#bytesMax);
     }
-    if (this.#count < roundOf) return undefined;
+    const hasSlowed = this.#wasSmall &&
+      nowMs() - this.#startedMs > slowRoundMsMin;
+    if (this.#count < roundOf && !hasSlowed) return undefined;
     const endedMs = nowMs();
     const tookMs = endedMs - this.#startedMs;
     this.#count = 0;

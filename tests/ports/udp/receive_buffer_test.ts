@@ -23,6 +23,7 @@ function started(bytesMax = full) {
     return changed;
   }
   return {
+    room,
     round,
     one: (bytes: number) => room.received(bytes, () => nowMs),
     pass: (ms: number) => void (nowMs += ms),
@@ -60,4 +61,17 @@ Deno.test("arrays never exceed the largest accepted datagram", () => {
   const { round } = started(1_024);
   assert.equal(round(1), undefined);
   assert.equal(round(1), undefined);
+});
+
+Deno.test("only a datagram that fills a small array counts as truncated, and a pause ends small arrays", () => {
+  const { room, round, one, pass } = started();
+  assert(!room.isTruncated(smallRoomBytes));
+  round(1);
+  round(1);
+  assert(room.isTruncated(smallRoomBytes));
+  assert(!room.isTruncated(smallRoomBytes - 1));
+  pass(1_000);
+  assert.equal(one(200), full);
+  one(200);
+  assert(!room.isTruncated(smallRoomBytes));
 });
