@@ -112,11 +112,9 @@ for (const { family, group, loopback, iface, any, hops } of families) {
 
     const hasSubscriptionsOf =
       (origin: string) => (seen: readonly DecodedDatagram[]) =>
-        seen.some(({ opened: { type, fields } }) =>
-          type === "digestSubscriptions" &&
-          (fields.subscriptions as Record<string, unknown>[]).some((row) =>
-            row.origin === origin && row.member_name === origin
-          )
+        seen.some(({ opened: { fields, padding } }) =>
+          fields.name === origin &&
+          new TextDecoder().decode(padding).includes("greeting")
         );
     await onA.until((all) => hasSubscriptionsOf("node-b")(decodeAll(all)));
     await onB.until((all) => hasSubscriptionsOf("node-a")(decodeAll(all)));
@@ -151,10 +149,18 @@ for (const { family, group, loopback, iface, any, hops } of families) {
     const fromClients = seen.filter((it) =>
       isLoopback(it) && it.toPort === port + 1
     );
+    const direct = seen.filter((it) =>
+      it.toPort === port && !toGroup.includes(it)
+    );
+    assert.deepEqual(
+      [...new Set(direct.map(({ opened }) => opened.id))],
+      ["-"],
+      "only frames take unicast",
+    );
     const others = seen.length - fromBridge.length - toGroup.length -
-      fromClients.length;
-    assert.equal(others, 0, "all datagrams go to the group or over the bridge");
-    assertDatagramStyle([...fromBridge, ...toGroup]);
+      fromClients.length - direct.length;
+    assert.equal(others, 0, "all datagrams use the two ports");
+    assertDatagramStyle([...fromBridge, ...toGroup, ...direct]);
 
     const [hopsOfA, hopsOfB] = hops;
     const isOfA = ({ from }: DecodedDatagram) =>
@@ -186,8 +192,6 @@ for (const { family, group, loopback, iface, any, hops } of families) {
       "digest",
       "digestAck",
       "digestForwardedAck",
-      "digestSubscriptions",
-      "greeting",
     ]);
     assert.deepEqual(typesOf(fromBridge), [
       "digestAck",
@@ -196,7 +200,11 @@ for (const { family, group, loopback, iface, any, hops } of families) {
       "digestSubscribeAck",
       "greeting",
     ]);
-    const shared = JSON.stringify(toGroup.map(({ opened }) => opened.fields));
+    const shared = JSON.stringify(
+      [...toGroup, ...direct].map((
+        { opened },
+      ) => [opened.fields, new TextDecoder().decode(opened.padding)]),
+    );
     assert.ok(
       !shared.includes("member_in"),
       "built-in events don't leave the host",

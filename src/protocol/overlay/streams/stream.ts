@@ -158,7 +158,7 @@ export class Stream {
   }
 
   isAbsent(nowMs: number): boolean {
-    return this.isSuspended || nowMs - this.#silentSinceMs >= absentAfterMs;
+    return this.isSuspended || nowMs >= this.#silentSinceMs + absentAfterMs;
   }
 
   hasRoom(nowMs: number): boolean {
@@ -315,7 +315,12 @@ export class Stream {
   #probeLater(nowMs: number): void {
     const backoff = 1.5 ** Math.max(0, this.#probes - quickProbes);
     const pauseMs = Math.min(probeMsMax, this.window.timeoutMs * backoff);
-    this.#probeAtMs = nowMs + pauseMs;
+    // A run at the moment of absence ends the waits for this recipient.
+    const absentAtMs = this.#silentSinceMs + absentAfterMs;
+    this.#probeAtMs = Math.min(
+      nowMs + pauseMs,
+      absentAtMs > nowMs ? absentAtMs : Infinity,
+    );
   }
 
   #shift(): Slot {
