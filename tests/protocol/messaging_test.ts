@@ -126,6 +126,7 @@ Deno.test("messages go on waiting while their name is on the wrong node, and pat
   add("impatient", { anywhere: "room" });
   rooms(directory, "joined", "b@h", "c@h");
   assert.deepEqual(outcomes.splice(0), ["impatient: ambiguous"]);
+  assert.equal(room.find({ anywhere: "room" }), undefined);
   assert.equal(room.dueMs, 1_000);
   rooms(directory, "left", "b@h");
   rooms(directory, "joined", "d@h");
@@ -155,8 +156,8 @@ Deno.test("messages leave in order once their node can be tried, without a chang
   const wanted = { name: "room", node: "b@h" }, sent: string[] = [];
   function send(text: string) {
     const run = () => {
-      sent.push(text);
       if (text === "first") send("caused by first");
+      sent.push(text);
     };
     if (room.find(wanted)) run();
     else room.add({ wanted, deadlineMs: 1_000, run, fail() {} });
