@@ -66,6 +66,12 @@ export type ConnectionsNotification =
     readonly reason: string;
   }
   | ConnectFailed
+  /** A node is connected at the source of its heartbeats, not at the address in its name. */
+  | {
+    readonly type: "detour.taken";
+    readonly node: string;
+    readonly address: string;
+  }
   /** Two running nodes have this name. */
   | { readonly type: "name.duplicated"; readonly node: string }
   /**

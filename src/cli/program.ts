@@ -173,7 +173,7 @@ function commandLine(
     )
     .option(
       "--multicast-if <address>",
-      "address of the interface for multicast (default: the system's choice)",
+      "interface for multicast: its name, address or subnet, or all (default: the system's choice)",
     )
     .option(
       "--multicast-ttl <hops>",

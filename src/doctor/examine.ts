@@ -10,6 +10,7 @@ import type { World } from "../ports/world.ts";
 import type { Examination } from "../protocol/doctor/findings.ts";
 import type { MulticastCheck } from "../protocol/doctor/multicast.ts";
 import { defaultGroups } from "../protocol/doctor/traffic.ts";
+import type { NetworkInterface } from "../protocol/interfaces.ts";
 import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";
 import type { Secret } from "../wire/secret.ts";
 import { checkConnections } from "./connections.ts";
@@ -29,8 +30,8 @@ export interface ExamineOptions {
   readonly overlays: readonly ResolvedOverlay[];
   /** How long to listen. */
   readonly seconds: number;
-  /** Addresses of this host's interfaces; missing without the permission to read them. */
-  readonly interfaces?: readonly string[];
+  /** This host's IPv4 interfaces; missing without the permission to read them. */
+  readonly interfaces?: readonly NetworkInterface[] | undefined;
   /** Nodes to connect to, in addition to discovered ones. */
   readonly connect: readonly string[];
   /** If missing, the doctor connects to no node. */
@@ -70,6 +71,7 @@ export async function examine(
   return {
     ...(multicast && { multicast }),
     ...(traffic && { traffic }),
+    interfaces: options.interfaces,
     overlays: checks,
     epmds,
     connections,
@@ -85,8 +87,8 @@ async function checkMulticast(
   { interfaces }: ExamineOptions,
   path: MulticastPath,
 ): Promise<MulticastCheck> {
-  const others = interfaces
-    ?.filter((address) => address !== path.interfaceAddress)
+  const others = interfaces?.map(({ address }) => address)
+    .filter((address) => address !== path.interfaceAddress)
     .slice(0, interfacesMax)
     .map((interfaceAddress) =>
       checkInterface(world, { ...path, interfaceAddress })

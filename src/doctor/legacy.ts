@@ -17,6 +17,7 @@ const earlierCodes: ReadonlyMap<string, string> = new Map(Object.entries({
   epmd_responds: "epmd_answers",
   interface_without_multicast: "interface_deaf",
   interfaces_not_checked: "interfaces_unknown",
+  local_peer: "heard",
   loopback_only: "only_loopback",
   low_ttl: "one_hop",
   member_found: "heard",

@@ -52,7 +52,13 @@ export async function checkOverlay(
   using _socket = opening.socket;
   await pause(world, seconds * 1_000);
   release();
-  const found = [...members.values()];
+  const found: MemberCheck[] = [];
+  for (const member of members.values()) {
+    // Only the host that has an address can bind it.
+    const own = await openSocket(world, ownSocket(member.address, 0));
+    if (own.ok) own.socket[Symbol.dispose]();
+    found.push({ ...member, isOnThisHost: own.ok });
+  }
   const addresses = new Set(found.map(({ address }) => address));
   return {
     ...nothing,

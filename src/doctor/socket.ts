@@ -17,6 +17,7 @@ type Opening =
 interface Failure {
   readonly reason: string;
   readonly message: string;
+  readonly advice?: string;
 }
 
 interface Handlers {
@@ -46,8 +47,8 @@ export function openSocket(
         });
       },
       datagram: (bytes, from) => handlers.datagram?.(bytes, from),
-      failed({ code: reason, message }) {
-        const failure = { reason, message };
+      failed({ code: reason, message, advice }) {
+        const failure = { reason, message, ...(advice && { advice }) };
         if (isBound) return handlers.failed?.(failure);
         socket.close();
         resolve({ ok: false, failure });

@@ -33,11 +33,6 @@ export function isChoice(setting = ""): boolean {
     : /^\p{L}[^\p{C}]{0,63}$/u.test(setting) && !familyOf(setting);
 }
 
-/** Whether a setting can mean several interfaces. */
-export function isAllOrSubnet(setting: string): boolean {
-  return setting === "all" || setting.includes("/");
-}
-
 /** The socket options for a setting. Loopback never changes, so a socket there has nothing to follow. */
 export function interfaceOptions(
   follows = "0.0.0.0",
@@ -45,7 +40,7 @@ export function interfaceOptions(
   if (isLoopback(follows) && familyOf(follows)) {
     return { interfaceAddress: follows };
   }
-  const isOpen = isChoice(follows) || isAllOrSubnet(follows) ||
+  const isOpen = isChoice(follows) ||
     isUnspecified(follows);
   return isOpen ? { follows } : { follows, interfaceAddress: follows };
 }

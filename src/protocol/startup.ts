@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { isChoice } from "./interfaces.ts";
 import type { ResolvedSettings } from "./settings/node.ts";
 import { isFinal } from "./socket_changes.ts";
 
@@ -19,6 +20,14 @@ export function addressWaitMs(
   const needsAddress = !name?.includes("@") &&
     Object.values(topologies).some(({ announce }) => announce || distribution);
   return wait_for_network && needsAddress ? 120_000 : 0;
+}
+
+/**
+ * Whether a node that starts without an address opens up once it has one. The settings must choose the interface of the
+ * first topology, which names the node: by default, a laptop would open its ports on any network where it wakes up.
+ */
+export function opensLate({ topologies }: ResolvedSettings): boolean {
+  return isChoice(Object.values(topologies)[0]?.multicast_if);
 }
 
 export class Startup {

@@ -209,6 +209,19 @@ Deno.test("socket: it counts every dropped datagram", () => {
   assert.equal(socket().getSnapshot().context.dropped, 42);
 });
 
+Deno.test("socket: it reports refused datagrams once, and works again a minute after the last", () => {
+  const { udp, clock, events } = running({ probe: undefined });
+  udp.grant();
+  events();
+  for (let n = 0; n < 3; n++) {
+    udp.refuse("send", "too_large");
+    clock.advance(50_000);
+  }
+  assert.deepEqual(events().map(({ reason }) => reason), ["too_large"]);
+  clock.advance(200_000);
+  assert.deepEqual(events().map(({ type }) => type), ["socket.bound"]);
+});
+
 Deno.test("socket: it crashes with its port", () => {
   const { udp, tree } = running();
   const crashed: string[] = [];

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { startNode } from "../../mod.ts";
 import { examine, type ExamineOptions } from "../../src/doctor/examine.ts";
 import type { World } from "../../src/ports/world.ts";
 import { findingsOf } from "../../src/protocol/doctor/findings.ts";
@@ -92,8 +93,88 @@ Deno.test("an examination closes all its sockets", async () => {
       },
     },
   };
-  await found(sim, counted, { interfaces: ["10.0.0.1", "10.9.9.9"] });
+  const interfaces = ["10.0.0.1", "10.9.9.9"].map((address, n) => ({
+    name: `eth${n}`,
+    address,
+    subnet: `${address}/24`,
+  }));
+  await found(sim, counted, { interfaces });
   assert.equal(open, 0);
+});
+
+/** The codes of the findings about other nodes, with a node on `address`. */
+async function beside(
+  address: string,
+  { isNodeDeaf = false, isDoctorDeaf = false } = {},
+) {
+  const sim = simulation({ seed: 1 });
+  const settings = { topologies: { lan: { announce: true } } };
+  await sim.settle(startNode(settings, firewalled(sim, address, isNodeDeaf)));
+  const world = firewalled(sim, "10.0.0.1", isDoctorDeaf);
+  const findings = await found(sim, world, { seconds: 6 });
+  return findings.map(({ code }) => code).filter((code) =>
+    /peer|one_way|answer/.test(code)
+  );
+}
+
+/** A host that drops what others send to the group's port, if `isOn`. */
+function firewalled(sim: Simulation, address: string, isOn = true): World {
+  const world = sim.host(address);
+  const open: World["udp"]["open"] = (options, handlers) =>
+    world.udp.open(options, {
+      ...handlers,
+      datagram(bytes, from) {
+        const isDropped = isOn && options.port > 0 && from.address !== address;
+        if (!isDropped) handlers.datagram(bytes, from);
+      },
+    });
+  return { ...world, udp: { open } };
+}
+
+Deno.test("only a node of another host shows that the network works", async () => {
+  assert.deepEqual(await beside("10.0.0.2"), ["peer_found"]);
+  assert.deepEqual(await beside("10.0.0.1"), ["no_peers", "local_peer"]);
+});
+
+Deno.test("only a member of another host shows that an overlay works", async () => {
+  const office = {
+    port: 6666,
+    symmetric_key: "correct horse",
+    multicast: { ip: "239.1.2.3" },
+  };
+  const overlays = [resolveOverlaySettings("office", office, "uuid")];
+  for (const address of ["10.0.0.1", "10.0.0.2"]) {
+    const sim = simulation({ seed: 1 });
+    await sim.settle(startNode({ overlays: { office } }, sim.host(address)));
+    const findings = await found(sim, sim.host("10.0.0.1"), { overlays });
+    assert.equal(
+      findings.some(({ code }) => code === "no_members"),
+      address === "10.0.0.1",
+    );
+  }
+});
+
+Deno.test("multicast that goes one way is noticed on either side", async () => {
+  assert.deepEqual(await beside("10.0.0.2", { isDoctorDeaf: true }), [
+    "one_way",
+  ]);
+  assert.deepEqual(await beside("10.0.0.2", { isNodeDeaf: true }), [
+    "no_answer",
+    "peer_found",
+  ]);
+});
+
+Deno.test("two doctors agree on the way that multicast goes", async () => {
+  const sim = simulation({ seed: 1 });
+  const both = await sim.settle(Promise.all(
+    [firewalled(sim, "10.0.0.1"), sim.host("10.0.0.2")].map((world) =>
+      examine(world, { ...options, seconds: 6 })
+    ),
+  ));
+  assert.deepEqual(both.map((it) => findingsOf(it)[0]!.message), [
+    "Multicast goes only one way, from this host to 10.0.0.2",
+    "Multicast goes only one way, from 10.0.0.1 to this host",
+  ]);
 });
 
 /** Examines `world` and returns the findings. */

@@ -35,6 +35,29 @@ Deno.test({
   expectFinding(findings, "ok", "epmd_responds", "10.77.0.2");
   expectFinding(findings, "ok", "connected", "theirs@10.77.0.2");
   expectFinding(findings, "hint", "low_ttl");
+  assert(findings.every(({ code }) => code !== "no_answer"));
+});
+
+Deno.test({
+  name: "under a VPN, the doctor names the LAN's interface, which then works",
+  ignore,
+}, async () => {
+  await using lan = await segment(2);
+  await using _node = await announcing(lan.host(1), []);
+  const host = lan.host(0);
+  await host.ip("link", "add", "tun0", "type", "veth", "peer", "name", "far");
+  await host.ip("address", "add", "10.8.0.2/24", "dev", "tun0");
+  for (const name of ["tun0", "far"]) await host.ip("link", "set", name, "up");
+  await host.ip("route", "replace", "224.0.0.0/4", "dev", "tun0");
+  const before = await examined(host, briefly, interfacesAllowed);
+  assert.deepEqual(errors(before.findings), ["no_peers"]);
+  expectFinding(before.findings, "hint", "other_lan", "--multicast-if eth0");
+  const after = await examined(
+    host,
+    ["--multicast-if", "eth0"],
+    interfacesAllowed,
+  );
+  expectFinding(after.findings, "ok", "peer_found", "10.77.0.2");
 });
 
 Deno.test({

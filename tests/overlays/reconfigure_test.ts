@@ -141,17 +141,23 @@ Deno.test("acks to clients use the new size limit", async () => {
   for (let i = 0; i < 12; i++) {
     clients.push(await world.client("10.0.0.1", `client-${i}`));
   }
-  await world.sim.advanceAsync(3_000);
-  const before = clients[0]!.members().length;
+  const largestAck = async () => {
+    let largest = 0;
+    const stop = world.sim.network.watch(({ to, bytes }) => {
+      if (to.address === "127.0.0.1") largest = Math.max(largest, bytes.length);
+    });
+    await world.sim.advanceAsync(6_000);
+    stop();
+    return largest;
+  };
+  assert(await largestAck() > 600);
   const work = node.overlays.reconfigure(
     "office",
     multicast({ local_ack_bytes_max: 600 }),
   );
   await world.done(work);
-  await world.sim.advanceAsync(3_000);
-  const after = clients[0]!.members().length;
-  assert(after < before, `${after} rows, ${before} before`);
-  assert(after >= 2);
+  assert(await largestAck() <= 600);
+  assert.equal(clients[0]!.members().length, 13);
 });
 
 Deno.test("a new bridge port replaces only the bridge's socket", async () => {

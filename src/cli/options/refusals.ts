@@ -4,7 +4,6 @@
  * @module
  */
 import type { NodeEvent } from "../../api/events.ts";
-import { adviceFor } from "../../protocol/advice.ts";
 
 /** The option behind each setting. */
 const options: ReadonlyMap<string, string> = new Map(Object.entries({
@@ -57,7 +56,7 @@ export function eventWithOption(event: NodeEvent): NodeEvent {
   return event.type === "socket_refused"
     ? {
       ...event,
-      advice: adviceFor(event.reason, { setting: "--multicast-if" }),
+      advice: event.advice.replace("multicast_if", "--multicast-if"),
     }
     : event;
 }

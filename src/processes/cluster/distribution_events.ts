@@ -26,6 +26,7 @@ export function distributionNotificationsOf(
 ): readonly DistributionNotification[] {
   switch (emitted.type) {
     case "address.checked":
+    case "detour.taken":
       return [];
     case "name.duplicated":
       return [

@@ -10,6 +10,8 @@ import type { Messaging } from "../../protocol/messaging/messaging.ts";
 export interface Counted {
   /** What is counted, for errors: `members in the group jobs`. */
   readonly subject: string;
+  /** What to check after a timeout, if anything. */
+  advice?(): string | undefined;
   /** How many there are now; undefined once the node has stopped. */
   count(): number | undefined;
   /** Calls `onChange` after each change of the count. Returns a function that stops this. */
@@ -19,7 +21,7 @@ export interface Counted {
 /** Resolves once there are at least `wanted`. Without `timeoutMs`, it waits until the node stops. */
 export function waitForCount(
   wanted: number,
-  { subject, count, watch }: Counted,
+  { subject, count, watch, advice }: Counted,
   { timeoutMs = Infinity, signal }: AskOptions,
   messaging: Pick<Messaging, "after">,
 ): Promise<void> {
@@ -52,7 +54,8 @@ export function waitForCount(
       if (isSettled()) return;
       const message =
         `Waited ${timeoutMs} ms for ${wanted} ${subject}, and found ${count()}`;
-      fail(message, "timeout");
+      const action = advice?.();
+      fail(action ? `${message}. ${action}` : message, "timeout");
     }));
   });
 }

@@ -4,13 +4,22 @@
  * @module
  */
 import {
+  chosenInterfaces,
+  isLan,
+  type NetworkInterface,
+} from "../interfaces.ts";
+import {
   type ConnectionCheck,
   connectionFindings,
   type EpmdCheck,
   epmdFinding,
 } from "./distribution.ts";
 import type { Finding } from "./finding.ts";
-import { type MulticastCheck, multicastFindings } from "./multicast.ts";
+import {
+  isLocal,
+  type MulticastCheck,
+  multicastFindings,
+} from "./multicast.ts";
 import { type OverlayCheck, overlayFindings } from "./overlay.ts";
 import { type Traffic, trafficFindings } from "./traffic.ts";
 
@@ -19,6 +28,8 @@ export interface Examination {
   readonly multicast?: MulticastCheck;
   /** Missing without a Gossip topology. */
   readonly traffic?: Traffic;
+  /** Missing without the permission to list them. */
+  readonly interfaces?: readonly NetworkInterface[] | undefined;
   readonly overlays: readonly OverlayCheck[];
   readonly epmds: readonly EpmdCheck[];
   readonly connections: readonly ConnectionCheck[];
@@ -28,11 +39,17 @@ export interface Examination {
 export function findingsOf(examination: Examination): readonly Finding[] {
   const { multicast, traffic, overlays, epmds, connections } = examination;
   const local = multicast ? multicastFindings(multicast) : [];
-  const received = traffic ? trafficFindings(traffic) : [];
+  const isOwn = (address: string): boolean =>
+    isLocal(address) || address === multicast?.selected.returnedFrom ||
+    !!examination.interfaces?.some((it) => it.address === address);
+  const received = traffic ? trafficFindings(traffic, isOwn) : [];
+  // If another program has joined on the LAN, Linux delivers its packets here too. Only an answer shows a shared network.
+  const isAnswered = traffic?.answered?.some((address) => !isOwn(address));
   // If multicast fails on this host, it is no surprise that sockets fail and no packets arrive.
   const isBroken = local.some(({ level }) => level === "error");
   const findings = [
     ...local,
+    ...isAnswered ? [] : otherLans(examination),
     ...received.filter(({ code }) =>
       !isBroken || code !== "no_peers" && code !== "check_incomplete"
     ),
@@ -41,6 +58,26 @@ export function findingsOf(examination: Examination): readonly Finding[] {
     ...connections.flatMap(connectionFindings),
   ];
   return findings.toSorted((a, b) => rank[a.level] - rank[b.level]);
+}
+
+/** The LANs of this host that multicast doesn't use, for example because a VPN holds the route. */
+function otherLans(
+  { multicast, interfaces = [] }: Examination,
+): readonly Finding[] {
+  if (!multicast) return [];
+  const { interfaceAddress, returnedFrom = "" } = multicast.selected;
+  const used = chosenInterfaces(interfaceAddress ?? returnedFrom, interfaces)
+    .map(({ name }) => name);
+  const instead = used.length > 0 ? `, but ${used.join(", ")}` : "";
+  return chosenInterfaces("all", interfaces)
+    .filter((it) => isLan(it) && !used.includes(it.name))
+    .map(({ name, subnet }) => ({
+      level: "hint",
+      code: "other_lan",
+      message: `Multicast doesn't use ${name} (${subnet})${instead}`,
+      advice:
+        `If the other nodes are on that network, use --multicast-if ${name}. The settings are multicast_if and, for overlays, multicast.local_iface_address`,
+    }));
 }
 
 const rank = { error: 0, hint: 1, ok: 2 } as const;

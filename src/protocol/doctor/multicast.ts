@@ -19,6 +19,7 @@ export interface MulticastCheck {
 interface Failure {
   readonly reason: string;
   readonly message: string;
+  readonly advice?: string;
 }
 
 /** The result of a probe that was sent to the groups through one interface. */
@@ -73,7 +74,7 @@ function selectedFinding(
       message: `Cannot send multicast through ${path}: ${
         causeOf(failure.reason, failure.message)
       }`,
-      advice: actionIn(failure.reason) + alternative,
+      advice: (failure.advice ?? actionIn(failure.reason)) + alternative,
     };
   }
   if (returnedFrom === undefined) {
@@ -93,7 +94,7 @@ function selectedFinding(
       message:
         "Multicast uses the loopback interface, so packets don't reach other hosts",
       advice:
-        `Route multicast to a network interface (Linux: ip route replace 224.0.0.0/4 dev <interface>), or name one with --multicast-if${alternative}`,
+        `Name a network interface with --multicast-if, or route multicast to one (Linux: ip route replace 224.0.0.0/4 dev <interface>)${alternative}`,
     };
   }
   return {
@@ -109,7 +110,7 @@ function actionIn(reason: string): string {
 }
 
 /** Packets that don't leave the host have such a sender. */
-function isLocal(address: string): boolean {
+export function isLocal(address: string): boolean {
   return address === "0.0.0.0" || address.startsWith("127.");
 }
 

@@ -22,6 +22,7 @@ export interface OverlayCheck {
 export interface MemberCheck {
   readonly name: string;
   readonly address: string;
+  readonly isOnThisHost?: boolean;
   /** Whether its secret is the overlay's. */
   readonly hasSecret: boolean;
   /** How far its clock is ahead of this host's, in ms. */
@@ -54,21 +55,24 @@ export function overlayFindings(check: OverlayCheck): readonly Finding[] {
       advice: "Use the same symmetric_key and cipher on both nodes",
     })),
   ];
-  if (findings.length > 0) return findings;
-  return [{
+  const isHeard = undecryptable.length > 0 ||
+    members.some(({ isOnThisHost }) => !isOnThisHost);
+  if (isHeard) return findings;
+  const who = members.length > 0 ? "member on another host" : "other member";
+  return [...findings, {
     level: "error",
     code: "no_members",
-    message: `Overlay ${name}: no other member found within ${seconds} s`,
+    message: `Overlay ${name}: no ${who} found within ${seconds} s`,
     advice:
-      "Check that another node with this overlay is running, that both use the same group and port, and that no firewall blocks multicast between them",
+      "Check that another node with this overlay is running, that both use the same group and port, and that no firewall blocks multicast between them. With several networks or a VPN, set multicast.local_iface_address",
   }];
 }
 
 function memberFindings(
   overlay: string,
-  { name, address, hasSecret, aheadMs }: MemberCheck,
+  { name, address, hasSecret, aheadMs, isOnThisHost }: MemberCheck,
 ): readonly Finding[] {
-  const member = `${name} (${address})`;
+  const member = `${name} (${address})${isOnThisHost ? " on this host" : ""}`;
   const clock = clockFinding(member, aheadMs);
   const found: Finding = hasSecret
     ? {

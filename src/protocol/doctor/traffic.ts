@@ -1,5 +1,6 @@
 /**
- * Evaluates the packets received from other hosts: nodes that were found, other secrets and other groups.
+ * Evaluates the packets received from other hosts: nodes that were found, other secrets, other groups, and multicast that goes only
+ * one way.
  *
  * @module
  */
@@ -15,6 +16,10 @@ export interface Traffic {
   readonly packets: readonly ReceivedPacket[];
   /** What the doctor could not do for lack of a socket, each with its reason. */
   readonly failures?: readonly string[];
+  /** Addresses that have answered the doctor's probes, by multicast or directly. Missing if it lacked a socket. */
+  readonly answered?: readonly string[];
+  /** Addresses of other doctors, which answer each probe that they receive. */
+  readonly doctors?: readonly string[];
 }
 
 export interface ReceivedPacket {
@@ -36,24 +41,88 @@ export const defaultGroups: Readonly<Record<string, string>> = {
   "233.252.1.32": "libcluster's default since 3.3.0",
 };
 
-export function trafficFindings(traffic: Traffic): readonly Finding[] {
+/** `isOwn` says whether an address is this host's. Its own nodes prove nothing about the network. */
+export function trafficFindings(
+  traffic: Traffic,
+  isOwn: (address: string) => boolean = () => false,
+): readonly Finding[] {
   const { packets, groups } = traffic;
   const joined = packets.filter(({ group }) => groups.includes(group));
   const others = packets.filter(({ group }) => !groups.includes(group));
   const peers = joined.filter(isFromNode);
   const addresses = new Set(peers.map(({ address }) => address));
   const isNew = ({ address }: ReceivedPacket) => !addresses.has(address);
+  const named = new Set(
+    peers.filter(isHeartbeat).map(({ address }) => address),
+  );
+  const oneWay = directionFindings(traffic, peers, isOwn);
+  const isAlone = oneWay.length === 0 &&
+    [...joined, ...others.filter(isFromNode)].every((it) => isOwn(it.address));
   const findings = [
-    ...peers.map(peerFound),
+    ...peers.filter((it) => isHeartbeat(it) || !named.has(it.address))
+      .map((it) => isOwn(it.address) ? localPeer(it) : peerFound(it)),
+    ...oneWay,
     ...joined.filter((packet) => !isFromNode(packet) && isNew(packet))
       .map((packet) => unreadable(packet, traffic)),
     ...others.filter((packet) => isFromNode(packet) && isNew(packet))
       .map(otherGroup),
   ];
   return [
-    ...findings.length > 0 ? unique(findings) : [noPeers(traffic)],
+    ...unique(findings),
+    ...isAlone ? [noPeers(traffic)] : [],
     ...traffic.failures?.map(incomplete) ?? [],
   ];
+}
+
+/** Compares the hosts that this one receives with those that receive it. */
+function directionFindings(
+  { answered, doctors = [] }: Traffic,
+  peers: readonly ReceivedPacket[],
+  isOwn: (address: string) => boolean,
+): readonly Finding[] {
+  if (!answered) return [];
+  const isSilent = (it: string): boolean =>
+    !isOwn(it) && !answered.includes(it);
+  const unheard = answered.filter((it) =>
+    !isOwn(it) && peers.every(({ address }) => address !== it)
+  );
+  const unsure = peers.filter(isHeartbeat).map(({ address }) => address)
+    .filter((it) => isSilent(it) && !doctors.includes(it));
+  return [
+    ...unheard.map((address) => oneWayFinding("this host", address)),
+    ...doctors.filter(isSilent).map((it) => oneWayFinding(it, "this host")),
+    ...unsure.map((address): Finding => ({
+      level: "hint",
+      code: "no_answer",
+      message:
+        `${address} doesn't answer probes, so multicast may go only one way`,
+      advice:
+        "libcluster and Rookery before 0.6 never answer. Otherwise check that host's firewall and --multicast-if. To be sure, run the doctor on both hosts at once",
+    })),
+  ];
+}
+
+function oneWayFinding(from: string, to: string): Finding {
+  return {
+    level: "error",
+    code: "one_way",
+    message: `Multicast goes only one way, from ${from} to ${to}`,
+    advice:
+      `Check that the firewall of ${from} admits the UDP port and IGMP, that --multicast-if on ${to} is the shared network, and IGMP snooping on the switch`,
+  };
+}
+
+function localPeer(packet: ReceivedPacket): Finding {
+  return {
+    level: "hint",
+    code: "local_peer",
+    message: `Found ${nameOf(packet)} on this host`,
+    advice: "Only a node on another host shows that the network works",
+  };
+}
+
+function isHeartbeat({ content }: ReceivedPacket): boolean {
+  return content.type === "heartbeat";
 }
 
 function incomplete(failure: string): Finding {
@@ -144,12 +213,13 @@ function otherGroup(packet: ReceivedPacket): Finding {
   };
 }
 
-function noPeers({ seconds, groups }: Traffic): Finding {
+function noPeers({ seconds, groups, packets }: Traffic): Finding {
+  const who = packets.length > 0 ? "node of another host" : "other node";
   return {
     level: "error",
     code: "no_peers",
-    message: `No other node found on ${groups.join(", ")} within ${seconds} s`,
+    message: `No ${who} found on ${groups.join(", ")} within ${seconds} s`,
     advice:
-      "Check that another node is running and announces itself (--announce), that both use the same groups and port, and that no firewall or switch blocks multicast between them",
+      "Check that another node is running and announces itself (--announce), that both use the same groups and port, and that no firewall or switch blocks multicast between them. With several networks or a VPN, set --multicast-if",
   };
 }

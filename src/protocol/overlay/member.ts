@@ -51,6 +51,8 @@ export interface Origin {
 export type MemberRefusal =
   /** It has our own name. */
   | "own_name"
+  /** Another member uses our name. */
+  | "duplicate_name"
   | "wrong_secret"
   /** A member of the other kind has this name. */
   | "name_taken"

@@ -12,6 +12,7 @@ import type { Ambient } from "../ambient.ts";
 import { Admission } from "../topology/admission.ts";
 import { secondsOf } from "./ack_rows.ts";
 import type { Family } from "./addresses.ts";
+import { Clones } from "./clones.ts";
 import { ReportedHeartbeats } from "./reported_heartbeats.ts";
 import {
   isMemberName,
@@ -61,6 +62,7 @@ const clientsPerMinuteMax = 1_024;
 export class MemberRegistry {
   /** For reading only. */
   readonly table = new MemberTable();
+  readonly clones: Clones = new Clones();
   #settings: MemberRegistrySettings;
   readonly #wallMs: Ambient["wallMs"];
   readonly #heartbeats: ReportedHeartbeats;
@@ -95,12 +97,15 @@ export class MemberRegistry {
 
   /** Handles a digest: adds or refreshes its sender if the secret is right. */
   receive(
-    digest: Pick<Digest, "name" | "port" | "secret">,
+    digest: Pick<Digest, "name" | "port" | "secret"> & { readonly id?: string },
     from: Origin,
     nowMs: number,
   ): DigestResult {
-    const { name, port, secret } = digest;
-    if (name === this.#settings.memberName) return { refusal: "own_name" };
+    const { name, port, secret, id } = digest;
+    if (name === this.#settings.memberName) {
+      const isClone = this.clones.isClone(name, id, { ...from, port });
+      return { refusal: isClone ? "duplicate_name" : "own_name" };
+    }
     if (!isMemberName(name)) return { refusal: "bad_row" };
     if (!isPort(port)) return { refusal: "bad_address" };
     const known = this.table.get(name);
@@ -116,7 +121,9 @@ export class MemberRegistry {
       return { ...checked, ...(departure && { departure }) };
     }
     this.#markProven(known);
+    const former = known.endpoint;
     this.table.move(known, from.address, port);
+    if (known.endpoint !== former) this.clones.moved(known, former, id, nowMs);
     known.isOnOverlayPort = from.isOnOverlayPort;
     known.lastSeenAtMs = nowMs;
     known.heartbeat = secondsOf(this.#wallMs(nowMs));

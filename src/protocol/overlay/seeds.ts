@@ -5,6 +5,9 @@
  * when it returns. Now and then it tries a seed that is not reachable, so that two halves of a split network find each
  * other even after they have dropped each other's members. Seeds come from the settings and never count as members.
  *
+ * An answer lists only a few members, so in a large overlay reports about a member come too late. The digest therefore
+ * also goes to each node that is halfway to quarantine.
+ *
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
@@ -49,6 +52,28 @@ export function gossipTargets(
     ...isSeedTurn ? pick(forgotten, random) : [],
     ...pick(silent, random),
   ];
+}
+
+/** Their answers must fit into the socket's buffer, and reports can make up any number of members. */
+const overdueMax = 64;
+
+/** The reachable nodes that have been silent for half of `quarantine_after`. Proven ones come first, then the longest silent. */
+export function overdueTargets(
+  members: Iterable<MemberRecord>,
+  { quarantine_after }: { readonly quarantine_after: number },
+  nowMs: number,
+): readonly Endpoint[] {
+  const silenceMsMin = quarantine_after * 1_000 / 2;
+  return [...members]
+    .filter(({ kind, stage, lastSeenAtMs }) =>
+      kind === "remote" && stage === "reachable" &&
+      nowMs - lastSeenAtMs >= silenceMsMin
+    )
+    .sort((a, b) =>
+      Number(b.isProven) - Number(a.isProven) || a.lastSeenAtMs - b.lastSeenAtMs
+    )
+    .slice(0, overdueMax)
+    .map(({ endpoint }) => endpoint);
 }
 
 function pick(

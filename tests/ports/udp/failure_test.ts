@@ -29,7 +29,9 @@ Deno.test("each platform error has one meaning for each operation", () => {
     const error = Object.assign(new Error("the platform's message"), {
       code: platformCode,
     });
-    const failure = networkFailure(during, "10.0.0.1:4000", error);
+    const failure = networkFailure(during, "10.0.0.1:4000", error, {
+      system: "linux",
+    });
     assert.deepEqual(
       [failure.during, failure.code],
       [during, code],
@@ -42,6 +44,22 @@ Deno.test("each platform error has one meaning for each operation", () => {
       ),
     );
   }
+});
+
+Deno.test("on Windows, a denied port is in use", () => {
+  const failure = networkFailure("bind", "port", { code: "EACCES" }, {
+    system: "win32",
+  });
+  assert.equal(failure.code, "address_in_use");
+});
+
+Deno.test("only on macOS, an unreachable host suggests the Local Network permission", () => {
+  const adviceOn = (system: string, code: string) =>
+    networkFailure("send", "to a group", { code }, { system }).advice;
+  assert.match(adviceOn("darwin", "EHOSTUNREACH")!, /Local Network/);
+  assert.match(adviceOn("darwin", "UNKNOWN")!, /Local Network/);
+  assert.equal(adviceOn("darwin", "ENETUNREACH"), undefined);
+  assert.equal(adviceOn("linux", "EHOSTUNREACH"), undefined);
 });
 
 Deno.test("a missing permission is reported with the flag to check", () => {

@@ -123,7 +123,12 @@ const wrong: [
     "an IPv4 address such as 192.168.1.10",
   ],
   ["if_addr", "01.2.3.4", '"01.2.3.4"', "an IPv4 address such as 192.168.1.10"],
-  ["multicast_if", 7, "7", "an IPv4 address"],
+  [
+    "multicast_if",
+    7,
+    "7",
+    "an IPv4 address such as 192.168.1.10, a subnet, the name of an interface, or all",
+  ],
   [
     "multicast_addr",
     "10.0.0.1",

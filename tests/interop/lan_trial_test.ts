@@ -1,0 +1,97 @@
+/**
+ * Do boxes that share a working link find each other, whatever happens to the network? An ordinary run has a few scenes.
+ *
+ * - `ROOKERY_SEEDS=all` runs all of them on each runtime, or those that match the pattern in `ROOKERY_LAN_SCENES`.
+ * - `ROOKERY_LAN_MS=12000` also checks the promised time, which needs a quiet machine.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { copyFileSync, mkdirSync } from "node:fs";
+import { fileURLToPath } from "node:url";
+import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import { bundle } from "../runtimes/bundle.ts";
+import { needs } from "../support/needs.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
+import { Lan, type Runtime } from "./lan/lan.ts";
+import { scenes } from "./lan/scenes.ts";
+
+const root = fileURLToPath(new URL("../..", import.meta.url));
+const program = "tests/interop/lan/box_program";
+const ignore = needs("ip", "nft", "openssl");
+const scenesAtOnce = 6;
+const wanted = new RegExp(Deno.env.get("ROOKERY_LAN_SCENES") ?? "");
+const all = Object.keys(scenes).filter((name) => wanted.test(name));
+
+Deno.test(
+  "boxes find each other behind a snooping switch, after DHCP and beside a VPN",
+  { ignore },
+  () =>
+    play(deno(root), [
+      "snooping_switch_two_processes",
+      "boot_before_dhcp_one_image",
+      "new_addresses_subnet_net_only",
+      "vpn_all",
+      "vpn_says_why",
+    ]),
+);
+
+Deno.test(full("all scenes on Deno"), () => play(deno(root), all));
+
+for (const runtime of ["node22", "bun"]) {
+  Deno.test(full(`all scenes on ${runtime}`, needs(runtime)), async () => {
+    await using bundles = await bundle([`${program}.ts`]);
+    // Only Deno has permissions.
+    const names = all.filter((name) => !name.endsWith("net_only_says_why"));
+    await play(() => [runtime, `${bundles.folder}/${program}.js`], names);
+  });
+}
+
+Deno.test(
+  full("a box of 0.5.0 joins today's", needsRelease("6d8e0c79")),
+  async () => {
+    const folder = await Deno.makeTempDir();
+    try {
+      checkOutRelease(folder, "6d8e0c79");
+      mkdirSync(`${folder}/tests/interop/lan`, { recursive: true });
+      copyFileSync(`${root}/${program}.ts`, `${folder}/${program}.ts`);
+      await play(
+        (options, id) => deno(id === 1 ? folder : root)(options, id),
+        ["plain_lan_prints_nothing", "after_heavy_loss"],
+      );
+    } finally {
+      await Deno.remove(folder, { recursive: true });
+    }
+  },
+);
+
+function full(name: string, isLacking = false) {
+  const test = inFullRun(name);
+  return { ...test, ignore: test.ignore || ignore || isLacking };
+}
+
+function deno(folder: string): Runtime {
+  return ({ netOnly }) => [
+    ...[Deno.execPath(), "run", "--quiet", "--no-check", "--allow-net"],
+    ...netOnly ? [] : ["--allow-sys=networkInterfaces"],
+    `${folder}/${program}.ts`,
+  ];
+}
+
+async function play(runtime: Runtime, names: readonly string[]) {
+  const waiting = names.values(), failures: string[] = [];
+  await Promise.all(Array.from({ length: scenesAtOnce }, async () => {
+    for (const name of waiting) {
+      await using lan = new Lan(runtime);
+      const printed = () => lan.boxes.map((box) => box.printed).join("\n");
+      try {
+        await scenes[name]!(lan);
+        assert.doesNotMatch(printed(), /Requires \w+ access|crashed/);
+      } catch (error) {
+        failures.push(`${name}: ${error}\n${printed()}`);
+      }
+      console.log(name, lan.notes.join(", "));
+    }
+  }));
+  assert(failures.length === 0, failures.join("\n"));
+}
