@@ -146,7 +146,7 @@ export const overlayClientMachine = setup({
       outbox.emit({ type: "member.changed", id, change, member });
     }),
     noteMembers: effect(({ context, event }) => {
-      context.session.members = digestOf(event, "digestAck").membership;
+      context.session.members.note(digestOf(event, "digestAck").membership);
     }),
     reportConnected: emit(({ event }) => {
       const { name: node } = digestOf(event, "digestAck");

@@ -59,6 +59,7 @@ export type MembersNotification =
     readonly reason: string;
     readonly count: number;
   }
+  | { readonly type: "name.duplicated"; readonly message: string }
   | { readonly type: "sender.limited" } & RateLimitReport;
 
 /** Time between two checks in ms. Silent members are noticed at most this late. */
@@ -151,7 +152,7 @@ export const membersMachine = setup({
       }
     }),
     reportRefused: effect(({ context, outbox }) => {
-      const { refused } = context.state;
+      const { refused, registry } = context.state;
       for (const [reason, count] of refused) {
         outbox.emit<MembersNotification>({
           type: "digests.refused",
@@ -160,6 +161,9 @@ export const membersMachine = setup({
         });
       }
       refused.clear();
+      for (const message of registry.clones.warnings.splice(0)) {
+        outbox.emit<MembersNotification>({ type: "name.duplicated", message });
+      }
     }),
     reportRateLimits: effect(({ context, outbox }) => {
       const { rateLimits, ambient } = context.state;

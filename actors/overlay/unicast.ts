@@ -6,7 +6,10 @@
  */
 import { type AnyActorLogic, assertEvent, assign, setup } from "xstate";
 import { effect } from "../../src/otp/mod.ts";
-import { gossipTargets } from "../../src/protocol/overlay/seeds.ts";
+import {
+  gossipTargets,
+  overdueTargets,
+} from "../../src/protocol/overlay/seeds.ts";
 import type { MemberChanged } from "./member.ts";
 import {
   assertReceived,
@@ -71,9 +74,12 @@ export const unicastMachine = setup({
         ownAddresses: ownAddresses(),
         port,
       };
-      for (const target of gossipTargets(choice, ambient.random)) {
-        post(answers.presence(nowMs), target, context, outbox);
-      }
+      const targets = new Set([
+        ...gossipTargets(choice, ambient.random),
+        ...overdueTargets(registry.table.all(), state.settings, nowMs),
+      ]);
+      const presence = answers.presence(nowMs);
+      for (const target of targets) post(presence, target, context, outbox);
     }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");

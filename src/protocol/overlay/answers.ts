@@ -67,6 +67,7 @@ export class Answers {
     const { member_name: name, port, secret } = settings;
     const heartbeat = this.#second(nowMs);
     const id = ambient.uuid();
+    this.#state.registry.clones.sent(id);
     return this.digest({ type: "digest", name, port, heartbeat, id, secret });
   }
 

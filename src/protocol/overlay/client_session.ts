@@ -4,10 +4,11 @@
  *
  * @module
  */
-import type { DigestAck, DigestMember } from "../../wire/gossiperl/digests.ts";
+import type { DigestAck } from "../../wire/gossiperl/digests.ts";
 import type { Envelope } from "../../wire/gossiperl/envelope.ts";
 import type { Outgoing } from "../../wire/gossiperl/message.ts";
 import { secondsOf } from "./ack_rows.ts";
+import { ListedMembers } from "./listed_members.ts";
 import type { ResolvedClient } from "./client_settings.ts";
 import type { OverlayAmbient } from "./state.ts";
 import { Redelivery } from "./redelivery.ts";
@@ -50,8 +51,7 @@ export class ClientSession {
     attemptsMax: 0,
     ageMsMax: publishedAgeMsMax,
   });
-  /** The members in the node's latest ack. */
-  members: readonly DigestMember[] = [];
+  readonly members: ListedMembers = new ListedMembers();
   /** How many subscriptions this process has for each event type. */
   readonly #subscribed = new Map<string, number>();
   /** When the node last confirmed each subscription, in ms. */
