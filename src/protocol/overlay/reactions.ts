@@ -137,7 +137,9 @@ export class Reactions {
     const { address, port } = from;
     const isOnOverlayPort = side === "overlay_port";
     const origin = { address, kind: kindOf(side, from), isOnOverlayPort };
-    const result = registry.receive({ name, port, secret }, origin, nowMs);
+    // The session tells a clone from a second address of the same member.
+    const id = String(trailer.session);
+    const result = registry.receive({ name, port, secret, id }, origin, nowMs);
     if (result.refusal) return refusal(result.refusal);
     const { member, isNew } = result;
     member.isOlder = false;
