@@ -152,9 +152,11 @@ export class Messages {
     if (this.#isReporting) return;
     this.#isReporting = true;
     try {
-      const { redelivery } = this.#host.parts().state;
+      const { redelivery, streams: { output } } = this.#host.parts().state;
+      const take = (): Dropped[] =>
+        redelivery.takeDropped().concat(output.takeDropped());
       let dropped: readonly Dropped[];
-      while ((dropped = redelivery.takeDropped()).length > 0) {
+      while ((dropped = take()).length > 0) {
         for (const each of dropped) this.emitted(droppedEvent(each));
       }
     } finally {

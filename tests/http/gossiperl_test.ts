@@ -543,7 +543,11 @@ Deno.test("an invalid digest returns 409 and is never run as code", async () => 
     { chat: [], recipient_ip: "239.1.2.3", recipient_port: 5 },
     { digest: [] },
     { member_in: [] },
-    { chat: [{ text: "x".repeat(60_000), string: 1 }] },
+    {
+      chat: [{ text: "x".repeat(60_000), string: 1 }],
+      recipient_ip: "10.0.0.2",
+      recipient_port: 5,
+    },
   ];
   for (const json of wrong) {
     const answer = await world.ask("POST", "/digest/office", {

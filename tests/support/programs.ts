@@ -437,7 +437,8 @@ class Run {
       this.#call(`stop() of ${node.name}`, () => node.stop());
     }
     for (const text of this.#lasting) this.#pending.add(text);
-    await this.#settle(1_000);
+    // Overlays wait up to two seconds for acknowledgements.
+    await this.#settle(3_000);
     // Datagrams are still delivered after their senders have ended, and TCP repeats its segments.
     for (let ms = 0; ms < 10_000 && clock.timersWaiting > 0; ms += 1_000) {
       this.#sim.advance(1_000);

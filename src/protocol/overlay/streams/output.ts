@@ -50,8 +50,8 @@ export class Output {
   wake: () => void = () => {};
   readonly #trailer: () => Trailer;
   readonly #outcomes: Outcome[] = [];
-  /** The members in the reports that wait in `#outcomes`, by reason and id. */
-  readonly #reports = new Map<string, string[]>();
+  /** By reason and id. */
+  readonly #dropped = new Map<string, Dropped & { members: string[] }>();
   /** The last datagram for each destination, which may have room for more frames. */
   readonly #open = new Map<Destination, { frames: Frame[]; room: number }>();
   readonly #datagrams = new Map<SocketName, Sending<Outgoing>[]>();
@@ -125,16 +125,25 @@ export class Output {
     names: readonly string[],
     reason: DropReason,
   ): void {
-    const members = getOrInsert(this.#reports, reason + id, () => {
-      const members: string[] = [];
-      this.report({ type: "dropped", id, payloadType, members, reason });
-      return members;
-    });
+    const fresh = { id, payloadType, members: [], reason };
+    const { members } = getOrInsert(this.#dropped, reason + id, () => fresh);
     members.push(...names.filter((name) => !members.includes(name)));
+    this.wake();
   }
 
+  takeDropped(): readonly Dropped[] {
+    if (this.#dropped.size === 0) return [];
+    const dropped = [...this.#dropped.values()];
+    this.#dropped.clear();
+    return dropped;
+  }
+
+  /** Takes up to `countMax` outcomes, and all reports of dropped events. */
   takeOutcomes(countMax: number): readonly Outcome[] {
-    if (this.#reports.size > 0) this.#reports.clear();
-    return this.#outcomes.splice(0, countMax);
+    const outcomes = this.#outcomes.splice(0, countMax);
+    for (const each of this.takeDropped()) {
+      outcomes.push({ type: "dropped", ...each });
+    }
+    return outcomes;
   }
 }

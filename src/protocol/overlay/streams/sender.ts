@@ -17,7 +17,13 @@ import {
   RECIPIENT_BYTES,
 } from "../../../wire/gossiperl/trailer.ts";
 import type { DropReason } from "../redelivery.ts";
-import { gap, type QueuedSegment, Stream, type TakenEvent } from "./stream.ts";
+import {
+  absentAfterMs,
+  gap,
+  type QueuedSegment,
+  Stream,
+  type TakenEvent,
+} from "./stream.ts";
 import {
   recipientsMax,
   Transmitter,
@@ -238,7 +244,7 @@ export class Sender {
       if (!oldest || oldest.order >= (found?.oldest?.order ?? Infinity)) {
         continue;
       }
-      const ageMsMin = stream.isAbsent(nowMs) ? batchSpanMs : replaceAfterMs;
+      const ageMsMin = stream.isAbsent(nowMs) ? absentAfterMs : replaceAfterMs;
       if (nowMs - oldest.atMs >= ageMsMin) found = stream;
     }
     return found;
