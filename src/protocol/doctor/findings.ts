@@ -50,9 +50,7 @@ export function findingsOf(examination: Examination): readonly Finding[] {
   const findings = [
     ...local,
     ...isAnswered ? [] : otherLans(examination),
-    ...received.filter(({ code }) =>
-      !isBroken || code !== "no_peers" && code !== "check_incomplete"
-    ),
+    ...received.filter(({ code }) => !isBroken || !consequences.has(code)),
     ...overlays.flatMap(overlayFindings),
     ...epmds.map(epmdFinding),
     ...connections.flatMap(connectionFindings),
@@ -79,6 +77,13 @@ function otherLans(
         `If the other nodes are on that network, use --multicast-if ${name}. The settings are multicast_if and, for overlays, multicast.local_iface_address`,
     }));
 }
+
+const consequences = new Set([
+  "no_peers",
+  "one_way",
+  "no_answer",
+  "check_incomplete",
+]);
 
 const rank = { error: 0, hint: 1, ok: 2 } as const;
 
