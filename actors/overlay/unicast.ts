@@ -22,6 +22,7 @@ import {
   post,
   react,
   relayTo,
+  sendFrames,
 } from "./effects.ts";
 import { socketMachine, type SocketNotice } from "../socket.ts";
 
@@ -62,6 +63,11 @@ export const unicastMachine = setup({
       assertReceived(event);
       react("unicast", event, context, outbox);
     }),
+    greet: effect(({ context: { reactions, seeds, ownAddresses } }) =>
+      reactions.introductions.start(
+        seeds().filter((seed) => !ownAddresses().includes(seed)),
+      )
+    ),
     gossip: effect(({ context, outbox }) => {
       const { state, answers, seeds, ownAddresses } = context;
       const { registry, settings: { port }, ambient } = state;
@@ -76,10 +82,15 @@ export const unicastMachine = setup({
       };
       const targets = new Set([
         ...gossipTargets(choice, ambient.random),
+        ...context.reactions.introductions.indirect(),
         ...overdueTargets(registry.table.all(), state.settings, nowMs),
       ]);
       const presence = answers.presence(nowMs);
       for (const target of targets) post(presence, target, context, outbox);
+    }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
     }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");
@@ -108,7 +119,10 @@ export const unicastMachine = setup({
       description: "The port is not open yet.",
       tags: "waiting",
       on: {
-        "socket.ready": { target: "gossiping", actions: "rememberSocket" },
+        "socket.ready": {
+          target: "gossiping",
+          actions: ["rememberSocket", "greet"],
+        },
       },
     },
     gossiping: {
@@ -126,6 +140,8 @@ export const unicastMachine = setup({
         "digestUnsubscribe.received": { actions: "answer" },
         "digestForwardedAck.received": { actions: "answer" },
         "digestExit.received": { actions: "answer" },
+        "frames.received": { actions: "answer" },
+        "frames.send": { actions: "sendFrames" },
         "own.received": { actions: "answer" },
         "envelope.send": { actions: "sendEnvelope" },
         "member.changed": { actions: "notifyClients" },

@@ -1,0 +1,252 @@
+/**
+ * Sends events in order to any number of recipients, and keeps them until each has acknowledged them.
+ *
+ * The events of a turn form batches, which are cut into segments. Each recipient has a stream with its own sequence
+ * numbers and window.
+ *
+ * @module
+ */
+import {
+  BATCH_EVENTS_MAX,
+  BatchWriter,
+  type StreamEvent,
+} from "../../../wire/gossiperl/batch.ts";
+import type { AckFrame } from "../../../wire/gossiperl/frames.ts";
+import {
+  DATA_FRAME_BYTES,
+  RECIPIENT_BYTES,
+} from "../../../wire/gossiperl/trailer.ts";
+import type { DropReason } from "../redelivery.ts";
+import { gap, type QueuedSegment, Stream, type TakenEvent } from "./stream.ts";
+import {
+  recipientsMax,
+  Transmitter,
+  type TransmitterHost,
+} from "./transmitter.ts";
+
+export interface SenderHost extends TransmitterHost {
+  /** The largest frame that fits into a packet. */
+  frameBytesMax(): number;
+  dropped(event: StreamEvent, stream: Stream, reason: DropReason): void;
+}
+
+/** The first segment of a batch has room for an event's type and id. */
+const segmentBytesMin = 512;
+
+/** Estimated memory for an event without its payload, and for a segment in one stream. */
+const eventBytes = 512;
+const slotBytes = 64;
+
+/** Time that a recipient which answers has for an event before newer ones may replace it, in ms. */
+const replaceAfterMs = 5_000;
+
+/** Room made at once. Dropping one event for each new one would keep cutting off what is being sent. */
+const freedBytes = 1_024 * 1_024;
+
+/** Events that share a batch expire together, so they must be about equally old. */
+const batchSpanMs = 500;
+
+export class Sender {
+  readonly #transmitter: Transmitter;
+  readonly #host: SenderHost;
+  /** The streams that keep segments. */
+  readonly #busy = new Set<Stream>();
+  readonly #waits: { order: number; readonly done: () => void }[] = [];
+  /** The open batch, and its recipients. */
+  readonly #writer = new BatchWriter();
+  readonly #masks = new Map<Stream, number>();
+  #openedAtMs = 0;
+  #batches = 0;
+  #segments = 0;
+  #bytes = 0;
+
+  constructor(host: SenderHost) {
+    this.#host = host;
+    this.#transmitter = new Transmitter(host);
+  }
+
+  /** Estimated memory of all kept events. */
+  get bytes(): number {
+    return this.#bytes;
+  }
+
+  /** Segments that were sent again, in all streams. */
+  get retransmissions(): number {
+    return this.#transmitter.retransmissions;
+  }
+
+  get isIdle(): boolean {
+    return this.#masks.size + this.#busy.size + this.#waits.length === 0;
+  }
+
+  /** Starts beyond the sequence numbers of all earlier streams, which the recipient may remember. */
+  open(to: number, via: number = to): Stream {
+    return new Stream(to, via, this.#segments);
+  }
+
+  /** Whether there is room for an event, after dropping what absent or slow recipients have kept waiting. */
+  makeRoom(bytesMax: number, nowMs: number): boolean {
+    if (this.#bytes < bytesMax) return true;
+    while (this.#bytes > bytesMax - freedBytes) {
+      const stream = this.#furthestBehind(nowMs);
+      if (!stream) break;
+      this.#dropOldest(stream, "queue_full", nowMs);
+    }
+    return this.#bytes < bytesMax;
+  }
+
+  /** Queues an event that was published at `atMs`. */
+  add(event: StreamEvent, streams: readonly Stream[], atMs: number): void {
+    if (streams.length === 0) return;
+    if (!this.#fits(event, streams, atMs)) this.#seal();
+    if (this.#writer.count === 0) {
+      this.#batches++;
+      this.#openedAtMs = atMs;
+    }
+    const bit = 1 << this.#writer.count;
+    this.#writer.add(event);
+    for (const stream of streams) {
+      this.#masks.set(stream, (this.#masks.get(stream) ?? 0) | bit);
+    }
+  }
+
+  /** Queues earlier events. Callers of `whenSettled` wait for these too. */
+  addEarlier(events: readonly TakenEvent[], stream: Stream): void {
+    if (events.length === 0) return;
+    for (const { event, atMs } of events) this.add(event, [stream], atMs);
+    for (const wait of this.#waits) wait.order = this.#batches;
+  }
+
+  /** Tells a recipient that it may have missed events. */
+  addGap(stream: Stream): void {
+    if (stream.hasGap) return;
+    this.#seal();
+    this.#segments++;
+    stream.push(gap, 0);
+    this.#busy.add(stream);
+  }
+
+  /** Removes a stream's events of these types, or all of them. */
+  take(stream: Stream, types?: ReadonlySet<string>): readonly TakenEvent[] {
+    this.#seal();
+    return stream.take(types);
+  }
+
+  /** Calls `done` once all recipients that answer have acknowledged what was added so far. */
+  whenSettled(done: () => void): void {
+    this.#waits.push({ order: this.#batches, done });
+  }
+
+  /** The streams with unacknowledged events. */
+  pending(): readonly Stream[] {
+    this.#seal();
+    return [...this.#busy].filter((stream) => stream.backlog() > 0);
+  }
+
+  /** Drops the events that are at least `ageMs` old. */
+  expire(ageMs: number, reason: DropReason, nowMs: number): void {
+    this.#seal();
+    for (const stream of this.#busy) {
+      while (stream.oldest && nowMs - stream.oldest.atMs >= ageMs) {
+        this.#dropOldest(stream, reason, nowMs);
+      }
+    }
+  }
+
+  acknowledge(stream: Stream, ack: AckFrame, nowMs: number): void {
+    this.#transmitter.acknowledge(stream, ack, nowMs);
+  }
+
+  /** Sends what is due. Returns when to call it again, in ms. */
+  run(nowMs: number): number {
+    // While no recipient has room, later turns may fill the batch.
+    for (const stream of this.#masks.keys()) {
+      if (stream.hasRoom(nowMs) || this.#waits.length > 0) this.#seal();
+    }
+    for (const stream of this.#busy) {
+      if (stream.isEmpty) this.#busy.delete(stream);
+    }
+    return this.#transmitter.run(this.#busy, nowMs);
+  }
+
+  /** Ends the waits of `whenSettled` that are over. Call it after `run`. */
+  settle(nowMs: number): void {
+    if (this.#waits.length === 0) return;
+    let order = Infinity;
+    for (const stream of this.#busy) {
+      if (stream.isAbsent(nowMs)) continue;
+      order = Math.min(order, stream.oldest?.order ?? Infinity);
+    }
+    while (this.#waits[0] && this.#waits[0].order < order) {
+      this.#waits.shift()!.done();
+    }
+  }
+
+  #segmentBytes(recipients: number): number {
+    const head = DATA_FRAME_BYTES +
+      RECIPIENT_BYTES * Math.min(recipients, recipientsMax);
+    return Math.max(segmentBytesMin, this.#host.frameBytesMax() - head);
+  }
+
+  #fits(event: StreamEvent, streams: readonly Stream[], atMs: number): boolean {
+    let recipients = this.#masks.size;
+    for (const stream of streams) if (!this.#masks.has(stream)) recipients++;
+    return this.#writer.count < BATCH_EVENTS_MAX &&
+      Math.abs(atMs - this.#openedAtMs) < batchSpanMs &&
+      this.#writer.bytesWith(event) <= this.#segmentBytes(recipients);
+  }
+
+  /** Cuts the open batch into segments, and appends them to the streams of its recipients. */
+  #seal(): void {
+    const { count } = this.#writer;
+    if (count === 0) return;
+    const bytes = this.#writer.finish();
+    const streams = [...this.#masks.keys()];
+    const size = this.#segmentBytes(streams.length);
+    const slotsCost = slotBytes * Math.ceil(bytes.length / size);
+    const cost = bytes.length + eventBytes * count;
+    let holders = streams.length;
+    this.#bytes += cost + slotsCost * holders;
+    const release = (): void => {
+      this.#bytes -= slotsCost + (--holders === 0 ? cost : 0);
+    };
+    const atMs = this.#openedAtMs;
+    const batch = { order: this.#batches, atMs, bytes, release };
+    const batchBytes = bytes.length;
+    for (let offset = 0; offset < batchBytes; offset += size) {
+      const body = bytes.subarray(offset, offset + size);
+      const segment: QueuedSegment = {
+        batch,
+        batchBytes,
+        offset,
+        body,
+        places: [],
+        state: "unsent",
+      };
+      this.#segments++;
+      this.#masks.forEach((mask, stream) => stream.push(segment, mask));
+    }
+    for (const stream of streams) this.#busy.add(stream);
+    this.#masks.clear();
+  }
+
+  /** The stream with the oldest events that newer ones may replace. */
+  #furthestBehind(nowMs: number): Stream | undefined {
+    let found: Stream | undefined;
+    for (const stream of this.#busy) {
+      const { oldest } = stream;
+      if (!oldest || oldest.order >= (found?.oldest?.order ?? Infinity)) {
+        continue;
+      }
+      const ageMsMin = stream.isAbsent(nowMs) ? batchSpanMs : replaceAfterMs;
+      if (nowMs - oldest.atMs >= ageMsMin) found = stream;
+    }
+    return found;
+  }
+
+  #dropOldest(stream: Stream, reason: DropReason, nowMs: number): void {
+    for (const event of stream.dropOldest(nowMs)) {
+      this.#host.dropped(event, stream, reason);
+    }
+  }
+}
