@@ -3,6 +3,7 @@
  *
  * - `ROOKERY_SEEDS=all` runs all of them on each runtime, or those that match the pattern in `ROOKERY_LAN_SCENES`.
  * - `ROOKERY_LAN_MS=12000` also checks the promised time, which needs a quiet machine.
+ * - `ROOKERY_LAN_JOBS` is the number of scenes at once; default 3.
  *
  * @module
  */
@@ -19,7 +20,7 @@ import { scenes } from "./lan/scenes.ts";
 const root = fileURLToPath(new URL("../..", import.meta.url));
 const program = "tests/interop/lan/box_program";
 const ignore = needs("ip", "nft", "openssl");
-const scenesAtOnce = 6;
+const scenesAtOnce = Number(Deno.env.get("ROOKERY_LAN_JOBS") ?? 3);
 const wanted = new RegExp(Deno.env.get("ROOKERY_LAN_SCENES") ?? "");
 const all = Object.keys(scenes).filter((name) => wanted.test(name));
 
@@ -89,6 +90,7 @@ async function play(runtime: Runtime, names: readonly string[]) {
         assert.doesNotMatch(printed(), /Requires \w+ access|crashed/);
       } catch (error) {
         failures.push(`${name}: ${error}\n${printed()}`);
+        lan.notes.push("failed");
       }
       console.log(name, lan.notes.join(", "));
     }
