@@ -95,6 +95,17 @@ Deno.test("two nodes with one member name cause one warning on each node that no
   }
 });
 
+Deno.test("a node whose datagrams come from two addresses is no clone", async () => {
+  const sim = simulation({ seed: 1 });
+  const events = await start(sim, 1, multicast);
+  await start(sim, 2, multicast);
+  for (let n = 0; n < 8; n++) {
+    await sim.advanceAsync(3_000);
+    sim.network.changeAddress(`10.0.0.${2 + n % 2}`, `10.0.0.${3 - n % 2}`);
+  }
+  assert.equal(count(events, "overlay_warning"), 0);
+});
+
 Deno.test("two clients with one name cause a warning, and a node that moves causes none", async () => {
   const sim = simulation({ seed: 1 });
   const events = await start(sim, 1, multicast);

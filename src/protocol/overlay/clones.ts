@@ -19,7 +19,7 @@ const stayMsMax = 60_000;
 
 interface Move {
   readonly from: string;
-  /** The id of the digest that caused it. */
+  /** The sender's session; for an older program, the id of its digest. */
   readonly id: string | undefined;
   readonly atMs: number;
   /** Moves in a row that led back; `signsMin` once the member needs no further warning. */
@@ -46,7 +46,7 @@ export class Clones {
     return this.#foreignDigests >= signsMin;
   }
 
-  /** Notes that the digest `id` has moved a member away from `former`. */
+  /** Notes that a datagram has moved a member away from `former`. */
   moved(
     member: MemberRecord,
     former: Endpoint,
@@ -55,7 +55,7 @@ export class Clones {
   ): void {
     const last = this.#moves.get(member);
     const from = textOf(former), to = textOf(member.endpoint);
-    // A node that shares two networks with this one sends each digest on both.
+    // A node that shares two networks with this one sends from both.
     if (last && last.id === id) {
       this.#moves.set(member, { ...last, returns: signsMin });
       return;

@@ -100,6 +100,7 @@ export class MemberRegistry {
     digest: Pick<Digest, "name" | "port" | "secret"> & { readonly id?: string },
     from: Origin,
     nowMs: number,
+    session?: number,
   ): DigestResult {
     const { name, port, secret, id } = digest;
     if (name === this.#settings.memberName) {
@@ -123,7 +124,9 @@ export class MemberRegistry {
     this.#markProven(known);
     const former = known.endpoint;
     this.table.move(known, from.address, port);
-    if (known.endpoint !== former) this.clones.moved(known, former, id, nowMs);
+    if (known.endpoint !== former) {
+      this.clones.moved(known, former, session?.toString() ?? id, nowMs);
+    }
     known.isOnOverlayPort = from.isOnOverlayPort;
     known.lastSeenAtMs = nowMs;
     known.heartbeat = secondsOf(this.#wallMs(nowMs));

@@ -159,7 +159,7 @@ export class Reactions {
     const kind = kindOf(side, from);
     const isOnOverlayPort = side === "overlay_port";
     const origin = { address: from.address, kind, isOnOverlayPort };
-    const result = registry.receive(digest, origin, nowMs);
+    const result = registry.receive(digest, origin, nowMs, trailer?.session);
     if (result.refusal === "own_name") {
       if (side === "group") this.#envelopes.echo = from;
       return nothing;
