@@ -4,13 +4,12 @@
  * @module
  */
 
-/** What later versions added, and `randomUUID`, which only secure contexts have. */
+/** What later versions added, and `randomUUID`, which only secure contexts have. Playwright itself needs `checkVisibility`. */
 const lacking = {
   "AbortSignal": "any",
   "ArrayBuffer.prototype": "transfer transferToFixedLength",
   "Blob.prototype": "bytes",
   "Crypto.prototype": "randomUUID",
-  "Element.prototype": "checkVisibility",
   "Error": "isError",
   "HTMLElement.prototype": "showPopover hidePopover togglePopover",
   "Iterator.prototype":
