@@ -369,3 +369,11 @@ Deno.test("steps that can't be read are shown as one line with the reason", () =
     "Its steps can't be read: disk I/O error",
   ]);
 });
+
+Deno.test("durable check --all fails if the module lacks a stored type", async () => {
+  await using store = await storeFile();
+  const file = fileURLToPath(new URL("durable_hosting.ts", import.meta.url));
+  assert.equal((await store.run("check", file, "--all")).code, 1);
+  await store.run("delete", "cart/1");
+  assert.equal((await store.run("check", file, "--all")).code, 0);
+});

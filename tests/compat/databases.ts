@@ -5,8 +5,11 @@
  */
 import { execFileSync } from "node:child_process";
 import { PostgresStore, SqliteStore } from "rookery/durable";
+import { copied } from "../operations/copying.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { released } from "./checkout.ts";
 
 /** `source` is the path or URL of a copy. `before` has the effect ids of the work that the release started, by label. */
 type Check = (
@@ -15,37 +18,51 @@ type Check = (
   before: Readonly<Record<string, string>>,
 ) => Promise<void>;
 
-/** Declares a test for each database in a folder. */
+/** The databases that an ordinary run also copies: the oldest, and one program of the latest release. */
+const alwaysCopied = ["stored/f6ccb7d9", `stored/work/${released}`];
+
+/** Declares a test for each database in a folder, and one after a copy to the other kind of database. */
 export function testDatabases(folder: string, check: Check): void {
   const parent = new URL(`${folder}/`, import.meta.url);
   for (const { name } of Deno.readDirSync(parent)) {
-    const file = new URL(name, parent);
-    const title = `the actors in ${folder}/${name} continue`;
-    const effectIds = () =>
-      JSON.parse(Deno.readTextFileSync(new URL(`${name}.json`, parent)));
-    if (name.endsWith(".sqlite")) {
-      Deno.test(title, async (t) => {
-        await using stack = new AsyncDisposableStack();
-        const temporary = await Deno.makeTempDir();
-        stack.defer(() => Deno.remove(temporary, { recursive: true }));
-        await Deno.writeFile(
-          `${temporary}/actors.db`,
-          await Deno.readFile(file),
-        );
-        await check(t, `${temporary}/actors.db`, effectIds());
-      });
-    } else if (name.endsWith(".pgdump")) {
-      const ignore = needs("postgres");
+    if (!/\.(sqlite|pgdump)$/.test(name)) continue;
+    const isDump = name.endsWith(".pgdump");
+    const copies = isFullRun ||
+      alwaysCopied.includes(`${folder}/${name.split(".")[0]}`);
+    for (const isCopied of copies ? [false, true] : [false]) {
+      const title = `the actors in ${folder}/${name} continue${
+        isCopied ? " after a copy" : ""
+      }`;
+      const ignore = (isDump || isCopied) && needs("postgres");
       Deno.test(title, { ignore }, async (t) => {
-        await using server = await PostgresServer.start();
-        const url = await server.newSchema();
-        execFileSync(whereIs("psql")!, ["--set=ON_ERROR_STOP=1", url], {
-          input: await Deno.readFile(file),
-        });
-        await check(t, url, effectIds());
+        await using stack = new AsyncDisposableStack();
+        const input = await Deno.readFile(new URL(name, parent));
+        let source = await newPlace(stack, isDump);
+        if (isDump) {
+          execFileSync(whereIs("psql")!, ["--set=ON_ERROR_STOP=1", source], {
+            input,
+          });
+        } else await Deno.writeFile(source, input);
+        if (isCopied) {
+          source = await copied(source, await newPlace(stack, !isDump));
+        }
+        const ids = await Deno.readTextFile(new URL(`${name}.json`, parent));
+        await check(t, source, JSON.parse(ids));
       });
     }
   }
+}
+
+async function newPlace(
+  stack: AsyncDisposableStack,
+  isPostgres: boolean,
+): Promise<string> {
+  if (isPostgres) {
+    return await stack.use(await PostgresServer.start()).newSchema();
+  }
+  const temporary = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(temporary, { recursive: true }));
+  return `${temporary}/actors.db`;
 }
 
 export function storeAt(source: string): PostgresStore | SqliteStore {

@@ -8,7 +8,7 @@ import { startTemple } from "./stored/streams/oracle.ts";
 const patient = { timeoutMs: 60_000 };
 
 testDatabases("stored/streams", async (t, source, before) => {
-  if (source.startsWith("postgres:")) {
+  if (t.name.endsWith(".pgdump continue")) {
     const marks = await sql(source, "SELECT * FROM durable_mark");
     assert(marks.length > 0, "the release has left no marks");
   }

@@ -19,8 +19,9 @@ import { storeCodes, useStore } from "./store.ts";
 
 export async function check(
   file: string,
-  { json = false, wake = false, ...source }: StoreOptions & {
+  { json = false, wake = false, all = false, ...source }: StoreOptions & {
     readonly wake?: boolean;
+    readonly all?: boolean;
   },
 ): Promise<number> {
   const types = await typesOf(file);
@@ -40,6 +41,7 @@ export async function check(
       if (!json) printReport(report, wake);
     }
     const unchecked = stored.filter((type) => !types.has(type));
+    if (all && unchecked.length > 0) isFitting = false;
     if (json) printJson({ ok: isFitting, types: reports, unchecked });
     else if (unchecked.length > 0) {
       console.log(printable(`Not in ${file}: ${unchecked.join(", ")}`));

@@ -1,5 +1,5 @@
 /**
- * Opens the store that `--store` names. Only `rookery durable migrate` creates or migrates tables.
+ * Opens the store that `--store` names. Only `migrate` and `copy` create or migrate tables.
  *
  * @module
  */
@@ -72,19 +72,32 @@ async function withStore(
 }
 
 async function storeIn({ store, schema }: StoreOptions): Promise<Store> {
-  const text = (await readText(store, "the secret")).replace(/\r?\n$/, "");
-  if (text === "") throw new UsageError("--store is empty");
+  const place = await placeIn(store, "--store");
+  return withUsageErrors(() => storeAt(place, { schema }));
+}
+
+/** Reads an option that names a store. Only the file of `--to` may be new. */
+export async function placeIn(
+  given: string,
+  option: "--store" | "--from" | "--to",
+): Promise<Place> {
+  const text = (await readText(given, "the secret")).replace(/\r?\n$/, "");
+  if (text === "") throw new UsageError(`${option} is empty`);
+  const place = withUsageErrors(() => placeOf(text));
+  refuseMissing(place, option === "--to");
+  return place;
+}
+
+function withUsageErrors<Result>(work: () => Result): Result {
   try {
-    const place = placeOf(text);
-    refuseMissing(place);
-    return storeAt(place, { schema });
+    return work();
   } catch (error) {
     throw error instanceof TypeError ? new UsageError(error.message) : error;
   }
 }
 
 /** @throws {UsageError} If a permission or the file is missing. */
-function refuseMissing(place: Place): void {
+function refuseMissing(place: Place, mayBeNew: boolean): void {
   if ("url" in place) {
     const { address: host, isAmbiguous } = place.url;
     if (host === undefined || isPermitted({ name: "net", host })) return;
@@ -102,5 +115,7 @@ function refuseMissing(place: Place): void {
     );
   }
   // Otherwise, a mistyped name would create an empty file.
-  if (!existsSync(path)) throw new UsageError(`There is no file ${shown}`);
+  if (!mayBeNew && !existsSync(path)) {
+    throw new UsageError(`There is no file ${shown}`);
+  }
 }

@@ -15,9 +15,11 @@ const BYTES_MAX = 2_300;
 /** Characters that stay readable. */
 const KEPT = 200;
 
-const MARK = "...#";
+export const MARK = "...#";
 
-export function hasLongValue({ id, value }: AppendRow): boolean {
+export function hasLongValue(
+  { id, value }: Pick<AppendRow, "id" | "value">,
+): boolean {
   return value.length > KEPT &&
     new TextEncoder().encode(typeOf(id) + value + id).length > BYTES_MAX;
 }

@@ -4,6 +4,7 @@
  * @module
  */
 import { type Addition, additions } from "../sql/additions.ts";
+import { UNFINISHED_COPY, UNFINISHED_REASON } from "../sql/unfinished_copy.ts";
 import type { Execute } from "./postgres_pool.ts";
 import { migrations } from "./postgres_schema.ts";
 
@@ -45,6 +46,9 @@ export async function findTables(
     }, "read")
     : [];
   const version = Number(row?.version ?? 0);
+  if (version === UNFINISHED_COPY) {
+    throw new Error(`Cannot use PostgreSQL: ${UNFINISHED_REASON}`);
+  }
   if (version > migrations.length) {
     throw new Error(
       `Cannot use PostgreSQL: a newer version of Rookery wrote the tables (schema ${version}, this version knows ${migrations.length})`,

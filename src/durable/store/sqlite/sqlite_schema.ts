@@ -5,6 +5,7 @@
  */
 import { type Addition, additions, isBasic } from "../sql/additions.ts";
 import type { Row } from "../sql/sql.ts";
+import { UNFINISHED_COPY, UNFINISHED_REASON } from "../sql/unfinished_copy.ts";
 
 /** The part of a database of `node:sqlite` that migrations use. */
 interface Database {
@@ -79,6 +80,7 @@ export function versionOf(database: Database): number {
   const [row] = all("SELECT max(version) AS version FROM durable_schema");
   const version = Number(row?.version ?? 0);
   if (version <= migrations.length) return version;
+  if (version === UNFINISHED_COPY) throw new Error(UNFINISHED_REASON);
   throw new Error(
     `a newer version of Rookery wrote it (schema ${version}, this version knows ${migrations.length})`,
   );
