@@ -8,6 +8,7 @@
  *     ├── scanner     wakes actors that are due
  *     ├── dispatcher  starts work that waits for limits
  *     ├── indexer     fills new fields in for existing actors
+ *     ├── auditor     reports overdue actors whose type has no host
  *     └── cleaner     deletes old actors and receipts
  *
  * @module

@@ -253,3 +253,44 @@ Deno.test({
       .waitFor();
   });
 });
+
+Deno.test({
+  name: "the busiest and the largest keys are listed, and lead to their actors",
+  ignore,
+}, async () => {
+  await using shown = await startInspectedNode({
+    durable: { store: new MemoryStore() },
+  });
+  const note = createMachine({
+    context: { text: "" },
+    on: { write: { actions: assign({ text: ({ event }) => event.text }) } },
+  });
+  shown.node.host("draft", note, { store: false });
+  shown.node.host("letter", note);
+  await using visit = await browser.visit(shown.loginAddress);
+  const { page } = visit;
+  for (const type of ["draft", "letter"]) {
+    await shown.node.actor(type, "<i>long").ask({
+      type: "write",
+      text: "x".repeat(50_000),
+    }, patiently);
+    using stack = new DisposableStack();
+    const write = () =>
+      shown.node.actor(type, "hot").send({ type: "write", text: "hi" });
+    stack.adopt(setInterval(write, 50), clearInterval);
+    await page.getByRole("button", { name: new RegExp(`^${type}`) }).first()
+      .click();
+    await page.getByText("Busiest and largest keys").click();
+    const firstOf = (name: string) =>
+      page.getByRole("region", { name }).getByRole("button").first();
+    await firstOf("Busiest").getByText("hot").waitFor();
+    assert.match(
+      await firstOf("Largest").innerText(),
+      /^<i>long\s0\/s · 50\.\d kB$/,
+    );
+    assert.deepEqual(await violations(page, "top keys"), []);
+    await visit.screenshot(`top-${type}`);
+    await firstOf("Largest").click();
+    await page.getByRole("heading", { name: /<i>long/ }).waitFor();
+  }
+});

@@ -65,8 +65,9 @@ function durableHostOf(
 ): string | undefined {
   // Each node counts its own pages.
   if (request.what === "types" || request.what === "pages") return undefined;
+  if (request.what === "top" && request.isLocal) return undefined;
   const type = "id" in request ? partsOf(request.id)[0] : request.type;
-  const savers = request.what === "list" || request.what === "save"
+  const savers = ["list", "save", "top"].includes(request.what)
     ? hostsOf(node, savedEntry(type))
     : [];
   const hosts = [...hostsOf(node, type), ...savers];

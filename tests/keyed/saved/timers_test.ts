@@ -153,12 +153,23 @@ Deno.test("work that has waited for an overdue timer continues after it", async 
   assert.deepEqual(seen, ["timer", "promise", "a", "b", "bid"]);
 });
 
+Deno.test("keys make room for each other's timers", async () => {
+  await using all = new SavingNodes();
+  let fired = 0;
+  const node = await all.saving(auction(() => fired++), { keysMax: 2 });
+  for (let key = 0; key < 20; key++) await all.ask(node, `${key}`, bid);
+  await all.pass(15_000);
+  assert.equal(fired, 20);
+  assert.deepEqual(all.seen("state_warning"), []);
+  assert.equal(node.keyed.count("room"), 2);
+});
+
 Deno.test("a timer that keysMax keeps from firing causes a warning", async () => {
   await using all = new SavingNodes();
   const machine = auction(() => {}), first = await all.saving(machine);
   for (const key of "123") await all.ask(first, key, bid);
   await all.settle(first.stop());
-  await all.saving(machine, { keysMax: 1 });
+  await all.saving(machine, { keysMax: 1, singleton: "main" });
   await all.pass(6_000);
   const [warning, ...more] = all.seen("state_warning");
   assert.match(warning.message, /timers.*keysMax is 1/);

@@ -21,6 +21,7 @@ import { CHECKS_UNSEEN, dueOf } from "../append_rows.ts";
 import type { Deleted, DeletedPage, Forgotten } from "../forgetting.ts";
 import { commitOf } from "../legacy/copied_appends.ts";
 import type { StateFilter } from "../state_filter.ts";
+import type { SamplePage } from "../surveys.ts";
 import { MemoryQueues } from "./memory_queues.ts";
 
 interface Row extends Omit<Listed, "terms"> {
@@ -132,6 +133,30 @@ export class MemoryStore extends MemoryQueues implements DurableStore {
       }
     }
     return Promise.resolve(pageOf(due, limit, after));
+  }
+
+  /** @internal */
+  findOverdue(
+    untilMs: number,
+    except: readonly string[],
+  ): Promise<readonly string[]> {
+    const due = this.#rows.values().filter(({ id, dueAtMs }) =>
+      dueAtMs !== null && dueAtMs <= untilMs && !this.headOf(id)?.holder
+    );
+    const ids = [...due, ...this.inboxDue()].map(({ id }) => id);
+    return Promise.resolve(
+      ids.filter((id) => !except.includes(id.slice(0, id.indexOf("/")))),
+    );
+  }
+
+  /** @internal */
+  sampleActors(type: string): Promise<SamplePage> {
+    const actors = [...this.#rows.values()]
+      .filter(({ id, status }) =>
+        id.startsWith(`${type}/`) && status !== "deleted"
+      )
+      .map(({ id, state, steps }) => ({ id, size: state.length, steps }));
+    return Promise.resolve({ actors, last: undefined });
   }
 
   list(query: ListQuery): Promise<readonly Listed[]> {

@@ -16,6 +16,7 @@ import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
 import { pilesOf } from "./piles.ts";
 import { RetryAll } from "./retry_all.tsx";
 import { useUpdates } from "./updates.ts";
+import { Top } from "../keyed/top_keys.tsx";
 import { node, selectDurable } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { nowSlow } from "../shell/ticks.ts";
@@ -138,6 +139,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
           field.current!.scrollIntoView();
         }}
       />
+      <Top type={name} />
       <label class="durable-search" ref={field}>
         <Icon name="search" />
         <input

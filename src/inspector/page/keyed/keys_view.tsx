@@ -18,6 +18,7 @@ import { agoText, countOf, countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
 import { type Place, placesAfter } from "./moves.ts";
 import { type Saves, useSaves } from "./saves.ts";
+import { Top } from "./top_keys.tsx";
 
 /** Short enough to see keys move, in ms. */
 const pauseMs = 1_000;
@@ -65,6 +66,7 @@ export function KeysView(
           </p>
         </div>
       </header>
+      <Top type={type} />
       <label class="durable-search">
         <Icon name="search" />
         <input

@@ -1,0 +1,70 @@
+/**
+ * Reports stored actors that are overdue while no process on the store hosts their type, as after a change of its name.
+ *
+ * Each type is reported once, until it has had a host again. One that had a host at the previous check may only be restarting.
+ *
+ * @module
+ */
+import type { Clock } from "../../ports/world.ts";
+import { actorOfRecipient, CREATIONS } from "../format/creations.ts";
+import { partsOf } from "../format/message.ts";
+import type { StoreAccess } from "../store/store_access.ts";
+import { hasSurveys } from "../store/surveys.ts";
+
+/** Time that a program gets to host its types, the time between two checks, and the least delay of an overdue actor, in ms. */
+const START_MS = 7_000, CHECK_MS = 60_000, OVERDUE_MS = 3_000;
+
+interface UnhostedParts {
+  readonly clock: Clock;
+  readonly access: StoreAccess;
+  /** The durable and saved types of all processes on the store. */
+  hosted(): readonly string[];
+  /** For how long a simulated node has nothing to do, in ms. */
+  lullMs(): number;
+  warn(message: string): void;
+}
+
+export class Unhosted {
+  readonly #parts: UnhostedParts;
+  readonly #reported = new Set<string>();
+  #hostedBefore: readonly string[] = [];
+  #checkAtMs: number | undefined;
+
+  constructor(parts: UnhostedParts) {
+    this.#parts = parts;
+  }
+
+  /** Returns the time until the next call, in ms. */
+  async check(): Promise<number> {
+    const { clock, hosted, lullMs, warn } = this.#parts, nowMs = clock.nowMs();
+    this.#checkAtMs ??= nowMs + START_MS;
+    if (nowMs < this.#checkAtMs) return this.#checkAtMs - nowMs;
+    this.#checkAtMs = nowMs + CHECK_MS;
+    const before = this.#hostedBefore;
+    this.#hostedBefore = hosted();
+    for (const type of this.#hostedBefore) this.#reported.delete(type);
+    for (const id of await this.#dueWithin(-OVERDUE_MS)) {
+      const [type] = partsOf(id);
+      if (this.#reported.has(type) || before.includes(type)) continue;
+      this.#reported.add(type);
+      warn(
+        `No node on this store hosts the type "${type}", so the timers, work and events of ${id} and others of that type wait. Host it under that name, or delete its actors. See "Renaming a type" in docs/reference/maintenance.md`,
+      );
+    }
+    const ms = lullMs();
+    const isCalm = ms > CHECK_MS && (await this.#dueWithin(ms)).length === 0;
+    return isCalm ? ms : CHECK_MS;
+  }
+
+  async #dueWithin(ms: number): Promise<readonly string[]> {
+    const { clock, access: { store }, hosted } = this.#parts;
+    if (!hasSurveys(store)) return [];
+    const except = [...new Set([...hosted(), ...this.#reported])]
+      .flatMap((type) => [type, CREATIONS + type]);
+    const found = await store.findOverdue(
+      Math.floor(clock.wallMs() + ms),
+      except,
+    );
+    return found.map(actorOfRecipient);
+  }
+}

@@ -1,0 +1,83 @@
+/**
+ * Makes room for a key at `keysMax`: the idle key whose last call is oldest stops, as it would after `idleMs`. It no longer
+ * counts while its last save is under way. A new key waits while keys wait for the store, and fails only if all are in use.
+ *
+ * @module
+ */
+import type { Clock } from "../../ports/world.ts";
+import type { Copies } from "../copies.ts";
+import type { Copy } from "../copy.ts";
+import type { Room } from "./hooks.ts";
+import type { Waits } from "./waits.ts";
+
+/** Limit of the keys that wait for their last save. */
+const LEAVING_MAX = 256;
+
+/** A search that finds nothing is followed by a pause of 1 ms for so many keys, so that refused calls stay cheap. */
+const KEYS_PER_MS = 200;
+
+interface EvictionsParts {
+  readonly clock: Clock;
+  readonly copies: Copies;
+  readonly waits: Waits;
+}
+
+export class Evictions {
+  readonly #parts: EvictionsParts;
+  /** The least recently used first. */
+  readonly #byUse = new Set<Copy>();
+  readonly #leaving = new Set<Copy>();
+  #failure: { readonly room: Room; readonly untilMs: number } | undefined;
+
+  constructor(parts: EvictionsParts) {
+    this.#parts = parts;
+  }
+
+  used(copy: Copy): void {
+    this.#byUse.delete(copy);
+    this.#byUse.add(copy);
+  }
+
+  removed(copy: Copy): void {
+    this.#byUse.delete(copy);
+    this.#leaving.delete(copy);
+  }
+
+  makeRoom(): Room {
+    const { copies } = this.#parts, leaving = this.#leaving;
+    // A call may have restarted them.
+    for (const copy of leaving) if (!copy.save?.leaving) leaving.delete(copy);
+    const isFull = (): boolean =>
+      copies.size - leaving.size >= copies.type.keysMax;
+    if (!isFull()) return "free";
+    if (leaving.size >= LEAVING_MAX) return "soon";
+    const room = this.#evict();
+    // After a handover the host may be above its limit. This brings it back.
+    if (room === "free" && isFull()) this.#evict();
+    return room;
+  }
+
+  #evict(): Room {
+    const { copies, waits, clock } = this.#parts, nowMs = clock.nowMs();
+    if (this.#failure && nowMs < this.#failure.untilMs) {
+      return this.#failure.room;
+    }
+    let room: Room = "none";
+    for (const copy of this.#byUse.values().take(this.#byUse.size)) {
+      // A key that can't stop is in use, so the next search needn't look at it first.
+      this.used(copy);
+      if (copies.isSingleton(copy.id)) continue;
+      if (copy.isPacked || !copy.save?.mayStep || waits.has(copy.id)) {
+        room = "soon";
+      } else if (copy.isIdle) {
+        copies.stopIdle(copy);
+        if (!copy.isPacked) continue;
+        this.#leaving.add(copy);
+        return "free";
+      }
+    }
+    const untilMs = nowMs + Math.floor(copies.size / KEYS_PER_MS);
+    this.#failure = { room, untilMs };
+    return room;
+  }
+}
