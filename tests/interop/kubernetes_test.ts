@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { DnsServer } from "../support/dns_server.ts";
+import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
 // Loads the program's dependencies with the test's, because the host has no network access.
@@ -16,7 +17,7 @@ const root = new URL("../../", import.meta.url);
 
 Deno.test({
   name:
-    "the manifests for Kubernetes start nodes that discover each other, pass their probes and end by SIGTERM",
+    "the manifests for Kubernetes start a program that passes its probes, and keeps its keys through a rollout with a new cookie",
   ignore: needs("ip", "dnsmasq", "curl"),
 }, async () => {
   const manifests = await Deno.readTextFile(
@@ -35,23 +36,29 @@ Deno.test({
   await using dns = await DnsServer.start(server!, pods);
   await dns.set("rookery.default.svc", pods.map(({ address }) => address));
   await using secret = await mountSecret("a long random text");
-  const nodes = pods.map((pod) => startPod(pod, command, secret.path));
-  await using first = nodes[0]!;
-  await using second = nodes[1]!;
-  await Promise.all([
-    waitForLog(first, { event: "node_up", node: `web@${pods[1]!.address}` }),
-    waitForLog(second, { event: "node_up", node: `web@${pods[0]!.address}` }),
-  ]);
-  for (const probe of probes) {
-    // The kubelet is on another host, and doesn't check the certificate.
-    await server!.run(["curl", "-sSkf", probe(pods[0]!.address)]);
+  // The kubelet is on another host.
+  const get = (url: string) => server!.run(["curl", "-sSf", url]);
+  const ready = ({ address }: Host) =>
+    eventually(async () => {
+      for (const probe of probes) await get(probe(address));
+    });
+  async function visit({ address }: Host, count: number): Promise<void> {
+    const counts = await get(`http://${address}:3000/[1-8]`);
+    assert.deepEqual(counts.trim().split("\n"), Array(8).fill(`${count}`));
   }
+
+  await using first = startPod(pods[0]!, command, secret.path);
+  await ready(pods[0]!);
+  await visit(pods[0]!, 1);
+  await Deno.writeTextFile(`${secret.path}/cookie`, "another long random text");
+  first.kill("SIGHUP");
+  await first.waitFor(/reloaded/);
+  await using _second = startPod(pods[1]!, command, secret.path);
+  await ready(pods[1]!);
+  await visit(pods[1]!, 2);
   first.kill("SIGTERM");
   assert.equal((await first.status).code, 0);
-  await waitForLog(second, {
-    event: "node_down",
-    node: `web@${pods[0]!.address}`,
-  });
+  await visit(pods[1]!, 3);
 });
 
 /** The items of a list in the manifests. */
@@ -79,19 +86,8 @@ function startPod(
     part.replace("$(POD_IP)", pod.address).replace("/etc/rookery", secrets)
   );
   assert.equal(program, "deno");
-  // Logs go to standard error, and the test waits for standard output.
-  const merged = ["sh", "-c", 'exec "$@" 2>&1', "sh", Deno.execPath()];
-  return pod.spawn([...merged, ...args], { cwd: fileURLToPath(root) });
-}
-
-/** Waits for a line of the log with these fields. */
-async function waitForLog(
-  node: RunningProcess,
-  fields: Readonly<Record<string, string>>,
-): Promise<void> {
-  const wanted = Object.entries(fields)
-    .map(([name, value]) => `"${name}":"${value}"`);
-  await node.waitFor((line) => wanted.every((each) => line.includes(each)));
+  const cwd = fileURLToPath(new URL("docs/examples/service", root));
+  return pod.spawn([Deno.execPath(), ...args], { cwd });
 }
 
 /** A folder as Kubernetes mounts a secret: its files are links. */

@@ -1,0 +1,77 @@
+/**
+ * A program to deploy. It counts the visits of each path, serves its probes, reloads its cookie and stops gracefully.
+ *
+ * Usage: main.ts --cookie-file FILE [--name web@ADDRESS --dns NAME]
+ *
+ * @module
+ */
+import { readFile } from "node:fs/promises";
+import { createServer } from "node:http";
+import process from "node:process";
+import { parseArgs } from "node:util";
+import { type ByKey, startNode } from "rookery";
+import { assign, createMachine } from "xstate";
+
+const { name, dns, "cookie-file": cookieFile } = parseArgs({
+  options: {
+    "cookie-file": { type: "string", default: "/etc/rookery/cookie" },
+    name: { type: "string" },
+    dns: { type: "string" },
+  },
+}).values;
+
+const page = createMachine({
+  context: { visits: 0 },
+  on: {
+    visit: { actions: assign({ visits: ({ context }) => context.visits + 1 }) },
+  },
+});
+
+async function readDistribution() {
+  const cookie = (await readFile(cookieFile, "utf8")).trim();
+  return { cookie, port: 9100, connect: dns ? [{ dns }] : [] };
+}
+
+const node = await startNode<{ page: ByKey<typeof page> }>({
+  name,
+  wait_for_network: true,
+  topologies: dns ? {} : { gossip: {} },
+  distribution: await readDistribution(),
+});
+node.host("page", page, { store: false, idleMs: 3_600_000 });
+node.closed.catch((error) => {
+  console.error(error);
+  process.exit(1); // the platform restarts the program
+});
+
+const server = createServer(async ({ url = "/" }, response) => {
+  if (url === "/livez") return response.end();
+  if (url === "/readyz") {
+    return response.writeHead(node.health().isReady ? 200 : 503).end();
+  }
+  try {
+    const { context } = await node.actor("page", url).ask({ type: "visit" });
+    response.end(`${context.visits}\n`);
+  } catch (error) {
+    console.error(error);
+    response.writeHead(503).end();
+  }
+}).listen(3000);
+
+process.on("SIGHUP", async () => {
+  try {
+    await node.reconfigureDistribution(await readDistribution());
+    console.log("The cookie is reloaded");
+  } catch (error) {
+    console.error("The cookie stays as it was:", error);
+  }
+});
+
+process.once("SIGTERM", async () => {
+  await new Promise((resolve) => {
+    server.close(resolve);
+    setTimeout(resolve, 5_000);
+  });
+  await node.stop(); // its keys move to the other nodes
+  process.exit();
+});
