@@ -17,6 +17,7 @@ import {
   storm,
   tokens,
 } from "./trial_connection/fault_scenes.ts";
+import { cookies } from "./trial_connection/cookies_scene.ts";
 import { gaps } from "./trial_connection/gaps_scene.ts";
 import { listeners } from "./trial_connection/listeners_scene.ts";
 import { logins } from "./trial_connection/logins_scene.ts";
@@ -30,6 +31,7 @@ import {
   subscriptions,
   views,
 } from "./trial_connection/traffic_scenes.ts";
+import { votes } from "./trial_connection/votes_scene.ts";
 import { worldOf } from "./trial_connection/world.ts";
 
 const scenes = [
@@ -51,6 +53,8 @@ const scenes = [
   revocations,
   finished,
   predictions,
+  votes,
+  cookies,
 ];
 
 for (const [at, play] of scenes.entries()) {
