@@ -117,7 +117,7 @@ for (const cipher of ["aes-256-cbc", "aes-256-gcm"] as const) {
         return client;
       }
       void collect(far.overlays.subscribe("town", ["up"]), atNode);
-      let client = await connect({}), timer: unknown;
+      let client = await connect({}), timer: object | undefined;
       function publish() {
         const fields = [{
           id: 1,

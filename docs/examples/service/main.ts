@@ -21,6 +21,7 @@ const { name, dns, "cookie-file": cookieFile } = parseArgs({
 }).values;
 
 const page = createMachine({
+  types: { events: {} as { type: "visit" } },
   context: { visits: 0 },
   on: {
     visit: { actions: assign({ visits: ({ context }) => context.visits + 1 }) },

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import { setTimeout as sleep } from "node:timers/promises";
 import { CopyRefused, copyStore } from "../../durable/store/copy/copy_store.ts";
+import { realClock } from "../../ports/clock.ts";
 import type { CopyOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";
@@ -27,7 +27,7 @@ export async function copy(options: CopyOptions): Promise<number> {
     const rows = await copyStore(from, to, {
       wait(ms, leftMs) {
         show(`Checking for running nodes: ${Math.ceil(leftMs / 1_000)} s left`);
-        return sleep(ms);
+        return new Promise((resolve) => realClock.setTimeout(resolve, ms));
       },
       progress: (table, rows, total) =>
         show(`${table}: ${rows} of ${total} rows`, rows === total),

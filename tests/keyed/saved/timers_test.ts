@@ -159,7 +159,7 @@ Deno.test("keys make room for each other's timers", async () => {
   const node = await all.saving(auction(() => fired++), { keysMax: 2 });
   for (let key = 0; key < 20; key++) await all.ask(node, `${key}`, bid);
   await all.pass(15_000);
-  assert.equal(fired, 20);
+  assert.equal(fired, 2 * 20);
   assert.deepEqual(all.seen("state_warning"), []);
   assert.equal(node.keyed.count("room"), 2);
 });
