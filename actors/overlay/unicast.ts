@@ -6,7 +6,10 @@
  */
 import { type AnyActorLogic, assertEvent, assign, setup } from "xstate";
 import { effect } from "../../src/otp/mod.ts";
-import { gossipTargets } from "../../src/protocol/overlay/seeds.ts";
+import {
+  gossipTargets,
+  overdueTargets,
+} from "../../src/protocol/overlay/seeds.ts";
 import type { MemberChanged } from "./member.ts";
 import {
   assertReceived,
@@ -19,6 +22,7 @@ import {
   post,
   react,
   relayTo,
+  sendFrames,
 } from "./effects.ts";
 import { socketMachine, type SocketNotice } from "../socket.ts";
 
@@ -59,6 +63,11 @@ export const unicastMachine = setup({
       assertReceived(event);
       react("unicast", event, context, outbox);
     }),
+    greet: effect(({ context: { reactions, seeds, ownAddresses } }) =>
+      reactions.introductions.start(
+        seeds().filter((seed) => !ownAddresses().includes(seed)),
+      )
+    ),
     gossip: effect(({ context, outbox }) => {
       const { state, answers, seeds, ownAddresses } = context;
       const { registry, settings: { port }, ambient } = state;
@@ -71,9 +80,17 @@ export const unicastMachine = setup({
         ownAddresses: ownAddresses(),
         port,
       };
-      for (const target of gossipTargets(choice, ambient.random)) {
-        post(answers.presence(nowMs), target, context, outbox);
-      }
+      const targets = new Set([
+        ...gossipTargets(choice, ambient.random),
+        ...context.reactions.introductions.indirect(),
+        ...overdueTargets(registry.table.all(), state.settings, nowMs),
+      ]);
+      const presence = answers.presence(nowMs);
+      for (const target of targets) post(presence, target, context, outbox);
+    }),
+    sendFrames: effect(({ context, outbox, event }) => {
+      assertEvent(event, "frames.send");
+      sendFrames(event, context, outbox);
     }),
     sendEnvelope: effect(({ context, outbox, event }) => {
       assertEvent(event, "envelope.send");
@@ -102,7 +119,10 @@ export const unicastMachine = setup({
       description: "The port is not open yet.",
       tags: "waiting",
       on: {
-        "socket.ready": { target: "gossiping", actions: "rememberSocket" },
+        "socket.ready": {
+          target: "gossiping",
+          actions: ["rememberSocket", "greet"],
+        },
       },
     },
     gossiping: {
@@ -120,6 +140,8 @@ export const unicastMachine = setup({
         "digestUnsubscribe.received": { actions: "answer" },
         "digestForwardedAck.received": { actions: "answer" },
         "digestExit.received": { actions: "answer" },
+        "frames.received": { actions: "answer" },
+        "frames.send": { actions: "sendFrames" },
         "own.received": { actions: "answer" },
         "envelope.send": { actions: "sendEnvelope" },
         "member.changed": { actions: "notifyClients" },
