@@ -2,18 +2,19 @@ import assert from "node:assert/strict";
 import { startNode } from "../../../mod.ts";
 import { simulation } from "../../../src/sim/mod.ts";
 import { gathered } from "../../overlays/worlds.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 
 const symmetric_key = "32 random characters, not a word";
+const count = isFullRun ? 100 : 35;
 const types = Array.from({ length: 1_000 }, (_, n) => `sensor/${n}`);
 
 for (const kind of ["multicast", "unicast"]) {
   scenario(
-    `100 ${kind} nodes with 1,000 types deliver everything in order`,
+    `${count} ${kind} nodes with 1,000 types deliver everything in order`,
     async (seed) => {
       const sim = simulation({ seed });
       const nodes = await sim.settle(
-        Promise.all(Array.from({ length: 100 }, (_, n) => {
+        Promise.all(Array.from({ length: count }, (_, n) => {
           const ip = `10.0.0.${n + 1}`;
           const way = kind === "multicast"
             ? { multicast: { ip: "239.255.1.1" } }
@@ -30,7 +31,7 @@ for (const kind of ["multicast", "unicast"]) {
       );
       sim.advance(kind === "multicast" ? 300 : 10_000);
       sim.network.setConditions({ lossRate: 0.05 });
-      for (const type of types) nodes[99]!.overlays.publish("o", type, []);
+      for (const type of types) nodes.at(-1)!.overlays.publish("o", type, []);
       sim.advance(1_500);
       await sim.advanceAsync(0);
       assert.deepEqual(

@@ -26,6 +26,9 @@ const answerEveryMs = 20;
 const retryMsMin = 30;
 const retryMsMax = 2_000;
 
+/** Queries of other nodes that replace one of ours. Their answers go to the whole group. */
+const queriesPerOwn = 16;
+
 /** Sessions listed in a query. More don't fit into a packet, so those answer each query. */
 const knownMax = 256;
 
@@ -43,13 +46,19 @@ export class Announcer {
   #announced = 0;
   #announcedAtMs = -Infinity;
   #repeats = Infinity;
+  #queriesHeard = 0;
 
   constructor(host: AnnouncerHost) {
     this.#host = host;
   }
 
   /** Asks the nodes of the group whose subscriptions are unknown, and shows them ours. */
-  query(nowMs: number): void {
+  query(isFirst: boolean, nowMs: number): void {
+    if (!isFirst && this.#queriesHeard >= queriesPerOwn) {
+      this.#queriesHeard -= queriesPerOwn;
+      return;
+    }
+    this.#queriesHeard = 0;
     const { directory, output } = this.#host;
     const known = directory.nodes().filter(({ isKnown }) => isKnown)
       .slice(0, knownMax).map(({ session }) => session);
@@ -57,7 +66,9 @@ export class Announcer {
     this.#repeat(nowMs);
   }
 
-  answerQuery(nowMs: number): void {
+  receiveQuery(isKnown: boolean, nowMs: number): void {
+    this.#queriesHeard++;
+    if (isKnown || !this.#host.isMulticast()) return;
     if (nowMs - this.#announcedAtMs >= answerEveryMs) this.#repeat(nowMs);
   }
 

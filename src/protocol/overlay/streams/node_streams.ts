@@ -97,7 +97,7 @@ export class NodeStreams {
     this.greeting = new Greeting({
       greet: (isFirst, nowMs) => {
         this.#sendDigests(isFirst);
-        if (this.isMulticast()) this.#announcer.query(nowMs);
+        if (this.isMulticast()) this.#announcer.query(isFirst, nowMs);
       },
       unwanted: (event) => output.reportDropped(event, [], "no_subscriber"),
     }, ambient.nowMs());
@@ -256,9 +256,8 @@ export class NodeStreams {
     if (frame.kind === "ack") return this.#receiveAck(frame, link, nowMs);
     if (frame.kind === "page") return;
     if (frame.kind === "query") {
-      const isAsked = this.isMulticast() && !frame.known.includes(this.session);
-      if (isAsked) this.#announcer.answerQuery(nowMs);
-      return;
+      const isKnown = frame.known.includes(this.session);
+      return this.#announcer.receiveQuery(isKnown, nowMs);
     }
     if (frame.to !== this.session) return;
     if (frame.kind !== "sync") return this.router.receivePing(link, frame);
