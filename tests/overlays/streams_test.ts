@@ -419,3 +419,88 @@ Deno.test("a node learns 3,000 types of an older node, and reports an event that
   await world.sim.advanceAsync(1);
   assert.deepEqual(reasons(one), ["too_large"]);
 });
+
+Deno.test("a relay that reaches both nodes is found, and serves for longer than silent members are kept", async () => {
+  await using world = new Worlds();
+  const start = (ip: string) =>
+    world.node(ip, { ...unicast(ip), redelivery_age_max: 20 });
+  await start("10.0.0.1");
+  await start("10.0.0.2");
+  const east = await start("10.0.0.3");
+  const west = await start("10.0.0.4");
+  await world.sim.advanceAsync(1_000);
+  for (const ip of ["10.0.0.1", east.address]) {
+    world.sim.network.setLink(ip, west.address, { lossRate: 1 });
+    world.sim.network.setLink(west.address, ip, { lossRate: 1 });
+  }
+  const received = subscribe(west);
+  await world.sim.advanceAsync(1_000);
+  for (const text of numbers(10)) {
+    publish(east, text);
+    await world.sim.advanceAsync(500);
+    assert.equal(values(received).at(-1), text);
+    await world.sim.advanceAsync(3_000);
+  }
+});
+
+Deno.test("a lost probe doesn't delay the event after a pause", async () => {
+  await using world = new Worlds();
+  const { one, other, received } = await pair(world);
+  const { network } = world.sim;
+  network.setLink(other.address, one.address, {
+    delayMsMin: 40,
+    delayMsMax: 40,
+  });
+  publish(one, "0");
+  await world.sim.advanceAsync(5);
+  network.setLink(one.address, other.address, { lossRate: 1 });
+  await world.sim.advanceAsync(3_000);
+  network.setLink(one.address, other.address, null);
+  publish(one, "1");
+  await world.sim.advanceAsync(5);
+  assert.deepEqual(values(received), numbers(2));
+});
+
+Deno.test("a backlog outlasts a second crash, and a subscription that comes too late reports its gap", async () => {
+  await using world = new Worlds();
+  const { one, other } = await pair(world);
+  const start = () =>
+    world.node(other.address, multicast({ member_name: "other" }));
+  subscribe(other, "news");
+  await world.sim.advanceAsync(10);
+  world.sim.host(other.address).udp.kill();
+  publish(one, "kept");
+  publish(one, "lost", "news");
+  await start();
+  await world.sim.advanceAsync(100);
+  world.sim.host(other.address).udp.kill();
+  await world.sim.advanceAsync(30_000);
+  const third = await start();
+  const received = subscribe(third);
+  await world.sim.advanceAsync(30_000);
+  const gaps = () =>
+    third.events.filter(({ type }) => type === "digests_missed").length;
+  assert.deepEqual([values(received), reasons(one), gaps()], [["kept"], [
+    "unsubscribed",
+  ], 0]);
+  subscribe(third, "news");
+  await world.sim.advanceAsync(10);
+  assert.equal(gaps(), 1);
+});
+
+Deno.test("events that a loop reads just before it ends aren't reported as dropped", async () => {
+  await using world = new Worlds();
+  const { one } = await pair(world);
+  const subscription = (await world.client("10.0.0.1", "asker")).subscribe([
+    "reply",
+  ]);
+  const received = gathered(subscription);
+  for (const text of numbers(2)) {
+    await world.sim.advanceAsync(5);
+    publish(one, text, "reply");
+  }
+  await world.sim.advanceAsync(2);
+  subscription.close();
+  await world.sim.advanceAsync(100);
+  assert.deepEqual([values(received), reasons(one)], [numbers(2), []]);
+});

@@ -17,7 +17,6 @@ export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {
     timestamp: counter,
     isShared: flag,
     isUrgent: flag,
-    needsRelay: flag,
   };
   const recipient = fc.record({
     to: session,
@@ -36,7 +35,7 @@ export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {
       body,
       batchBytes: offset + body.length + rest,
     }));
-  return fc.oneof(
+  const frame: fc.Arbitrary<Frame> = fc.oneof(
     fc.record({
       kind: fc.constant("data" as const),
       ...header,
@@ -78,4 +77,12 @@ export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {
       to: session,
     }),
   );
+  const relay = fc.record({
+    kind: fc.constant("relay" as const),
+    from: session,
+    to: session,
+    revision,
+    frame,
+  });
+  return fc.oneof({ arbitrary: frame, weight: 6 }, relay);
 }

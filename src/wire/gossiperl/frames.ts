@@ -22,7 +22,8 @@ export type Frame =
   | PageFrame
   | SyncFrame
   | QueryFrame
-  | PingFrame;
+  | PingFrame
+  | RelayFrame;
 
 /** The frames that a node passes on between its clients and other nodes. */
 export type StreamFrame = DataFrame | AckFrame;
@@ -36,8 +37,6 @@ interface StreamHeader {
   readonly isShared: boolean;
   /** Whether unicast is in doubt, so that the frame and its answer take both paths. */
   readonly isUrgent: boolean;
-  /** Whether the node that receives the frame should only pass it on to its recipients' nodes. */
-  readonly needsRelay?: boolean;
 }
 
 /** One segment for one or more recipients. Without a segment, it is a probe. */
@@ -113,4 +112,14 @@ export interface QueryFrame {
 export interface PingFrame {
   readonly kind: "ping" | "pong";
   readonly to: number;
+}
+
+/** Takes a frame from one unicast node to another through a third. */
+export interface RelayFrame {
+  readonly kind: "relay";
+  readonly from: number;
+  readonly to: number;
+  /** The revision of the subscriptions of `from`. */
+  readonly revision: number;
+  readonly frame: Frame;
 }

@@ -31,13 +31,21 @@ export const RECIPIENT_BYTES = 18;
 const FRAME_HEAD_BYTES = 4;
 const SEGMENT_HEAD_BYTES = 8;
 
-const codes = { data: 1, ack: 2, page: 3, sync: 4, query: 5, ping: 6, pong: 7 };
+const codes = {
+  data: 1,
+  ack: 2,
+  page: 3,
+  sync: 4,
+  query: 5,
+  ping: 6,
+  pong: 7,
+  relay: 8,
+};
 
 const WANTS_ANSWER = 1;
 const SHARED = 2;
 const URGENT = 4;
 const HAS_MORE = 8;
-const NEEDS_RELAY = 16;
 
 /** The size of an encoded frame. */
 export function frameBytes(frame: Frame): number {
@@ -50,6 +58,8 @@ export function frameBytes(frame: Frame): number {
     case "page":
       return [frame.client, ...frame.types]
         .reduce((sum, text) => sum + textBytes(text), FRAME_HEAD_BYTES + 16);
+    case "relay":
+      return FRAME_HEAD_BYTES + 12 + frameBytes(frame.frame);
     case "sync":
       return FRAME_HEAD_BYTES + 8;
     case "query":
@@ -74,12 +84,7 @@ export function writeTrailer(writer: ThriftWriter, trailer: Trailer): void {
   writer.u32(trailer.session);
   writer.u16(trailer.clientPort);
   writer.u32(trailer.revision);
-  for (const frame of trailer.frames) {
-    writer.u8(codes[frame.kind]);
-    writer.u8(flagsOf(frame));
-    writer.u16(frameBytes(frame) - FRAME_HEAD_BYTES);
-    writeContent(writer, frame);
-  }
+  for (const frame of trailer.frames) writeFrame(writer, frame);
   writer.setU32(start - 8, writer.length - start);
   writer.setU32(start - 4, checksumOf(writer.view(), start, writer.length));
 }
@@ -106,12 +111,7 @@ export function readTrailer(
   const revision = reader.u32();
   const frames: Frame[] = [];
   while (reader.offset < last && !reader.error) {
-    const code = reader.u8();
-    const flags = reader.u8();
-    const end = reader.u16() + reader.offset;
-    const frame = readContent(reader, code, flags, end);
-    if (reader.offset > end) return undefined;
-    reader.advance(end - reader.offset);
+    const frame = readFrame(reader, true);
     if (frame) frames.push(frame);
   }
   if (reader.refusal || reader.offset > last) return undefined;
@@ -135,8 +135,7 @@ function flagsOf(frame: Frame): number {
     case "data":
     case "ack":
       return (frame.kind === "data" && frame.wantsAck ? WANTS_ANSWER : 0) |
-        (frame.isShared ? SHARED : 0) | (frame.isUrgent ? URGENT : 0) |
-        (frame.needsRelay ? NEEDS_RELAY : 0);
+        (frame.isShared ? SHARED : 0) | (frame.isUrgent ? URGENT : 0);
     case "sync":
       return (frame.wantsAnswer ? WANTS_ANSWER : 0) |
         (frame.isUrgent ? URGENT : 0);
@@ -145,6 +144,13 @@ function flagsOf(frame: Frame): number {
     default:
       return 0;
   }
+}
+
+function writeFrame(writer: ThriftWriter, frame: Frame): void {
+  writer.u8(codes[frame.kind]);
+  writer.u8(flagsOf(frame));
+  writer.u16(frameBytes(frame) - FRAME_HEAD_BYTES);
+  writeContent(writer, frame);
 }
 
 function writeContent(writer: ThriftWriter, frame: Frame): void {
@@ -168,6 +174,11 @@ function writeContent(writer: ThriftWriter, frame: Frame): void {
     case "sync":
       writer.u32(frame.to);
       return writer.u32(frame.revision);
+    case "relay":
+      writer.u32(frame.from);
+      writer.u32(frame.to);
+      writer.u32(frame.revision);
+      return writeFrame(writer, frame.frame);
     case "query":
       return frame.known.forEach((session) => writer.u32(session));
     case "ping":
@@ -190,6 +201,26 @@ function writeData(writer: ThriftWriter, frame: DataFrame): void {
   writer.u32(frame.segment.batchBytes);
   writer.u32(frame.segment.offset);
   writer.bytes(frame.segment.body);
+}
+
+function readFrame(reader: ThriftReader, mayRelay: boolean): Frame | undefined {
+  const code = reader.u8();
+  const flags = reader.u8();
+  const end = reader.u16() + reader.offset;
+  const frame = code === codes.relay && mayRelay
+    ? readRelay(reader)
+    : readContent(reader, code, flags, end);
+  if (reader.offset > end) reader.fail("truncated");
+  else reader.advance(end - reader.offset);
+  return frame;
+}
+
+function readRelay(reader: ThriftReader): Frame | undefined {
+  const from = reader.i32();
+  const to = reader.i32();
+  const revision = reader.u32();
+  const frame = readFrame(reader, false);
+  return frame && { kind: "relay", from, to, revision, frame };
 }
 
 function readContent(
@@ -238,7 +269,6 @@ function readData(reader: ThriftReader, flags: number, end: number): DataFrame {
     from,
     timestamp,
     isShared: (flags & SHARED) !== 0,
-    needsRelay: (flags & NEEDS_RELAY) !== 0,
     isUrgent: (flags & URGENT) !== 0,
     wantsAck: (flags & WANTS_ANSWER) !== 0,
     recipients,
@@ -262,7 +292,6 @@ function readAck(reader: ThriftReader, flags: number, end: number): AckFrame {
     from: reader.i32(),
     timestamp: readCounter(reader),
     isShared: (flags & SHARED) !== 0,
-    needsRelay: (flags & NEEDS_RELAY) !== 0,
     isUrgent: (flags & URGENT) !== 0,
     to: reader.i32(),
     next: readCounter(reader),

@@ -302,6 +302,9 @@ const rounds: Record<string, Round> = {
     const [east, west, hub] = bus.nodes.filter(isNew).toReversed();
     if (bus.isMulticast || !hub) return;
     setLinks(bus, east!.ip, west!.ip, { lossRate: 1 });
+    west!.types.set("c", bus.now());
+    bus.listen(west!, [...west!.types.keys()]);
+    await bus.wait(bus.isLossy ? 4 * lossyMs : repairMs);
     await bus.traffic(3_000, 20);
     await bus.check(
       repairMs,

@@ -230,3 +230,16 @@ Deno.test("a client of an older node sends 64 envelopes, and then one for each a
   assert.equal(envelopes.takeUnsent().length, 1);
   assert.equal(envelopes.takeAll().length, 99);
 });
+
+Deno.test("a recipient that can take a third of the large events keeps getting some", () => {
+  const { frames, got, dropped, sender, stream, deliver } = connected();
+  for (let nowMs = 0; nowMs < 40_000; nowMs += 25) {
+    if (nowMs % 1_000 === 0 && sender.makeRoom(12_000_000, nowMs)) {
+      sender.add(eventOf(nowMs / 1_000, 1_000_000), [stream], nowMs);
+    }
+    sender.run(nowMs);
+    for (const frame of frames.splice(0, 10)) deliver(frame, nowMs);
+  }
+  assert(dropped.size > 0);
+  assert(got.some((number) => number !== "gap" && number > 20), String(got));
+});

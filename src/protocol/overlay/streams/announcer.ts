@@ -8,11 +8,9 @@
  */
 import type { SyncFrame } from "../../../wire/gossiperl/frames.ts";
 import type { Link } from "./link.ts";
-import type { OwnPages } from "./pages.ts";
 import { group, type Router, type RouterHost } from "./router.ts";
 
 export interface AnnouncerHost extends RouterHost {
-  readonly pages: OwnPages;
   readonly router: Router;
 }
 
@@ -79,12 +77,12 @@ export class Announcer {
     for (const page of pages.since(sync.revision)) {
       router.sendTo(link, page, sync.isUrgent);
     }
-    if (sync.wantsAnswer) this.confirm(link);
+    if (sync.wantsAnswer) this.confirm(link, sync.isUrgent);
   }
 
   /** Tells a member which of its pages have arrived. */
-  confirm(link: Link): void {
-    this.#host.router.sendTo(link, syncOf(link, false, false));
+  confirm(link: Link, isUrgent: boolean = false): void {
+    this.#host.router.sendTo(link, syncOf(link, false, false), isUrgent);
   }
 
   /**
@@ -151,7 +149,7 @@ export class Announcer {
     const mustConfirm = this.#mustConfirm(link);
     const isUrgent = retry.attempts > 0;
     if (mustConfirm) {
-      pages.latest().forEach((page) => router.sendTo(link, page));
+      pages.latest().forEach((page) => router.sendTo(link, page, isUrgent));
     }
     router.sendTo(link, syncOf(link, mustConfirm, isUrgent), isUrgent);
     const backoff = 1.5 ** Math.max(0, retry.attempts++ - 6);

@@ -133,7 +133,8 @@ export class Directory {
   leave(link: Link, nowMs: number): void {
     this.#end(link, nowMs);
     for (const each of this.#byIdentity.get(link.identity) ?? []) {
-      if (each.link.hasEnded) this.#unsubscribeAll(each, "unsubscribed");
+      if (each.link === link) this.#unsubscribeAll(each, "unsubscribed");
+      else if (each.link.hasEnded) this.#abandon(each);
     }
   }
 
@@ -185,8 +186,12 @@ export class Directory {
     const staleMs = this.#host.settings().drop_stale_subscriptions_after *
       1_000;
     for (const subscriber of this.#subscribers.values()) {
-      const ageMs = nowMs - (subscriber.replacedAtMs ?? nowMs);
-      if (ageMs >= staleMs) this.#unsubscribeAll(subscriber, "unsubscribed");
+      const { replacedAtMs, identity, types } = subscriber;
+      if (replacedAtMs === undefined || types.size === 0) continue;
+      // A successor that has died too had no time to subscribe.
+      const isStale = this.#byIdentity.get(identity)!.values()
+        .some(({ link }) => link.heardAtMs - replacedAtMs >= staleMs);
+      if (isStale) this.#abandon(subscriber);
     }
     for (const link of this.#links.values()) {
       if (nowMs - link.heardAtMs >= this.keepMs(link)) this.#forget(link);
@@ -198,11 +203,18 @@ export class Directory {
     for (const { stream } of link.subscribers) stream.isSuspended = true;
   }
 
+  /** Ends the subscriptions of a replaced session that its successor has not made. */
+  #abandon(subscriber: Subscriber): void {
+    const { sender } = this.#host;
+    if (sender.pending().includes(subscriber.stream)) {
+      this.#remember(subscriber);
+    }
+    this.#unsubscribeAll(subscriber, "unsubscribed");
+  }
+
   #forget(link: Link): void {
     for (const subscriber of link.subscribers) {
-      const { types, replacedAtMs } = subscriber;
-      const isAwaited = types.size > 0 && replacedAtMs === undefined;
-      if (isAwaited) this.#remember(subscriber);
+      if (subscriber.types.size > 0) this.#remember(subscriber);
       this.#unsubscribeAll(subscriber, "expired");
       this.#remove(subscriber);
     }
@@ -231,7 +243,7 @@ export class Directory {
     const subscriber = { link, client, identity, types, stream };
     const sessions = getOrInsert(this.#byIdentity, identity, () => new Set());
     for (const earlier of sessions) {
-      if (earlier.link.hasEnded) earlier.replacedAtMs ??= nowMs;
+      if (earlier.link.hasEnded) earlier.replacedAtMs = nowMs;
     }
     sessions.add(subscriber);
     link.subscribers.add(subscriber);

@@ -60,6 +60,9 @@ export class Link {
   /** When a frame last needed a second path, in ms. Undefined once a ping has shown that unicast works. */
   doubtedAtMs: number | undefined;
   pingedAtMs: number = -Infinity;
+  /** The unicast node that is tried as a second path, and when a frame last came that way, in ms. */
+  relay: Link | undefined;
+  relayedAtMs: number = -Infinity;
   /** The segments that were passed from this node to each local client. */
   readonly #passed = new WeakMap<Link, ReplayWindow>();
 

@@ -163,16 +163,27 @@ export class NodeStreams {
     const link = this.#linkOf(member, trailer, nowMs);
     if (!link) return;
     link.heard(member, nowMs);
+    this.#receiveFrames(link, trailer.revision, trailer.frames, nowMs);
+  }
+
+  #receiveFrames(
+    link: Link,
+    revision: number,
+    frames: readonly Frame[],
+    nowMs: number,
+  ): void {
     const { pages } = link;
     let expectsMore = false;
-    pages.announced = Math.max(pages.announced, trailer.revision);
-    for (const frame of trailer.frames) {
+    pages.announced = Math.max(pages.announced, revision);
+    for (const frame of frames) {
+      // The last acknowledgement of a subscription must count before its end.
+      if (frame.kind === "ack") this.#receiveAck(frame, link, nowMs);
       if (frame.kind !== "page") continue;
       this.directory.store(link, frame);
       expectsMore = frame.hasMore;
     }
     if (pages.isComplete) this.#update(link, nowMs);
-    for (const frame of trailer.frames) this.#receiveFrame(frame, link, nowMs);
+    for (const frame of frames) this.#receiveFrame(frame, link, nowMs);
     this.#announcer.check(link, nowMs, expectsMore);
   }
 
@@ -249,12 +260,13 @@ export class NodeStreams {
   }
 
   #receiveFrame(frame: Frame, link: Link, nowMs: number): void {
-    if ("needsRelay" in frame && frame.needsRelay) {
-      return this.router.relay(frame, link);
+    if (frame.kind === "relay") {
+      const from = this.router.receiveRelay(link, frame);
+      if (from) this.#receiveFrames(from, frame.revision, [frame.frame], nowMs);
+      return;
     }
     if (frame.kind === "data") return this.#receiveData(frame, link, nowMs);
-    if (frame.kind === "ack") return this.#receiveAck(frame, link, nowMs);
-    if (frame.kind === "page") return;
+    if (frame.kind === "ack" || frame.kind === "page") return;
     if (frame.kind === "query") {
       const isKnown = frame.known.includes(this.session);
       return this.#announcer.receiveQuery(isKnown, nowMs);
@@ -275,14 +287,13 @@ export class NodeStreams {
       return;
     }
     const from = this.directory.subscriber(ack.from);
-    if (from?.link.isLocal !== via.isLocal) return;
+    if (from?.link !== via) return;
     this.sender.acknowledge(from.stream, ack, nowMs);
     this.output.wake();
   }
 
-  #receiveData(frame: DataFrame, via: Link, nowMs: number): void {
-    const from = via.isLocal ? via : this.directory.link(frame.from);
-    if (from?.session !== frame.from || from.hasEnded) return;
+  #receiveData(frame: DataFrame, from: Link, nowMs: number): void {
+    if (frame.from !== from.session) return;
     // A reply to an event must not precede the subscription that its publisher has made for it.
     if (frame.segment && !from.pages.isComplete) return;
     const own = frame.recipients.find(({ to }) => to === this.session);

@@ -10,11 +10,13 @@ import type {
   DataFrame,
   Frame,
   PingFrame,
+  RelayFrame,
   StreamFrame,
 } from "../../../wire/gossiperl/frames.ts";
 import type { Directory } from "./directory.ts";
 import type { ClientRecipient, Link } from "./link.ts";
 import type { Destination, Output } from "./output.ts";
+import type { OwnPages } from "./pages.ts";
 
 export const group: Destination = { socket: "nodes" };
 
@@ -25,6 +27,8 @@ const pingEveryMs = 250;
 const relayMsMax = 2_000;
 
 export interface RouterHost {
+  readonly session: number;
+  readonly pages: OwnPages;
   readonly output: Output;
   readonly directory: Directory;
   isMulticast(): boolean;
@@ -40,31 +44,30 @@ export class Router {
 
   /** Sends a frame of this node or of one of its clients to its recipients. */
   send(frame: StreamFrame): void {
-    const { output } = this.#host;
-    const isMulticast = this.#host.isMulticast();
-    const isShared = isMulticast && frame.kind === "data" && frame.isShared;
-    // Two copies of each segment would crowd a slow link.
-    const isBulk = frame.kind === "data" && frame.segment && !frame.isUrgent;
-    let second: Destination | undefined;
+    const isShared = frame.kind === "data" && frame.isShared;
+    let needsGroup = false;
     for (const link of this.#linksOf(frame)) {
-      if (isShared && !link.isLocal) second = group;
-      else {
-        const other = this.#secondPath(link, frame.isUrgent);
-        second = other ?? second;
-        if (other !== group || !isBulk) output.send(frame, link.destination);
+      if (isShared && !link.isLocal) needsGroup = true;
+      else if (this.#sendUnicast(link, frame, frame.isUrgent)) {
+        needsGroup = true;
       }
     }
-    if (!second) return;
-    output.send(isMulticast ? frame : { ...frame, needsRelay: true }, second);
+    if (needsGroup) this.#host.output.send(frame, group);
   }
 
-  /** Passes on the frame of a unicast node that may not reach its recipients itself. */
-  relay(frame: StreamFrame, from: Link): void {
-    if (from.isLocal || this.#host.isMulticast()) return;
-    for (const link of this.#linksOf(frame)) {
-      if (link.isLocal || link === from) continue;
-      this.#host.output.send({ ...frame, needsRelay: false }, link.destination);
+  /** Passes on a frame between two other nodes. If it is for this node, returns the link of its sender. */
+  receiveRelay(via: Link, frame: RelayFrame): Link | undefined {
+    const { directory, output, session } = this.#host;
+    const isForUs = frame.to === session;
+    const link = directory.link(isForUs ? frame.from : frame.to);
+    if (!link || link.isLocal || link.hasEnded || via.isLocal) return undefined;
+    if (!isForUs) {
+      if (frame.from === via.session) output.send(frame, link.destination);
+      return undefined;
     }
+    link.relay = via;
+    link.heardAtMs = link.relayedAtMs = this.#host.nowMs();
+    return link;
   }
 
   /** Passes another node's frame to its recipients on this host, and returns them. */
@@ -81,13 +84,10 @@ export class Router {
     return passed;
   }
 
-  /** Sends a frame about subscriptions to one member. Other nodes don't pass these on. */
+  /** Sends a frame about subscriptions to one member. */
   sendTo(link: Link, frame: Frame, isUrgent: boolean = false): void {
-    const { output } = this.#host;
-    output.send(frame, link.destination);
-    if (this.#host.isMulticast() && this.#secondPath(link, isUrgent)) {
-      output.send(frame, group);
-    }
+    const needsGroup = this.#sendUnicast(link, frame, isUrgent);
+    if (needsGroup) this.#host.output.send(frame, group);
   }
 
   receivePing(link: Link, { kind }: PingFrame): void {
@@ -107,30 +107,53 @@ export class Router {
     return links;
   }
 
-  #secondPath(link: Link, isUrgent: boolean): Destination | undefined {
-    if (link.isLocal || !isUrgent && link.doubtedAtMs === undefined) {
-      return undefined;
+  /** Sends a frame to a member, if need be also through a relay. Returns whether it must take the group. */
+  #sendUnicast(link: Link, frame: Frame, isUrgent: boolean): boolean {
+    const { output, session: from, pages: { revision } } = this.#host;
+    const isInDoubt = this.#checkPath(link, isUrgent);
+    const needsGroup = isInDoubt && this.#host.isMulticast();
+    // Two copies of each segment would crowd a slow link.
+    const isBulk = frame.kind === "data" && frame.segment && !isUrgent;
+    if (!needsGroup || !isBulk) output.send(frame, link.destination);
+    if (isInDoubt && !needsGroup && link.relay) {
+      const to = link.session;
+      output.send(
+        { kind: "relay", from, to, revision, frame },
+        link.relay.destination,
+      );
     }
-    const nowMs = this.#host.nowMs();
-    // Relaying burdens another node, so after a pause it needs a new timeout.
-    const isStale = !isUrgent && nowMs - link.doubtedAtMs! >= relayMsMax;
-    if (isStale && !this.#host.isMulticast()) return undefined;
-    link.doubtedAtMs = nowMs;
-    if (nowMs - link.pingedAtMs >= pingEveryMs) {
-      link.pingedAtMs = nowMs;
-      const ping = { kind: "ping", to: link.session } as const;
-      this.#host.output.send(ping, link.destination);
-    }
-    return this.#host.isMulticast() ? group : this.#relayFor(link);
+    return needsGroup;
   }
 
-  /** The other node that was heard from most recently. */
-  #relayFor(link: Link): Destination | undefined {
-    let relay: Link | undefined;
-    for (const other of this.#host.directory.nodes()) {
-      const isNewer = other.heardAtMs > (relay ?? link).heardAtMs;
-      if (isNewer) relay = other;
+  /** Returns whether unicast to a member is in doubt, and then pings it now and then. */
+  #checkPath(link: Link, isUrgent: boolean): boolean {
+    if (link.isLocal || !isUrgent && link.doubtedAtMs === undefined) {
+      return false;
     }
-    return relay?.destination;
+    const nowMs = this.#host.nowMs();
+    const usesRelay = !this.#host.isMulticast();
+    // Relaying burdens another node, so after a pause it needs a new timeout.
+    const isStale = !isUrgent && nowMs - link.doubtedAtMs! >= relayMsMax;
+    if (usesRelay && isStale) return false;
+    link.doubtedAtMs = nowMs;
+    if (nowMs - link.pingedAtMs < pingEveryMs) return true;
+    const hasFailed = isUrgent && link.relayedAtMs < link.pingedAtMs;
+    if (usesRelay && (hasFailed || !link.relay)) {
+      link.relay = this.#nextRelay(link);
+    }
+    link.pingedAtMs = nowMs;
+    this.#host.output.send(
+      { kind: "ping", to: link.session },
+      link.destination,
+    );
+    return true;
+  }
+
+  /** Tries the other nodes in turn. The first one known is usually a seed. */
+  #nextRelay(link: Link): Link | undefined {
+    const others = this.#host.directory.nodes().filter((other) =>
+      other !== link
+    );
+    return others[others.indexOf(link.relay!) + 1] ?? others[0];
   }
 }

@@ -46,8 +46,9 @@ const slotBytes = 64;
 /** Time that a recipient which answers has for an event before newer ones may replace it, in ms. */
 const replaceAfterMs = 5_000;
 
-/** Room made at once. Dropping one event for each new one would keep cutting off what is being sent. */
+/** Room made at once: at least this much, and for this many batches. Dropping one event for each new one would keep cutting off what is being sent. */
 const freedBytes = 1_024 * 1_024;
+const freedBatches = 8;
 
 /** Events that share a batch expire together, so they must be about equally old. */
 const batchSpanMs = 500;
@@ -93,9 +94,13 @@ export class Sender {
   /** Whether there is room for an event, after dropping what absent or slow recipients have kept waiting. */
   makeRoom(bytesMax: number, nowMs: number): boolean {
     if (this.#bytes < bytesMax) return true;
-    while (this.#bytes > bytesMax - freedBytes) {
+    let room = freedBytes;
+    while (this.#bytes > bytesMax - room) {
       const stream = this.#furthestBehind(nowMs);
       if (!stream) break;
+      if (!stream.isAbsent(nowMs)) {
+        room = Math.max(room, freedBatches * stream.oldest!.bytes.length);
+      }
       this.#dropOldest(stream, "queue_full", nowMs);
     }
     return this.#bytes < bytesMax;

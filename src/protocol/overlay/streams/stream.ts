@@ -158,7 +158,8 @@ export class Stream {
   }
 
   isAbsent(nowMs: number): boolean {
-    return this.isSuspended || nowMs >= this.#silentSinceMs + absentAfterMs;
+    return this.isSuspended ||
+      !this.isEmpty && nowMs >= this.#silentSinceMs + absentAfterMs;
   }
 
   hasRoom(nowMs: number): boolean {
