@@ -11,9 +11,14 @@ import {
   type MemberView,
   OverlayError,
   type Overlays,
-  type OverlaySubscription,
 } from "../api/overlays.ts";
-import type { CrossingCounts } from "../protocol/overlay/crossings.ts";
+import { summaries } from "../otp/summaries.ts";
+import {
+  activityOf,
+  type OverlayActivity,
+  summaryOf,
+} from "../protocol/overlay/activity.ts";
+import type { Subscription } from "./subscription.ts";
 import { withInterface } from "../protocol/overlay/interface.ts";
 import {
   type OverlaySettings,
@@ -157,7 +162,7 @@ export class RunningOverlays implements Overlays {
     return this.#of(name).parts.state.allSubscriptions();
   }
 
-  subscribe(name: string, eventTypes: readonly string[]): OverlaySubscription {
+  subscribe(name: string, eventTypes: readonly string[]): Subscription {
     return this.#of(name).messages.subscribe(eventTypes);
   }
 
@@ -209,9 +214,8 @@ export class RunningOverlays implements Overlays {
     });
   }
 
-  /** Numbers of envelopes that passed between the group, clients and this process. */
-  crossings(name: string): CrossingCounts {
-    return this.#of(name).parts.state.crossings.counts();
+  activity(name: string): OverlayActivity {
+    return activityOf(this.#of(name).parts.state);
   }
 
   /** Numbers of dropped deliveries by overlay and reason. */
@@ -250,6 +254,8 @@ export class RunningOverlays implements Overlays {
       inner !== undefined && inner !== "socket";
     if (overlay === undefined || actor === undefined || isSilent) return;
     const running = this.#running.get(overlay) ?? this.#leaving.get(overlay);
+    const state = running?.parts.state;
+    if (state) summaries.set(state, () => summaryOf(state));
     ref.on(
       "*",
       (emitted: EmittedInOverlay) => running?.emitted(emitted, actor),

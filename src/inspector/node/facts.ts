@@ -12,10 +12,13 @@ import type {
 } from "../watch/frame.ts";
 import type { Node, NodeView, PeerView } from "../../api/node.ts";
 import type { MemberView } from "../../api/overlays.ts";
-import type { CrossingCounts } from "../../protocol/overlay/crossings.ts";
+import type { OverlayActivity } from "../../protocol/overlay/activity.ts";
 
 /** Most members of an overlay, peers of a topology, or connections listed. The page can't draw more. */
 export const listedMax = 5_000;
+
+/** Most subscribers of an overlay listed, and most types of each. */
+const subscribersMax = 200, typesMax = 20;
 
 /**
  * The interval between updates grows by this for each listed item, in ms. 5,000 of them take half a megabyte and are sent
@@ -28,22 +31,31 @@ type FactsHost = Pick<
   "overlays" | "topologies" | "peers" | "nodes"
 >;
 
-/** @param crossings Counts the messages that crossed an overlay's bridge. */
 export function nodeFacts(
   node: FactsHost,
-  crossings: (overlay: string) => CrossingCounts,
+  activity: (overlay: string) => OverlayActivity,
 ): NodeFacts {
   const { overlays, topologies } = node;
   const peers = Map.groupBy(node.peers(), ({ topology }) => topology);
   return {
     overlays: overlays.names().map((name) => {
       const members = overlays.members(name);
+      const { traffic, subscribers } = activity(name);
       return {
         name,
         memberName: overlays.settings(name).member_name,
         members: members.slice(0, listedMax).map(memberFacts),
         memberCount: members.length,
-        traffic: { ...crossings(name) },
+        traffic: { ...traffic },
+        subscribers: subscribers
+          .toSorted((a, b) => (b.backlog ?? 0) - (a.backlog ?? 0))
+          .slice(0, subscribersMax)
+          .map(({ types, ...subscriber }) => ({
+            ...subscriber,
+            types: types.slice(0, typesMax),
+            typeCount: types.length,
+          })),
+        subscriberCount: subscribers.length,
       };
     }),
     topologies: topologies.names().map((name) =>

@@ -24,7 +24,7 @@ import { type AnyRef, childOf, familyOf } from "../../otp/mod.ts";
 import type { World } from "../../ports/world.ts";
 import { isLoopback } from "../../protocol/overlay/addresses.ts";
 import type { ResolvedSettings } from "../../protocol/settings/node.ts";
-import type { CrossingCounts } from "../../protocol/overlay/crossings.ts";
+import type { OverlayActivity } from "../../protocol/overlay/activity.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { partsOf } from "../../durable/format/message.ts";
 import type { KeyedView } from "../../keyed/view.ts";
@@ -60,8 +60,7 @@ export interface NodeInspectorParts {
   readonly root: AnyRef;
   readonly world: Pick<World, "clock" | "random">;
   readonly settings: Pick<ResolvedSettings, "allow_chaos" | "http">;
-  /** Counts the messages that crossed an overlay's bridge. */
-  readonly crossings: (overlay: string) => CrossingCounts;
+  readonly activity: (overlay: string) => OverlayActivity;
   /** The durable actors of this node; undefined without any. */
   readonly durable: () => DurableNode | undefined;
   /** Has the directory, which says which nodes host which types. */
@@ -147,7 +146,7 @@ export class NodeInspector {
   }
 
   #createHub(): Hub {
-    const { node, root, crossings } = this.#parts;
+    const { node, root, activity } = this.#parts;
     const { clock } = this.#parts.world;
     const { crash, send } = this.#allows;
     const charts = new Charts();
@@ -156,7 +155,7 @@ export class NodeInspector {
     );
     const facts = new PacedFacts(
       () => ({
-        ...nodeFacts(node, crossings),
+        ...nodeFacts(node, activity),
         stopped: stopped.among(node.nodes()),
         keyCrashedAtMs: this.#keyCrashes.since(0, () => undefined).at(-1)?.atMs,
       }),

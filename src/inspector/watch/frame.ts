@@ -253,6 +253,20 @@ export interface OverlayFacts {
   readonly memberCount?: number;
   /** Messages that crossed the bridge, by direction or kind, for example `to_group` and `from_group`. */
   readonly traffic: Readonly<Record<string, number>>;
+  /** The 200 with the largest backlogs. Earlier releases don't send them. */
+  readonly subscribers?: readonly {
+    readonly member: string;
+    /** Only for a client of another node, which is then the member. */
+    readonly client?: string;
+    /** The first 20. */
+    readonly types: readonly string[];
+    readonly typeCount: number;
+    /** Events from this node that it hasn't acknowledged. Missing for this node, gossiperl and releases before 0.6. */
+    readonly backlog?: number;
+    readonly retransmissions?: number;
+  }[];
+  /** The number of all subscribers. */
+  readonly subscriberCount?: number;
 }
 
 export interface MemberFacts {

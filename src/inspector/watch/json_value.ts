@@ -8,6 +8,7 @@
 import type { Json } from "./frame.ts";
 import { placeholder, wordsOf } from "./json_placeholder.ts";
 import { kindOfLogic, type Logic } from "../../otp/mod.ts";
+import { summaries } from "../../otp/summaries.ts";
 import { Secret } from "../../wire/secret.ts";
 
 /** Deeper objects become `…`. */
@@ -85,7 +86,7 @@ class Writing {
     if (depth >= depthMax) return placeholder(omitted);
     this.#within.add(value);
     try {
-      return this.#entries(value, depth + 1);
+      return this.#entries(summaries.get(value)?.() ?? value, depth + 1);
     } finally {
       this.#within.delete(value);
     }

@@ -15,7 +15,7 @@ import {
 
 function factsOf(node: Node) {
   const overlays = node.overlays as RunningOverlays;
-  return nodeFacts(node, (name) => overlays.crossings(name));
+  return nodeFacts(node, (name) => overlays.activity(name));
 }
 
 Deno.test("facts list the members of overlays, their side, and the traffic over the bridge", async () => {
@@ -96,6 +96,12 @@ Deno.test("long lists are cut, and their full length is given", () => {
     lastSeenAtMs: 1,
   }));
   const counts = { from_group: 0, to_group: 1, from_clients: 2, to_clients: 3 };
+  const types = Array.from({ length: 30 }, (_, n) => `t${n}`);
+  const subscribers = members.map(({ name }, backlog) => ({
+    member: name,
+    types,
+    backlog,
+  }));
   const facts = nodeFacts({
     overlays: {
       names: () => ["office"],
@@ -105,13 +111,21 @@ Deno.test("long lists are cut, and their full length is given", () => {
     topologies: { names: () => ["gossip", "empty"] },
     peers: () => peers,
     nodes: () => [],
-  } as unknown as Node, () => counts);
+  } as unknown as Node, () => ({ traffic: counts, subscribers }));
   const [office] = facts.overlays;
   assert.equal(office!.memberName, "us");
   assert.equal(office!.members.length, listedMax);
   assert.equal(office!.memberCount, 10_000);
   assert.equal(office!.members[0]!.address, "[::1]:1");
   assert.deepEqual(office!.traffic, counts);
+  assert.equal(office!.subscribers!.length, 200);
+  assert.equal(office!.subscriberCount, 10_000);
+  assert.deepEqual(office!.subscribers![0], {
+    member: "m9999",
+    backlog: 9_999,
+    types: types.slice(0, 20),
+    typeCount: 30,
+  });
   const peerCounts = facts.topologies.map(({ peers, peerCount }) => [
     peers.length,
     peerCount,
@@ -154,4 +168,37 @@ Deno.test("long lists are updated less often than short ones", () => {
   assert.equal(updatesWithin10s(100), 10);
   assert.equal(updatesWithin10s(2_000), 5);
   assert.equal(updatesWithin10s(5_000), 3);
+});
+
+Deno.test("facts have each subscriber's types, backlog and retransmissions", async () => {
+  await using worlds = new Worlds();
+  const { sim } = worlds;
+  const { node } = await worlds.node(
+    "10.0.0.1",
+    multicast({ member_name: "a" }),
+  );
+  await worlds.node("10.0.0.2", multicast({ member_name: "b" }));
+  (await worlds.client("10.0.0.2", "printer")).subscribe(["job"]);
+  node.overlays.subscribe("office", ["ready"]);
+  await sim.advanceAsync(3_000);
+  sim.network.partition([["10.0.0.1"], ["10.0.0.2"]]);
+  for (let n = 0; n < 3; n++) node.overlays.publish("office", "job", []);
+  await sim.advanceAsync(3_000);
+  const listed = () => factsOf(node).overlays[0]!.subscribers!;
+  const { retransmissions } = listed()[0]!;
+  assert(retransmissions! > 0);
+  assert.deepEqual(listed(), [
+    {
+      member: "b",
+      client: "printer",
+      types: ["job"],
+      typeCount: 1,
+      backlog: 3,
+      retransmissions,
+    },
+    { member: "a", types: ["ready"], typeCount: 1 },
+  ]);
+  sim.network.heal();
+  await sim.advanceAsync(10_000);
+  assert.equal(listed()[0]!.backlog, 0);
 });

@@ -4,7 +4,7 @@
  * @module
  */
 import type { JSX } from "preact";
-import { useLayoutEffect } from "preact/hooks";
+import { useLayoutEffect, useState } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import { detail, nowMs, stored } from "../model.ts";
@@ -15,6 +15,9 @@ import { nowFast } from "../shell/ticks.ts";
 import { valueShown } from "../timeline/steps.ts";
 import { durationText } from "../words/durations.ts";
 import { type NextStep, nextSteps } from "./next.ts";
+
+/** A list with more events shows only the first few, and leaves room for the context and the past events. */
+const unfoldedMax = 7, foldedEvents = 3;
 
 export function NextList(
   { row, chart }: { readonly row: ActorRow; readonly chart: ChartNode },
@@ -29,6 +32,12 @@ export function NextList(
     row.id,
     events.join("\n"),
   ]);
+  const [isOpen, setOpen] = useState(false);
+  const accepted = steps.filter(({ type }) => type === "event");
+  const more = accepted.length > unfoldedMax
+    ? accepted.slice(foldedEvents)
+    : [];
+  const shown = steps.filter((step) => isOpen || !more.includes(step));
   return (
     <section class="panel-part" aria-label="Next">
       <h2>Next</h2>
@@ -38,8 +47,18 @@ export function NextList(
         </p>
       )}
       <ul class="next">
-        {steps.map((step) => <Next key={step.type + step.name} step={step} />)}
+        {shown.map((step) => <Next key={step.type + step.name} step={step} />)}
       </ul>
+      {more.length > 0 && (
+        <button
+          type="button"
+          class="link"
+          aria-expanded={isOpen}
+          onClick={() => setOpen(!isOpen)}
+        >
+          {isOpen ? "Show fewer" : `Show ${more.length} more`}
+        </button>
+      )}
     </section>
   );
 }

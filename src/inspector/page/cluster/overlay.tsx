@@ -21,6 +21,7 @@ import { RingDrawing } from "./ring_drawing.tsx";
 import { search } from "./search.ts";
 import { selectWithin } from "./selection.ts";
 import { StateMark } from "./state_mark.tsx";
+import { Subscribers } from "./subscribers.tsx";
 import {
   type Traffic,
   trafficName,
@@ -68,6 +69,7 @@ export function Overlay(
         <States members={members} />
         <TrafficCounts traffic={traffic} />
         <Members members={members} idOf={idOf} choose={choose} />
+        <Subscribers overlay={overlay} words={words.value} />
       </div>
     </div>
   );

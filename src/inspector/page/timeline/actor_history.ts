@@ -65,7 +65,7 @@ export class HistoryReader {
   add(frame: Frame): void {
     const { atMs, all, detail, steps = [], crashes = [], lifecycle = [] } =
       frame;
-    const restarts = lifecycle.filter(({ type }) => type === "restarted");
+    const restarts = restartsOf(this.history.path, lifecycle);
     this.#append("restarts", this.#own(restarts));
     if (all) this.#places.clear();
     for (const row of all ?? frame.rows ?? []) {
@@ -188,6 +188,26 @@ export class HistoryReader {
     }
     return true;
   }
+}
+
+/** An actor's own restarts, and the starts that came with a restart of an ancestor. */
+function restartsOf(
+  path: string,
+  lifecycle: readonly LifecycleEntry[],
+): readonly LifecycleEntry[] {
+  const restarts: LifecycleEntry[] = [];
+  let parentRestart: LifecycleEntry | undefined;
+  for (const entry of lifecycle) {
+    const isRestart = entry.type === "restarted";
+    if (isRestart && path.startsWith(`${entry.path}/`)) parentRestart = entry;
+    if (entry.path !== path) continue;
+    if (!isRestart && entry.type !== "started") continue;
+    if (isRestart || parentRestart) {
+      restarts.push({ ...entry, type: "restarted" });
+    }
+    parentRestart = undefined;
+  }
+  return restarts;
 }
 
 /** The states between two times. The first phase starts before `fromMs` if it still holds then. */
