@@ -5,17 +5,19 @@
  */
 import { listenToSignals } from "../ports/signals.ts";
 import type { Clock } from "../ports/world.ts";
+import { outputClosed } from "./lines.ts";
 
 interface Interruption extends Disposable {
   readonly signal: AbortSignal;
 }
 
-/** Aborts its signal on Ctrl+C and SIGTERM, until it is disposed. */
+/** Aborts its signal on Ctrl+C, SIGTERM and a closed pipe, until it is disposed. */
 export function interruption(): Interruption {
   const interrupted = new AbortController();
   const abort = () => interrupted.abort();
   const stopListening = listenToSignals({ SIGINT: abort, SIGTERM: abort });
-  return { signal: interrupted.signal, [Symbol.dispose]: stopListening };
+  const signal = AbortSignal.any([interrupted.signal, outputClosed]);
+  return { signal, [Symbol.dispose]: stopListening };
 }
 
 /** Settles like `promise`, or resolves to undefined as soon as `signal` is aborted. */

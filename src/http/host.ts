@@ -20,6 +20,7 @@ import type { InspectorViewer } from "../inspector/server/routes.ts";
 /** The part of a node that routes use. */
 export type RestHost =
   & { readonly events: EventStream<NodeEvent> }
+  & { readonly overlays: { flush(name: string): Promise<readonly string[]> } }
   & Pick<
     Node,
     | "name"

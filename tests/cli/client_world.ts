@@ -33,10 +33,17 @@ export async function ran(
   const { log, error } = console;
   console.log = (...texts) => void out.push(...format(...texts).split("\n"));
   console.error = (...texts) => void err.push(format(...texts));
+  const { write } = process.stdout;
+  process.stdout.write = ((text: string, written?: () => void) => {
+    out.push(...text.replace(/\n$/, "").split("\n"));
+    written?.();
+    return true;
+  }) as typeof write;
   try {
     const code = await run(args, send, clock, () => Promise.resolve(nodes));
     return { code, out, err: err.join("\n") };
   } finally {
+    process.stdout.write = write;
     Object.assign(console, { log, error });
   }
 }

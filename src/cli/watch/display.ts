@@ -11,7 +11,8 @@ import {
   treeRows,
   truncatedText,
 } from "./actor_rows.ts";
-import { printJson } from "../options/json.ts";
+import { printable } from "../../protocol/reason.ts";
+import { printLine } from "../lines.ts";
 import { tableLines } from "../table.ts";
 import { outputTerminal } from "../terminal.ts";
 import { ActorsScreen } from "./screen.ts";
@@ -50,8 +51,8 @@ class ActorsTrees implements ActorsDisplay {
     const rows = treeRows(actors, { folds: true }).map(({ cells }) => cells);
     const text = tableLines(actorColumns, rows).join("\n");
     if (text === this.#shown) return;
-    console.log(`${this.#shown === "" ? "" : "\n"}${timeOf(this.#clock)}`);
-    console.log(text);
+    void printLine(`${this.#shown === "" ? "" : "\n"}${timeOf(this.#clock)}`);
+    void printLine(text);
     if (truncated) console.error(truncatedText);
     this.#shown = text;
   }
@@ -95,7 +96,7 @@ class ActorsChanges implements ActorsDisplay {
   }
 
   #print(at: string, change: string, actor: Pick<Actor, "path">): void {
-    printJson({ at, change, ...actor });
+    void printLine(printable(JSON.stringify({ at, change, ...actor })));
   }
 
   [Symbol.dispose](): void {}

@@ -3,9 +3,8 @@
  *
  * @module
  */
-import { largeBodyBytesMax } from "../bodies/body.ts";
 import * as gossiperl from "./gossiperl.ts";
-import { digestBody, publish } from "../bodies/digest.ts";
+import { publishRoute } from "./publish.ts";
 import type { EventFilter } from "../streams/events.ts";
 import { type Call, type Route, route } from "../route.ts";
 import * as schemas from "../bodies/schemas.ts";
@@ -106,27 +105,7 @@ export const v1OverlayRoutes: readonly Route[] = [
     tag,
     scope: "overlay_read",
   },
-  route({
-    method: "POST",
-    path: "/v1/overlays/:overlay/digests",
-    operation: "v1_publish",
-    summary: "Publishes a digest with a type and fields of your own.",
-    tag,
-    scope: "overlay",
-    bodyBytesMax: largeBodyBytesMax,
-    body: digestBody,
-    answers: {
-      202: { description: "The digest was sent.", schema: schemas.published },
-    },
-    refusals: {
-      409: "The digest is invalid, or too large for a datagram.",
-      503: "The overlay's socket is not open.",
-    },
-    handle: (call) => ({
-      status: 202,
-      body: { id: publish(call) },
-    }),
-  }),
+  publishRoute,
   route({
     method: "GET",
     path: "/v1/overlays/:overlay/events",
