@@ -7,14 +7,10 @@ import type { LocalActor } from "../api/erlang.ts";
 import type { Node } from "../api/node.ts";
 import { counterMachine } from "./counter.ts";
 import { lightsMachine } from "./lights.ts";
-import { overlayName } from "./overlay.ts";
+import { town } from "./overlay.ts";
 import { ovenMachine } from "./oven.ts";
 import { type PlayerInput, playerMachine } from "./player.ts";
-import {
-  type ReadingReceived,
-  type StationInput,
-  stationMachine,
-} from "./station.ts";
+import { type StationInput, stationMachine } from "./station.ts";
 
 export type DemoNodes = readonly [Node, Node, Node];
 
@@ -62,22 +58,13 @@ function on({ name: node }: Node, name: string) {
 }
 
 function publish(node: Node, celsius: number): void {
-  node.overlays.publish(overlayName, readingType, [
-    { id: 1, type: "string", value: node.name },
-    { id: 2, type: "double", value: celsius },
-  ]);
+  town.via(node).publish({ type: readingType, from: node.name, celsius });
 }
 
 /** Forwards other stations' readings to a station, until its node stops. */
-async function forwardReadings(node: Node, station: LocalActor): Promise<void> {
-  const events = node.overlays.subscribe(overlayName, [readingType]);
-  for await (const { fields: [from, celsius] } of events) {
-    if (typeof from?.value !== "string" || from.value === node.name) continue;
-    const reading: ReadingReceived = {
-      type: "reading.received",
-      from: from.value,
-      celsius: Number(celsius?.value),
-    };
-    station.send(reading);
-  }
+function forwardReadings(node: Node, station: LocalActor): void {
+  town.via(node).on(readingType, (reading) => {
+    if (reading.from === node.name) return;
+    station.send({ ...reading, type: "reading.received" });
+  });
 }

@@ -5,11 +5,30 @@
  *
  * @module
  */
+import * as v from "valibot";
+import type { Overlay } from "../api/overlay.ts";
+import { defineOverlay } from "../processes/typed/overlay.ts";
 import type { Node } from "../api/node.ts";
 import { OverlayError } from "../api/overlays.ts";
 import type { OverlaySettings } from "../protocol/overlay/settings.ts";
 
 export const overlayName = "town";
+
+/** Users can publish these types too, with any fields. */
+const accepts = v.variant("type", [
+  v.object({ type: v.literal("ring"), ring: v.number() }),
+  v.object({ type: v.literal("answer"), ring: v.number() }),
+  v.object({
+    type: v.literal("reading"),
+    from: v.string(),
+    celsius: v.number(),
+  }),
+]);
+
+export const town: Overlay<v.InferOutput<typeof accepts>> = defineOverlay(
+  overlayName,
+  { accepts },
+);
 
 /** Ports to try, starting with gossiperl's own. */
 const portFirst = 6_666, attempts = 20;

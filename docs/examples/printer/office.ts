@@ -1,4 +1,5 @@
 import { startNode } from "rookery";
+import { office } from "./events.ts";
 
 const node = await startNode({ topologies: {} });
 await node.overlays.add("office", {
@@ -6,10 +7,8 @@ await node.overlays.add("office", {
   symmetric_key: "32 random characters, not a word",
   multicast: { ip: "239.255.1.1", local_iface_address: "127.0.0.1" },
 });
+office.via(node).on("ready", ({ tray }) => {
+  console.log(`A printer is ready: tray ${tray}`);
+  office.via(node).publish({ type: "job", file: "invoice.pdf" });
+});
 console.log("The overlay runs. Press Ctrl+C to stop it.");
-for await (const { fields } of node.overlays.subscribe("office", ["ready"])) {
-  console.log("A printer is ready:", fields[0]?.value);
-  node.overlays.publish("office", "job", [
-    { id: 1, type: "string", value: "invoice.pdf" },
-  ]);
-}

@@ -5,17 +5,9 @@
  */
 import type { JSX } from "preact";
 import { useState } from "preact/hooks";
+import { openingCode } from "../opening_code.ts";
 import type { ClusterView, Deed } from "../view.ts";
 import { Code } from "./code.tsx";
-
-const code = `// On each node. They find each other.
-const node = await startNode(settings);
-node.spawn("grinder", grinder); // one, by name
-node.host("order", order); // one for each key
-
-// From any node, wherever the actor runs:
-await node.actor("grinder").ask({ type: "grind" });
-await node.actor("order", "7").ask({ type: "place" });`;
 
 export function Opening(
   { view, onDo, onStory }: {
@@ -34,9 +26,8 @@ export function Opening(
           XState actors in a cluster
         </h1>
         <p>
-          Nodes find each other, call each other's actors, and take over when
-          one dies. Three of them run in this page, with the same code as on
-          servers.
+          Nodes meet by multicast discovery, publish events over overlays, and
+          recover from crashes by supervision. Three run in this page.
         </p>
         <div class="tour-buttons">
           <button
@@ -55,7 +46,7 @@ export function Opening(
           <p class="tour-result" role="status">{sequel(before, order)}</p>
         </div>
       </div>
-      <Code text={code} />
+      <Code text={openingCode} />
     </div>
   );
 }
