@@ -44,6 +44,11 @@ export function ownPayload(
       `Cannot publish ${payloadType}: gossiperl reserves this type`,
     );
   }
+  if (!(Symbol.iterator in Object(fields))) {
+    throw new TypeError(
+      `Cannot publish ${payloadType}: the fields must be a list. To publish an object, use defineOverlay`,
+    );
+  }
   const payload = encodeFields(fields);
   if (payload.length <= PAYLOAD_BYTES_MAX) return payload;
   throw new RangeError(

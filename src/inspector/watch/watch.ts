@@ -36,6 +36,8 @@ export class Watch {
   readonly #ownPath: string | undefined;
   readonly #selections = new Map<string, Selection>();
   readonly #close: () => void;
+  /** The latest actor at each selected path. After a restart, it takes its first steps before a viewer can select it. */
+  readonly #latest = new Map<string, string>();
 
   constructor(parts: WatchParts) {
     const { clock, isProgram, ownPath } = parts;
@@ -44,8 +46,10 @@ export class Watch {
     this.steps = new StepRecorder(() => clock.wallMs());
     this.actors = new ActorTable({
       ...parts,
-      added: ({ ref, path }) => {
-        if (isProgram(path)) this.steps.add(ref, path);
+      added: ({ id, ref, path }) => {
+        const isSelected = this.#latest.has(path);
+        if (isSelected) this.#latest.set(path, id);
+        if (isSelected || isProgram(path)) this.steps.add(ref, path);
       },
     });
     this.#close = onInspection(parts.root, (event) => {
@@ -76,7 +80,13 @@ export class Watch {
       const actor = this.actors.get(id);
       if (!actor) continue;
       paths.add(actor.path);
+      if (!this.#latest.has(actor.path)) this.#latest.set(actor.path, id);
       if (!actor.hasEnded) this.steps.add(actor.ref, actor.path);
+    }
+    for (const [path, id] of this.#latest) {
+      if (paths.has(path)) continue;
+      this.#latest.delete(path);
+      if (!this.#isProgram(path)) this.steps.remove(id);
     }
     this.steps.select(paths);
   }
