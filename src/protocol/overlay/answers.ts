@@ -68,7 +68,8 @@ export class Answers {
     const { member_name: name, port, secret } = settings;
     const heartbeat = this.#second(nowMs);
     const id = ambient.uuid();
-    const { streams, envelopes } = this.#state;
+    const { streams, envelopes, registry } = this.#state;
+    registry.clones.sent(id);
     return {
       ...this.digest({ type: "digest", name, port, heartbeat, id, secret }),
       trailer: streams.trailer(!settings.multicast && envelopes.wantsLists),
