@@ -109,6 +109,24 @@ Deno.test({
       await visit.screenshot("demo-bridge");
     });
 
+    await test.step("a socket that restarts with its parent shows that, and its new binding", async () => {
+      await selectActor(page, "overlays/town/multicast/socket");
+      await panelOf(page).getByText("followers").first().waitFor();
+      await confirm(page, "Crash");
+      await panelOf(page).getByRole("region", { name: "Events" })
+        .filter({ hasText: /socket\.bound.*restarted.*actor\.crash/ })
+        .waitFor();
+    });
+
+    await test.step("multicast folds its many events, and has counts in its context", async () => {
+      await selectActor(page, "overlays/town/multicast");
+      await panelOf(page).getByText("backlogBytes").waitFor();
+      const next = panelOf(page).getByRole("region", { name: "Next" });
+      assert.equal(await next.locator(".next-event").count(), 3);
+      await next.getByRole("button", { name: /^Show \d+ more$/ }).click();
+      await next.getByText("overlay.leave").waitFor();
+    });
+
     await test.step("the tree has 15 rows, until one of the user's actors is selected", async () => {
       await selectActor(page, socket);
       const tree = page.getByRole("tree", { name: "Infrastructure" });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { RestWorld } from "../http/rest_world.ts";
+import { defineOverlay } from "../../mod.ts";
+import { office, RestWorld } from "../http/rest_world.ts";
 import { asked, root } from "./client_world.ts";
 
 const hello = JSON.stringify([{ text: "hello", string: 1 }]);
@@ -68,3 +69,38 @@ for (const [what, fields, status, message] of mistakes) {
     assert.match(err, message);
   });
 }
+
+Deno.test("publish ends once a JSON event has arrived, and says who lacks it", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  await using other = await RestWorld.start({}, world.sim, "10.0.0.2");
+  await other.done(
+    other.node.overlays.add("office", { ...office, member_name: "other" }),
+  );
+  const heard: object[] = [];
+  defineOverlay("office").via(other.node).on("chat", (it) => heard.push(it));
+  await world.sim.advanceAsync(3_000);
+  const publish = async (...args: string[]) => {
+    const { code, err } = await asked(
+      world,
+      "publish",
+      "office",
+      ...args,
+      ...root,
+    );
+    return `${code} ${err}`;
+  };
+  const event = { type: "chat", constructor: "Ferrari", recipient_ip: [null] };
+  assert.equal(await publish(JSON.stringify(event)), "0 ");
+  assert.deepEqual(heard, [event]);
+  assert.match(await publish('{"text": 1}'), /^2 .*with a "type"/);
+  assert.match(await publish('{"type": "member_in"}'), /^1 .*reserves/);
+
+  world.sim.network.partition([["10.0.0.1"], ["10.0.0.2"]]);
+  assert.match(await publish('{"type": "chat"}'), /^1 warning: other hasn't/);
+  assert.match(await publish("chat", hello), /^0 warning: other hasn't/);
+  assert.equal(
+    await publish('{"type": "chta"}'),
+    "0 warning: nobody subscribes to chta",
+  );
+});

@@ -45,6 +45,25 @@ Deno.test("published events are printed with their fields", async () => {
   assert.equal(fields?.[2], '["4611686018427387904",1]');
 });
 
+Deno.test("--bare prints and counts only JSON events", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const publish = () => {
+    for (const value of ["hello", '{"n":1}']) {
+      world.node.overlays.publish("office", "chat", [{
+        id: 1,
+        type: "string",
+        value,
+      }]);
+    }
+  };
+  const args = ["office", "chat", "--bare", "--count", "1"];
+  const { out, err } = await subscribed(world, args, { publish });
+  assert.deepEqual(out, ['{"type":"chat","n":1}']);
+  assert.match(err, /^warning: not a JSON event: .*1:string="hello"$/);
+  assert.equal((await subscribed(world, ["office", "--bare"])).code, 2);
+});
+
 Deno.test("built-in types and other types can't be combined", async () => {
   await using world = await RestWorld.start();
   const args = ["subscribe", "office", "member_in", "chat", ...root];

@@ -5,11 +5,12 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { type Node, startNode } from "../../mod.ts";
+import { defineOverlay, type Node, startNode } from "../../mod.ts";
 import type { HttpListening } from "../../src/api/http.ts";
 import { textLines } from "../cli/text_lines.ts";
 import { users } from "../http/rest_world.ts";
 import { freePort } from "../support/free_port.ts";
+import { needs } from "../support/needs.ts";
 
 const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
@@ -68,6 +69,80 @@ Deno.test("subscribe works over TLS, until Ctrl+C", async () => {
   await lines.return?.();
   await child.stderr.cancel();
 });
+
+Deno.test(
+  { name: "commands work in a pipeline", ignore: needs("sh") },
+  async (test) => {
+    await using served = await Served.start(false);
+    const { node } = served;
+    await node.overlays.add("office", {
+      port: freePort(),
+      symmetric_key: "correct horse",
+      ip: "127.0.0.1",
+      racks: { default: ["127.0.0.1"] },
+    });
+    const office = defineOverlay("office").via(node);
+    const where = ["--url", served.url, ...root];
+
+    await test.step("publish reads lines until an invalid one, or says that it ignores them", async () => {
+      const heard: string[] = [];
+      office.on("chat", ({ text }) => heard.push(text));
+      const publish = async (input: string, argument: string) => {
+        const script = 'input=$1; shift; printf %s "$input" | "$@"';
+        const command = [
+          Deno.execPath(),
+          "run",
+          "--allow-net",
+          main,
+          "publish",
+        ];
+        const { code, stderr } = await new Deno.Command("sh", {
+          args: [
+            "-c",
+            script,
+            "sh",
+            input,
+            ...command,
+            "office",
+            argument,
+            ...where,
+          ],
+        }).output();
+        return `${code} ${new TextDecoder().decode(stderr)}`;
+      };
+      const input =
+        '{"type":"chat","text":"é\u2028"}\r\n\n{"type":"chat","text":"b"}\n@file';
+      assert.match(
+        await publish(input, "-"),
+        /^2 error: Cannot publish line 4/,
+      );
+      assert.deepEqual(heard, ["é\u2028", "b"]);
+      assert.match(
+        await publish("hi", "chat"),
+        /^0 warning: standard input is/,
+      );
+    });
+
+    for (
+      const args of [["subscribe", "office", "tick"], [
+        "actors",
+        "--watch",
+        "--json",
+      ]]
+    ) {
+      await test.step(`${args[0]} ends when its pipe closes`, async () => {
+        const child = spawn(...args, ...where);
+        await child.stdout.cancel();
+        const ticks = setInterval(() => office.publish({ type: "tick" }), 100);
+        const limit = setTimeout(() => child.kill("SIGKILL"), 120_000);
+        const err = await new Response(child.stderr).text();
+        clearInterval(ticks);
+        clearTimeout(limit);
+        assert.deepEqual([(await child.status).code, err], [0, ""]);
+      });
+    }
+  },
+);
 
 /** A node that serves REST on a free port. */
 class Served implements AsyncDisposable {

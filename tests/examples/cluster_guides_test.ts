@@ -158,7 +158,7 @@ Deno.test({
 Deno.test({
   name:
     "in the guide to overlays, events cross between two hosts over IPv4 and IPv6",
-  ignore,
+  ignore: ignore || needs("python3"),
 }, async () => {
   const block = (text: string) => blockOf("overlays.md", text);
   await using terminal = await terminals();
@@ -177,10 +177,19 @@ Deno.test({
       assert.match(lines.join("\n"), line);
     });
 
-  await terminal.run(one, block("/overlays/office"));
+  await terminal.run(one, block("$host:8080/overlays/office"));
   for (const node of nodes) await node.waitFor(/office {2}member_in /);
   const subscriber = terminal.spawn(one, block(" subscribe "));
-  await arrives("office", subscriber, / chat {2}id=\S+ 1:string="hello"$/m);
+  await arrives("office", subscriber, /^{"type":"chat","text":"hello"}$/m);
+  await Deno.writeTextFile(
+    `${terminal.cwd}/echo.py`,
+    block("urlopen").replace("10.0.0.", "10.77.0."),
+  );
+  terminal.spawn(other, "python3 echo.py");
+  await eventually(async () => {
+    await terminal.run(other, block("from curl"));
+    assert(subscriber.lines.includes('{"type":"echo","text":"from curl"}'));
+  });
 
   await terminal.run(one, blockOf("overlays.md", "/overlays/lab", "reference"));
   await nodes[0]!.waitFor(/bridge socket listening on \[::1\]:6701$/);
@@ -194,5 +203,5 @@ Deno.test({
     one,
     `deno run --allow-net --config '${clone}deno.json' client.ts`,
   );
-  await arrives("lab", client, /^hello$/m);
+  await arrives("lab", client, /^{"text":"hello"}$/m);
 });

@@ -77,6 +77,49 @@ Deno.test("a reader that reconnects within a minute gets what it missed, and not
   await again.leave();
 });
 
+Deno.test("a user's subscriptions without readers make room for new ones", async () => {
+  await using world = await RestWorld.start();
+  const owner = await world.overlay();
+  const open = await reading(world, `${path}?types=a`, { as: owner });
+  for (let n = 0; n < 2 * streamsMax; n++) {
+    const reader = await reading(world, `${path}?types=t${n}`, { as: owner });
+    await reader.leave();
+  }
+  assert.equal(
+    world.node.overlays.subscriptions("office").length,
+    streamsPerUserMax,
+  );
+  publish(world, "a", "one");
+  assert.deepEqual((await world.done(open.events(1))).map(textOf), ["one"]);
+  await open.leave();
+});
+
+Deno.test("events that their publisher has dropped become a gap event", async () => {
+  await using world = await RestWorld.start();
+  const owner = await world.overlay();
+  await using other = await RestWorld.start({}, world.sim, "10.0.0.2");
+  await other.done(
+    other.node.overlays.add("office", {
+      ...office,
+      member_name: "other",
+      redelivery_age_max: 10,
+    }),
+  );
+  const reader = await reading(world, `${path}?types=a`, { as: owner });
+  await world.sim.advanceAsync(3_000);
+  world.sim.network.partition([["10.0.0.1"], ["10.0.0.2"]]);
+  publish(other, "a", "lost");
+  await world.sim.advanceAsync(30_000);
+  world.sim.network.heal();
+  await world.sim.advanceAsync(10_000);
+  publish(other, "a", '{"n":2}');
+  // The first is a comment that keeps the connection open.
+  const [, gap, next] = await world.done(reader.events(3));
+  assert.deepEqual([gap!.event, gap!.data], ["gap", '{"missed":null}']);
+  assert.deepEqual(JSON.parse(next!.data!).event, { type: "a", n: 2 });
+  await reader.leave();
+});
+
 Deno.test("after a minute without readers the subscription ends, and a returning reader gets a gap event", async () => {
   await using world = await RestWorld.start();
   const owner = await world.overlay();

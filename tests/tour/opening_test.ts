@@ -8,7 +8,7 @@ Deno.test("the code on the site's first screen runs on each of three nodes", asy
   const sim = simulation({ seed: 1 });
   const printed: string[] = [];
   const program = new Function(
-    "{ startNode, cookie, order, console }",
+    "{ startNode, cookie, order, console, crypto }",
     `return (async () => { ${openingCode}\n return node; })()`,
   );
   const nodes = [];
@@ -17,13 +17,14 @@ Deno.test("the code on the site's first screen runs on each of three nodes", asy
       startNode: (settings: NodeSettings) =>
         startNode(settings, sim.host(address)),
       cookie: "a cookie",
+      crypto: { randomUUID: () => address },
       order: orderMachine,
       console: { log: (value: string) => printed.push(value) },
     });
     nodes.push(await sim.settle(running));
   }
   await sim.advanceAsync(10_000);
-  assert.equal(printed.length, 3);
+  assert.deepEqual(printed, ["paying", "paying", "paying"]);
   assert(openingCode.endsWith(`// ${printed[0]}`));
   assert.deepEqual(nodes.map((node) => node.nodes().length), [2, 2, 2]);
 });

@@ -1,5 +1,6 @@
 import process from "node:process";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers/promises";
 import { connectOverlay, type Node, startNode } from "rookery";
 import {
   type Actors,
@@ -32,6 +33,8 @@ export async function startKitchen(site: Site): Promise<Node<Actors>> {
     overlays: { bus: { port: 6666, symmetric_key: site.secret, multicast } },
   });
   node.spawn("screen", screen);
+  // A running printer rejoins within 2 s, and gets no earlier tickets.
+  await setTimeout(3_000);
   node.host("bill", bill);
   return node;
 }

@@ -185,8 +185,6 @@ Deno.test("facts have each subscriber's types, backlog and retransmissions", asy
   for (let n = 0; n < 3; n++) node.overlays.publish("office", "job", []);
   await sim.advanceAsync(3_000);
   const listed = () => factsOf(node).overlays[0]!.subscribers!;
-  const { retransmissions } = listed()[0]!;
-  assert(retransmissions! > 0);
   assert.deepEqual(listed(), [
     {
       member: "b",
@@ -194,11 +192,12 @@ Deno.test("facts have each subscriber's types, backlog and retransmissions", asy
       types: ["job"],
       typeCount: 1,
       backlog: 3,
-      retransmissions,
+      retransmissions: 0,
     },
     { member: "a", types: ["ready"], typeCount: 1 },
   ]);
   sim.network.heal();
   await sim.advanceAsync(10_000);
   assert.equal(listed()[0]!.backlog, 0);
+  assert(listed()[0]!.retransmissions! > 0);
 });
