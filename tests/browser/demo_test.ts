@@ -104,7 +104,9 @@ Deno.test({
       await confirm(page, "Crash");
       await selectActor(page, "overlays/town/bridge");
       await panelOf(page).getByRole("region", { name: "Events" })
-        .filter({ hasText: /envelope\.send.*own\.received.*restarted/ })
+        .filter({
+          hasText: /frames\.send from multicast.*frames\.received.*restarted/,
+        })
         .waitFor();
       await visit.screenshot("demo-bridge");
     });
@@ -125,6 +127,13 @@ Deno.test({
       assert.equal(await next.locator(".next-event").count(), 3);
       await next.getByRole("button", { name: /^Show \d+ more$/ }).click();
       await next.getByText("overlay.leave").waitFor();
+    });
+
+    await test.step("the overlay lists its subscribers", async () => {
+      await openPart(page, "Cluster", "desktop");
+      await page.getByRole("button", { name: /^overlay town/ }).click();
+      await page.getByRole("region", { name: "Subscribers" })
+        .getByRole("row", { name: /^doorbell \d+ \d+ answer$/ }).waitFor();
     });
 
     await test.step("the tree has 15 rows, until one of the user's actors is selected", async () => {

@@ -52,6 +52,5 @@ export function summaryOf(state: OverlayState): object {
     ...crossings.counts(),
     backlogBytes: sender.bytes,
     retransmissions: sender.retransmissions + redelivery.retransmissions,
-    settings: state.settings,
   };
 }

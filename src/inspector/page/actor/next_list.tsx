@@ -17,7 +17,7 @@ import { durationText } from "../words/durations.ts";
 import { type NextStep, nextSteps } from "./next.ts";
 
 /** A list with more events shows only the first few, and leaves room for the context and the past events. */
-const unfoldedMax = 7, foldedEvents = 3;
+const unfoldedMax = 6, foldedEvents = 3;
 
 export function NextList(
   { row, chart }: { readonly row: ActorRow; readonly chart: ChartNode },
