@@ -25,7 +25,7 @@ export function recorderOf({ within, selectors }: BriefElements): string {
       let before = new Map();
       const record = () => {
         const now = new Map([...document.querySelectorAll(selector)]
-          .filter((element) => element.checkVisibility())
+          .filter((element) => element.getClientRects().length > 0)
           .map((element) => [element, element.textContent]));
         for (const [element, text] of now) {
           if (before.get(element) !== text) recordedTexts.push({ selector, text });
