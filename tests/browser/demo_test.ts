@@ -122,7 +122,7 @@ Deno.test({
 
     await test.step("multicast folds its many events, and has counts in its context", async () => {
       await selectActor(page, "overlays/town/multicast");
-      await panelOf(page).getByText("backlogBytes").waitFor();
+      await panelOf(page).getByText("backlogBytes").first().waitFor();
       const next = panelOf(page).getByRole("region", { name: "Next" });
       assert.equal(await next.locator(".next-event").count(), 3);
       await next.getByRole("button", { name: /^Show \d+ more$/ }).click();

@@ -35,8 +35,10 @@ export async function ran(
   console.error = (...texts) => void err.push(format(...texts));
   const { write } = process.stdout;
   process.stdout.write = ((text: string, written?: () => void) => {
+    // Node's test reporter writes here too, without a callback.
+    if (!written) return write.call(process.stdout, text);
     out.push(...text.replace(/\n$/, "").split("\n"));
-    written?.();
+    written();
     return true;
   }) as typeof write;
   try {
