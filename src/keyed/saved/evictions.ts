@@ -45,7 +45,7 @@ export class Evictions {
 
   makeRoom(): Room {
     const { copies } = this.#parts, leaving = this.#leaving;
-    // A call may have restarted them.
+    // After a change of hosts, one may run again because its move has failed.
     for (const copy of leaving) if (!copy.save?.leaving) leaving.delete(copy);
     const isFull = (): boolean =>
       copies.size - leaving.size >= copies.type.keysMax;
