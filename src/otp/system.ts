@@ -16,6 +16,7 @@ import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { keepLastEvents } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
+import { requirePrivateMembers } from "./private_members.ts";
 
 type System = AnyRef["system"];
 
@@ -67,7 +68,7 @@ export function adopt(ref: AnyRef): Lifecycle {
   if (known) return known.lifecycle;
 
   const internals = system as unknown as SystemInternals;
-  requireFitting(ref, internals);
+  requirePrivateMembers(ref, system);
   const { _clock: clock } = internals;
   const adopted: Adopted = {
     lifecycle: new Lifecycle(
@@ -264,17 +265,6 @@ function reapMuted(ref: AnyRef): void {
   } finally {
     actor._send = send;
   }
-}
-
-/** Throws if XState lacks what this file uses. Actors have `systemId` since 5.22.1. */
-function requireFitting(ref: AnyRef, system: SystemInternals): void {
-  const used = [system._register, system._unregister, system._set];
-  const isFitting = used.every((it) => typeof it === "function") &&
-    system._snapshot?._scheduledEvents !== undefined && "systemId" in ref;
-  if (isFitting) return;
-  throw new Error(
-    "Cannot supervise actors with this version of XState. Install xstate 5.22.1 or later, but not 6",
-  );
 }
 
 function hook(system: SystemInternals, adopted: Adopted): void {

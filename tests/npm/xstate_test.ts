@@ -34,6 +34,15 @@ Deno.test("durable actors work with the oldest XState", async () => {
   assert(success, output);
 });
 
+Deno.test("saved actors and random machines work with the oldest XState", async () => {
+  const { success, output } = await withXState(oldest, "test", [
+    "tests/keyed/saved/steps_test.ts",
+    "tests/keyed/twins_test.ts",
+    "tests/processes/machines_trial",
+  ]);
+  assert(success, output);
+});
+
 Deno.test("src/otp works with XState's development build", async () => {
   const { success, output } = await withXState(newest!, "test", [
     "--conditions=development",

@@ -6,6 +6,7 @@
  */
 import type { AnyTransitionDefinition } from "xstate";
 import { type AnyRef, type Inspected, sessionIdOf } from "../../otp/mod.ts";
+import { transitionsOf } from "../../otp/accessors.ts";
 import { transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { Step } from "./frame.ts";
@@ -130,7 +131,7 @@ export class StepRecorder {
         this.#busy.add(actor);
         return actor.receive(this.#sent(inspected));
       case "@xstate.microstep":
-        return void actor.transitions.push(...inspected._transitions ?? []);
+        return void actor.transitions.push(...transitionsOf(inspected));
       case "@xstate.action":
         return void actor.actions.push(inspected.action?.type ?? "");
       case "@xstate.snapshot":

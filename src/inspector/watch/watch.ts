@@ -11,6 +11,7 @@ import {
   onInspection,
   sessionIdOf,
 } from "../../otp/mod.ts";
+import { transitionsOf } from "../../otp/accessors.ts";
 import type { Clock } from "../../ports/world.ts";
 import {
   type ActorChanges,
@@ -127,7 +128,7 @@ export class Watch {
     if (isReceived) return this.#count(event);
     if (event.type === "@xstate.microstep" && this.#selections.size > 0) {
       this.#selections.get(sessionIdOf(event.actorRef))
-        ?.take(event._transitions ?? []);
+        ?.take(transitionsOf(event));
     }
   }
 

@@ -6,6 +6,7 @@
 import type { EventObject, Observer, Snapshot } from "xstate";
 import type { Target } from "../../protocol/messaging/messaging_host.ts";
 import { acceptCopies } from "../../otp/copies.ts";
+import { SendTarget } from "../../otp/accessors.ts";
 
 /** Type and key of a durable actor. */
 export interface DurableTarget {
@@ -24,7 +25,7 @@ interface Handle {
 }
 
 /** The part of XState's `ActorRef` that other actors use. */
-export class ActorReference {
+export class ActorReference extends SendTarget {
   readonly handle: Handle;
   readonly id: string;
   readonly sessionId: string;
@@ -34,6 +35,7 @@ export class ActorReference {
   readonly hasNode: boolean;
 
   constructor(handle: Handle, hasNode = true) {
+    super();
     this.hasNode = hasNode;
     this.handle = handle;
     this.id = this.sessionId = handle.name;
@@ -44,11 +46,6 @@ export class ActorReference {
   }
 
   send(event: EventObject): void {
-    this.handle.send(event);
-  }
-
-  /** Called by XState's `sendTo`. */
-  _send(event: EventObject): void {
     this.handle.send(event);
   }
 

@@ -3,22 +3,15 @@
  *
  * @module
  */
+import { activeStatesOf } from "../../otp/accessors.ts";
 import { isSendableType, type Message } from "./recipient.ts";
 
 /** The types that the active states name, wildcards included, and whether an event of each may cause a transition. */
 export type Possible =
   readonly (readonly [type: string, isPossible: boolean])[];
 
-interface Transition {
-  readonly target?: unknown;
-  readonly actions: readonly unknown[];
-}
-
 interface MachineSnapshot {
   readonly status: string;
-  readonly _nodes?: readonly {
-    readonly transitions: ReadonlyMap<string, readonly Transition[]>;
-  }[];
   can(event: Message): boolean;
 }
 
@@ -26,9 +19,10 @@ interface MachineSnapshot {
 export function possibleIn(given: object): Possible {
   const snapshot = given as MachineSnapshot;
   if (snapshot.status !== "active") return [];
-  if (!snapshot._nodes) return [["*", true]];
+  const states = activeStatesOf(snapshot);
+  if (!states) return [["*", true]];
   const possible = new Map<string, boolean>();
-  for (const { transitions } of snapshot._nodes) {
+  for (const { transitions } of states) {
     for (const [type, all] of transitions) {
       if (!isSendableType(type)) continue;
       if (type.endsWith("*")) {
