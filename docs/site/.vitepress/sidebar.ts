@@ -12,6 +12,7 @@ const pages = new URL("../dist/pages/", import.meta.url);
 export function sidebar(): DefaultTheme.SidebarItem[] {
   return [
     { text: "Start", link: "/start" },
+    { text: "Concepts", link: "/concepts" },
     ...sections().map(({ title, pages }) => ({
       text: title,
       items: pages.map(({ title, link }) => itemOf(title, link)),
