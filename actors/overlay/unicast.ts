@@ -6,7 +6,10 @@
  */
 import { type AnyActorLogic, assertEvent, assign, setup } from "xstate";
 import { effect } from "../../src/otp/mod.ts";
-import { gossipTargets } from "../../src/protocol/overlay/seeds.ts";
+import {
+  gossipTargets,
+  overdueTargets,
+} from "../../src/protocol/overlay/seeds.ts";
 import type { MemberChanged } from "./member.ts";
 import {
   assertReceived,
@@ -80,10 +83,10 @@ export const unicastMachine = setup({
       const targets = new Set([
         ...gossipTargets(choice, ambient.random),
         ...context.reactions.introductions.indirect(),
+        ...overdueTargets(registry.table.all(), state.settings, nowMs),
       ]);
-      for (const target of targets) {
-        post(answers.presence(nowMs), target, context, outbox);
-      }
+      const presence = answers.presence(nowMs);
+      for (const target of targets) post(presence, target, context, outbox);
     }),
     sendFrames: effect(({ context, outbox, event }) => {
       assertEvent(event, "frames.send");
