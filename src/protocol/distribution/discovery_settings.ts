@@ -5,7 +5,7 @@
  */
 import * as v from "valibot";
 import { isNodeName } from "../../wire/node_name.ts";
-import { text, whole } from "../settings/checks.ts";
+import { settingsObject, text, whole } from "../settings/checks.ts";
 
 /** A place where nodes are listed, as for libcluster's strategies. It has exactly one of the first four. */
 export interface DiscoverySettings {
@@ -58,7 +58,7 @@ const placeKinds = ["dns", "srv", "epmd", "kubernetes"] as const;
 
 /** Checks a place and adds the defaults. */
 export const placeSchema = v.pipe(
-  v.strictObject({
+  settingsObject({
     dns: v.optional(dnsName),
     srv: v.optional(dnsName),
     epmd: v.optional(

@@ -18,6 +18,7 @@ import {
   notAList,
   problemsOf,
   SettingsError,
+  settingsObject,
   text,
   whole,
 } from "../settings/checks.ts";
@@ -180,7 +181,7 @@ function callable<Callable>() {
 
 export const distributionSchema = v.pipe(
   notAList("settings of the distribution"),
-  v.strictObject({
+  settingsObject({
     cookie: v.pipe(
       secret(cookieCharsMax),
       v.check(
@@ -213,7 +214,7 @@ export const distributionSchema = v.pipe(
     connect_all: v.optional(flag(), true),
     auto_connect: v.optional(flag(), true),
     allow: v.optional(
-      v.strictObject({
+      settingsObject({
         nodes: v.optional(patterns, []),
         hosts: v.optional(patterns, []),
       }),
@@ -221,7 +222,7 @@ export const distributionSchema = v.pipe(
     frame_bytes_max: v.optional(whole(65_536, oneGigabyte), 134_217_728),
     send_queue_bytes_max: v.optional(whole(65_536, oneGigabyte), 268_435_456),
     tls: v.optional(
-      v.strictObject({
+      settingsObject({
         cert: pem,
         key: secret(65_536),
         ca: v.optional(pem),
@@ -241,7 +242,7 @@ export const distributionSchema = v.pipe(
       }),
     ),
     strategy: v.optional(
-      v.strictObject({
+      settingsObject({
         connect: v.optional(
           callable<NonNullable<ConnectStrategy["connect"]>>(),
         ),

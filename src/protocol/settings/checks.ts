@@ -102,6 +102,21 @@ export function notAList(what: string) {
   );
 }
 
+const unknownSetting = "unknown setting";
+
+/** Refuses unknown settings. For one that differs only in case and separators, such as `drainMs`, it suggests the right name. */
+export function settingsObject<const Entries extends v.ObjectEntries>(
+  entries: Entries,
+): v.StrictObjectSchema<Entries, v.ErrorMessage<v.StrictObjectIssue>> {
+  const lettersOf = (name: unknown): string =>
+    String(name).toLowerCase().replace(/[-_]/g, "");
+  return v.strictObject(entries, ({ expected, input, message }) => {
+    const meant = expected === "never" &&
+      Object.keys(entries).find((name) => lettersOf(name) === lettersOf(input));
+    return meant ? `${unknownSetting}; did you mean ${meant}?` : message;
+  });
+}
+
 /** A problem with one setting. */
 export interface Finding {
   /** Names and list positions that lead to the setting. */
@@ -144,7 +159,8 @@ function textOf(
     ? "settings"
     : printable(path.join(".")).slice(0, 200);
   if (issue.type === "strict_object" && issue.expected === "never") {
-    return `${name}: unknown setting`;
+    const hasHint = issue.message.startsWith(unknownSetting);
+    return `${name}: ${hasHint ? issue.message : unknownSetting}`;
   }
   if (issue.input === undefined && !issue.message.startsWith("allowed")) {
     return `${name}: this setting is required`;

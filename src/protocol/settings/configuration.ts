@@ -7,7 +7,12 @@
  * @module
  */
 import * as v from "valibot";
-import { type Finding, findingsOf, notAList } from "./checks.ts";
+import {
+  type Finding,
+  findingsOf,
+  notAList,
+  settingsObject,
+} from "./checks.ts";
 import {
   isNamedForSources,
   nameMissing,
@@ -108,7 +113,7 @@ export const configurationEntries = {
   rest_ssl: v.optional(
     v.pipe(
       notAList("names of files: certfile, keyfile and cacertfile"),
-      v.strictObject({
+      settingsObject({
         cacertfile: v.optional(fileName),
         certfile: fileName,
         keyfile: fileName,
@@ -122,7 +127,7 @@ export const configurationEntries = {
 
 const configurationSchema = v.pipe(
   notAList("settings of a node"),
-  v.strictObject(configurationEntries),
+  settingsObject(configurationEntries),
   v.forward(v.check((settings) => isNamedForSources(settings), nameMissing), [
     "name",
   ]),

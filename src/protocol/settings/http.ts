@@ -13,6 +13,7 @@ import {
   notAList,
   problemsOf,
   SettingsError,
+  settingsObject,
   text,
   whole,
 } from "./checks.ts";
@@ -89,7 +90,7 @@ const pemCharsMax = 65_536;
 const user = v.nullable(
   v.pipe(
     notAList("username and password, or null"),
-    v.strictObject({
+    settingsObject({
       // In basic authentication, the name ends at the first colon (RFC 7617, section 2).
       username: v.pipe(
         text(255),
@@ -136,14 +137,14 @@ const network = v.pipe(
 /** The schema and the defaults. */
 export const httpSchema = v.pipe(
   notAList("settings of the HTTP server"),
-  v.strictObject({
+  settingsObject({
     address: v.optional(address, "127.0.0.1"),
     port: v.optional(whole(1, 65_535)),
     tls: v.optional(
       v.union(
         [
           v.boolean(),
-          v.strictObject({
+          settingsObject({
             cert: v.pipe(v.string(), v.maxLength(pemCharsMax)),
             key: hidden(1, pemCharsMax),
           }),

@@ -4,7 +4,7 @@
  * @module
  */
 import * as v from "valibot";
-import { notAList, text, whole } from "./checks.ts";
+import { notAList, settingsObject, text, whole } from "./checks.ts";
 
 /** Settings of the log. All are optional. */
 export interface LoggingSettings {
@@ -59,7 +59,7 @@ const levelEntries = {
 
 export const logLevelsSchema = v.pipe(
   notAList("levels of a log"),
-  v.strictObject(levelEntries),
+  settingsObject(levelEntries),
   v.description(
     '`level` applies to everything; default: "info". `levels` apply to single actors and everything below them, by path.',
   ),
@@ -69,7 +69,7 @@ export type LogLevels = v.InferOutput<typeof logLevelsSchema>;
 
 export const loggingSchema = v.pipe(
   notAList("settings of logs"),
-  v.strictObject({
+  settingsObject({
     ...levelEntries,
     format: v.optional(
       v.picklist(["text", "json"], 'allowed: "text" or "json"'),

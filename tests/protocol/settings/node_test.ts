@@ -201,6 +201,24 @@ const wrongNodes: [what: string, settings: unknown, problem: string][] = [
   ],
   ["an unknown setting", { nmae: "x" }, "nmae: unknown setting"],
   [
+    "a setting in camel case",
+    { drainMs: 1 },
+    "drainMs: unknown setting; did you mean drain_ms?",
+  ],
+  [
+    "a nested setting with a hyphen",
+    gossip({ "Multicast-If": "127.0.0.1" }),
+    "topologies.gossip.Multicast-If: unknown setting; did you mean multicast_if?",
+  ],
+  ["a setting of the distribution in camel case", {
+    distribution: { cookie: "biscuit", connectAll: true },
+  }, "distribution.connectAll: unknown setting; did you mean connect_all?"],
+  [
+    "camel case for a setting that belongs elsewhere",
+    { connectAll: true },
+    "connectAll: unknown setting",
+  ],
+  [
     "a topology's setting in the wrong place",
     { secret: hidden },
     "secret: unknown setting",
