@@ -4,6 +4,7 @@
  * @module
  */
 import type {
+  AnyMachineSnapshot,
   AnyStateNode,
   AnyTransitionDefinition,
   EventObject,
@@ -31,6 +32,14 @@ export function deliver(target: object, event: EventObject): void {
 /** Undefined if the snapshot isn't that of a machine. */
 export function activeStatesOf(snapshot: object): AnyStateNode[] | undefined {
   return (snapshot as { _nodes?: AnyStateNode[] })._nodes;
+}
+
+/** The transitions that an event would select. Runs guards. */
+export function transitionsFor(
+  snapshot: AnyMachineSnapshot,
+  event: EventObject,
+): readonly AnyTransitionDefinition[] {
+  return snapshot.machine.getTransitionData(snapshot, event);
 }
 
 /** The transitions of an inspected microstep. */

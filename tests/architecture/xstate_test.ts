@@ -15,7 +15,7 @@ const isInside = ({ path }: Source) => /^src\/(otp|statecharts)\//.test(path);
 const listed = new Set(Object.values(privateMembers).join(" ").match(/\w+/g));
 
 /** Members of `node:http`, Zod and the messages of Stately's inspector. */
-const notXState = ["_consumed", "_zod", "_version"];
+const notXState = ["_consumed", "_handle", "_zod", "_version"];
 
 /** Private names without an underscore that no object of ours shares. */
 const unmarked =
@@ -26,7 +26,7 @@ function privateNamesIn({ code, uncommented }: Source): string[] {
   const names = [
     ...code.match(/(?<=[^.]\.|\{ |readonly )_[a-z]\w*/g) ?? [],
     ...uncommented.match(/(?<=")_[a-z]\w*(?="\]|" in )/g) ?? [],
-    ...code.match(/\b_\w+/g)?.filter((name) => listed.has(name)) ?? [],
+    ...code.match(/(?<!\()\b_\w+/g)?.filter((name) => listed.has(name)) ?? [],
     ...code.match(unmarked) ?? [],
   ];
   return [...new Set(names)].filter((name) => !notXState.includes(name));

@@ -8,6 +8,7 @@ import {
   type AnyStateMachine,
   transition,
 } from "xstate";
+import { transitionsFor } from "../../otp/accessors.ts";
 import { previewReply } from "../../otp/effects.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/reason.ts";
@@ -56,7 +57,7 @@ function predict(
     Object.defineProperty(request, "reply", { value: previewReply });
   }
   try {
-    const taken = machine.getTransitionData(before, request);
+    const taken = transitionsFor(before, request);
     const [after, actions] = transition(machine, withLimit(before), request);
     return {
       value: after.value,

@@ -42,7 +42,7 @@ import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
 import { ActorReference } from "./actor_reference.ts";
-import { refuseXState6 } from "./xstate_version.ts";
+import { refuseXState6 } from "../../otp/xstate_version.ts";
 import { AddressedHandle, SpawnedHandle } from "./legacy_handles.ts";
 
 type Options = SpawnOptions<any, AnyActorLogic> & { readonly input?: unknown };
