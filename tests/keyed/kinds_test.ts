@@ -49,7 +49,7 @@ async function start(all: SavingNodes, options: object | undefined) {
     } catch (error) {
       if (error instanceof ActorError) return error.code;
       const { name, message } = error as Error;
-      return message === "as ordered" ? "the error" : name;
+      return message.endsWith("as ordered") ? "the error" : name;
     }
   }
 
@@ -85,8 +85,7 @@ const rows: Record<string, (room: Room) => Promise<string>> = {
   "assign throws": throwing("badAssign"),
   "a custom action throws": throwing("badAction"),
   "the reply action answers": ({ ask }) => ask("answer"),
-  "a custom action calls event.reply": async ({ ask }) =>
-    (await ask("answerByHand")).replace("resolves", "resolves without it"),
+  "a custom action calls event.reply": ({ ask }) => ask("answerByHand"),
   "it reads event.reply, but never answers": async ({ all, ask }) => {
     const beganMs = all.sim.clock.nowMs();
     const outcome = await ask("neverAnswer");

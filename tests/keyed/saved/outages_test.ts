@@ -159,3 +159,17 @@ Deno.test("a stop with abandoned durable work keeps its rows until they have all
   await all.settle(stopped);
   assert.equal((await all.storedOf("1")).n, 2);
 });
+
+Deno.test("keys run through an outage although hosts that have stopped in order still have leases", async () => {
+  await using all = new SavingNodes();
+  const { a, b, edit } = await pair(all), c = await all.saving();
+  await edit(5);
+  for (const node of [a, b, c]) all.cut.add(node);
+  for (const node of [a, c]) await all.settle(node.stop());
+  // Longer than a lease lasts.
+  const sum = await edit(20);
+  all.cut.clear();
+  await all.pass(20_000);
+  for (const key of keys) assert.equal((await all.storedOf(key)).n, sum);
+  assert.deepEqual(all.losses, []);
+});

@@ -254,3 +254,29 @@ Deno.test("events start new attempts at most every five minutes", async () => {
     await all.sim.advanceAsync(300_000);
   }
 });
+
+Deno.test("a promise that has resolved isn't aborted when an overdue timer leaves its state first", async () => {
+  await using all = new SavingNodes();
+  const { promise, resolve } = Promise.withResolvers<void>();
+  const signals: AbortSignal[] = [];
+  const src = x.fromPromise(({ signal }) => {
+    signals.push(signal);
+    return promise;
+  });
+  const node = await all.saving(roomWith({
+    states: {
+      open: { invoke: { src, onDone: "done" }, after: { 30_000: "late" } },
+      done: {},
+      late: {},
+    },
+  }));
+  await all.ask(node, "1", add);
+  all.sim.host("10.0.0.1").clock.aheadMs = 60_000;
+  await all.pass(2_000);
+  assert.equal(signals[0]!.aborted, false);
+  resolve();
+  await all.pass(10);
+  const { value } = await all.settle<any>(node.actor("room", "1").snapshot());
+  assert.equal(value, "late");
+  assert.deepEqual(signals.map(({ aborted }) => aborted), [false]);
+});
