@@ -162,6 +162,7 @@ Deno.test("a stop with abandoned durable work keeps its rows until they have all
 
 Deno.test("keys run through an outage although hosts that have stopped in order still have leases", async () => {
   await using all = new SavingNodes();
+  all.tellsOfWriters = true;
   const { a, b, edit } = await pair(all), c = await all.saving();
   await edit(5);
   for (const node of [a, b, c]) all.cut.add(node);
