@@ -29,6 +29,10 @@ export function deliver(target: object, event: EventObject): void {
   (target as SendTarget)._send(event);
 }
 
+export function clockOf<Clock>(system: { readonly _clock: Clock }): Clock {
+  return system._clock;
+}
+
 /** Undefined if the snapshot isn't that of a machine. */
 export function activeStatesOf(snapshot: object): AnyStateNode[] | undefined {
   return (snapshot as { _nodes?: AnyStateNode[] })._nodes;
