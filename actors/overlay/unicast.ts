@@ -82,7 +82,7 @@ export const unicastMachine = setup({
       };
       const targets = new Set([
         ...gossipTargets(choice, ambient.random),
-        ...context.reactions.introductions.indirect(),
+        ...context.reactions.introductions.nextRound(),
         ...overdueTargets(registry.table.all(), state.settings, nowMs),
       ]);
       const presence = answers.presence(nowMs);

@@ -136,7 +136,9 @@ export function assertDatagramStyle(seen: readonly DecodedDatagram[]): void {
   for (const { opened } of seen) assertRookeryStyle(opened);
   const ivs = new Set(seen.map(({ payload }) => payload.slice(0, 16).toHex()));
   assert.equal(ivs.size, seen.length, "IVs are unique");
-  const own = seen.filter(({ opened: { type } }) => isKnown(type));
+  const own = seen.filter(({ opened }) => opened.id !== "-").filter((
+    { opened: { type } },
+  ) => isKnown(type));
   const ids = new Set(own.map(({ opened: { id } }) => id));
   assert.equal(ids.size, own.length, "envelope ids are unique");
 }

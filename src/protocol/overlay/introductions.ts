@@ -1,6 +1,9 @@
 /**
  * Introduces a node of a unicast overlay to each other node, since streams have no seed in between.
  *
+ * An answer lists only a few members. So a node that hears of new ones keeps asking the same node until its list repeats,
+ * and does so again in the next round.
+ *
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
@@ -8,6 +11,7 @@ import type { Trailer } from "../../wire/gossiperl/frames.ts";
 import type { Answers } from "./answers.ts";
 import type { MemberNotification } from "./reported_members.ts";
 import type { OverlayState } from "./state.ts";
+import type { DigestAck } from "../../wire/gossiperl/digests.ts";
 
 /** Seeds, and nodes known only through others, that get a digest at once. Reports can make up any number. */
 const targetsMax = 16;
@@ -17,6 +21,11 @@ export class Introductions {
   readonly #answers: Answers;
   /** The seeds that have not answered the greeting yet. */
   #seeds = new Set<string>();
+  /** The node whose list is being read in this round, and the names that it has listed. */
+  #source:
+    | { readonly endpoint: Endpoint; readonly names: Set<string> }
+    | undefined;
+  #hasNews = false;
 
   constructor(state: OverlayState, answers: Answers) {
     this.#state = state;
@@ -29,25 +38,33 @@ export class Introductions {
     this.#seeds = new Set(seeds);
     streams.opened(() => {
       const seeds = [...this.#seeds].map((address) => ({ address, port }));
-      this.#greet([...this.#some(seeds), ...this.indirect()], ambient.nowMs());
+      this.#greet([...this.#some(seeds), ...this.#indirect()], ambient.nowMs());
     });
   }
 
+  /** Begins a round. Returns the nodes that should get its digest too. */
+  nextRound(): readonly Endpoint[] {
+    if (!this.#hasNews) this.#source = undefined;
+    this.#hasNews = false;
+    this.#source?.names.clear();
+    return this.#indirect().concat(this.#source?.endpoint ?? []);
+  }
+
   /** Some of the nodes that are known only through others. */
-  indirect(): readonly Endpoint[] {
+  #indirect(): readonly Endpoint[] {
     const members = this.#state.envelopes.indirect();
     return this.#some(members.map(({ endpoint }) => endpoint));
   }
 
   /** Handles the answer to one of our digests, with the members that it has reported. */
   answered(
-    name: string,
+    { name, membership }: DigestAck,
     trailer: Trailer | undefined,
     from: Endpoint,
     reported: readonly MemberNotification[],
     nowMs: number,
   ): void {
-    const { registry, streams: { directory, output, greeting } } = this.#state;
+    const { registry, streams: { directory, output } } = this.#state;
     const member = registry.table.get(name);
     this.#seeds.delete(from.address);
     if (member && !directory.linkTo(name)) member.isOlder = !trailer;
@@ -69,8 +86,18 @@ export class Introductions {
       each.isNew && each.member !== member
     )
       .map((each) => each.member.endpoint);
-    // Each answer lists further members.
-    if (targets.length > 0 && greeting.isEarly) targets.push(from);
+    if (targets.length > 0) {
+      this.#hasNews = true;
+      this.#source ??= { endpoint: from, names: new Set() };
+    }
+    if (this.#source?.endpoint.address === from.address) {
+      const { names } = this.#source;
+      const before = names.size;
+      for (const row of membership) {
+        if (registry.table.get(row.name)) names.add(row.name);
+      }
+      if (names.size > before) targets.push(from);
+    }
     this.#greet(targets, nowMs);
   }
 

@@ -199,10 +199,12 @@ export class Reactions {
     const { registry, groupAcks, rateLimits, settings } = this.#state;
     if (ack.name === settings.member_name) return nothing;
     const sender = `${from.address} ${from.port}`;
-    if (!rateLimits.allows(sender, "lists", nowMs)) return nothing;
+    // A node with streams sends lists only on request, and may be asked for many.
+    const limit = trailer ? "copies" : "lists";
+    if (!rateLimits.allows(sender, limit, nowMs)) return nothing;
     const { refreshed, alive, refused } = registry.report(ack, origin, nowMs);
     if (side === "group") groupAcks.noteAnswer(ack.name, alive, nowMs);
-    else this.introductions.answered(ack.name, trailer, from, refreshed, nowMs);
+    else this.introductions.answered(ack, trailer, from, refreshed, nowMs);
     return {
       refreshed: refreshed.filter(({ member, isNew }) =>
         isNew || member.stage !== "reachable"

@@ -29,7 +29,7 @@ for (const kind of ["multicast", "unicast"]) {
       const received = nodes.map(({ overlays }, n) =>
         gathered(overlays.subscribe("o", wanted[n]!))
       );
-      sim.advance(kind === "multicast" ? 300 : 10_000);
+      sim.advance(kind === "multicast" ? 300 : 2_500);
       sim.network.setConditions({ lossRate: 0.05 });
       for (const type of types) nodes.at(-1)!.overlays.publish("o", type, []);
       sim.advance(1_500);

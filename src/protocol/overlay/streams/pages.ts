@@ -14,7 +14,7 @@ import { frameBytes, textBytes } from "../../../wire/gossiperl/trailer.ts";
 const pageBytesMax = 1_000;
 
 /** Pages sent at once. The receiver then requests the next ones. */
-const pagesAtOnce = 32;
+const pagesAtOnce = 64;
 
 /** Estimated memory for a page or a subscription, without its text. */
 const entryBytes = 128;

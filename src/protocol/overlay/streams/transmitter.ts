@@ -85,6 +85,7 @@ export class Transmitter {
         const { stream: other } = place;
         const distance = other.distanceTo(place.sequence);
         if (other === stream || distance < 0 || distance > behindMax) continue;
+        if (other.via !== stream.via && !this.#host.isMulticast()) continue;
         if (distance === 0 && other.hasRoom(nowMs)) ready.push(place);
         else untilMs = Math.max(untilMs, this.#waitFor(other, stream, nowMs));
       }
@@ -97,9 +98,8 @@ export class Transmitter {
   /** Until when `waiting` waits for `other`, in ms. */
   #waitFor(other: Stream, waiting: Stream, nowMs: number): number {
     const { roundTripMs, timeoutMs } = waiting.window;
-    const canShare = other.via === waiting.via || this.#host.isMulticast();
     const isSlow = other.window.roundTripMs > 2 * roundTripMs + timeoutMsMin;
-    if (!canShare || isSlow || other.isAbsent(nowMs)) return nowMs;
+    if (isSlow || other.isAbsent(nowMs)) return nowMs;
     other.awaitedSinceMs ??= nowMs;
     return other.awaitedSinceMs + 2 * timeoutMs;
   }
