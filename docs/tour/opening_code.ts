@@ -5,9 +5,9 @@
  */
 
 export const openingCode = `// On each node. They find each other.
-const node = await startNode({ distribution: { cookie } });
+const distribution = { cookie }; // a shared secret
+const node = await startNode({ distribution });
 node.host("order", order, { store: false });
-
 // From any node, wherever the order runs:
 const mine = node.actor("order", crypto.randomUUID());
 const { value } = await mine.ask({ type: "place" });
