@@ -23,6 +23,7 @@ import {
   type MulticastPath,
 } from "./multicast.ts";
 import { checkOverlay } from "./overlays.ts";
+import { hostOf } from "../protocol/distribution/allow.ts";
 
 export interface ExamineOptions {
   /** If missing, Gossip isn't examined. */
@@ -76,10 +77,6 @@ export async function examine(
     epmds,
     connections,
   };
-}
-
-function hostOf(node: string): string {
-  return node.slice(node.indexOf("@") + 1);
 }
 
 async function checkMulticast(

@@ -34,14 +34,10 @@ type Samples = Readonly<Record<string, unknown>>;
 
 let ownSamples: Samples | undefined;
 
-/** Throws if XState lacks a listed member. `actor` may come from another copy of XState than ours. */
-export function requirePrivateMembers(
-  actor: object,
-  system: object,
-  others: Samples = ownSamples ??= createSamples(),
-): void {
-  const { mailbox } = actor as Samples;
-  const samples: Samples = { ...others, actor, mailbox, system };
+/** Throws if XState lacks a listed member. Pass `actor` and `system`, which may come from another copy of XState than ours. */
+export function requirePrivateMembers(given: Samples): void {
+  const { mailbox } = Object(given.actor);
+  const samples = { ...ownSamples ??= createSamples(), ...given, mailbox };
   const missing = Object.entries(privateMembers)
     .flatMap(([owner, names]) =>
       names.split(/\s+/).map((name) => `${owner}.${name}`)

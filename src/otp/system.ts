@@ -68,7 +68,7 @@ export function adopt(ref: AnyRef): Lifecycle {
   if (known) return known.lifecycle;
 
   const internals = system as unknown as SystemInternals;
-  requirePrivateMembers(ref, system);
+  requirePrivateMembers({ actor: ref, system });
   const { _clock: clock } = internals;
   const adopted: Adopted = {
     lifecycle: new Lifecycle(

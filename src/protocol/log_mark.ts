@@ -27,7 +27,7 @@ export function markOf(entries: readonly Entry[]): LogMark {
   return from === undefined ? [] : [from, hashOf(text)];
 }
 
-/** FNV-1a, which is cheap enough for each entry of each follower. */
+/** FNV-1a over UTF-16 code units. It also places keys on hosts, so all releases must agree on it. */
 export function hashOf(text: string): number {
   let hash = 0x811c9dc5 | 0;
   for (let at = 0; at < text.length; at++) {

@@ -7,8 +7,8 @@
  */
 import { currentContext } from "../ports/async_context.ts";
 import type { Clock } from "../ports/world.ts";
-import { isThenable } from "./json.ts";
 import { Refusal, tooSlow, within } from "./refusal.ts";
+import { isPromise } from "../processes/typed/validated.ts";
 
 /** A timeout is an overload if so many users have had late results. With fewer, the cause lies with those users. */
 const LATE_USERS_MIN = 4;
@@ -95,7 +95,7 @@ export class Admission {
     userIn: (result: Value) => unknown,
   ): Value | Promise<Value> {
     const result = hook();
-    if (!isThenable(result)) return result;
+    if (!isPromise(result)) return result;
     const startMs = this.#clock.nowMs();
     this.#running++;
     const work = Promise.resolve(result).then((value) => {

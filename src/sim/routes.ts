@@ -7,6 +7,7 @@
 import type { Endpoint, UdpOptions } from "../ports/world.ts";
 import * as addresses from "./addresses.ts";
 import type { InterfaceState } from "./host.ts";
+import { isPort } from "../wire/gossiperl/kinds.ts";
 
 export type Via = "loopback" | "interface";
 
@@ -73,8 +74,4 @@ function unicastVia(
   return options.broadcast || !addresses.isBroadcast(to, host.address)
     ? "interface"
     : undefined;
-}
-
-function isPort(port: number): boolean {
-  return Number.isInteger(port) && port >= 1 && port <= 65_535;
 }

@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { isObject } from "../wire/patch.ts";
+import { isPlainObject } from "../wire/etf/term.ts";
 
 /** Returns the paths of the fields that `before` has and `after` lacks, such as `context.cards[].tags`. */
 export function removedFields(before: unknown, after: unknown): string[] {
@@ -15,7 +17,7 @@ export function removedFields(before: unknown, after: unknown): string[] {
     } else if (isList(was) && isList(is)) {
       const items = [...is];
       [...was].forEach((each, at) => compare(each, items[at], `${path}[]`));
-    } else if (isPlain(was) && isPlain(is)) {
+    } else if (isPlainObject(was) && isPlainObject(is)) {
       for (const [key, each] of Object.entries(was)) {
         if (Object.hasOwn(is, key)) compare(each, is[key], `${path}.${key}`);
         else if (each !== undefined) paths.add(`${path}.${key}`);
@@ -26,15 +28,6 @@ export function removedFields(before: unknown, after: unknown): string[] {
   return [...paths];
 }
 
-function isObject(value: unknown): value is object {
-  return typeof value === "object" && value !== null;
-}
-
 function isList(value: object): value is Iterable<unknown> {
   return Array.isArray(value) || value instanceof Set;
-}
-
-function isPlain(value: object): value is Record<string, unknown> {
-  const prototype = Object.getPrototypeOf(value);
-  return prototype === Object.prototype || prototype === null;
 }

@@ -63,7 +63,7 @@ Deno.test("a private member is found however it is read", () => {
 Deno.test("the error for an unfit XState names the version that we test", () => {
   const version = config.imports.xstate.split("@")[1]!;
   assert.throws(
-    () => requirePrivateMembers({}, {}),
+    () => requirePrivateMembers({}),
     ({ message }: Error) => message.endsWith(version),
   );
 });

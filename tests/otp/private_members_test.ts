@@ -32,7 +32,7 @@ Deno.test("each private member that XState lacks is named in the error", () => {
         path.replace(/^mailbox/, "actor.mailbox").split("."),
       );
       assert.throws(
-        () => requirePrivateMembers(parts.actor, parts.system, parts),
+        () => requirePrivateMembers(parts),
         ({ message }: Error) => message.includes(`lacks ${path}. Install`),
         path,
       );

@@ -103,7 +103,7 @@ function zodResult(value: unknown, schema: StandardSchema): unknown {
 }
 
 /** Not `instanceof`: under Jest, a promise may come from another realm. */
-function isPromise(value: unknown): value is Promise<unknown> {
+export function isPromise(value: unknown): value is PromiseLike<unknown> {
   return typeof (value as Promise<unknown> | undefined)?.then === "function";
 }
 

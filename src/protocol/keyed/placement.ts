@@ -5,6 +5,7 @@
  *
  * @module
  */
+import { hashOf } from "../log_mark.ts";
 
 export class Placement {
   /** Sorted, and each once. */
@@ -43,15 +44,6 @@ export function isSame(
 ): boolean {
   return one === other || one.length === other.length &&
       one.every((text, at) => text === other[at]);
-}
-
-/** FNV-1a over UTF-16 code units. */
-function hashOf(text: string): number {
-  let hash = 0x811c9dc5 | 0;
-  for (let at = 0; at < text.length; at++) {
-    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
-  }
-  return hash;
 }
 
 /** The last step of MurmurHash3, after which similar numbers differ in all bits. */

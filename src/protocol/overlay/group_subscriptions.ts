@@ -6,6 +6,7 @@
  */
 import { AgeMap } from "../age_map.ts";
 import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
+import { keyOf } from "./remote_subscriptions.ts";
 
 export interface GroupSubscriptionSettings {
   readonly memberName: string;
@@ -105,10 +106,4 @@ export class GroupSubscriptions {
       this.#sent.delete(this.#sent.oldest()![0]);
     }
   }
-}
-
-function keyOf(
-  { eventType, memberName, origin }: DigestSubscription,
-): string {
-  return `${eventType}\n${memberName}\n${origin}`;
 }

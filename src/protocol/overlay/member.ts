@@ -90,8 +90,3 @@ const nameCharsMax = 255;
 export function isMemberName(name: string): boolean {
   return name.length > 0 && name.length <= nameCharsMax;
 }
-
-/** Whether a number is a valid port. */
-export function isPort(port: number): boolean {
-  return Number.isInteger(port) && port >= 1 && port <= 65_535;
-}

@@ -16,7 +16,6 @@ import { Clones } from "./clones.ts";
 import { ReportedHeartbeats } from "./reported_heartbeats.ts";
 import {
   isMemberName,
-  isPort,
   type MemberKind,
   type MemberRecord,
   type MemberRefusal,
@@ -30,6 +29,7 @@ import {
   ReportedMembers,
 } from "./reported_members.ts";
 import { silenceMsMax, type Stage, type Thresholds } from "./thresholds.ts";
+import { isPort } from "../../wire/gossiperl/kinds.ts";
 
 export interface MemberRegistrySettings {
   readonly memberName: string;

@@ -182,7 +182,7 @@ function isUpdate(
 }
 
 /** Newlines separate the names safely: names can't contain control characters. */
-function keyOf(
+export function keyOf(
   { eventType, memberName, origin }: DigestSubscription,
 ): string {
   return `${eventType}\n${memberName}\n${origin}`;

@@ -21,13 +21,13 @@ import {
 } from "./reported_heartbeats.ts";
 import {
   isMemberName,
-  isPort,
   type MemberRecord,
   type MemberRefusal,
   newMember,
   type Origin,
 } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
+import { isPort } from "../../wire/gossiperl/kinds.ts";
 
 /** A member with a new sign of life, for its state machine. */
 export interface MemberNotification {

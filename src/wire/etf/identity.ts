@@ -19,6 +19,7 @@ import {
   type Term,
   Tuple,
 } from "./term.ts";
+import { isObject } from "../patch.ts";
 
 /** Whether two terms are equal, like Erlang's `=:=`. */
 export function equals(a: Term, b: Term): boolean {
@@ -77,10 +78,6 @@ export class TermIds {
     this.units += spelling.length;
     return spelling;
   }
-}
-
-function isObject(term: Encodable): term is Encodable & object {
-  return typeof term === "object" && term !== null;
 }
 
 function idUnits(id: number): string {

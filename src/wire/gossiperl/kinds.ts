@@ -182,7 +182,7 @@ function writeText(writer: ThriftWriter, value: string): number {
   return writer.string(value);
 }
 
-function isPort(port: number): boolean {
+export function isPort(port: number): boolean {
   return Number.isInteger(port) && port >= 1 && port <= 65_535;
 }
 
