@@ -8,11 +8,9 @@
  */
 import type { SyncFrame } from "../../../wire/gossiperl/frames.ts";
 import type { Link } from "./link.ts";
-import type { OwnPages } from "./pages.ts";
 import { group, type Router, type RouterHost } from "./router.ts";
 
 export interface AnnouncerHost extends RouterHost {
-  readonly pages: OwnPages;
   readonly router: Router;
 }
 
@@ -25,6 +23,9 @@ const answerEveryMs = 20;
 /** First and longest pause between two `sync` frames for a member, in ms. */
 const retryMsMin = 30;
 const retryMsMax = 2_000;
+
+/** Queries of other nodes that replace one of ours. Their answers go to the whole group. */
+const queriesPerOwn = 16;
 
 /** Sessions listed in a query. More don't fit into a packet, so those answer each query. */
 const knownMax = 256;
@@ -43,13 +44,19 @@ export class Announcer {
   #announced = 0;
   #announcedAtMs = -Infinity;
   #repeats = Infinity;
+  #queriesHeard = 0;
 
   constructor(host: AnnouncerHost) {
     this.#host = host;
   }
 
   /** Asks the nodes of the group whose subscriptions are unknown, and shows them ours. */
-  query(nowMs: number): void {
+  query(isFirst: boolean, nowMs: number): void {
+    if (!isFirst && this.#queriesHeard >= queriesPerOwn) {
+      this.#queriesHeard -= queriesPerOwn;
+      return;
+    }
+    this.#queriesHeard = 0;
     const { directory, output } = this.#host;
     const known = directory.nodes().filter(({ isKnown }) => isKnown)
       .slice(0, knownMax).map(({ session }) => session);
@@ -57,7 +64,9 @@ export class Announcer {
     this.#repeat(nowMs);
   }
 
-  answerQuery(nowMs: number): void {
+  receiveQuery(isKnown: boolean, nowMs: number): void {
+    this.#queriesHeard++;
+    if (isKnown || !this.#host.isMulticast()) return;
     if (nowMs - this.#announcedAtMs >= answerEveryMs) this.#repeat(nowMs);
   }
 
@@ -68,12 +77,12 @@ export class Announcer {
     for (const page of pages.since(sync.revision)) {
       router.sendTo(link, page, sync.isUrgent);
     }
-    if (sync.wantsAnswer) this.confirm(link);
+    if (sync.wantsAnswer) this.confirm(link, sync.isUrgent);
   }
 
   /** Tells a member which of its pages have arrived. */
-  confirm(link: Link): void {
-    this.#host.router.sendTo(link, syncOf(link, false, false));
+  confirm(link: Link, isUrgent: boolean = false): void {
+    this.#host.router.sendTo(link, syncOf(link, false, false), isUrgent);
   }
 
   /**
@@ -140,7 +149,7 @@ export class Announcer {
     const mustConfirm = this.#mustConfirm(link);
     const isUrgent = retry.attempts > 0;
     if (mustConfirm) {
-      pages.latest().forEach((page) => router.sendTo(link, page));
+      pages.latest().forEach((page) => router.sendTo(link, page, isUrgent));
     }
     router.sendTo(link, syncOf(link, mustConfirm, isUrgent), isUrgent);
     const backoff = 1.5 ** Math.max(0, retry.attempts++ - 6);
