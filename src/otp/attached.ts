@@ -26,3 +26,6 @@ export class Attached<Value> {
     (owner as Record<symbol, Value>)[this.#key] = value;
   }
 }
+
+/** The program's functions, by their wrappers from `stray_promises.ts`. The inspector's page can't import that file. */
+export const originals: Attached<object> = new Attached("original");

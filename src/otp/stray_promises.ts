@@ -9,7 +9,7 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { Attached } from "./attached.ts";
+import { Attached, originals } from "./attached.ts";
 import { perProcess } from "./copies.ts";
 import type { AnyRef } from "./logic.ts";
 import { reportSurvived } from "./system.ts";
@@ -23,9 +23,6 @@ const latestNode: { report?: (error: Error) => void } = perProcess(
   "latestNode",
   {},
 );
-
-/** The program's functions, by their wrappers. */
-export const originals: Attached<object> = new Attached("original");
 
 const isWatched = new Attached<true>("watched");
 const reported = new WeakSet<object>();

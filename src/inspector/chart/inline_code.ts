@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { originals } from "../../otp/stray_promises.ts";
+import { originals } from "../../otp/attached.ts";
 import { omitted } from "./trigger.ts";
 
 const codeCharsMax = 160;
