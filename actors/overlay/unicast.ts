@@ -80,13 +80,24 @@ export const unicastMachine = setup({
         ownAddresses: ownAddresses(),
         port,
       };
+      const round = context.reactions.introductions.nextRound();
+      const partners = gossipTargets(choice, ambient.random);
       const targets = new Set([
-        ...gossipTargets(choice, ambient.random),
-        ...context.reactions.introductions.nextRound(),
+        ...partners,
+        ...round.targets,
         ...overdueTargets(registry.table.all(), state.settings, nowMs),
       ]);
-      const presence = answers.presence(nowMs);
-      for (const target of targets) post(presence, target, context, outbox);
+      // Lists are long, so only the usual partners are asked for them.
+      const asking = answers.presence(nowMs, round.wantsLists);
+      const plain = answers.presence(nowMs);
+      for (const target of targets) {
+        post(
+          partners.includes(target) ? asking : plain,
+          target,
+          context,
+          outbox,
+        );
+      }
     }),
     sendFrames: effect(({ context, outbox, event }) => {
       assertEvent(event, "frames.send");

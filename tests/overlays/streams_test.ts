@@ -142,10 +142,10 @@ Deno.test("flush and stop wait only two seconds for a silent member, and name it
   world.sim.network.partition([["10.0.0.2"]]);
   publish(one, "lost");
   assert.deepEqual(
-    await world.sim.settle(one.node.overlays.flush("office"), 2_100),
+    await world.sim.clock.settle(one.node.overlays.flush("office"), 2_100),
     ["other"],
   );
-  await world.sim.settle(one.node.stop(), 10);
+  await world.sim.clock.settle(one.node.stop(), 10);
   assert.deepEqual(reasons(one), ["stopped"]);
 });
 

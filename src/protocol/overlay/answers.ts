@@ -63,16 +63,16 @@ export class Answers {
   }
 
   /** The digest of each round, which announces this node. */
-  presence(nowMs: number): Outgoing {
+  presence(nowMs: number, wantsLists: boolean = false): Outgoing {
     const { settings, ambient } = this.#state;
     const { member_name: name, port, secret } = settings;
     const heartbeat = this.#second(nowMs);
     const id = ambient.uuid();
-    const { streams, envelopes, registry } = this.#state;
+    const { streams, registry } = this.#state;
     registry.clones.sent(id);
     return {
       ...this.digest({ type: "digest", name, port, heartbeat, id, secret }),
-      trailer: streams.trailer(!settings.multicast && envelopes.wantsLists),
+      trailer: streams.trailer(wantsLists),
     };
   }
 

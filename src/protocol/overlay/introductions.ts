@@ -12,20 +12,26 @@ import type { Answers } from "./answers.ts";
 import type { MemberNotification } from "./reported_members.ts";
 import type { OverlayState } from "./state.ts";
 import type { DigestAck } from "../../wire/gossiperl/digests.ts";
+import type { MemberRecord } from "./member.ts";
 
 /** Seeds, and nodes known only through others, that get a digest at once. Reports can make up any number. */
 const targetsMax = 16;
+
+/** The node whose list is being read, and the names that it has listed. */
+interface Source {
+  readonly endpoint: Endpoint;
+  readonly names: Set<string>;
+  isRead: boolean;
+}
 
 export class Introductions {
   readonly #state: OverlayState;
   readonly #answers: Answers;
   /** The seeds that have not answered the greeting yet. */
   #seeds = new Set<string>();
-  /** The node whose list is being read in this round, and the names that it has listed. */
-  #source:
-    | { readonly endpoint: Endpoint; readonly names: Set<string> }
-    | undefined;
+  #source: Source | undefined;
   #hasNews = false;
+  #wereIndirect = new Set<MemberRecord>();
 
   constructor(state: OverlayState, answers: Answers) {
     this.#state = state;
@@ -42,12 +48,29 @@ export class Introductions {
     });
   }
 
-  /** Begins a round. Returns the nodes that should get its digest too. */
-  nextRound(): readonly Endpoint[] {
-    if (!this.#hasNews) this.#source = undefined;
-    this.#hasNews = false;
-    this.#source?.names.clear();
-    return this.#indirect().concat(this.#source?.endpoint ?? []);
+  /**
+   * Begins a round. Returns the nodes that should get its digest too, and whether this node needs lists of subscriptions,
+   * because it can't ask some subscribers itself.
+   */
+  nextRound(): { targets: readonly Endpoint[]; wantsLists: boolean } {
+    const { envelopes } = this.#state;
+    const indirect = new Set(envelopes.indirect());
+    const wantsLists = envelopes.hasOlderNodes ||
+      !indirect.isDisjointFrom(this.#wereIndirect);
+    this.#wereIndirect = indirect;
+    const { table } = this.#state.registry;
+    const isThere = this.#source &&
+      table.at(this.#source.endpoint).some((name) =>
+        table.get(name)!.stage === "reachable"
+      );
+    if (!isThere) this.#source = undefined;
+    if (this.#source?.isRead) {
+      const { endpoint } = this.#source;
+      this.#source = this.#hasNews ? sourceAt(endpoint) : undefined;
+      this.#hasNews = false;
+    }
+    const targets = this.#indirect().concat(this.#source?.endpoint ?? []);
+    return { targets, wantsLists };
   }
 
   /** Some of the nodes that are known only through others. */
@@ -88,7 +111,7 @@ export class Introductions {
       .map((each) => each.member.endpoint);
     if (targets.length > 0) {
       this.#hasNews = true;
-      this.#source ??= { endpoint: from, names: new Set() };
+      this.#source ??= sourceAt(from);
     }
     if (this.#source?.endpoint.address === from.address) {
       const { names } = this.#source;
@@ -96,7 +119,8 @@ export class Introductions {
       for (const row of membership) {
         if (registry.table.get(row.name)) names.add(row.name);
       }
-      if (names.size > before) targets.push(from);
+      this.#source.isRead = names.size === before;
+      if (!this.#source.isRead) targets.push(from);
     }
     this.#greet(targets, nowMs);
   }
@@ -114,4 +138,8 @@ export class Introductions {
     const start = Math.floor(this.#state.ambient.random() * targets.length);
     return [...targets, ...targets].slice(start, start + targetsMax);
   }
+}
+
+function sourceAt(endpoint: Endpoint): Source {
+  return { endpoint, names: new Set(), isRead: false };
 }

@@ -37,12 +37,6 @@ export class Envelopes {
       .some(({ kind, isOlder }) => kind === "remote" && isOlder);
   }
 
-  /** Whether this node needs the lists of other nodes, because it can't ask some subscribers itself. */
-  get wantsLists(): boolean {
-    return this.hasOlderNodes ||
-      !this.#host.streams.greeting.isEarly && this.indirect().length > 0;
-  }
-
   /** The nodes that are known only through others. */
   indirect(): readonly MemberRecord[] {
     return [...this.#host.registry.table.all()]
