@@ -124,14 +124,21 @@ Deno.test("an actor that ends before its start frees the system ids below it, wh
       stopChild("voice"),
     ],
   });
-  const look = assign(({ system }) => ({ isTaken: !!system.get("voice") }));
   const game = createMachine({
     context: { isTaken: false },
     initial: "waiting",
     states: {
       waiting: { on: { join: "joining" } },
       joining: { invoke: { src: "player" }, always: "refused" },
-      refused: { on: { look: { actions: look } } },
+      refused: {
+        on: {
+          look: {
+            actions: assign(({ system }) => ({
+              isTaken: !!system.get("voice"),
+            })),
+          },
+        },
+      },
     },
   }, { actors: { player } });
   const isTakenOn = async (node: any) => {

@@ -468,12 +468,12 @@ Deno.test("a backlog outlasts a second crash, and a subscription that comes too 
     world.node(other.address, multicast({ member_name: "other" }));
   subscribe(other, "news");
   await world.sim.advanceAsync(10);
-  world.sim.host(other.address).udp.kill();
+  world.sim.network.host(other.address).kill();
   publish(one, "kept");
   publish(one, "lost", "news");
   await start();
   await world.sim.advanceAsync(100);
-  world.sim.host(other.address).udp.kill();
+  world.sim.network.host(other.address).kill();
   await world.sim.advanceAsync(30_000);
   const third = await start();
   const received = subscribe(third);

@@ -193,7 +193,7 @@ export class MessageAudit {
     subscription: OverlaySubscription,
     member: string,
     isClientOf?: Subscribed["isClientOf"],
-  ): OverlaySubscription {
+  ): Subscription {
     const observed = subscription as Subscription;
     const { eventTypes } = observed;
     const subscribed: Subscribed = {

@@ -36,6 +36,7 @@ function viewerOf(
     actor: (_, key) => orderOf(key) as unknown as DurableHandle,
     waiting: (id) => orderOf(id.slice("order/".length)).waiting(),
     logs: () => Promise.resolve([]),
+    clock: sim.clock,
     ...changes,
   }));
   return <Answer>(request: DurableRequest) =>
@@ -248,6 +249,7 @@ Deno.test("a parked function isn't labelled running, and a viewer can accept its
   const node = await shop.open({ attempts: 1 }), id = "ship/1";
   const ship = await shop.create(node, "ship", 1_000);
   const answer = durableAnswers(() => ({
+    clock: shop.sim.clock,
     store: shop.store,
     types: new Map([[
       "ship",
