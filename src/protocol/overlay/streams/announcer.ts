@@ -102,6 +102,12 @@ export class Announcer {
     this.#host.output.wake();
   }
 
+  /** Asks a silent unicast node for a sign of life. */
+  keepAlive(link: Link, isUrgent: boolean): void {
+    this.#host.router.sendTo(link, syncOf(link, true, isUrgent), isUrgent);
+    this.#host.output.wake();
+  }
+
   /** Sends what is due. Returns when to call it again, in ms. */
   run(nowMs: number): number {
     if (this.#announced < this.#host.pages.revision) this.#announce(nowMs);

@@ -60,6 +60,7 @@ export class Link {
   /** When a frame last needed a second path, in ms. Undefined once a ping has shown that unicast works. */
   doubtedAtMs: number | undefined;
   pingedAtMs: number = -Infinity;
+  pongAtMs: number = -Infinity;
   /** The unicast node that is tried as a second path, and when a frame last came that way, in ms. */
   relay: Link | undefined;
   relayedAtMs: number = -Infinity;

@@ -219,9 +219,8 @@ export class NodeStreams {
     directory.sweep(nowMs);
     // Two nodes of a large unicast overlay may not exchange a digest for minutes.
     for (const link of this.isMulticast() ? [] : directory.nodes()) {
-      if (nowMs - link.heardAtMs < directory.keepMs(link) / 3) continue;
-      link.confirmed = -1;
-      this.#announcer.check(link, nowMs);
+      const share = (nowMs - link.heardAtMs) / directory.keepMs(link);
+      if (share >= 1 / 4) this.#announcer.keepAlive(link, share >= 1 / 2);
     }
     if (!sender.isIdle || this.pages.revision > revision) this.output.wake();
   }

@@ -23,6 +23,9 @@ export const group: Destination = { socket: "nodes" };
 /** Shortest time between two pings of a node, in ms. */
 const pingEveryMs = 250;
 
+/** How long a pong counts as proof, in ms. */
+const provenMs = 1_000;
+
 /** Pause after which frames no longer go through another node, in ms. */
 const relayMsMax = 2_000;
 
@@ -91,8 +94,10 @@ export class Router {
   }
 
   receivePing(link: Link, { kind }: PingFrame): void {
-    if (kind === "pong") link.doubtedAtMs = undefined;
-    else {
+    if (kind === "pong") {
+      link.doubtedAtMs = undefined;
+      link.pongAtMs = this.#host.nowMs();
+    } else {
       const pong = { kind: "pong", to: link.session } as const;
       this.#host.output.send(pong, link.destination);
     }
@@ -131,6 +136,8 @@ export class Router {
       return false;
     }
     const nowMs = this.#host.nowMs();
+    // Soon after a pong, a timeout means a slow recipient or a lost packet.
+    if (nowMs - link.pongAtMs < provenMs) return false;
     const usesRelay = !this.#host.isMulticast();
     // Relaying burdens another node, so after a pause it needs a new timeout.
     const isStale = !isUrgent && nowMs - link.doubtedAtMs! >= relayMsMax;
