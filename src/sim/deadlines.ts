@@ -15,11 +15,20 @@ export interface Deadline {
   place: number;
 }
 
+const arrivals = new WeakSet<() => void>();
+
+/** Marks a callback as the arrival of a datagram. Nobody can cancel that, so it doesn't count as a timer. */
+export function arrival(fire: () => void): () => void {
+  arrivals.add(fire);
+  return fire;
+}
+
 export class Deadlines {
   readonly #heap: Deadline[] = [];
 
+  /** The number of deadlines, without arrivals. */
   get size(): number {
-    return this.#heap.length;
+    return this.#heap.filter(({ fire }) => !arrivals.has(fire)).length;
   }
 
   /** The earliest deadline. */

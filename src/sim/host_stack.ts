@@ -4,6 +4,7 @@
  * @module
  */
 
+import { arrival } from "./deadlines.ts";
 import type {
   Clock,
   Endpoint,
@@ -186,7 +187,7 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
     const datagram = { from: { address, port: local.port }, to, bytes, ttl };
     this.#network.note("sent", datagram, this.address);
     if (via === "loopback" || this.#isForMany(to)) {
-      this.clock.setTimeout(() => this.#deliver(datagram, via), 0);
+      this.clock.setTimeout(arrival(() => this.#deliver(datagram, via)), 0);
     }
     if (via === "interface") this.#network.carry(datagram, this);
   }

@@ -8,6 +8,7 @@
  * @module
  */
 
+import { arrival } from "./deadlines.ts";
 import type { Clock } from "../ports/world.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
 import { SimDns } from "./dns.ts";
@@ -173,7 +174,7 @@ export class SimNetwork {
       this.#tally.note("duplicated", datagram, to.address);
     }
     for (const atMs of arrivals) {
-      this.#clock.setTimeout(() => to.receive(datagram), atMs - nowMs);
+      this.#clock.setTimeout(arrival(() => to.receive(datagram)), atMs - nowMs);
     }
   }
 

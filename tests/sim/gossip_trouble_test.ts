@@ -75,10 +75,12 @@ scenario(
     else if (kind < 0.6) victim!.host.setInterface("deleted");
     else victim!.host.deafen();
     sim.advance(quietMs * 2 + probeMs * probesMax + 1_000);
-    assert.ok(
-      reported(victim!, "socket_refused").length > 0,
-      "it reports the problem",
-    );
+    if (kind < 0.6) {
+      assert.ok(
+        reported(victim!, "socket_refused").length > 0,
+        "it reports the problem",
+      );
+    } else assert.ok(isComplete(formed), "it renews a lost membership");
     assert.deepEqual(reported(victim!, "actor_crashed"), []);
     victim!.host.setInterface("up");
     sim.advance(backoffMsMax + 2 * heartbeatMsMax);

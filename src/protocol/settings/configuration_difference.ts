@@ -247,5 +247,12 @@ function socketsFor(
   { overlays }: Configuration,
 ): readonly ConfiguredSocket[] {
   const overlay = overlays[name];
-  return part === "overlays" && overlay ? overlaySockets(name, overlay) : [];
+  if (part !== "overlays" || !overlay) return [];
+  const sockets = overlaySockets(name, overlay);
+  if (overlay.multicast) return sockets;
+  // A unicast overlay also binds its port on loopback, for clients.
+  return sockets.flatMap((socket) => [socket, {
+    ...socket,
+    address: socket.address.includes(":") ? "::1" : "127.0.0.1",
+  }]);
 }
