@@ -222,7 +222,9 @@ export class Stream {
     const pauseMs = (timestamp - this.#requested) / 1_000;
     if (pauseMs >= absentAfterMs) this.window.restart();
     this.#sentSinceRequest++;
-    if (!this.isSilent) this.#probeAtMs = nowMs + requestEveryMs;
+    if (!this.isSilent && this.#sentSinceRequest === 1) {
+      this.#probeAtMs = nowMs + requestEveryMs;
+    }
     const outstanding = sequence - this.#acknowledged;
     return { to: this.to, sequence, outstanding, mask: slot.mask };
   }
