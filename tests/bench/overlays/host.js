@@ -97,5 +97,5 @@ const commands = {
 for await (const line of createInterface({ input: process.stdin })) {
   const [name, argument] = JSON.parse(line);
   console.log(JSON.stringify([await commands[name](argument)]));
-  if (name === "stop") process.stdin.destroy();
+  if (name === "stop") process.exit();
 }
