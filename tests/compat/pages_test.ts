@@ -6,7 +6,6 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
-import { isFullRun } from "../support/sim_scenario.ts";
 import {
   fifthRelease,
   needsRelease,
@@ -21,9 +20,8 @@ import {
   type Version,
 } from "./pages.ts";
 
-const earlier = isFullRun ? [fifthRelease] : [];
 const releases = await Promise.all(
-  [...earlier, sixthRelease, released].map(async (release) => {
+  [fifthRelease, sixthRelease, released].map(async (release) => {
     const ignore = needsRelease(release);
     return {
       release,
