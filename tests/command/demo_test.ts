@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import type { ActorRow } from "../../src/inspector/watch/frame.ts";
+import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
 import { NodeProcess, patienceMs, program } from "../support/node_process.ts";
@@ -23,7 +24,7 @@ Deno.test({
   assert.match(demo.text, /^ {2}iex --name me@127\.0\.0\.1 --cookie \w+$/m);
 
   await seesTheOthers(host, demo);
-  const actors = await actorsOf(host, demo);
+  let actors = await actorsOf(host, demo);
   const up = actors.filter(({ path, state }) =>
     path.startsWith("distribution/connections/pool/") && state === "up.ready" &&
     !isGuest(path)
@@ -32,7 +33,10 @@ Deno.test({
   assert.match(demo.text, /^Three nodes have found each other with Gossip/);
   const stateOf = (path: string) =>
     actors.find((actor) => actor.path === `topologies/gossip/${path}`)?.state;
-  assert.equal(stateOf("beacon"), "announcing");
+  await eventually(async () => {
+    actors = await actorsOf(host, demo);
+    assert.equal(stateOf("beacon"), "announcing");
+  });
   assert.equal(stateOf("peers/pool/west@127.0.0.1"), "alive");
   for (const name of ["counter", "lights", "oven", "station"]) {
     assert(actors.some(({ path }) => path === `actors/${name}`), name);
@@ -55,7 +59,7 @@ Deno.test({
   const one = [...program, ...reading!, "--count", "1"];
   assert.match(
     await host.run(one),
-    /reading .*1:string="(north|south|west)@127\.0\.0\.1"/,
+    /reading .*"from":"(north|south|west)@127\.0\.0\.1"/,
   );
   assert.match(await host.run([...program, ...call!]), /^\{ok,\d+\}$/m);
 });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+import "../../../src/inspector/page/polyfills.ts";
 import type { ChartNode } from "../../../src/inspector/chart/chart.ts";
 import { ElkThread } from "../../../src/inspector/page/chart/elk_thread.ts";
 import { layoutOf } from "../../../src/inspector/page/chart/layout.ts";
