@@ -34,6 +34,7 @@ for (const isConnected of [true, false]) {
     assert.deepEqual(Object.keys(fleet.calls).sort(), [
       "findDeleted",
       "findFree",
+      "findOverdue",
       "pollNews",
       "readFloor",
       "readHeads",

@@ -84,6 +84,7 @@ export class GlobalNames {
   async #onEachNode(
     task: (name: string, node: string) => Promise<boolean>,
   ): Promise<void> {
+    if (this.#wanted.size === 0) return;
     const nodes = new Set(this.#parts.erlangNodes());
     for (const name of [...this.#wanted.keys()]) {
       for (const node of nodes) {

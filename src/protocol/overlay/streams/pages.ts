@@ -13,6 +13,9 @@ import { frameBytes, textBytes } from "../../../wire/gossiperl/trailer.ts";
 /** Room for the names in a page. */
 const pageBytesMax = 1_000;
 
+/** Most types in a page, because each change sends its whole page. */
+const pageTypesMax = 32;
+
 /** Pages sent at once. The receiver then requests the next ones. */
 const pagesAtOnce = 64;
 
@@ -48,7 +51,9 @@ export class OwnPages {
     if (this.#bySubscription.has(key)) return;
     const bytes = textBytes(type);
     const pages = getOrInsert(this.#bySubscriber, subscriber, () => []);
-    let page = pages.findLast((each) => each.bytes + bytes <= pageBytesMax);
+    let page = pages.findLast((each) =>
+      each.types.size < pageTypesMax && each.bytes + bytes <= pageBytesMax
+    );
     if (!page) {
       page = {
         number: this.#free.pop() ?? this.#pages.size,
