@@ -9,6 +9,7 @@ import { Aes256Cbc } from "../wire/aes_cbc.ts";
 import { Aes256Gcm } from "../wire/aes_gcm.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
 import { VirtualClock } from "./clock.ts";
+import type { SimHost } from "./host.ts";
 import { HostClock } from "./host_clock.ts";
 import type { LinkConditions } from "./link.ts";
 import { SimNetwork } from "./network.ts";
@@ -95,15 +96,19 @@ export function simulation(
     random: random.fork("network"),
     conditions,
   });
-  const worlds = new Map<string, HostWorld>();
+  const worlds = new Map<SimHost, HostWorld>();
+  const usedAddresses = new Set<string>();
   return {
     seed,
     clock,
     random,
     network,
     host: (address, segment) =>
-      getOrInsert(worlds, address, () => {
-        const own = random.fork(`host ${address}`);
+      getOrInsert(worlds, network.host(address, segment), () => {
+        // A host that gets the former address of another must not repeat its random numbers.
+        const suffix = usedAddresses.has(address) ? ` ${worlds.size}` : "";
+        usedAddresses.add(address);
+        const own = random.fork(`host ${address}${suffix}`);
         const udp = network.host(address, segment);
         const { tcp } = udp;
         const { dns } = network;
