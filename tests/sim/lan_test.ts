@@ -206,3 +206,25 @@ Deno.test("a simulated host can't take an address that is in use", () => {
   assert.throws(() => network.changeAddress("10.0.0.1", "10.0.0.2"), /in use/);
   assert.throws(() => network.changeAddress("10.0.0.3", "10.0.0.4"), /no host/);
 });
+
+Deno.test("a simulated world moves with its host, and leaves the address to a new one", () => {
+  const { network, host } = simulation({ seed: 1 });
+  const moved = host("10.0.0.1");
+  network.changeAddress("10.0.0.1", "10.0.0.2");
+  assert(host("10.0.0.2") === moved);
+  assert(host("10.0.0.1").udp !== moved.udp);
+  assert.notDeepEqual(host("10.0.0.1").random.bytes(8), moved.random.bytes(8));
+});
+
+Deno.test("a late node names the entry that `allow` needs, and joins with it", async () => {
+  const sim = simulation({ seed: 1 });
+  const allow = { hosts: ["10.0.0.*", "127.*"] };
+  const settings = { ...on("eth0"), distribution: { ...distribution, allow } };
+  await start(sim, 1, settings);
+  sim.network.host("10.0.0.2").setInterface("deleted");
+  const { node, host, events } = await start(sim, 2, settings);
+  host.setInterface("up");
+  await sim.advanceAsync(promisedMs);
+  assert.match(JSON.stringify(events), /distribution\.allow .* 127\.\*/);
+  assert.equal(node.nodes().length, 1);
+});
