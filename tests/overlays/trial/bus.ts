@@ -38,7 +38,7 @@ export const ageMs = 30_000;
 /** A node or a client, across its restarts. */
 export interface Member {
   readonly name: string;
-  readonly ip: string;
+  ip: string;
   readonly port: number;
   /** A client's node. */
   readonly node?: Member;
@@ -209,6 +209,17 @@ export class Bus {
         if (isExcused) event.owed.delete(to);
       }
     }
+  }
+
+  /** Moves a host to the next subnet, and returns its new address. */
+  move(from: string): string {
+    const to = from.replace(/\d+(?=\.\d+$)/, (net) => `${Number(net) + 1}`);
+    this.tell(`${from} becomes ${to}`);
+    this.sim.network.changeAddress(from, to);
+    for (const member of this.members) {
+      if (member.ip === from) member.ip = member.run.ip = to;
+    }
+    return to;
   }
 
   /** One loop for all types shows their order. The new one opens before the old one closes. */

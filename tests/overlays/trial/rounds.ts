@@ -169,15 +169,16 @@ const rounds: Record<string, Round> = {
     await bus.check(repairMs, on(ip));
   },
 
-  /** A partition for longer than events are kept. */
+  /** A partition for longer than events are kept. The host may return with another address. */
   async outage(bus) {
-    const { ip } = bus.pick(bus.nodes);
+    let { ip } = bus.pick(bus.nodes);
     const beganAtMs = bus.now();
     for (const member of bus.members) member.gaps = 0;
     bus.sim.network.partition([[ip]]);
     await bus.traffic(5_000);
     await bus.wait(bus.pick([28_000, 60_000]));
     await bus.traffic(500);
+    if (bus.isMulticast && bus.sim.seed % 2 === 0) ip = bus.move(ip);
     bus.sim.network.heal();
     await bus.wait(bus.isMulticast ? 10_000 : 25_000);
     const withGap = new Set<Member>();

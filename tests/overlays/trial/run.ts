@@ -41,7 +41,7 @@ export class Run {
   /** @param hasFirewall Whether unicast from other hosts is blocked. */
   constructor(
     readonly sim: Simulation,
-    readonly ip: string,
+    public ip: string,
     readonly hasFirewall: boolean,
   ) {}
 

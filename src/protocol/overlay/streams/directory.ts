@@ -30,8 +30,8 @@ export interface DirectoryHost {
 /** Memory for the pages of all other members: about 450,000 subscriptions. */
 const pagesBytesMax = 64 * 1_024 * 1_024;
 
-/** Forgotten subscribers that would learn of their gap. */
-const forgottenMax = 16_384;
+/** Forgotten subscribers that would learn of their gap, with two entries for each. */
+const forgottenMax = 2 * 16_384;
 
 /** Silence after which a member without subscriptions is forgotten, if events are kept for longer, in ms. */
 const unusedMsMax = 180_000;
@@ -47,7 +47,7 @@ export class Directory {
   readonly #subscribers = new Map<number, Subscriber>();
   readonly #byType = new Map<string, Set<Subscriber>>();
   readonly #byIdentity = new Map<string, Set<Subscriber>>();
-  /** `published` at the time, by identity. */
+  /** `published` at the time, by each of `keysOf`. */
   readonly #forgotten = new AgeMap<number>();
   #pagesBytes = 0;
 
@@ -126,6 +126,16 @@ export class Directory {
       if (subscriber.replacedAtMs !== undefined) this.#remember(subscriber);
       subscriber.replacedAtMs = undefined;
       subscriber.stream.isSuspended = false;
+    }
+  }
+
+  /** Applies a link's new identity, so that its next run inherits its events, and no node at its former address does. */
+  moved(link: Link): void {
+    for (const subscriber of link.subscribers) {
+      deleteFrom(this.#byIdentity, subscriber.identity, subscriber);
+      subscriber.identity = identityOf(link, subscriber.client);
+      getOrInsert(this.#byIdentity, subscriber.identity, () => new Set())
+        .add(subscriber);
     }
   }
 
@@ -224,11 +234,14 @@ export class Directory {
   }
 
   /** Notes that a subscriber gets no events from now on. A client's own node reports that for all publishers. */
-  #remember({ identity, link, stream }: Subscriber): void {
+  #remember(subscriber: Subscriber): void {
+    const { link, stream } = subscriber;
     const hasMissed = link.isLocal || !stream.isEmpty;
-    this.#forgotten.set(identity, hasMissed ? -1 : this.published);
-    if (this.#forgotten.size <= forgottenMax) return;
-    this.#forgotten.delete(this.#forgotten.oldest()![0]);
+    for (const key of keysOf(subscriber)) {
+      this.#forgotten.set(key, hasMissed ? -1 : this.published);
+      if (this.#forgotten.size <= forgottenMax) continue;
+      this.#forgotten.delete(this.#forgotten.oldest()![0]);
+    }
   }
 
   #addSubscriber(
@@ -237,7 +250,7 @@ export class Directory {
     client: string,
     nowMs: number,
   ): Subscriber {
-    const identity = client ? `${link.identity}\n${client}` : link.identity;
+    const identity = identityOf(link, client);
     const stream = this.#host.sender.open(session, link.session);
     const types = new Set<string>();
     const subscriber = { link, client, identity, types, stream };
@@ -264,9 +277,10 @@ export class Directory {
     const { sender, pages } = this.#host;
     const { link, identity, stream } = subscriber;
     const { subscriptions_max } = this.#host.settings();
-    const forgottenAt = this.#forgotten.get(identity) ?? Infinity;
-    if (forgottenAt < this.published) sender.addGap(stream);
-    this.#forgotten.delete(identity);
+    const keys = keysOf(subscriber);
+    const forgottenAt = keys.map((key) => this.#forgotten.get(key) ?? Infinity);
+    if (Math.min(...forgottenAt) < this.published) sender.addGap(stream);
+    for (const key of keys) this.#forgotten.delete(key);
     for (const earlier of this.#byIdentity.get(identity)!) {
       if (!earlier.link.hasEnded) continue;
       this.#bequeath(earlier, subscriber, earlier.types.intersection(types));
@@ -340,6 +354,15 @@ export class Directory {
       output.reportDropped(event, [link.name], reason);
     }
   }
+}
+
+function identityOf({ identity }: Link, client: string): string {
+  return client ? `${identity}\n${client}` : identity;
+}
+
+/** A subscriber that returns has kept its identity if it has restarted, and its session if it has another address. */
+function keysOf({ identity, stream }: Subscriber): readonly string[] {
+  return [identity, String(stream.to)];
 }
 
 function deleteFrom(

@@ -20,6 +20,9 @@ import type { Destination } from "./output.ts";
 import { PagesCopy } from "./pages.ts";
 import type { Stream } from "./stream.ts";
 
+/** Silence at one address after which a node that is heard at another has moved, in ms. A node on two networks uses both. */
+const movedAfterMs = 5_000;
+
 /** One session of a node or a client, on any host. */
 export interface Subscriber {
   /** The subscriber itself, or the node of a client on another host. */
@@ -27,7 +30,7 @@ export interface Subscriber {
   /** Its name if it is a client on another host, otherwise empty. */
   readonly client: string;
   /** What stays the same when it restarts. */
-  readonly identity: string;
+  identity: string;
   readonly types: Set<string>;
   readonly stream: Stream;
   /** When a later session with its identity appeared, in ms. */
@@ -46,7 +49,7 @@ export class Link {
   readonly name: string;
   readonly isLocal: boolean;
   /** What stays the same when the member restarts. */
-  readonly identity: string;
+  identity: string;
   readonly pages: PagesCopy = new PagesCopy();
   readonly subscribers: Set<Subscriber> = new Set();
   destination: Destination & { readonly endpoint: Endpoint };
@@ -66,6 +69,8 @@ export class Link {
   relayedAtMs: number = -Infinity;
   /** The segments that were passed from this node to each local client. */
   readonly #passed = new WeakMap<Link, ReplayWindow>();
+  /** The address that identifies a node without a name, and when it was last heard there, in ms. */
+  #home: { readonly address: string; heardAtMs: number };
 
   constructor(member: MemberRecord, trailer: Trailer, nowMs: number) {
     this.session = trailer.session;
@@ -74,14 +79,21 @@ export class Link {
     this.identity = identityOf(member, trailer);
     this.destination = destinationOf(member);
     this.heardAtMs = nowMs;
+    this.#home = { address: member.endpoint.address, heardAtMs: nowMs };
   }
 
   get hasEnded(): boolean {
     return this.endedAtMs !== undefined;
   }
 
-  heard(member: MemberRecord, nowMs: number): void {
+  heard(member: MemberRecord, trailer: Trailer, nowMs: number): void {
+    const { address } = member.endpoint;
     this.heardAtMs = nowMs;
+    if (address === this.#home.address) this.#home.heardAtMs = nowMs;
+    else if (nowMs - this.#home.heardAtMs >= movedAfterMs) {
+      this.#home = { address, heardAtMs: nowMs };
+      this.identity = identityOf(member, trailer);
+    }
     if (member.endpoint === this.destination.endpoint) return;
     this.destination = destinationOf(member);
   }

@@ -162,7 +162,9 @@ export class NodeStreams {
   receive(member: MemberRecord, trailer: Trailer, nowMs: number): void {
     const link = this.#linkOf(member, trailer, nowMs);
     if (!link) return;
-    link.heard(member, nowMs);
+    const { identity } = link;
+    link.heard(member, trailer, nowMs);
+    if (link.identity !== identity) this.directory.moved(link);
     this.#receiveFrames(link, trailer.revision, trailer.frames, nowMs);
   }
 
