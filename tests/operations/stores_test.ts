@@ -224,6 +224,27 @@ Deno.test(
   },
 );
 
+Deno.test(
+  "a source whose policies hide rows is refused",
+  { ignore },
+  async () => {
+    const url = await filled(await server.newDatabase(), {});
+    await sql(
+      url,
+      `CREATE ROLE reader LOGIN IN ROLE pg_read_all_data;
+      ALTER TABLE durable_actor ENABLE ROW LEVEL SECURITY`,
+    );
+    await assert.rejects(
+      copied(url.replace("test@", "reader@"), newFile()),
+      /row-level security/,
+    );
+    const file = await copied(url, newFile());
+    assert.deepEqual(await rowsOf(file, "SELECT id FROM durable_actor"), [[
+      "order/0",
+    ]]);
+  },
+);
+
 for (
   const [name, newSource, newTarget] of [["SQLite", newFile, newSchema], [
     "PostgreSQL",

@@ -55,8 +55,12 @@ export class PostgresConnection implements CopyConnection {
       const text = "SELECT set_config('search_path', quote_ident($1), true)";
       await this.query(text, this.#schema);
     }
-    if (purpose === "read") return;
-    await this.query("LOCK durable_actor, durable_inbox IN EXCLUSIVE MODE");
+    if (purpose === "read") {
+      // Queries then fail if a policy could hide rows, which the counts would miss too.
+      await this.query("SET LOCAL row_security = off");
+    } else {
+      await this.query("LOCK durable_actor, durable_inbox IN EXCLUSIVE MODE");
+    }
   }
 
   async query(text: string, ...values: string[]): Promise<readonly Row[]> {
