@@ -46,7 +46,10 @@ export function gossipTargets(
       !isOurs(seed) &&
       !reachable.some(({ address }) => isSameAddress(seed.address, address))
     );
-  const isSeedTurn = reachable.length === 0 || random() * seedRounds < 1;
+  // A restarted seed without other seeds has nobody to ask, and its events reach no subscriber until it is found.
+  const hasNoSeed = forgotten.length === seeds.length;
+  const isSeedTurn = reachable.length === 0 || hasNoSeed ||
+    random() * seedRounds < 1;
   return [
     ...pick(reachable, random),
     ...isSeedTurn ? pick(forgotten, random) : [],
