@@ -7,6 +7,7 @@ import {
   streamsMax,
   streamsPerUserMax,
 } from "../../src/http/streams/envelopes.ts";
+import { overlayEventsMax } from "../../src/overlays/subscription.ts";
 import type { ThriftField } from "../../mod.ts";
 import { reading, type StreamEvent } from "./reading.ts";
 import { as, office, RestWorld } from "./rest_world.ts";
@@ -117,6 +118,20 @@ Deno.test("events that their publisher has dropped become a gap event", async ()
   const [, gap, next] = await world.done(reader.events(3));
   assert.deepEqual([gap!.event, gap!.data], ["gap", '{"missed":null}']);
   assert.deepEqual(JSON.parse(next!.data!).event, { type: "a", n: 2 });
+  await reader.leave();
+});
+
+Deno.test("a burst that overflows the subscription leaves a gap event in its place", async () => {
+  await using world = await RestWorld.start();
+  const owner = await world.overlay();
+  const reader = await reading(world, `${path}?types=a`, { as: owner });
+  const received = reader.events(3);
+  await world.sim.advanceAsync(1);
+  for (let n = 0; n < overlayEventsMax + 10; n++) publish(world, "a", `${n}`);
+  assert.deepEqual(
+    (await world.done(received)).map((each) => textOf(each) ?? each.event),
+    ["0", "gap", "10"],
+  );
   await reader.leave();
 });
 
