@@ -6,6 +6,7 @@
  */
 import type { FramesSend } from "../../actors/overlay/effects.ts";
 import { fromPort, type Logic } from "../otp/mod.ts";
+import { afterMicrotasks } from "../ports/async_context.ts";
 import type { Clock } from "../ports/world.ts";
 import type {
   Outcome,
@@ -35,6 +36,8 @@ export function streamDriver(
     let state: "asleep" | "awake" | "stopped" = "asleep";
     let timer: unknown;
     let timerAtMs = Infinity;
+    /** A listener that publishes causes a run for each event. Those runs must not pass on further outcomes. */
+    let isTurnFull = false;
 
     function runAt(atMs: number): void {
       if (atMs >= timerAtMs || state === "stopped") return;
@@ -42,6 +45,7 @@ export function streamDriver(
       timerAtMs = atMs;
       timer = clock.setTimeout(() => {
         timerAtMs = Infinity;
+        isTurnFull = false;
         run();
       }, Math.ceil(atMs - clock.nowMs()));
     }
@@ -55,11 +59,17 @@ export function streamDriver(
           const event: FramesSend = { type: "frames.send", sendings };
           deliver(paths[socket], event);
         });
-        output.takeOutcomes(outcomesPerTurnMax).forEach(handle);
-        if (output.hasOutcomes) runAt(nowMs + 1);
+        if (!isTurnFull) passOutcomes();
+        if (isTurnFull) runAt(nowMs + 1);
       } catch (error) {
         fail(error);
       }
+    }
+
+    function passOutcomes(): void {
+      output.takeOutcomes(outcomesPerTurnMax).forEach(handle);
+      isTurnFull = output.hasOutcomes;
+      if (isTurnFull) afterMicrotasks(() => isTurnFull = false);
     }
 
     function runIfAwake(): void {
