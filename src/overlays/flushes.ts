@@ -52,7 +52,11 @@ export class Flushes {
         timer = clock.setTimeout(awaitEnvelopes, lookEveryMs);
       };
       this.#waiting.add(done);
-      this.#streams.sender.whenSettled(awaitEnvelopes);
+      this.#streams.sender.requestAcks();
+      this.#streams.sender.whenSettled(() => {
+        // Without a timer, a loop that flushes would block the process while no subscriber answers.
+        timer = clock.setTimeout(awaitEnvelopes, 1);
+      });
       this.#streams.output.wake();
     });
   }

@@ -143,6 +143,12 @@ export class Sender {
     return stream.take(types);
   }
 
+  /** Asks recipients to acknowledge the events of this turn as soon as they have them. */
+  requestAcks(): void {
+    this.#seal();
+    for (const stream of this.#busy) stream.requestAckAtEnd();
+  }
+
   /** Calls `done` once all recipients that answer have acknowledged what was added so far. */
   whenSettled(done: () => void): void {
     this.#waits.push({ order: this.#batches, done });

@@ -102,6 +102,8 @@ export class Stream {
   #requested = -Infinity;
   #answered = -Infinity;
   #sentSinceRequest = 0;
+  /** The sequence number of the last segment that a flush waits for. */
+  #flushed = -1;
   #silentSinceMs = Infinity;
   #probeAtMs = Infinity;
   #probes = 0;
@@ -198,10 +200,15 @@ export class Stream {
     return this.#slots.get(sequence)!.segment;
   }
 
+  /** Makes the last queued segment request an acknowledgement when it leaves. */
+  requestAckAtEnd(): void {
+    this.#flushed = this.#end - 1;
+  }
+
   /** Whether the next segment should request an acknowledgement. */
   needsAck(timestamp: number): boolean {
     const most = Math.min(requestEverySegments, this.window.size / 2);
-    return this.#sentSinceRequest + 1 >= most ||
+    return this.#sentSinceRequest + 1 >= most || this.#sent === this.#flushed ||
       timestamp - this.#requested >= (requestEveryMs - 1) * 1_000;
   }
 
