@@ -8,7 +8,7 @@ import { socketMachine } from "../../actors/socket.ts";
 import type { Logic } from "../otp/mod.ts";
 import { udpPort, type UdpPortSpec } from "../ports/udp/port.ts";
 import { UnicastBesideGroup } from "../ports/udp/unicast_beside_group.ts";
-import { withLoopback } from "../ports/udp/with_loopback.ts";
+import { owningLoopback, withLoopback } from "../ports/udp/with_loopback.ts";
 import type { Endpoint, UdpOptions, World } from "../ports/world.ts";
 import type { Ambient } from "../protocol/ambient.ts";
 import { isLoopback, isUnspecified } from "../protocol/overlay/addresses.ts";
@@ -80,9 +80,11 @@ function groupPaths(world: World, session: number | undefined): Paths {
 
 /** Clients reach a unicast overlay on loopback, whatever address it binds. */
 function ownPaths(world: World, address: string): Paths {
-  if (isLoopback(address) || isUnspecified(address)) return { world };
   const loopback = address.includes(":") ? "::1" : "127.0.0.1";
-  return { world: { ...world, udp: withLoopback(world.udp, loopback) } };
+  const udp = isLoopback(address) || isUnspecified(address)
+    ? owningLoopback(world.udp)
+    : withLoopback(world.udp, loopback);
+  return { world: { ...world, udp } };
 }
 
 /** The message type for statistics. Users' types share the name `own`, since their number is unlimited. */

@@ -115,6 +115,19 @@ Deno.test("a client of a unicast overlay uses the overlay's own port", async () 
   assert.deepEqual(values(received), ["hello"]);
 });
 
+Deno.test("a bridge gets its port on loopback, even if a unicast overlay has that number", async () => {
+  await using world = new Worlds();
+  const unicast = { ip: "10.0.0.1", port: 6667, symmetric_key: key };
+  const { node } = await world.node("10.0.0.1", unicast);
+  await world.done(node.overlays.add("hall", multicast()));
+  const client = await world.client("10.0.0.1", "printer");
+  const received = gathered(client.subscribe(["chat"]));
+  await world.sim.advanceAsync(100);
+  node.overlays.publish("hall", "chat", textField("hello"));
+  await world.sim.advanceAsync(1_000);
+  assert.deepEqual(values(received), ["hello"]);
+});
+
 Deno.test("a client finds a lost node again, restores its subscriptions and delivers pending events", async () => {
   await using world = new Worlds();
   const { node } = await world.node("10.0.0.1", multicast());

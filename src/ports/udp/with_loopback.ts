@@ -7,6 +7,19 @@ import { endpointText } from "../../wire/endpoint_text.ts";
 import { isPermitted } from "../permissions.ts";
 import type { UdpNetwork, UdpSocket } from "../world.ts";
 
+/** By network and endpoint, the functions that close the sockets which `withLoopback` has added. */
+const added = new WeakMap<UdpNetwork, Map<string, () => void>>();
+
+/** A network whose sockets replace one that `withLoopback` has added at their address and port. */
+export function owningLoopback(network: UdpNetwork): UdpNetwork {
+  return {
+    open(options, handlers): UdpSocket {
+      added.get(network)?.get(endpointText(options.address, options.port))?.();
+      return network.open(options, handlers);
+    },
+  };
+}
+
 /**
  * A network whose sockets also bind their port on `loopback`, and send from there to that address. If that port is taken or
  * not permitted, the socket works without it, since most overlays have no clients.
@@ -15,6 +28,8 @@ export function withLoopback(
   network: UdpNetwork,
   loopback: string,
 ): UdpNetwork {
+  const closers = added.get(network) ?? new Map<string, () => void>();
+  added.set(network, closers);
   return {
     open(options, handlers): UdpSocket {
       const host = endpointText(loopback, options.port);
@@ -22,16 +37,23 @@ export function withLoopback(
         return network.open(options, handlers);
       }
       let local: UdpSocket | undefined;
+      const closeLocal = (): void => {
+        if (closers.get(host) === closeLocal) closers.delete(host);
+        local?.close();
+        local = undefined;
+      };
       const main = network.open(options, {
         ...handlers,
         bound(bound): void {
           local = network.open({ ...options, address: loopback }, {
             ...handlers,
-            bound: () => handlers.bound(bound),
+            bound(): void {
+              closers.set(host, closeLocal);
+              handlers.bound(bound);
+            },
             failed(failure): void {
               if (failure.during !== "bind") return handlers.failed(failure);
-              local?.close();
-              local = undefined;
+              closeLocal();
               handlers.bound(bound);
             },
           });
@@ -41,7 +63,10 @@ export function withLoopback(
         send: (bytes, to) =>
           (to.address === loopback ? local ?? main : main).send(bytes, to),
         rejoin: () => main.rejoin(),
-        close: () => [main, local].forEach((socket) => socket?.close()),
+        close(): void {
+          main.close();
+          closeLocal();
+        },
       };
     },
   };
