@@ -56,6 +56,7 @@ export class Reactions {
     if (isLate) return nothing;
     // Streams have windows instead of rate limits.
     if (trailer && digest.type === "digestForwardedAck") {
+      if (side === "group" && this.#isStray(trailer)) return nothing;
       return this.#frames(digest, trailer, side, from, nowMs);
     }
     // Clients on this host are exempt: they could harm it in worse ways.
@@ -123,6 +124,13 @@ export class Reactions {
   isEcho({ digest }: Incoming): boolean {
     return digest.type === "digest" &&
       digest.name === this.#state.settings.member_name;
+  }
+
+  /** Whether frames may be for another group. Unicast reaches any one of the sockets that share a port. */
+  #isStray({ isDirect, session, frames }: Trailer): boolean {
+    const { streams } = this.#state;
+    if (!isDirect || streams.directory.link(session)) return false;
+    return !frames.some((it) => "to" in it && it.to === streams.session);
   }
 
   /** Frames show that their sender is alive, as a digest does. */

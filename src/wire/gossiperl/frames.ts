@@ -14,6 +14,8 @@ export interface Trailer {
   readonly revision: number;
   /** Whether the answer to this digest should include gossiperl's lists of subscriptions. */
   readonly wantsLists: boolean;
+  /** Whether its frames were sent by unicast, which a socket can't tell. */
+  readonly isDirect?: boolean;
   readonly frames: Frame[];
 }
 

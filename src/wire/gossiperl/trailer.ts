@@ -46,6 +46,7 @@ const WANTS_ANSWER = 1;
 const SHARED = 2;
 const URGENT = 4;
 const HAS_MORE = 8;
+const DIRECT = 16;
 
 /** The size of an encoded frame. */
 export function frameBytes(frame: Frame): number {
@@ -80,7 +81,9 @@ export function writeTrailer(writer: ThriftWriter, trailer: Trailer): void {
   writer.u8(VERSION);
   writer.space(8);
   const start = writer.length;
-  writer.u8(trailer.wantsLists ? WANTS_ANSWER : 0);
+  writer.u8(
+    (trailer.wantsLists ? WANTS_ANSWER : 0) | (trailer.isDirect ? DIRECT : 0),
+  );
   writer.u32(trailer.session);
   writer.u16(trailer.clientPort);
   writer.u32(trailer.revision);
@@ -105,7 +108,8 @@ export function readTrailer(
   const last = reader.offset + length;
   if (!reader.has(length)) return undefined;
   if (checksumOf(input, reader.offset, last) !== checksum) return undefined;
-  const wantsLists = (reader.u8() & WANTS_ANSWER) !== 0;
+  const flags = reader.u8();
+  const wantsLists = (flags & WANTS_ANSWER) !== 0;
   const session = reader.i32();
   const clientPort = reader.u16();
   const revision = reader.u32();
@@ -115,7 +119,8 @@ export function readTrailer(
     if (frame) frames.push(frame);
   }
   if (reader.refusal || reader.offset > last) return undefined;
-  return { session, clientPort, revision, wantsLists, frames };
+  const trailer = { session, clientPort, revision, wantsLists, frames };
+  return flags & DIRECT ? { ...trailer, isDirect: true } : trailer;
 }
 
 /**

@@ -85,7 +85,8 @@ export class Output {
     const bytes = frameBytes(frame);
     let open = this.#open.get(destination);
     if (!open || open.room < bytes) {
-      const trailer = this.#trailer();
+      const isDirect = destination.endpoint !== undefined;
+      const trailer = { ...this.#trailer(), isDirect };
       const more = destination.isLoopback
         ? loopbackBytesMax - packetBytesMax
         : 0;
