@@ -67,6 +67,8 @@ scenario("nodes are connected within 12 s of the last change", async (seed) => {
       else {
         free.push(host.address);
         network.changeAddress(host.address, free.shift()!);
+        // The new network may have a time server.
+        if (seed % 2 === 0) sim.host(host.address).clock.aheadMs -= 3_600_000;
       }
       await sim.advanceAsync(below(below(4) === 0 ? 40_000 : 3_000));
     }
