@@ -4,7 +4,14 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { gathered, key, textField, values, Worlds } from "./worlds.ts";
+import {
+  gathered,
+  key,
+  multicast,
+  textField,
+  values,
+  Worlds,
+} from "./worlds.ts";
 
 Deno.test("the only seed finds its subscribers within a round of each restart", async () => {
   await using world = new Worlds();
@@ -26,4 +33,25 @@ Deno.test("the only seed finds its subscribers within a round of each restart", 
     await world.sim.advanceAsync(100);
   }
   assert.deepEqual(values(received), texts);
+});
+
+Deno.test("a node reports the events that went to its clone instead", async () => {
+  await using world = new Worlds();
+  const { node } = await world.node("10.0.0.1", multicast());
+  const start = async (ip: string) => {
+    const place = await world.node(ip, multicast({ member_name: "till" }));
+    const received = gathered(
+      place.node.overlays.subscribe("office", ["chat"]),
+    );
+    await world.sim.advanceAsync(300);
+    return { ...place, received };
+  };
+  const first = await start("10.0.0.2");
+  await start("10.0.0.3");
+  for (const text of ["displaced", "back"]) {
+    node.overlays.publish("office", "chat", textField(text));
+    await world.sim.advanceAsync(4_000);
+  }
+  assert.deepEqual(values(first.received), ["back"]);
+  assert(first.events.some(({ type }) => type === "digests_missed"));
 });

@@ -123,7 +123,8 @@ export class Directory {
     link.pages.touchAll();
     this.#latestByName.set(link.name, link);
     for (const subscriber of link.subscribers) {
-      if (subscriber.replacedAtMs !== undefined) this.#remember(subscriber);
+      // Its successor may have taken any of the events so far.
+      if (subscriber.replacedAtMs !== undefined) this.#remember(subscriber, 0);
       subscriber.replacedAtMs = undefined;
       subscriber.stream.isSuspended = false;
     }
@@ -233,12 +234,12 @@ export class Directory {
     if (this.linkTo(link.name) === link) this.#latestByName.delete(link.name);
   }
 
-  /** Notes that a subscriber gets no events from now on. A client's own node reports that for all publishers. */
-  #remember(subscriber: Subscriber): void {
+  /** Notes that a subscriber gets no events after the count `since`. A client's own node reports that for all publishers. */
+  #remember(subscriber: Subscriber, since: number = this.published): void {
     const { link, stream } = subscriber;
     const hasMissed = link.isLocal || !stream.isEmpty;
     for (const key of keysOf(subscriber)) {
-      this.#forgotten.set(key, hasMissed ? -1 : this.published);
+      this.#forgotten.set(key, hasMissed ? -1 : since);
       if (this.#forgotten.size <= forgottenMax) continue;
       this.#forgotten.delete(this.#forgotten.oldest()![0]);
     }
