@@ -64,6 +64,19 @@ Deno.test("--bare prints and counts only JSON events", async () => {
   assert.equal((await subscribed(world, ["office", "--bare"])).code, 2);
 });
 
+Deno.test("--bare warns of missing events", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const publish = () => {
+    for (let n = 0; n < 4_100; n++) {
+      world.node.overlays.publish("office", "chat", []);
+    }
+  };
+  const args = ["office", "chat", "--bare", "--count", "2"];
+  const { err } = await subscribed(world, args, { publish });
+  assert.match(err, /^warning: events are missing: /);
+});
+
 Deno.test("built-in types and other types can't be combined", async () => {
   await using world = await RestWorld.start();
   const args = ["subscribe", "office", "member_in", "chat", ...root];
