@@ -356,9 +356,8 @@ const rounds: Record<string, Round> = {
     const client = by.run.client as unknown as {
       flush(): Promise<readonly string[]>;
     };
-    const silent = await bus.sim.settle(
-      by.run.node?.overlays.flush("o") ?? client.flush(),
-    );
+    const flush = () => by.run.node?.overlays.flush("o") ?? client.flush();
+    const silent = await bus.sim.settle(flush());
     const tookMs = bus.now() - beganAtMs;
     const isComplete = (bus.old || silent.length === 0) &&
       events.every((event) => lacking(event).length === 0);
@@ -368,6 +367,11 @@ const rounds: Record<string, Round> = {
     );
     bus.budget("ms for flush", tookMs, bus.old ? 2_100 : repairMs);
     await bus.check(20);
+    const idleAtMs = bus.now();
+    bus.must(
+      await bus.sim.settle(flush().then(bus.now)) > idleAtMs,
+      () => `an idle flush of ${by.name} lets no timer run`,
+    );
   },
 };
 
