@@ -15,6 +15,8 @@ import type { StandardSchema } from "../../api/actors.ts";
 import type { Feed, Heard, Overlay } from "../../api/overlay.ts";
 import type { OverlayEvent } from "../../api/overlays.ts";
 import { listen } from "./overlay_listener.ts";
+import type { AnyRef } from "../../otp/mod.ts";
+import { Relistening } from "./relistening.ts";
 import { validated } from "./validated.ts";
 import { feeds, homeOf } from "../../api/home.ts";
 import { jsonEventOf, jsonFields } from "../../api/json_events.ts";
@@ -69,25 +71,32 @@ function listOf(types: string | readonly string[]): readonly string[] {
 
 /**
  * Logic to invoke. While it runs, its machine receives the overlay's events of these types. With `"rookery.missed"` among
- * them, it receives that event where others may be missing.
+ * them, it receives that event where others may be missing, as after its key has moved or was loaded from the store.
  */
 export function fromOverlay<Event extends EventObject>(
   overlay: Overlay<Event>,
   types: readonly (Heard<Event>["type"] | "rookery.missed")[],
 ): Feed {
   const published = listOf(types).filter((type) => type !== missed);
-  return feed((self, send) =>
-    overlay.via(self).on(published as never, send, {
-      onMissed(): void {
-        if (types.includes(missed)) send({ type: missed });
-      },
+  const relistening = new Relistening(overlay.name, published);
+  return feed((self, send) => {
+    const onMissed = (): void => {
+      if (types.includes(missed)) send({ type: missed });
+    };
+    const { unsubscribe } = overlay.via(self).on(published as never, send, {
+      onMissed,
       onComplete(): never {
         throw new Error(
           `Overlay ${overlay.name} was removed while a machine listened to it. Restart that actor to listen again`,
         );
       },
-    }).unsubscribe
-  );
+    });
+    if (relistening.started(self) === "resumed") onMissed();
+    return () => {
+      unsubscribe();
+      relistening.stopped(self);
+    };
+  });
 }
 
 /** Logic to invoke. Its machine receives `{ type: "rookery.nodes", nodes }` with the other nodes, now and after each change. */
@@ -109,7 +118,7 @@ export function fromNodes(): Feed {
 /** `start` returns a function that stops the feed. */
 function feed(
   start: (
-    self: { system: object },
+    self: AnyRef,
     send: (event: AnyEventObject) => void,
   ) => () => void,
 ): Feed {
