@@ -54,7 +54,7 @@ const LOCAL_NETWORK_ADVICE =
   "macOS denies access to the local network, or no route leads there. Allow this program or its terminal in System Settings > Privacy & Security > Local Network, and restart it";
 
 /**
- * Whether a receive error only says that one datagram was lost, which UDP allows. Windows reports a closed port or an
+ * Whether an error only says that one datagram was lost, which UDP allows. Windows reports a closed port or an
  * expired TTL at the sender's next receive. Deno calls all of them `UNKNOWN`, and reads on.
  */
 export function isAboutOneDatagram(error: unknown): boolean {

@@ -42,6 +42,21 @@ const UNICAST_CASES: readonly ConformanceCase[] = [
     },
   },
   {
+    name: "a datagram to a closed port doesn't affect the next one",
+    async run(bench) {
+      const a = await bench.bind();
+      const gone = await bench.bind();
+      gone.socket.close();
+      for (let n = 0; n < 10; n++) {
+        a.socket.send(bytes("lost"), gone.local);
+        a.socket.send(bytes("next"), a.local);
+      }
+      a.socket.send(bytes("last"), a.local);
+      await bench.until(a, "datagram last");
+      assert.deepEqual(a.events.slice(1, -1), Array(10).fill("datagram next"));
+    },
+  },
+  {
     name: "an empty datagram arrives",
     async run(bench) {
       const a = await bench.bind();
