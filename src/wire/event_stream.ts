@@ -12,7 +12,7 @@ export interface StreamEvent {
   readonly data: string;
 }
 
-/** Longest line, in characters. Nodes send far shorter ones; this keeps another server from filling the memory. */
+/** Longest line by default, in characters. It keeps another server from filling the memory. */
 export const lineCharsMax = 1_048_576;
 
 /**
@@ -22,13 +22,14 @@ export const lineCharsMax = 1_048_576;
  */
 export async function* eventsOf(
   body: AsyncIterable<Uint8Array>,
+  charsMax: number = lineCharsMax,
 ): AsyncGenerator<StreamEvent, void, void> {
   const decoder = new TextDecoder(), events: StreamEvent[] = [];
   let isTooLong = false, lineChars = 0;
   const parser = createParser({
-    maxBufferSize: lineCharsMax,
+    maxBufferSize: charsMax,
     onEvent({ id = "", event: type = "message", data }): void {
-      isTooLong ||= data.length > lineCharsMax;
+      isTooLong ||= data.length > charsMax;
       if (data !== "" && !isTooLong) events.push({ id, type, data });
     },
     // The standard says to ignore the other faults, such as an unknown field.
@@ -42,8 +43,8 @@ export async function* eventsOf(
     // The parser skips a line that is no field, and would wait for its end for ever.
     lineChars = text.includes("\n") ? 0 : lineChars + text.length;
     yield* events.splice(0);
-    if (isTooLong || lineChars > lineCharsMax) {
-      throw new RangeError(`an event has more than ${lineCharsMax} characters`);
+    if (isTooLong || lineChars > charsMax) {
+      throw new RangeError(`an event has more than ${charsMax} characters`);
     }
   }
 }

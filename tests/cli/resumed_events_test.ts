@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
-import { lineCharsMax, type StreamEvent } from "../../src/wire/event_stream.ts";
+import type { StreamEvent } from "../../src/wire/event_stream.ts";
 import { ClientError } from "../../src/cli/client/rest.ts";
 import {
+  eventCharsMax,
   patienceMs,
   resumedEvents,
   silenceMsMax,
@@ -139,7 +140,7 @@ function streamOf(
       else if (then === "end") controller.close();
       else if (then === "fail") controller.error(new Error("cut"));
       else if (then === "garbage") {
-        controller.enqueue(new Uint8Array(lineCharsMax + 1));
+        controller.enqueue(new Uint8Array(eventCharsMax + 1));
       }
     },
   });

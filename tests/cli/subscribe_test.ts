@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import type { HttpClient } from "../../src/ports/http/client.ts";
 import { patienceMs } from "../../src/cli/client/resumed_events.ts";
+import { reading } from "../http/reading.ts";
 import { as, RestWorld } from "../http/rest_world.ts";
 import { ran, root, sendTo, signalled } from "./client_world.ts";
 
@@ -75,6 +76,53 @@ Deno.test("--bare warns of missing events", async () => {
   const args = ["office", "chat", "--bare", "--count", "2"];
   const { err } = await subscribed(world, args, { publish });
   assert.match(err, /^warning: events are missing: /);
+});
+
+Deno.test("an event of the largest size is printed", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const text = '"'.repeat(524_000);
+  const value = JSON.stringify({ text });
+  const publish = () => {
+    world.node.overlays.publish("office", "chat", [
+      { id: 1, type: "string", value },
+    ]);
+  };
+  const args = ["office", "chat", "--bare", "--count", "1"];
+  const { code, out, err } = await subscribed(world, args, { publish });
+  assert.equal(code, 0, err);
+  assert.equal(JSON.parse(out[0]!).text, text);
+});
+
+Deno.test("a connection that is lost before its first event resumes where it began", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const publish = (type: string) =>
+    world.node.overlays.publish("office", type, []);
+  const types = ["before", "during", "after"];
+  const path = `/v1/overlays/office/envelopes?types=${types}`;
+  await (await reading(world, path, { as: as.root })).leave();
+  publish("before");
+  await world.sim.advanceAsync(1);
+  let requests = 0;
+  const send: HttpClient = async (request) => {
+    const response = await sendTo(world)(request);
+    const isCut = ++requests === 1;
+    publish(isCut ? "during" : "after");
+    if (!isCut) return response;
+    await response.body!.cancel();
+    return new Response("", { headers: response.headers });
+  };
+  const args = [
+    "subscribe",
+    "office",
+    ...types,
+    "--bare",
+    "--count=1",
+    ...root,
+  ];
+  const { out } = await world.done(ran(args, send, world.sim.clock));
+  assert.deepEqual(out, ['{"type":"during"}']);
 });
 
 Deno.test("built-in types and other types can't be combined", async () => {

@@ -27,6 +27,9 @@ export const patienceMs = 60_000;
 /** Silence after which a connection counts as lost, in ms: a node sends something at least every 15 s. */
 export const silenceMsMax = 45_000;
 
+/** Longest event, in characters: an overlay event has up to 1 MiB of fields, whose JSON can be ten times as long. */
+export const eventCharsMax = 16 * 1_048_576;
+
 /** The first and the longest pause between attempts, in ms. */
 const pauseMsMin = 500, pauseMsMax = 5_000;
 
@@ -47,7 +50,9 @@ export async function* resumedEvents(
   while (!signal.aborted) {
     let why = "the node ended the stream";
     try {
-      for await (const event of eventsOf(timely(body, reading))) {
+      for await (
+        const event of eventsOf(timely(body, reading), eventCharsMax)
+      ) {
         if (event.id !== "") lastId = event.id;
         yield event;
       }

@@ -27,7 +27,7 @@ const streamQuery = [
 ];
 
 const streamed =
-  "starting now or after `Last-Event-ID`. If some are no longer available, an event `gap` has their number in `missed`, or null if it is unknown.";
+  "starting now or after `Last-Event-ID`. Until the first event, resume with the response's header of that name. If some events are no longer available, an event `gap` has their number in `missed`, or null if it is unknown.";
 
 const eventStream = {
   200: {

@@ -129,7 +129,8 @@ export class History<Event extends Kept> {
     wants: (event: Event) => boolean,
   ): Response {
     const leave = this.#parts.readers.enter(reader, () => over());
-    const lines = this.#lines(lastId, wants);
+    const start = this.#placeOf(lastId);
+    const lines = this.#lines(start, wants);
     const encoder = new TextEncoder();
     const dismissals = this.#dismissals;
     let isOver = false;
@@ -170,6 +171,8 @@ export class History<Event extends Kept> {
       "content-type": "text/event-stream",
       // Otherwise nginx holds events back until its buffer is full.
       "x-accel-buffering": "no",
+      // A reader that is disconnected before its first event has no other id to resume from.
+      "last-event-id": `${this.#epoch}-${start.place}`,
     };
     return new Response(body, { headers });
   }
@@ -180,10 +183,9 @@ export class History<Event extends Kept> {
 
   /** Returns a function that returns the next events as text, empty if there are none. */
   #lines(
-    lastId: string | null,
+    { place, text }: { place: number; text: string },
     wants: (event: Event) => boolean,
   ): () => string {
-    let { place, text } = this.#placeOf(lastId);
     return () => {
       const first = this.#last - this.#kept.size + 1;
       if (place + 1 < first) {
