@@ -265,6 +265,31 @@ Deno.test("changing from multicast to unicast keeps this process's subscriptions
   assert.deepEqual(values(received), ["still here"]);
 });
 
+Deno.test("a node that changes from unicast to multicast reports a gap if it has missed events", async () => {
+  const racks = { default: ["10.0.0.1"] };
+  const unicast = { ip: "0.0.0.0", port: 6666, symmetric_key: key, racks };
+  const changed = { ...unicast, multicast: { ip: "239.1.2.3" } };
+  for (const missed of [[], ["meanwhile"]]) {
+    await using world = new Worlds();
+    const { node: { overlays } } = await world.node("10.0.0.1", unicast);
+    const { node, events } = await world.node("10.0.0.2", unicast);
+    const received = gathered(node.overlays.subscribe("office", ["chat"]));
+    await world.sim.advanceAsync(1_000);
+    await world.done(node.overlays.reconfigure("office", changed));
+    await world.sim.advanceAsync(1_000);
+    for (const text of missed) {
+      overlays.publish("office", "chat", textField(text));
+    }
+    await world.done(overlays.reconfigure("office", changed));
+    await world.sim.advanceAsync(3_000);
+    overlays.publish("office", "chat", textField("after"));
+    await world.sim.advanceAsync(100);
+    assert.deepEqual(values(received), ["after"]);
+    const gaps = events.filter(({ type }) => type === "digests_missed");
+    assert.equal(gaps.length, missed.length);
+  }
+});
+
 Deno.test("an overlay that can't change from unicast to multicast keeps its settings", async () => {
   await using world = new Worlds();
   await world.node("10.0.0.1", multicast({ port: 7777 }));

@@ -144,7 +144,7 @@ export class Directory {
   leave(link: Link, nowMs: number): void {
     this.#end(link, nowMs);
     for (const each of this.#byIdentity.get(link.identity) ?? []) {
-      if (each.link === link) this.#unsubscribeAll(each, "unsubscribed");
+      if (each.link === link) this.#release(each);
       else if (each.link.hasEnded) this.#abandon(each);
     }
   }
@@ -214,6 +214,14 @@ export class Directory {
     for (const { stream } of link.subscribers) stream.isSuspended = true;
   }
 
+  /** Ends subscriptions after a goodbye. A node that only changes its sockets returns with its session, and then has a gap. */
+  #release(subscriber: Subscriber): void {
+    if (!subscriber.link.isLocal && subscriber.types.size > 0) {
+      this.#remember(subscriber, this.published, [sessionKeyOf(subscriber)]);
+    }
+    this.#unsubscribeAll(subscriber, "unsubscribed");
+  }
+
   /** Ends the subscriptions of a replaced session that its successor has not made. */
   #abandon(subscriber: Subscriber): void {
     const { sender } = this.#host;
@@ -235,10 +243,14 @@ export class Directory {
   }
 
   /** Notes that a subscriber gets no events after the count `since`. A client's own node reports that for all publishers. */
-  #remember(subscriber: Subscriber, since: number = this.published): void {
+  #remember(
+    subscriber: Subscriber,
+    since: number = this.published,
+    keys: readonly string[] = keysOf(subscriber),
+  ): void {
     const { link, stream } = subscriber;
     const hasMissed = link.isLocal || !stream.isEmpty;
-    for (const key of keysOf(subscriber)) {
+    for (const key of keys) {
       this.#forgotten.set(key, hasMissed ? -1 : since);
       if (this.#forgotten.size <= forgottenMax) continue;
       this.#forgotten.delete(this.#forgotten.oldest()![0]);
@@ -362,8 +374,12 @@ function identityOf({ identity }: Link, client: string): string {
 }
 
 /** A subscriber that returns has kept its identity if it has restarted, and its session if it has another address. */
-function keysOf({ identity, stream }: Subscriber): readonly string[] {
-  return [identity, String(stream.to)];
+function keysOf(subscriber: Subscriber): readonly string[] {
+  return [subscriber.identity, sessionKeyOf(subscriber)];
+}
+
+function sessionKeyOf({ stream }: Subscriber): string {
+  return String(stream.to);
 }
 
 function deleteFrom(
