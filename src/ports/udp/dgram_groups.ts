@@ -38,6 +38,10 @@ export class DgramGroups implements GroupSocket {
   #selected: string | undefined;
   /** Why the latest join was refused. */
   #refusal: unknown = noInterface;
+  /** The interfaces on which a join was refused since the last check. */
+  readonly #refused = new Set<string>();
+  /** Joins that no leave has undone. */
+  #joins = 0;
   /** The send that waits until the socket is back in its groups. */
   #held: (() => void) | undefined;
 
@@ -87,15 +91,19 @@ export class DgramGroups implements GroupSocket {
     });
     // A send may be under way. If its interface is gone, the next send selects another.
     if (selected && selected !== on) errorOf(() => this.#select(selected));
-    if (error) this.#refusal = error;
+    if (error) {
+      this.#refusal = error;
+      this.#refused.add(on);
+    } else this.#joins++;
     return !error;
   }
 
   leave(on: string): void {
-    for (const group of this.#options.groups) {
-      // It fails if the system has dropped the membership with the interface.
-      errorOf(() => this.#socket.dropMembership(group, named(on)));
-    }
+    // It fails if the interface is gone, or has been created again.
+    const errors = this.#options.groups.map((group) =>
+      errorOf(() => this.#socket.dropMembership(group, named(on)))
+    );
+    if (!errors.some(Boolean)) this.#joins--;
   }
 
   /** Needs no permission and sends nothing: the system selects only an address that it has. */
@@ -109,12 +117,20 @@ export class DgramGroups implements GroupSocket {
 
   checked(isJoined: boolean): void {
     this.#release();
-    if (!isJoined) this.#owner.failed(this.#failure());
+    if (!isJoined || this.#isExhausted) this.#owner.failed(this.#failure());
+    this.#refused.clear();
     this.#refusal = noInterface;
   }
 
   doubted(message: string): void {
     this.#owner.doubted(message);
+  }
+
+  /** Linux counts memberships on former interfaces towards the limit of a socket. Only a new socket can join then. */
+  get #isExhausted(): boolean {
+    const { joined } = this.memberships;
+    return this.#joins > joined.length &&
+      [...this.#refused].some((on) => !joined.includes(on));
   }
 
   #sendOn(
