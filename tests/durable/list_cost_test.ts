@@ -25,6 +25,7 @@ const lists: readonly Partial<ListQuery>[] = [
   { values: ["paid"], after: "job/1-5" },
   { keyPrefix: "2-1" },
   { terms: { boss: "1" } },
+  { terms: { shop: "1", boss: "1" }, limit: 5 },
   { terms: { boss: "1" }, values: ["open.b"] },
 ];
 
@@ -65,6 +66,7 @@ function filling(from: number, to: number, isSqlite = false): string {
   return `${rows} INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, state, since ${checked})
       SELECT id, 1, status, value, '', 0, 0, '{}', n + 1 ${one} FROM made;
     ${rows} INSERT INTO durable_term SELECT id, 'boss', n % 5, status, value ${type} FROM made WHERE n % 4 > 0;
+    ${rows} INSERT INTO durable_term SELECT id, 'shop', 1, status, value ${type} FROM made WHERE n % 4 = 3;
     ${rows} INSERT INTO durable_timed_term SELECT id, 'boss', n % 5, status, value, 'job', n + 1 FROM made
       WHERE n % 4 > 0 AND ${!isSqlite};
     ${rows} INSERT INTO durable_ticket SELECT id, 'w', 'job/run', n % 5, n, NULL, 0 FROM made WHERE n % 4 = 3;`;
