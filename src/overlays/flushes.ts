@@ -1,6 +1,6 @@
 /**
  * Waits until what a node or a client has published is acknowledged. Nobody waits for a member that has been silent for
- * two seconds.
+ * two seconds. A member that gets envelopes has that time for each, while it is reachable.
  *
  * @module
  */
@@ -77,6 +77,6 @@ export class Flushes {
 
   #expectsAcks(untilMs: number): boolean {
     const sinceMs = this.#clock.nowMs() - absentAfterMs;
-    return this.#envelopes.awaited(sinceMs, untilMs).length > 0;
+    return this.#envelopes.expectsAcks(sinceMs, untilMs);
   }
 }

@@ -18,11 +18,19 @@ export class FairShares {
 
   /** Takes `amount` for a user. Returns false if the user may not have it. */
   take(user: string, amount: number): boolean {
-    const held = (this.#held.get(user) ?? 0) + amount;
-    if (held > this.#left) return false;
-    this.#held.set(user, held);
-    this.#left -= amount;
+    if (!this.allows(user, amount)) return false;
+    this.charge(user, amount);
     return true;
+  }
+
+  allows(user: string, amount: number): boolean {
+    return (this.#held.get(user) ?? 0) + amount <= this.#left;
+  }
+
+  /** Takes `amount` for a user, even beyond its share. */
+  charge(user: string, amount: number): void {
+    this.#held.set(user, (this.#held.get(user) ?? 0) + amount);
+    this.#left -= amount;
   }
 
   /** Returns `amount` from a user. */

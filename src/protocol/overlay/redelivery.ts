@@ -117,14 +117,28 @@ export class Redelivery {
    * @returns False without room. Then refuse the envelope.
    */
   await(
-    { id, payloadType, bytes }: Omit<Envelope, "payload">,
+    envelope: Omit<Envelope, "payload">,
     members: readonly string[],
     nowMs: number,
     sender = "",
   ): boolean {
-    if (members.length === 0 || this.#pending.has(id)) return true;
-    const size = envelopeBytes + bytes.length + memberBytes * members.length;
-    if (!this.#takeRoom(sender, size, nowMs)) return false;
+    if (members.length === 0 || this.#pending.has(envelope.id)) return true;
+    const size = sizeOf(envelope.bytes, members);
+    if (!this.makeRoom(sender, nowMs, size)) return false;
+    this.keep(envelope, members, nowMs, sender);
+    return true;
+  }
+
+  /** Like `await`, but even without room. A stream can't refuse single events, so it calls `makeRoom` for each segment. */
+  keep(
+    { id, payloadType, bytes }: Omit<Envelope, "payload">,
+    members: readonly string[],
+    nowMs: number,
+    sender = "",
+  ): void {
+    if (this.#pending.has(id)) return;
+    const size = sizeOf(bytes, members);
+    this.#shares.charge(sender, size);
     const pending: Pending = {
       id,
       payloadType,
@@ -144,7 +158,6 @@ export class Redelivery {
       getOrInsert(this.#bySubscription, subscription, () => new Set())
         .add(id);
     }
-    return true;
   }
 
   /** Records an acknowledgement. Returns whether the member's delivery was pending. */
@@ -166,6 +179,12 @@ export class Redelivery {
       for (const member of waiting) members.add(member);
     }
     return [...members];
+  }
+
+  /** Whether a reachable member has yet to acknowledge envelopes of this period. */
+  expectsAcks(fromMs: number, untilMs: number): boolean {
+    const { isReachable = () => true } = this.#settings;
+    return this.awaited(fromMs, untilMs).some(isReachable);
   }
 
   /** Removes pending deliveries to a member without a report, and returns their events. */
@@ -269,8 +288,8 @@ export class Redelivery {
    * Removes the sender's oldest envelopes until there is room. If it has none, removes those of the busiest sender.
    * Keeps envelopes that recipients may still acknowledge in time.
    */
-  #takeRoom(sender: string, size: number, nowMs: number): boolean {
-    while (!this.#shares.take(sender, size)) {
+  makeRoom(sender: string, nowMs: number, size = 0): boolean {
+    while (!this.#shares.allows(sender, size)) {
       const queue = this.#queues.get(sender) ?? this.#longestQueue();
       const [, oldest] = queue?.oldest() ?? [];
       if (!oldest || nowMs - oldest.sinceMs < answerMsMax) return false;
@@ -313,6 +332,10 @@ export class Redelivery {
     if (queue?.size === 0) this.#queues.delete(sender);
     return true;
   }
+}
+
+function sizeOf(bytes: Uint8Array, members: readonly string[]): number {
+  return envelopeBytes + bytes.length + memberBytes * members.length;
 }
 
 /** Newlines separate the two safely: neither may contain control characters. */

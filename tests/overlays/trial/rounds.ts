@@ -178,6 +178,12 @@ const rounds: Record<string, Round> = {
     await bus.traffic(5_000);
     await bus.wait(bus.pick([28_000, 60_000]));
     await bus.traffic(500);
+    const alone = bus.nodes.filter(isNew).find(on(ip));
+    if (bus.old && alone) {
+      const calledAtMs = bus.now();
+      await bus.sim.settle(alone.run.node!.overlays.flush("o"));
+      bus.budget("ms for flush", bus.now() - calledAtMs, 100);
+    }
     if (bus.isMulticast && bus.sim.seed % 2 === 0) ip = bus.move(ip);
     bus.sim.network.heal();
     await bus.wait(bus.isMulticast ? 10_000 : 25_000);

@@ -74,17 +74,17 @@ export class Envelopes {
     const members = [...plan.toClients, ...plan.toNodes];
     const bytes = event.bytes ?? encodeEnvelope(event);
     const fits = event.bytes !== undefined || bytes.length <= this.bytesMax();
-    const envelope = { id, payloadType, bytes };
-    if (fits && redelivery.await(envelope, members, nowMs, source.sender)) {
-      return { ...plan, bytes };
+    if (!fits) {
+      streams.output.reportDropped(event, members, "too_large");
+      return { toClients: [], toNodes: [], isForUs: isHere, isAccounted: true };
     }
-    if (fits && !source.isStreamed) return undefined;
-    streams.output.reportDropped(
-      event,
-      members,
-      fits ? "queue_full" : "too_large",
-    );
-    return { toClients: [], toNodes: [], isForUs: isHere, isAccounted: true };
+    const envelope = { id, payloadType, bytes };
+    const { isStreamed, sender } = source;
+    if (isStreamed) redelivery.keep(envelope, members, nowMs, sender);
+    else if (!redelivery.await(envelope, members, nowMs, sender)) {
+      return undefined;
+    }
+    return { ...plan, bytes };
   }
 
   /** Takes the envelopes that wait for a member which has turned out to read streams. */

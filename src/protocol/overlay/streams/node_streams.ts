@@ -15,6 +15,7 @@ import type {
 } from "../../../wire/gossiperl/frames.ts";
 import type { MemberRecord } from "../member.ts";
 import type { RateLimits } from "../rate_limits.ts";
+import type { Redelivery } from "../redelivery.ts";
 import type { Seen } from "../seen.ts";
 import type { ResolvedOverlay } from "../settings.ts";
 import { Announcer } from "./announcer.ts";
@@ -34,6 +35,7 @@ export interface StreamsHost {
   readonly ambient: { nowMs(): number; random(): number; uuid(): string };
   readonly seen: Seen;
   readonly rateLimits: RateLimits;
+  readonly redelivery: Redelivery;
   readonly dispatch: {
     /** An event has arrived for this node, or from one of its clients. */
     arrived(event: StreamEvent, from: Link, nowMs: number): void;
@@ -308,8 +310,8 @@ export class NodeStreams {
     this.receiver.receive(frame, own, nowMs, hold);
   }
 
-  #hasRoom({ isLocal }: Link, nowMs: number): boolean {
-    return !this.output.isFull &&
+  #hasRoom({ name, isLocal }: Link, nowMs: number): boolean {
+    return !this.output.isFull && this.#host.redelivery.makeRoom(name, nowMs) &&
       (!isLocal || this.sender.makeRoom(clientsBytesMax, nowMs));
   }
 
