@@ -21,7 +21,7 @@ Deno.test(mixed, { ignore: needsRelease(release) }, async () => {
     checkOutRelease(folder, release);
     const old = await import(pathToFileURL(`${folder}/mod.ts`).href);
     await forEachSeed(
-      seedsOf(mixed, { count: 32 }),
+      seedsOf(mixed, { count: 32, known: [1025330607] }),
       (seed) => playDelivery(seed, old),
       (seed) =>
         `ROOKERY_SEED=${seed} deno test -A --no-check tests/overlays/trial --filter "${mixed}"`,

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import { sessionOf, type StreamEvent } from "../../../wire/gossiperl/batch.ts";
 import type {
   AckFrame,
   DataFrame,
@@ -92,7 +92,11 @@ export class NodeStreams {
       send: (frame) => router.send(frame),
       arrived: (event, from, nowMs) => {
         if (!duplicates.isNew(event, nowMs)) return;
-        this.#host.dispatch.arrived(event, linkOf(from), nowMs);
+        const link = linkOf(from);
+        // An event from before its node's restart has an id by which a relayed envelope isn't recognised as a copy.
+        const node = link.isLocal ? this.session : from;
+        if (sessionOf(event.id) !== node) seen.note(event.id, nowMs, link.name);
+        this.#host.dispatch.arrived(event, link, nowMs);
       },
       missed: (from) => this.#missed(linkOf(from)),
     });
