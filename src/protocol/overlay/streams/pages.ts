@@ -16,8 +16,8 @@ const pageBytesMax = 1_000;
 /** Most types in a page, because each change sends its whole page. */
 const pageTypesMax = 32;
 
-/** Pages sent at once. The receiver then requests the next ones. */
-const pagesAtOnce = 64;
+/** Size of the pages that are sent at once, which a socket must buffer. The receiver then requests the next ones. */
+const bytesAtOnce = 48_000;
 
 /** Estimated memory for a page or a subscription, without its text. */
 const entryBytes = 128;
@@ -91,7 +91,10 @@ export class OwnPages {
     if (revision >= this.revision) return [];
     const pages = [...this.#pages.values()];
     const start = pages.findIndex((page) => page.revision > revision);
-    const end = Math.min(pages.length, start + pagesAtOnce);
+    let end = start;
+    for (let bytes = 0; end < pages.length && bytes < bytesAtOnce; end++) {
+      bytes += frameBytes(frameOf(pages, end, end));
+    }
     return pages.slice(start, end).map((_, i) =>
       frameOf(pages, start + i, end)
     );

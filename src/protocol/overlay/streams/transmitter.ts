@@ -24,6 +24,9 @@ export const recipientsMax = 32;
 /** Nobody waits for a recipient that is more segments behind. */
 const behindMax = 32;
 
+/** So many losses in one acknowledgement suggest that a queue has overflowed. */
+const overflowSegmentsMin = 4;
+
 type Manner = Pick<DataFrame, "isUrgent" | "wantsAck">;
 
 const plain: Manner = { isUrgent: false, wantsAck: false };
@@ -59,11 +62,13 @@ export class Transmitter {
     const sentAtMs = this.#startedAtMs + ack.timestamp / 1_000;
     const lost = stream.acknowledge(ack, Math.max(0, nowMs - sentAtMs), nowMs);
     this.retransmissions += lost.length;
+    const isOverflow = lost.length >= overflowSegmentsMin;
     for (const sequence of lost) {
       const segment = stream.segmentAt(sequence);
       const isUrgent = stream.isStuck;
-      // What is lost a second time was probably lost on the way to all recipients.
-      const isCommon = segment.state === "retransmitted" && !isUrgent &&
+      // What is lost in numbers, or a second time, was probably lost on the way to all recipients.
+      const isCommon = (isOverflow || segment.state === "retransmitted") &&
+        !isUrgent &&
         this.#host.isMulticast();
       const others = segment.places.filter(({ stream: other, sequence }) =>
         other !== stream && (isCommon || other.via === stream.via) &&
