@@ -42,6 +42,11 @@ export function countedId(series: string, count: number): string {
   return hexOf(count) + series;
 }
 
+/** The reverse of `countedId`. */
+export function partsOf(id: string): { series: string; count: number } {
+  return { series: id.slice(8), count: parseInt(id.slice(0, 8), 16) };
+}
+
 /** The session of the node that streams the event with this id. Undefined if the id isn't counted. */
 export function sessionOf(id: string): number | undefined {
   if (!id.startsWith(SERIES_MARK, 8)) return undefined;

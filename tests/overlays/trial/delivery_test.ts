@@ -10,7 +10,7 @@ const release = "6d8e0c79";
 scenario(
   "subscribers get each event once and in order, or learn of its loss",
   (seed) => playDelivery(seed),
-  { count: 96, known: [154, 483] },
+  { count: 96, known: [28, 42, 154, 483] },
 );
 
 const mixed = "members of release 0.5 exchange events with today's";
@@ -21,7 +21,7 @@ Deno.test(mixed, { ignore: needsRelease(release) }, async () => {
     checkOutRelease(folder, release);
     const old = await import(pathToFileURL(`${folder}/mod.ts`).href);
     await forEachSeed(
-      seedsOf(mixed, { count: 32, known: [1025330607] }),
+      seedsOf(mixed, { count: 32, known: [57, 1025330607] }),
       (seed) => playDelivery(seed, old),
       (seed) =>
         `ROOKERY_SEED=${seed} deno test -A --no-check tests/overlays/trial --filter "${mixed}"`,

@@ -41,7 +41,8 @@ export class EnvelopeReactions {
     const isGroup = side === "group";
     if (isGroup && state.isEcho(id) && this.#isOurs(from)) return nothing;
     const sender = `${from.address} ${from.port}`;
-    const isKnown = state.isOwn(id) || envelopes.isStreamed(id, from.address);
+    const isKnown = state.isOwn(id) ||
+      envelopes.isStreamed(envelope, from.address);
     const sighting = isKnown ? "seen" : seen.note(id, nowMs, sender);
     if (sighting === "refused") return refusedFor("seen_full");
     if (sighting === "seen" && !rateLimits.allows(sender, "copies", nowMs)) {

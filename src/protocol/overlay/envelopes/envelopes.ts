@@ -97,11 +97,12 @@ export class Envelopes {
   }
 
   /** Whether an envelope from `address` only repeats an event that a stream brings. */
-  isStreamed(id: string, address: string): boolean {
+  isStreamed(event: StreamEvent, address: string): boolean {
     const { streams } = this.#host;
-    const session = sessionOf(id);
+    const session = sessionOf(event.id);
     if (session === undefined) return false;
     if (session === streams.session) return true;
+    if (streams.duplicates.wasStreamed(event)) return true;
     const publisher = streams.directory.link(session);
     if (publisher) return publisher.destination.endpoint.address !== address;
     return !streams.isMulticast() &&
@@ -118,13 +119,26 @@ export class Envelopes {
       // A node that is about to answer the greeting gets the event in its stream.
       return streams.greeting.isEarly
         ? listed.filter((name) => registry.table.get(name)?.isOlder)
-        : listed.filter((name) => !this.hasPages(name));
+        : listed.filter((name) =>
+          !this.hasPages(name) && !this.#isReplaced(name)
+        );
     }
     if (streams.isMulticast() || isStreamed && !needsRelay) return [];
     const paged = [...streams.directory.subscribersOf(payloadType)]
       .filter(({ link }) => !link.isLocal && !link.hasEnded)
       .map(({ link }) => link.name);
     return [...new Set([...listed, ...paged])];
+  }
+
+  /** Whether a unicast node has restarted with another name. Its envelopes would overtake its successor's stream. */
+  #isReplaced(name: string): boolean {
+    const { streams, registry: { table } } = this.#host;
+    const member = table.get(name);
+    if (!member || streams.isMulticast()) return false;
+    return table.at(member.endpoint).some((other) =>
+      table.get(other)!.lastSeenAtMs > member.lastSeenAtMs &&
+      this.hasPages(other)
+    );
   }
 
   #isIndirect(member: MemberRecord | undefined): boolean {

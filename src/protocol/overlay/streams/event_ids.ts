@@ -8,6 +8,7 @@
  */
 import {
   countedId,
+  partsOf,
   seriesOf,
   type StreamEvent,
 } from "../../../wire/gossiperl/batch.ts";
@@ -64,11 +65,20 @@ export class Duplicates {
   /** Records an event. Returns false if it has arrived before. */
   isNew(event: StreamEvent, nowMs: number): boolean {
     const { id, payloadType, series, count = 0 } = event;
-    if (series === undefined) return this.#seen.note(id, nowMs) !== "seen";
+    if (series === undefined) {
+      return !this.wasStreamed(event) && this.#seen.note(id, nowMs) !== "seen";
+    }
     const highest = this.#highest(series, payloadType);
     if (count <= highest.count) return false;
     highest.count = count;
     return this.#seen.size === 0 || !this.#seen.has(id);
+  }
+
+  /** Whether its publisher's stream has brought the event of an envelope, such as one for this member's earlier run. */
+  wasStreamed({ id, payloadType }: StreamEvent): boolean {
+    const { series, count } = partsOf(id);
+    const highest = this.#counts.get(series + payloadType);
+    return highest !== undefined && count <= highest.count;
   }
 
   #highest(series: string, payloadType: string): Highest {

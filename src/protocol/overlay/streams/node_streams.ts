@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { sessionOf, type StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
 import type {
   AckFrame,
   DataFrame,
@@ -61,6 +61,7 @@ export class NodeStreams {
   readonly output: Output = new Output(() => this.trailer());
   readonly sender: Sender;
   readonly receiver: Receiver;
+  readonly duplicates: Duplicates;
   readonly directory: Directory = new Directory(this);
   readonly router: Router = new Router(this);
   readonly greeting: Greeting;
@@ -74,7 +75,7 @@ export class NodeStreams {
     const { output, directory, router } = this;
     const linkOf = (session: number): Link =>
       directory.subscriber(session)!.link;
-    const duplicates = new Duplicates(seen);
+    this.duplicates = new Duplicates(seen);
     this.#host = host;
     this.session = ambient.random() * 2 ** 32 | 0;
     this.ids = new EventIds(ambient.uuid, this.session);
@@ -91,12 +92,8 @@ export class NodeStreams {
       session: () => this.session,
       send: (frame) => router.send(frame),
       arrived: (event, from, nowMs) => {
-        if (!duplicates.isNew(event, nowMs)) return;
-        const link = linkOf(from);
-        // An event from before its node's restart has an id by which a relayed envelope isn't recognised as a copy.
-        const node = link.isLocal ? this.session : from;
-        if (sessionOf(event.id) !== node) seen.note(event.id, nowMs, link.name);
-        this.#host.dispatch.arrived(event, link, nowMs);
+        if (!this.duplicates.isNew(event, nowMs)) return;
+        this.#host.dispatch.arrived(event, linkOf(from), nowMs);
       },
       missed: (from) => this.#missed(linkOf(from)),
     });
