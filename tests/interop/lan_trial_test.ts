@@ -74,6 +74,8 @@ function full(name: string, isLacking = false) {
 function deno(folder: string): Runtime {
   return ({ netOnly }) => [
     ...[Deno.execPath(), "run", "--quiet", "--no-check", "--allow-net"],
+    // With a release's own configuration, Deno would need the network.
+    `--config=${root}/deno.json`,
     ...netOnly ? [] : ["--allow-sys=networkInterfaces"],
     `${folder}/${program}.ts`,
   ];

@@ -10,7 +10,7 @@ const release = "6d8e0c79";
 scenario(
   "subscribers get each event once and in order, or learn of its loss",
   (seed) => playDelivery(seed),
-  { count: 96, known: [28, 42, 154, 483] },
+  { count: 96, known: [23, 28, 42, 154, 483] },
 );
 
 const mixed = "members of release 0.5 exchange events with today's";

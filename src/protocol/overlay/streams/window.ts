@@ -57,8 +57,9 @@ export class Window {
     this.size = Math.max(windowMin, Math.min(windowMax, size));
   }
 
-  /** Forgets what the link carried before a pause. */
+  /** Forgets what the link carried before a pause. The next round trip replaces the average. */
   restart(): void {
+    this.#shortestMs = Infinity;
     this.size = windowAtFirst;
   }
 }
