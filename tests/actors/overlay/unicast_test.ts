@@ -33,7 +33,11 @@ Deno.test("unicast: answers a digest at once, and sends its own to the new membe
     "sends digestAck to 10.0.0.2:6666",
     "members receives member.alive b",
   ]);
-  assert.deepEqual(advance(2_000), ["sends digest to 10.0.0.2:6666"]);
+  // No seed has answered yet, so one is tried as well.
+  assert.deepEqual(advance(2_000), [
+    "sends digest to 10.0.0.2:6666",
+    "sends digest to 10.0.0.9:6666",
+  ]);
 });
 
 Deno.test("unicast: treats a client on this host as local and sends it no digests", () => {
