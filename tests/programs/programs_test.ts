@@ -12,9 +12,9 @@ const count = 2_000;
 
 /**
  * In the first program, a node publishes more events than it remembers. In the second, two clients had the same name. In
- * the third, a client's node is disconnected.
+ * the third, a client's node is disconnected. In the fourth, a node with a client changes to unicast and back.
  */
-const known = [3510, 2972509330, 3692252580];
+const known = [3510, 2972509330, 3692252580, 1059706400];
 
 scenario(
   "all calls of a random program settle, and its events arrive",

@@ -72,7 +72,7 @@ export class MessageAudit {
   }
 
   /** Observes the events that a node publishes and receives. */
-  watch({ overlays }: RunningNode): void {
+  watch({ overlays, events }: RunningNode): void {
     const publish = overlays.publish.bind(overlays);
     overlays.publish = (name, eventType, fields, to) => {
       const by = overlays.settings(name).member_name;
@@ -91,7 +91,20 @@ export class MessageAudit {
       return this.#observe(subscribe(name, eventTypes), member_name);
     };
     const reconfigure = overlays.reconfigure.bind(overlays);
+    const reconfigured = new Map<string, string>();
+    // A node that changes between multicast and unicast says goodbye. Only that node reports what it misses meanwhile.
+    events.subscribe((event) => {
+      if (event.type !== "digests_missed") return;
+      const member = reconfigured.get(event.overlay);
+      for (const { id, by } of member ? this.#published.values() : []) {
+        if (by === event.member) add(this.#dropped, { id, to: [member!] });
+      }
+    });
     overlays.reconfigure = (name, settings) => {
+      const before = overlays.names().includes(name) && overlays.settings(name);
+      if (before && !before.multicast !== !settings.multicast) {
+        reconfigured.set(name, before.member_name);
+      }
       this.#forgetKnown();
       return reconfigure(name, settings).finally(() => this.#forgetKnown());
     };
