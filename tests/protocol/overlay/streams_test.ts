@@ -195,6 +195,23 @@ Deno.test("a page is refused without room, and its copy stays incomplete", () =>
   assert.deepEqual([copy.isComplete, copy.bytes], [false, 0]);
 });
 
+Deno.test("10,000 types take three series of pages, each of which marks its end", () => {
+  const pages = new OwnPages();
+  const copy = new PagesCopy();
+  for (let n = 0; n < 10_000; n++) pages.add(`sensor/${n}`, 1);
+  copy.announced = pages.revision;
+  for (let n = 0; n < 3; n++) {
+    assert(!copy.isComplete);
+    const series = pages.since(copy.revision);
+    assert.deepEqual(
+      series.filter(({ hasMore }) => !hasMore),
+      series.slice(-1),
+    );
+    for (const page of series) copy.store(page, Infinity);
+  }
+  assert.equal(copy.takeChanges().get(1)!.after.size, 10_000);
+});
+
 Deno.test("a member that acknowledges nothing gets one envelope in a round, until it answers", () => {
   const redelivery = new Redelivery({
     everyMs: 5,

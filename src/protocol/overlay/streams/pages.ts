@@ -91,13 +91,17 @@ export class OwnPages {
     if (revision >= this.revision) return [];
     const pages = [...this.#pages.values()];
     const start = pages.findIndex((page) => page.revision > revision);
-    let end = start;
-    for (let bytes = 0; end < pages.length && bytes < bytesAtOnce; end++) {
-      bytes += frameBytes(frameOf(pages, end, end));
+    const frames: PageFrame[] = [];
+    let bytes = 0;
+    for (let index = start; index < pages.length; index++) {
+      const frame = frameOf(pages, index);
+      bytes += frameBytes(frame);
+      if (bytes >= bytesAtOnce) {
+        return [...frames, { ...frame, hasMore: false }];
+      }
+      frames.push(frame);
     }
-    return pages.slice(start, end).map((_, i) =>
-      frameOf(pages, start + i, end)
-    );
+    return frames;
   }
 
   /** The most recent pages that fit into one datagram. These are all pages of most members. */
@@ -106,7 +110,7 @@ export class OwnPages {
     const frames: PageFrame[] = [];
     let bytes = 0;
     for (let index = pages.length - 1; index >= 0; index--) {
-      const frame = frameOf(pages, index, pages.length);
+      const frame = frameOf(pages, index);
       bytes += frameBytes(frame);
       if (frames.length > 0 && bytes > pageBytesMax) break;
       frames.unshift(frame);
@@ -204,19 +208,14 @@ export class PagesCopy {
   }
 }
 
-/** The frame of the page at `index`, in a series that stops before `end`. */
-function frameOf(
-  pages: readonly Page[],
-  index: number,
-  end: number,
-): PageFrame {
+function frameOf(pages: readonly Page[], index: number): PageFrame {
   const { number, revision, subscriber, client, types } = pages[index]!;
   return {
     kind: "page",
     number,
     revision,
     previous: pages[index - 1]?.revision ?? 0,
-    hasMore: index + 1 < end,
+    hasMore: index + 1 < pages.length,
     subscriber,
     client,
     types: [...types],
