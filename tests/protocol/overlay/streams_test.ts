@@ -195,12 +195,12 @@ Deno.test("a page is refused without room, and its copy stays incomplete", () =>
   assert.deepEqual([copy.isComplete, copy.bytes], [false, 0]);
 });
 
-Deno.test("10,000 types take three series of pages, each of which marks its end", () => {
+Deno.test("10,000 types take four series of pages, each of which marks its end", () => {
   const pages = new OwnPages();
   const copy = new PagesCopy();
   for (let n = 0; n < 10_000; n++) pages.add(`sensor/${n}`, 1);
   copy.announced = pages.revision;
-  for (let n = 0; n < 3; n++) {
+  for (let n = 0; n < 4; n++) {
     assert(!copy.isComplete);
     const series = pages.since(copy.revision);
     assert.deepEqual(
