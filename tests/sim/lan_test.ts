@@ -13,6 +13,7 @@ import {
 } from "../../mod.ts";
 import { type Simulation, simulation } from "../../src/sim/mod.ts";
 import type { World } from "../../src/ports/world.ts";
+import { decodeHeartbeat } from "../../src/wire/libcluster/heartbeat.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
 const distribution = { cookie: "32 other random characters" };
@@ -229,4 +230,26 @@ Deno.test("a late node names the entry that `allow` needs, and joins with it", a
   await sim.advanceAsync(promisedMs);
   assert.match(JSON.stringify(events), /distribution\.allow .* 127\.\*/);
   assert.equal(node.nodes().length, 1);
+});
+
+Deno.test("a node's first heartbeat goes to all groups, and its repeats alternate between them", async () => {
+  const even = [0, 500, 1_000, 1_500], odd = [0, 250, 750, 1_250, 1_750];
+  const all = [0, 250, 500, 750, 1_000, 1_250, 1_500, 1_750];
+  for (const expected of [[all], [even, odd], [even, odd, even]]) {
+    const sim = simulation({ seed: 1 });
+    const multicast_addr = expected.map((_, n) => `239.255.1.${n + 1}`);
+    const sentAtMs = expected.map((): number[] => []);
+    sim.network.watch(({ what, to, bytes }) => {
+      if (what !== "sent" || !decodeHeartbeat(bytes).ok) return;
+      sentAtMs[multicast_addr.indexOf(to.address)]!.push(sim.clock.nowMs());
+    });
+    await start(sim, 1, { topologies: { lan: { multicast_addr } } });
+    await sim.advanceAsync(8_000);
+    const sent = sentAtMs.map((times) =>
+      times.map((atMs) => Math.round(atMs - sentAtMs[0]![0]!))
+    );
+    const later = sent[0]!.filter((atMs) => atMs >= 2_000);
+    assert(later.length > 0);
+    assert.deepEqual(sent, expected.map((first) => [...first, ...later]));
+  }
 });
