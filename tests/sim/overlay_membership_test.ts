@@ -77,6 +77,26 @@ Deno.test("a client lists all clients of its host, and forgets those that leave"
   }
 });
 
+Deno.test("a client lists 150 clients within a minute, or at once with larger acks", async () => {
+  const cases = [[1_024, 60_000], [16_384, 6_000]] as const;
+  for (const [local_ack_bytes_max, withinMs] of cases) {
+    const sim = simulation({ seed: 1 }), clients = [];
+    await start(sim, 1, { ...multicast, local_ack_bytes_max });
+    for (let n = 0; n < 150; n++) {
+      const settings = { port: 6667, symmetric_key };
+      clients.push(
+        await sim.settle(connectOverlay(settings, sim.host("10.0.0.1"))),
+      );
+    }
+    await sim.advanceAsync(withinMs);
+    for (let round = 0; round < 30; round++) {
+      const sizes = clients.map((client) => client.members().length);
+      assert.deepEqual(new Set(sizes), new Set([151]));
+      await sim.advanceAsync(2_000);
+    }
+  }
+});
+
 Deno.test("two nodes with one member name cause one warning on each node that notices", async () => {
   const cases = [[() => multicast, [1, 1, 1]], [unicast, [1, 0, 0]]] as const;
   for (const [settingsOf, expected] of cases) {
