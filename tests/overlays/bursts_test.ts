@@ -4,7 +4,9 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { defineOverlay } from "../../mod.ts";
+import { defineOverlay, startNode } from "../../mod.ts";
+import { simulation } from "../../src/sim/mod.ts";
+import { scenario } from "../support/sim_scenario.ts";
 import { multicast, Worlds } from "./worlds.ts";
 
 const office = defineOverlay("office");
@@ -89,3 +91,36 @@ Deno.test("a node's flush takes a round trip, also right after another one", asy
   const tookMs = await world.done(timeOfAll());
   assert(tookMs <= 20 * 3, `${tookMs} ms`);
 });
+
+scenario("bursts and their replies arrive whole and in order", async (seed) => {
+  const sim = simulation({ seed });
+  const below = (limit: number) => Math.floor(sim.random.next() * limit);
+  const start = async (address: string) => {
+    const settings = { topologies: {}, overlays: { office: multicast() } };
+    return office.via(await sim.settle(startNode(settings, sim.host(address))));
+  };
+  const one = await start("10.0.0.1"), other = await start("10.0.0.2");
+  const replies: unknown[] = [];
+  other.on("ask", ({ n }) => other.publish({ type: "reply", n }));
+  one.on("reply", ({ n }) => replies.push(n));
+  await sim.advanceAsync(300);
+  const delayMs = 1 + below(25);
+  let asked = 0;
+  const ask = (count: number, lossRate: number) => {
+    const link = { delayMsMin: delayMs, delayMsMax: delayMs, lossRate };
+    sim.network.setConditions(link);
+    while (count-- > 0) one.publish({ type: "ask", n: asked++ });
+  };
+  for (let round = 0; round < 3; round++) {
+    // If this packet is lost, it holds back the whole burst.
+    ask(1, below(2));
+    await sim.advanceAsync(1);
+    ask(4_000 + below(8_000), below(4) === 0 ? 0.02 : 0);
+    await sim.settle(one.flush());
+    await sim.advanceAsync(100);
+    await sim.settle(other.flush());
+  }
+  await sim.advanceAsync(100);
+  assert.equal(replies.length, asked);
+  assert(replies.every((n, index) => n === index));
+}, { count: 12 });

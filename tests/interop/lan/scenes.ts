@@ -99,6 +99,18 @@ export const scenes: Record<string, Scene> = {
     await lan.each(unplug);
     await lan.together();
   },
+  // Linux keeps the memberships of former interfaces, and allows a socket 20. A lower limit saves time.
+  async replugged_often(lan) {
+    const [box] = await prepare(lan, [lease, vpn]);
+    await sh(`ip netns exec ${box.space} sh -c \
+      'echo 4 > /proc/sys/net/ipv4/igmp_max_memberships'`);
+    await lan.start({ on: "all" });
+    for (let n = 0; n < 6; n++) {
+      for (const step of [unplug, plug, lease]) await step(box);
+      await sleep(2_500);
+    }
+    await lan.together();
+  },
   no_router: starts([noRouter], { on: "all" }),
   no_router_beside_docker: starts([noRouter, docker], { on: "all" }),
   no_router_subnet_net_only: starts([noRouter], bySubnet),
