@@ -88,10 +88,7 @@ export const scenes: Record<string, Scene> = {
   },
   async two_shared_lans_print_nothing(lan) {
     const [a, b] = await lan.build(2);
-    await a.ip(`link add eth1 type veth peer name eth1 netns ${b.space}`);
-    await lan.each((box) =>
-      box.ip(`addr add 10.7.0.${box.id}/24 dev eth1`, "link set eth1 up")
-    );
+    await shareSecondLan(a, b);
     await lan.each(lease);
     await lan.start({ on: "all" });
     await lan.together();
@@ -101,15 +98,19 @@ export const scenes: Record<string, Scene> = {
   },
   // Linux keeps the memberships of former interfaces, and allows a socket 20. A lower limit saves time.
   async replugged_often(lan) {
-    const [box] = await prepare(lan, [lease, vpn]);
+    const [box, second, late] = await lan.build(3);
+    await shareSecondLan(box, second);
     await sh(`ip netns exec ${box.space} sh -c \
       'echo 4 > /proc/sys/net/ipv4/igmp_max_memberships'`);
-    await lan.start({ on: "all" });
+    await Promise.all([box, late].map(lease));
+    await Promise.all([box, second].map((each) => each.start({ on: "all" })));
     for (let n = 0; n < 6; n++) {
       for (const step of [unplug, plug, lease]) await step(box);
       await sleep(2_500);
     }
-    await lan.together();
+    box.seen.delete("peer_alive");
+    await late.start({ on: "all" });
+    await box.sees("peer_alive");
   },
   no_router: starts([noRouter], { on: "all" }),
   no_router_beside_docker: starts([noRouter, docker], { on: "all" }),
@@ -229,6 +230,13 @@ async function prepare(lan: Lan, steps: Step[]) {
   const boxes = await lan.build(2);
   for (const step of steps) await lan.each(step);
   return boxes;
+}
+
+async function shareSecondLan(a: Box, b: Box) {
+  await a.ip(`link add eth1 type veth peer name eth1 netns ${b.space}`);
+  for (const box of [a, b]) {
+    await box.ip(`addr add 10.7.0.${box.id}/24 dev eth1`, "link set eth1 up");
+  }
 }
 
 /** Prepares two boxes, starts them, and expects them together, or the warnings. */
