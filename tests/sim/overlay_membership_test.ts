@@ -90,7 +90,7 @@ Deno.test("a client lists 150 clients within a minute, or at once with larger ac
     }
     await sim.advanceAsync(withinMs);
     for (let round = 0; round < 30; round++) {
-      const sizes = clients.map((client) => client.members().length);
+      const sizes: number[] = clients.map((client) => client.members().length);
       assert.deepEqual(new Set(sizes), new Set([151]));
       await sim.advanceAsync(2_000);
     }
