@@ -7,7 +7,7 @@
  */
 import * as v from "valibot";
 import type { Overlay } from "../api/overlay.ts";
-import { defineOverlay } from "../processes/typed/overlay.ts";
+import { defineOverlay } from "../overlays/typed/overlay.ts";
 import type { Node } from "../api/node.ts";
 import { OverlayError } from "../api/overlays.ts";
 import type { OverlaySettings } from "../protocol/overlay/settings.ts";

@@ -34,7 +34,7 @@ import {
 import { OverlayError } from "../api/overlays.ts";
 import type { Endpoint, World } from "../ports/world.ts";
 import { sending } from "../protocol/overlay/reaction.ts";
-import { isLoopback } from "../protocol/overlay/addresses.ts";
+import { isLoopback } from "../wire/addresses.ts";
 import { difference } from "../protocol/overlay/difference.ts";
 import type { OverlayAmbient } from "../protocol/overlay/state.ts";
 import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";

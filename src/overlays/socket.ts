@@ -11,7 +11,7 @@ import { UnicastBesideGroup } from "../ports/udp/unicast_beside_group.ts";
 import { owningLoopback, withLoopback } from "../ports/udp/with_loopback.ts";
 import type { Endpoint, UdpOptions, World } from "../ports/world.ts";
 import type { Ambient } from "../protocol/ambient.ts";
-import { isLoopback, isUnspecified } from "../protocol/overlay/addresses.ts";
+import { isLoopback, isUnspecified } from "../wire/addresses.ts";
 import { joinFrames } from "../wire/gossiperl/message.ts";
 import {
   type Incoming,

@@ -9,7 +9,7 @@ import {
   isLoopback,
   isUnspecified,
   networkBits,
-} from "./overlay/addresses.ts";
+} from "../wire/addresses.ts";
 
 /** One address of a network interface. */
 export interface NetworkInterface {

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { canonical } from "./overlay/addresses.ts";
+import { canonical } from "../wire/addresses.ts";
 
 /** An IPv4 address, or the first 64 bits of an IPv6 address: hosts choose the rest freely. */
 export function subnetOf(address: string): string {

@@ -8,7 +8,7 @@
 import { currentContext } from "../ports/async_context.ts";
 import type { Clock } from "../ports/world.ts";
 import { Refusal, tooSlow, within } from "./refusal.ts";
-import { isPromise } from "../processes/typed/validated.ts";
+import { isPromise } from "../api/validated.ts";
 
 /** A timeout is an overload if so many users have had late results. With fewer, the cause lies with those users. */
 const LATE_USERS_MIN = 4;

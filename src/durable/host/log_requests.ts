@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hostError } from "../../processes/typed/request_errors.ts";
+import { hostError } from "../../api/host_error.ts";
 import type { NodeServices } from "../activation/activation_host.ts";
 import { failure } from "../actor/replies.ts";
 import { LACKS_LOGS, type LogPage } from "../format/logs.ts";

@@ -5,7 +5,7 @@
  */
 import type { StepPolicy } from "../../api/durable_steps.ts";
 import type { WorkPolicy } from "../../api/durable_work.ts";
-import { check } from "../../processes/typed/validated.ts";
+import { check } from "../../api/validated.ts";
 import { fields, policyFields } from "../actor/option_problems.ts";
 
 const { attempts, timeoutMs, pauseMs, pauseMsMax, retryIf, retryAfter } =

@@ -5,7 +5,7 @@
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
-import { familyOf, networkBits } from "../../protocol/overlay/addresses.ts";
+import { familyOf, networkBits } from "../../wire/addresses.ts";
 
 /** Most entries read, from the end of the list. The client controls the start. */
 const hopsMax = 16;

@@ -5,7 +5,7 @@
  */
 import { toJsonSchema } from "@valibot/to-json-schema";
 import type { StandardSchema } from "../../api/actors.ts";
-import { validated } from "../../processes/typed/validated.ts";
+import { validated } from "../../api/validated.ts";
 import type { Json } from "../watch/frame.ts";
 import type { EventSchema, FormField } from "../watch/source.ts";
 

@@ -22,7 +22,7 @@ import type { StandardSchema } from "../../api/actors.ts";
 import { eventSchema } from "./event_schema.ts";
 import { type AnyRef, childOf, familyOf } from "../../otp/mod.ts";
 import type { World } from "../../ports/world.ts";
-import { isLoopback } from "../../protocol/overlay/addresses.ts";
+import { isLoopback } from "../../wire/addresses.ts";
 import type { ResolvedSettings } from "../../protocol/settings/node.ts";
 import type { OverlayActivity } from "../../protocol/overlay/activity.ts";
 import type { Term } from "../../wire/etf/mod.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { familyOf, isLoopback } from "../overlay/addresses.ts";
+import { familyOf, isLoopback } from "../../wire/addresses.ts";
 import { hostOf } from "./allow.ts";
 import type { ResolvedDistribution } from "./settings.ts";
 

@@ -22,7 +22,7 @@ import {
   text,
   whole,
 } from "../settings/checks.ts";
-import { isAddress } from "../../wire/gossiperl/address.ts";
+import { isAddress } from "../../wire/address_syntax.ts";
 
 /** Settings of the Erlang distribution. Only the cookie is required. */
 export interface DistributionSettings {

@@ -7,7 +7,7 @@
  * @module
  */
 import type { DigestMember } from "../../wire/gossiperl/digests.ts";
-import type { Family } from "./addresses.ts";
+import type { Family } from "../../wire/addresses.ts";
 import type { MemberKind, MemberRecord } from "./member.ts";
 import type { MemberTable } from "./member_table.ts";
 

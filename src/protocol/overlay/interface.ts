@@ -5,7 +5,7 @@
  */
 import { SettingsError } from "../settings/node.ts";
 import type { World } from "../../ports/world.ts";
-import { familyOf, interfaceOf, isUnspecified } from "./addresses.ts";
+import { familyOf, interfaceOf, isUnspecified } from "../../wire/addresses.ts";
 import type { ResolvedMulticast, ResolvedOverlay } from "./settings.ts";
 
 type Interfaces = Pick<World, "interfaceAddress" | "interfaceName">;

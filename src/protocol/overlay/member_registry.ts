@@ -11,7 +11,7 @@ import type { Secret } from "../../wire/secret.ts";
 import type { Ambient } from "../ambient.ts";
 import { Admission } from "../topology/admission.ts";
 import { secondsOf } from "./ack_rows.ts";
-import type { Family } from "./addresses.ts";
+import type { Family } from "../../wire/addresses.ts";
 import { Clones } from "./clones.ts";
 import { ReportedHeartbeats } from "./reported_heartbeats.ts";
 import {

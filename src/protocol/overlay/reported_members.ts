@@ -13,7 +13,7 @@ import {
   isLoopback,
   isMemberAddress,
   isUnspecified,
-} from "./addresses.ts";
+} from "../../wire/addresses.ts";
 import {
   type FreshHeartbeat,
   type ReportedHeartbeats,

@@ -11,7 +11,7 @@
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
-import { isSameAddress } from "./addresses.ts";
+import { isSameAddress } from "../../wire/addresses.ts";
 import type { MemberRecord } from "./member.ts";
 
 export interface Choice {

@@ -7,7 +7,7 @@
  * @module
  */
 import type { Endpoint } from "../../ports/world.ts";
-import { isLoopback } from "./addresses.ts";
+import { isLoopback } from "../../wire/addresses.ts";
 import type { MemberKind } from "./member.ts";
 
 /** The socket that received a datagram, or `overlay_port` for a client's datagram on the group's socket. */

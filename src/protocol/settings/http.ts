@@ -17,7 +17,7 @@ import {
   text,
   whole,
 } from "./checks.ts";
-import { familyOf, isLoopback, networkBits } from "../overlay/addresses.ts";
+import { familyOf, isLoopback, networkBits } from "../../wire/addresses.ts";
 import { changedKeys, type ChangeKind } from "./changes.ts";
 
 /** Settings of the HTTP server. All are optional. */

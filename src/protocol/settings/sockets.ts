@@ -7,7 +7,7 @@
  */
 import type { Endpoint } from "../../ports/world.ts";
 import type { Finding } from "./checks.ts";
-import { familyOf, isUnspecified } from "../overlay/addresses.ts";
+import { familyOf, isUnspecified } from "../../wire/addresses.ts";
 import type { ResolvedSettings } from "./node.ts";
 
 /** The address of a socket and the setting with its port. The address is empty if only the interface is known. */

@@ -8,7 +8,7 @@ import { isNodeName } from "../node_name.ts";
 import type { ByteReader } from "../reader.ts";
 import { utf8Text } from "../text.ts";
 import type { ByteWriter } from "../writer.ts";
-import { isAddress } from "../gossiperl/address.ts";
+import { isAddress } from "../address_syntax.ts";
 
 /** A node registered with EPMD. */
 export interface EpmdNode {

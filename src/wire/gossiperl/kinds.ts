@@ -10,7 +10,7 @@ import { isPrintable } from "../text.ts";
 import type { Kind, StructCodec } from "../thrift/struct.ts";
 import { ThriftType } from "../thrift/types.ts";
 import type { ThriftWriter } from "../thrift/writer.ts";
-import { isAddress } from "./address.ts";
+import { isAddress } from "../address_syntax.ts";
 import {
   ADDRESS_BYTES_MAX,
   EVENT_TYPES_MAX,

@@ -7,7 +7,7 @@ import {
   isSameAddress,
   isUnspecified,
   needsInterface,
-} from "../../../src/protocol/overlay/addresses.ts";
+} from "../../../src/wire/addresses.ts";
 
 Deno.test("addresses are equal regardless of their notation", () => {
   const same: [one: string, other: string][] = [

@@ -9,7 +9,7 @@ import {
   encodeRowsDigest,
   ROWS_MAX,
 } from "../../../src/wire/gossiperl/mod.ts";
-import { isAddress } from "../../../src/wire/gossiperl/address.ts";
+import { isAddress } from "../../../src/wire/address_syntax.ts";
 import { writePayload } from "../../../src/wire/gossiperl/payload.ts";
 import { Secret } from "../../../src/wire/secret.ts";
 import { ThriftType } from "../../../src/wire/thrift/types.ts";

@@ -7,7 +7,7 @@ import type { Endpoint, Sending } from "../../../ports/world.ts";
 import type { OwnDigest } from "../../../wire/gossiperl/digests.ts";
 import type { Outgoing } from "../../../wire/gossiperl/message.ts";
 import { Secret } from "../../../wire/secret.ts";
-import { isLoopback } from "../addresses.ts";
+import { isLoopback } from "../../../wire/addresses.ts";
 import type { Answers } from "../answers.ts";
 import { reachesAnyone } from "../delivery.ts";
 import { nothing, type Reaction, refusedFor, sending } from "../reaction.ts";

@@ -14,10 +14,10 @@ import type { StatementType, Written } from "../../api/actor_types.ts";
 import type { StandardSchema } from "../../api/actors.ts";
 import type { Feed, Heard, Overlay } from "../../api/overlay.ts";
 import type { OverlayEvent } from "../../api/overlays.ts";
-import { listen } from "./overlay_listener.ts";
+import { listen } from "./listener.ts";
 import type { AnyRef } from "../../otp/mod.ts";
 import { Relistening } from "./relistening.ts";
-import { validated } from "./validated.ts";
+import { validated } from "../../api/validated.ts";
 import { feeds, homeOf } from "../../api/home.ts";
 import { jsonEventOf, jsonFields } from "../../api/json_events.ts";
 

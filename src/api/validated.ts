@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { StandardSchema } from "../../api/actors.ts";
-import { hostError } from "./request_errors.ts";
+import type { StandardSchema } from "./actors.ts";
+import { hostError } from "./host_error.ts";
 
 /** The value as the schema returns it, or its problems, each with its place. */
 export interface Checked {

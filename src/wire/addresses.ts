@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { isAddress } from "../../wire/gossiperl/address.ts";
+import { isAddress } from "./address_syntax.ts";
 
 export type Family = "ipv4" | "ipv6";
 
