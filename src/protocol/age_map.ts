@@ -12,6 +12,12 @@ export class AgeMap<Value> {
   #oldest: readonly [string, Value] | undefined;
   /** Entries set since the iterator last moved. */
   #sets = 0;
+  readonly #sizeMax: number;
+
+  /** @param sizeMax Beyond this size, `set` removes the oldest entry. */
+  constructor(sizeMax: number = Infinity) {
+    this.#sizeMax = sizeMax;
+  }
 
   get size(): number {
     return this.#entries.size;
@@ -27,6 +33,7 @@ export class AgeMap<Value> {
     this.#entries.set(key, value);
     // An iterator that doesn't move retains every table that the map has replaced.
     if (++this.#sets > this.size) this.#order = this.#oldest = undefined;
+    if (this.size > this.#sizeMax) this.delete(this.oldest()![0]);
   }
 
   delete(key: string): boolean {

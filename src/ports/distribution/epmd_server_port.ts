@@ -23,6 +23,7 @@ import type {
 } from "../tcp/world.ts";
 import type { Endpoint, IncomingConnections, World } from "../world.ts";
 import { listenAt } from "../tcp/listen_at.ts";
+import { isLoopback } from "../../wire/addresses.ts";
 
 interface EpmdAnswerCommand {
   readonly type: "epmd.answer";
@@ -189,9 +190,4 @@ export function epmdServerPort(
       };
     },
   );
-}
-
-function isLoopback(address: string): boolean {
-  return address.startsWith("127.") || address === "::1" ||
-    address.startsWith("::ffff:127.");
 }

@@ -10,7 +10,7 @@ import { type GroupSocket, Memberships } from "./memberships.ts";
 import { listInterfaces } from "../interface_address.ts";
 import type { MulticastOptions, NetworkFailure } from "../world.ts";
 import { networkFailure } from "./failure.ts";
-import { isGroup } from "./group_sockets.ts";
+import { isGroup } from "../../wire/addresses.ts";
 
 /** Reports the end of a send, with its error if it has one. */
 export type Sent = (error: unknown) => void;

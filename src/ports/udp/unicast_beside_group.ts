@@ -17,7 +17,7 @@ import type {
   UdpOptions,
   UdpSocket,
 } from "../world.ts";
-import { isGroup } from "./group_sockets.ts";
+import { isGroup } from "../../wire/addresses.ts";
 
 /** Addresses that get a socket. For one more, the oldest is closed. */
 const addressesMax = 16;

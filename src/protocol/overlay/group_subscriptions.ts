@@ -37,7 +37,7 @@ const sentMax = 65_536;
 /** Subscriptions seen in the group. */
 export class GroupSubscriptions {
   #settings: GroupSubscriptionSettings;
-  readonly #sent = new AgeMap<{ heartbeat: number; atMs: number }>();
+  readonly #sent = new AgeMap<{ heartbeat: number; atMs: number }>(sentMax);
   #cursor = 0;
   #leadingCursor = 0;
 
@@ -102,8 +102,5 @@ export class GroupSubscriptions {
   #noteSentRow(row: DigestSubscription, nowMs: number): void {
     const key = keyOf(row);
     this.#sent.set(key, { heartbeat: row.heartbeat, atMs: nowMs });
-    if (this.#sent.size > sentMax) {
-      this.#sent.delete(this.#sent.oldest()![0]);
-    }
   }
 }

@@ -54,12 +54,11 @@ const datedSecondsMax = 120;
 
 /** Changes in place, since every row of every ack uses it. */
 export class ReportedHeartbeats {
-  readonly #namesMax: number;
-  readonly #names = new AgeMap<History>();
+  readonly #names: AgeMap<History>;
 
   /** Remembers reports about `namesMax` members and forgets the least recently reported one first. */
   constructor(namesMax: number) {
-    this.#namesMax = namesMax;
+    this.#names = new AgeMap(namesMax);
   }
 
   /** Number of remembered names. */
@@ -111,9 +110,6 @@ export class ReportedHeartbeats {
     const history = this.#names.get(name) ??
       { rows: new Map(), heldUntilMs: -Infinity, lastSeenAtMs: -Infinity };
     this.#names.set(name, history);
-    if (this.#names.size > this.#namesMax) {
-      this.#names.delete(this.#names.oldest()![0]);
-    }
     return history;
   }
 }

@@ -55,7 +55,7 @@ export class OverlayState {
   /** Numbers of refused messages by reason, since the last report. */
   readonly refused: Map<string, number> = new Map();
   /** Ids of envelopes that the group may return to us, the oldest first. */
-  readonly #echoes = new AgeMap<true>();
+  readonly #echoes = new AgeMap<true>(echoesMax);
   /** The suffix of all envelope ids that this process creates. */
   readonly ownMark: string;
   #settings: ResolvedOverlay;
@@ -133,8 +133,6 @@ export class OverlayState {
   expectEcho(id: string): void {
     if (this.isOwn(id)) return;
     this.#echoes.set(id, true);
-    if (this.#echoes.size <= echoesMax) return;
-    this.#echoes.delete(this.#echoes.oldest()![0]);
   }
 
   /** Whether we sent this envelope to the group. */

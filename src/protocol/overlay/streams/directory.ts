@@ -48,7 +48,7 @@ export class Directory {
   readonly #byType = new Map<string, Set<Subscriber>>();
   readonly #byIdentity = new Map<string, Set<Subscriber>>();
   /** `published` at the time, by each of `keysOf`. */
-  readonly #forgotten = new AgeMap<number>();
+  readonly #forgotten = new AgeMap<number>(forgottenMax);
   #pagesBytes = 0;
 
   constructor(host: DirectoryHost) {
@@ -252,8 +252,6 @@ export class Directory {
     const hasMissed = link.isLocal || !stream.isEmpty;
     for (const key of keys) {
       this.#forgotten.set(key, hasMissed ? -1 : since);
-      if (this.#forgotten.size <= forgottenMax) continue;
-      this.#forgotten.delete(this.#forgotten.oldest()![0]);
     }
   }
 

@@ -54,7 +54,7 @@ interface Highest {
 export class Duplicates {
   readonly #seen: Seen;
   /** By series and type, since a restarted subscriber gets the backlog of each type when it subscribes to that. */
-  readonly #counts = new AgeMap<Highest>();
+  readonly #counts = new AgeMap<Highest>(countsMax);
   #latest: Highest | undefined;
 
   /** @param seen Has the ids of events that came in envelopes. */
@@ -89,9 +89,6 @@ export class Duplicates {
     const key = series + payloadType;
     this.#latest = this.#counts.get(key) ?? { series, payloadType, count: -1 };
     this.#counts.set(key, this.#latest);
-    if (this.#counts.size > countsMax) {
-      this.#counts.delete(this.#counts.oldest()![0]);
-    }
     return this.#latest;
   }
 }
