@@ -3,6 +3,10 @@
  *
  *     kept ≤ acknowledged ≤ sent ≤ end
  *
+ * Losses are detected by time, much as in RACK (RFC 8985): an acknowledgement repeats the timestamp of the latest frame
+ * that arrived, so a missing segment that left earlier is lost. A timeout sends only a probe, never a segment.
+ * Timestamps are in µs since the sender's first frame, and are not comparable with `nowMs`.
+ *
  * @module
  */
 import {
@@ -94,16 +98,20 @@ export class Stream {
   /** Since when other streams wait for its next segment to leave, in ms. */
   awaitedSinceMs: number | undefined;
   readonly #slots = new Map<number, Slot>();
+  /** The first segment in memory. A client keeps acknowledged segments until its node has passed them on. */
   #kept: number;
+  /** The first segment that the recipient hasn't acknowledged. */
   #acknowledged: number;
+  /** The first segment that has never been sent. */
   #sent: number;
+  /** The sequence number that `push` assigns next. */
   #end: number;
   /** The timestamps of the latest request for an acknowledgement, and of the latest answer. */
-  #requested = -Infinity;
-  #answered = -Infinity;
+  #requestedAtUs = -Infinity;
+  #answeredRequestAtUs = -Infinity;
   #sentSinceRequest = 0;
   /** The sequence number of the last segment that a flush waits for. */
-  #flushed = -1;
+  #flushedSequence = -1;
   #silentSinceMs = Infinity;
   #probeAtMs = Infinity;
   #probes = 0;
@@ -202,14 +210,15 @@ export class Stream {
 
   /** Makes the last queued segment request an acknowledgement when it leaves. */
   requestAckAtEnd(): void {
-    this.#flushed = this.#end - 1;
+    this.#flushedSequence = this.#end - 1;
   }
 
   /** Whether the next segment should request an acknowledgement. */
   needsAck(timestamp: number): boolean {
     const most = Math.min(requestEverySegments, this.window.size / 2);
-    return this.#sentSinceRequest + 1 >= most || this.#sent === this.#flushed ||
-      timestamp - this.#requested >= (requestEveryMs - 1) * 1_000;
+    return this.#sentSinceRequest + 1 >= most ||
+      this.#sent === this.#flushedSequence ||
+      timestamp - this.#requestedAtUs >= (requestEveryMs - 1) * 1_000;
   }
 
   /** Records the transmission of the next segment, or of an earlier one. */
@@ -226,7 +235,7 @@ export class Stream {
     const slot = this.#slots.get(sequence)!;
     slot.timestamp = timestamp;
     slot.isShared = isShared;
-    const pauseMs = (timestamp - this.#requested) / 1_000;
+    const pauseMs = (timestamp - this.#requestedAtUs) / 1_000;
     if (pauseMs >= absentAfterMs) this.window.restart();
     this.#sentSinceRequest++;
     if (!this.isSilent && this.#sentSinceRequest === 1) {
@@ -238,7 +247,7 @@ export class Stream {
 
   /** Records a request for an acknowledgement. */
   request(timestamp: number, nowMs: number): void {
-    this.#requested = timestamp;
+    this.#requestedAtUs = timestamp;
     this.#sentSinceRequest = 0;
     if (this.isSilent) return;
     this.#silentSinceMs = nowMs;
@@ -256,15 +265,20 @@ export class Stream {
 
   /** Handles an acknowledgement that took `tookMs`. Returns the sequence numbers that it proves lost. */
   acknowledge(ack: AckFrame, tookMs: number, nowMs: number): number[] {
-    if (ack.timestamp < this.#answered || ack.next > this.#sent) return [];
+    const isOvertaken = ack.timestamp < this.#answeredRequestAtUs;
+    const claimsUnsent = ack.next > this.#sent;
+    if (isOvertaken || claimsUnsent) return [];
     const queued = this.#end - this.#acknowledged;
     const progress = Math.max(0, ack.next - this.#acknowledged);
     this.#acknowledged += progress;
     while (this.#kept < Math.min(ack.kept, ack.next)) this.#shift();
-    if (ack.timestamp === this.#answered) return [];
+    // A second answer to one frame may release segments, but measures no round trip and proves no new loss.
+    if (ack.timestamp === this.#answeredRequestAtUs) return [];
 
-    this.#answered = ack.timestamp;
-    this.#silentSinceMs = ack.timestamp < this.#requested ? nowMs : Infinity;
+    this.#answeredRequestAtUs = ack.timestamp;
+    this.#silentSinceMs = ack.timestamp < this.#requestedAtUs
+      ? nowMs
+      : Infinity;
     this.window.measure(Math.min(tookMs, absentAfterMs), nowMs);
     if (queued > 0) this.#probes = 0;
     if (this.isSilent || this.#sentSinceRequest === 0) this.#probeLater(nowMs);
