@@ -191,7 +191,7 @@ export function start(self: AnyRef, specs: readonly ChildSpec[]): void {
     logic,
     options: { parent: self, id, systemId: childPath(self, id), input },
   }));
-  startInOrder(siblings, (child) => {
+  startInOrder(self, siblings, (child) => {
     context.waiting.delete(child.id);
     children[child.id] = child;
     allowObservers(child);

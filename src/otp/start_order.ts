@@ -43,8 +43,12 @@ interface Sibling {
   readonly options: object;
 }
 
+/** Parents of a child that has crashed for want of what a later sibling spawns. They compute all snapshots first. */
+const eager = new WeakSet<AnyRef>();
+
 /** Calls `created` for each sibling before the first one starts. */
 export function startInOrder(
+  parent: AnyRef,
   siblings: readonly Sibling[],
   created: (child: AnyRef) => void,
 ): void {
@@ -54,29 +58,41 @@ export function startInOrder(
       : createActor(logic as AnyActorLogic, options)
   );
   children.forEach(created);
-  const undo = offerDeclaredIds(children.slice(1));
+  const missed: string[] = [], lacked: string[] = [];
+  const exists = (id: string): boolean => !!parent.system.get(id);
+  const undo = offerDeclaredIds(children.slice(1), missed);
   try {
+    if (eager.has(parent)) {
+      for (const child of children) if (isNew(child)) child.getSnapshot();
+    }
     for (const child of children) {
+      missed.length = 0;
       if (isNew(child)) child.getSnapshot();
       // Its `context` may have stopped the tree.
       if (isNew(child)) child.start();
+      if (snapshotOf(child)?.status !== "error") continue;
+      lacked.push(...missed.filter((id) => !exists(id)));
     }
   } finally {
     undo?.();
   }
+  if (lacked.some(exists)) eager.add(parent);
 }
 
-/** Lets `system.get` find the children of these siblings, which exist only with their parent's first snapshot. */
-function offerDeclaredIds(later: readonly AnyRef[]): (() => void) | undefined {
+/** Lets `system.get` find the children of these siblings, which exist only with their parent's first snapshot. Lists what it misses. */
+function offerDeclaredIds(
+  later: readonly AnyRef[],
+  missed: string[],
+): (() => void) | undefined {
   const parents = new Map(
     later.flatMap((ref) => declaredIds(ref).map((id) => [id, ref] as const)),
   );
-  if (parents.size === 0) return undefined;
+  if (later.length === 0) return undefined;
   const system = sharedSystemOf(later[0]!), { get } = system;
   system.get = (id): unknown => {
     const parent = parents.get(id);
     if (parent && snapshotOf(parent) === postponed) parent.getSnapshot();
-    return get(id);
+    return get(id) ?? void missed.push(id);
   };
   return () => void (system.get = get);
 }

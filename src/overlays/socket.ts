@@ -31,13 +31,14 @@ export interface OverlaySocketParts {
   readonly ambient: Ambient;
   /** A node's session, by which it recognises the datagrams that the group returns. */
   readonly session?: number;
+  readonly isMember?: (endpoint: Endpoint) => boolean;
   /** Releases the ciphers. */
   readonly release: () => void;
 }
 
 /** Creates a socket machine that encodes and decodes messages and serves the actor at `path`. */
 export function overlaySocket(
-  { world, codec, ambient, session, release }: OverlaySocketParts,
+  { world, codec, ambient, session, isMember, release }: OverlaySocketParts,
   options: () => UdpOptions,
   path: string,
 ): AnyActorLogic {
@@ -47,9 +48,9 @@ export function overlaySocket(
   };
   const udp: Logic = udpPort<Incoming, Outgoing>({
     ...options().multicast
-      ? groupPaths(world, session)
+      ? groupPaths(world, session, isMember)
       : ownPaths(world, options().address),
-    options,
+    options: () => ({ ...options(), isNeeded: session !== undefined }),
     codec,
     listener: path,
     kindOf,
@@ -64,8 +65,12 @@ export function overlaySocket(
   return withInput(machine as AnyActorLogic, input);
 }
 
-/** Frames may also take unicast. The node learns its addresses from its echo, and accepts only frames there. */
-function groupPaths(world: World, session: number | undefined): Paths {
+/** Frames may also take unicast. The node learns its addresses from its echo, and accepts only frames and its members' events there. */
+function groupPaths(
+  world: World,
+  session: number | undefined,
+  isMember: OverlaySocketParts["isMember"],
+): Paths {
   const udp = new UnicastBesideGroup(world.udp);
   return {
     world: { ...world, udp },
@@ -73,6 +78,7 @@ function groupPaths(world: World, session: number | undefined): Paths {
     ignores(from, value): boolean {
       const isEcho = value?.trailer?.session === session;
       if (isEcho) udp.listenOn(from.address);
+      if (value?.type === "own" && isMember?.(from)) return false;
       return value?.type === "frames" ? isEcho : udp.isFromListener(from);
     },
   };

@@ -7,15 +7,21 @@
 import type { FramesSend } from "../../actors/overlay/effects.ts";
 import { fromPort, type Logic } from "../otp/mod.ts";
 import { afterMicrotasks } from "../ports/async_context.ts";
+import { atExit } from "../ports/at_exit.ts";
 import type { Clock } from "../ports/world.ts";
 import type {
   Outcome,
   Output,
   SocketName,
 } from "../protocol/overlay/streams/output.ts";
+import type { Sender } from "../protocol/overlay/streams/sender.ts";
 
 export interface DriverSpec {
-  readonly streams: { readonly output: Output; run(nowMs: number): number };
+  readonly streams: {
+    readonly output: Output;
+    readonly sender: Sender;
+    run(nowMs: number): number;
+  };
   readonly clock: Clock;
   /** System ids of the actors that own the sockets. */
   readonly paths: Readonly<Record<SocketName, string>>;
@@ -25,11 +31,14 @@ export interface DriverSpec {
 /** Outcomes passed on in one turn. A subscription holds 4,096 events, and its loop can't run during the turn. */
 const outcomesPerTurnMax = 1_024;
 
+/** A timer that is later than this shows a blocked event loop, in ms. */
+const lateMsMax = 250;
+
 /** Any event makes the actor run the streams at once. */
 export function streamDriver(
   { streams, clock, paths, handle }: DriverSpec,
 ): Logic<{ readonly type: "streams.run" }, unknown> {
-  const { output } = streams;
+  const { output, sender } = streams;
   // A test may advance such a clock without running microtasks.
   const isSimulated = !(clock.plain ?? clock).isSystem;
   return fromPort(({ deliver, fail }) => {
@@ -43,8 +52,10 @@ export function streamDriver(
       if (atMs >= timerAtMs || state === "stopped") return;
       clock.clearTimeout(timer);
       timerAtMs = atMs;
+      sender.readsUntilMs = atMs + lateMsMax;
       timer = clock.setTimeout(() => {
         timerAtMs = Infinity;
+        sender.readsAgain(clock.nowMs());
         isTurnFull = false;
         run();
       }, Math.ceil(atMs - clock.nowMs()));
@@ -83,10 +94,22 @@ export function streamDriver(
       if (isSimulated) runAt(clock.nowMs());
     };
     output.wake();
+    // `exit` skips microtasks, also for what later listeners publish.
+    const forget = isSimulated ? undefined : atExit(() => {
+      isTurnFull = true;
+      const { wake } = output;
+      output.wake = (): void => {
+        output.wake = wake;
+        run();
+      };
+      if (state === "awake") output.wake();
+    });
     return {
       receive: run,
       [Symbol.dispose](): void {
         state = "stopped";
+        forget?.();
+        sender.readsAgain(clock.nowMs());
         clock.clearTimeout(timer);
       },
     };

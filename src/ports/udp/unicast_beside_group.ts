@@ -18,6 +18,7 @@ import type {
   UdpSocket,
 } from "../world.ts";
 import { isGroup } from "../../wire/addresses.ts";
+import { spare } from "./spare_sockets.ts";
 
 /** Addresses that get a socket. For one more, the oldest is closed. */
 const addressesMax = 16;
@@ -94,7 +95,8 @@ export class UnicastBesideGroup implements UdpNetwork {
       this.#sources.add(source);
       return source;
     };
-    const listener = this.#network.open({ ...options, address }, {
+    const giveWay = (): void => listener.close();
+    const listener = this.#network.open(spare(options, address, giveWay), {
       bound: () => {},
       datagram: (bytes, from) => handlers.datagram(bytes, marked(from)),
       datagrams: (waiting) =>

@@ -6,6 +6,7 @@
 import { endpointText } from "../../wire/endpoint_text.ts";
 import { isPermitted } from "../permissions.ts";
 import type { UdpNetwork, UdpSocket } from "../world.ts";
+import { spare } from "./spare_sockets.ts";
 
 /** By network and endpoint, the functions that close the sockets which `withLoopback` has added. */
 const added = new WeakMap<UdpNetwork, Map<string, () => void>>();
@@ -42,10 +43,12 @@ export function withLoopback(
         local?.close();
         local = undefined;
       };
+      let hasClients = false;
+      const giveWay = (): void => void (hasClients || closeLocal());
       const main = network.open(options, {
         ...handlers,
         bound(bound): void {
-          local = network.open({ ...options, address: loopback }, {
+          local = network.open(spare(options, loopback, giveWay), {
             ...handlers,
             bound(): void {
               closers.set(host, closeLocal);
@@ -60,8 +63,10 @@ export function withLoopback(
         },
       });
       return {
-        send: (bytes, to) =>
-          (to.address === loopback ? local ?? main : main).send(bytes, to),
+        send(bytes, to): void {
+          hasClients ||= to.address === loopback;
+          (to.address === loopback ? local ?? main : main).send(bytes, to);
+        },
         rejoin: () => main.rejoin(),
         close(): void {
           main.close();

@@ -56,7 +56,10 @@ export class Reactions {
     if (isLate) return nothing;
     // Streams have windows instead of rate limits.
     if (trailer && digest.type === "digestForwardedAck") {
-      if (side === "group" && this.#isStray(trailer)) return nothing;
+      // Only a multicast node has another port for its clients.
+      const isOfGroup = side === "group" ||
+        kind === "remote" && trailer.clientPort !== from.port;
+      if (isOfGroup && this.#isStray(trailer)) return nothing;
       return this.#frames(digest, trailer, side, from, nowMs);
     }
     // Clients on this host are exempt: they could harm it in worse ways.
@@ -167,9 +170,15 @@ export class Reactions {
     const kind = kindOf(side, from);
     const isOnOverlayPort = side === "overlay_port";
     const origin = { address: from.address, kind, isOnOverlayPort };
-    const result = registry.receive(digest, origin, nowMs, trailer?.session);
+    // A router may have changed the port. Only gossiperl's programs may listen on another than they send from.
+    const isRouted = trailer && side === "unicast" && kind === "remote";
+    const sender = isRouted ? { ...digest, port: from.port } : digest;
+    const result = registry.receive(sender, origin, nowMs, trailer?.session);
     if (result.refusal === "own_name") {
-      if (side === "group") this.#envelopes.echo = from;
+      if (side !== "group") return nothing;
+      this.#envelopes.echo = from;
+      const { router, session } = this.#state.streams;
+      if (trailer?.session === session) router.ownAddress = from.address;
       return nothing;
     }
     if (result.refusal) {

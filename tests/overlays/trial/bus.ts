@@ -162,6 +162,8 @@ export class Bus {
       port: 6666,
       ...this.#protection(),
       redelivery_age_max: ageMs / 1_000,
+      // By default, lists of members are larger than the packets of streams.
+      remote_ack_bytes_max: 1_232,
       ...isNamed && { member_name: name },
       ...this.isMulticast
         ? { multicast: { ip: group, local_port: port } }
@@ -313,7 +315,7 @@ export class Bus {
       }
     }
     for (const { run: { bytesMax } } of this.old ? [] : this.nodes) {
-      this.must(bytesMax <= 1_452, () => `a datagram has ${bytesMax} bytes`);
+      this.must(bytesMax <= 1_232, () => `a datagram has ${bytesMax} bytes`);
     }
     this.#checked = this.sent.length;
   }

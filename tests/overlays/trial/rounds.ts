@@ -404,7 +404,7 @@ async function bulk(bus: Bus, count: number, size: number) {
   const events = times(count, () => bus.publish(by, bus.pick(newTypes), size));
   const far = new Set(events.flatMap(({ owed }) => [...owed].map(nodeOf)));
   far.delete(nodeOf(by));
-  const segments = count * (size + 80) / 850;
+  const segments = count * (size + 80) / 720;
   await bus.check(20 + segments * (bus.isLossy ? 20 : 0.5));
   const gossip = bus.gossip(bus.now() - beganAtMs);
   const data = (segments + 3) * (bus.isMulticast ? 1 : far.size);

@@ -28,7 +28,7 @@ const retryMsMax = 2_000;
 const queriesPerOwn = 16;
 
 /** Sessions listed in a query. More don't fit into a packet, so those answer each query. */
-const knownMax = 256;
+const knownMax = 216;
 
 /** A member whose pages we lack, or which hasn't confirmed ours. */
 interface Retry {

@@ -136,5 +136,7 @@ function identityOf(
   { clientPort }: Trailer,
 ): string {
   const isUnnamed = kind === "remote" && /:\d+@[\da-f-]{36}$/.test(name);
-  return isUnnamed ? `${endpoint.address} ${clientPort}` : `${kind} ${name}`;
+  return isUnnamed
+    ? `${endpoint.address} ${endpoint.port} ${clientPort}`
+    : `${kind} ${name}`;
 }

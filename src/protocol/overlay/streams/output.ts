@@ -33,8 +33,8 @@ export type Outcome =
   | { readonly type: "dropped" } & Dropped
   | { readonly type: "missed"; readonly member: string };
 
-/** Stays within the 1,500 bytes of an Ethernet frame, with IPv6 and either cipher. */
-const packetBytesMax = 1_360;
+/** Stays within the 1,280 bytes that tunnels carry, with IPv6 and either cipher. */
+const packetBytesMax = 1_152;
 
 /** A carrier with a default name. Frames leave room for it, since another node may relay them. */
 const usualCarrierBytes = 184;

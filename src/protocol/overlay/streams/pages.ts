@@ -11,7 +11,7 @@ import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { frameBytes, textBytes } from "../../../wire/gossiperl/trailer.ts";
 
 /** Room for the names in a page. */
-const pageBytesMax = 1_000;
+const pageBytesMax = 850;
 
 /** Most types in a page, because each change sends its whole page. */
 const pageTypesMax = 32;

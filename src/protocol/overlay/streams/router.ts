@@ -39,6 +39,8 @@ export interface RouterHost {
 }
 
 export class Router {
+  /** The source of the latest digest that the group has returned. */
+  ownAddress: string | undefined;
   readonly #host: RouterHost;
 
   constructor(host: RouterHost) {
@@ -115,6 +117,9 @@ export class Router {
   /** Sends a frame to a member, if need be also through a relay. Returns whether it must take the group. */
   #sendUnicast(link: Link, frame: Frame, isUrgent: boolean): boolean {
     const { output, session: from, pages: { revision } } = this.#host;
+    // Nodes of one host share their port, and unicast reaches only one of them.
+    const isHere = link.destination.endpoint.address === this.ownAddress;
+    if (isHere && !link.isLocal && this.#host.isMulticast()) return true;
     const isInDoubt = this.#checkPath(link, isUrgent);
     const needsGroup = isInDoubt && this.#host.isMulticast();
     // Two copies of each segment would crowd a slow link.

@@ -37,7 +37,7 @@ export interface SenderHost extends TransmitterHost {
 }
 
 /** The first segment of a batch has room for an event's type and id. */
-const segmentBytesMin = 512;
+const segmentBytesMin = 336;
 
 /** Estimated memory for an event without its payload, and for a segment in one stream. */
 const eventBytes = 512;
@@ -54,6 +54,8 @@ const freedBatches = 8;
 const batchSpanMs = 500;
 
 export class Sender {
+  /** After this time, in ms, the program counts as too busy to read acknowledgements. */
+  readsUntilMs: number = Infinity;
   readonly #transmitter: Transmitter;
   readonly #host: SenderHost;
   /** The streams that keep segments. */
@@ -88,7 +90,13 @@ export class Sender {
 
   /** Starts beyond the sequence numbers of all earlier streams, which the recipient may remember. */
   open(to: number, via: number = to): Stream {
-    return new Stream(to, via, this.#segments);
+    return new Stream(to, via, this.#segments, this);
+  }
+
+  /** Notes that the event loop has turned. */
+  readsAgain(nowMs: number): void {
+    for (const stream of this.#busy) stream.excuse(nowMs);
+    this.readsUntilMs = Infinity;
   }
 
   /** Whether there is room for an event, after dropping what absent or slow recipients have kept waiting. */

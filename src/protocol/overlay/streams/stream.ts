@@ -118,7 +118,15 @@ export class Stream {
   /** Retransmissions of the first unacknowledged segment. */
   #attempts = 0;
 
-  constructor(to: number, via: number, first: number) {
+  readonly #sender: { readonly readsUntilMs: number };
+
+  constructor(
+    to: number,
+    via: number,
+    first: number,
+    sender: { readonly readsUntilMs: number },
+  ) {
+    this.#sender = sender;
     this.via = via;
     this.to = to;
     this.#kept = this.#acknowledged = first;
@@ -168,8 +176,15 @@ export class Stream {
   }
 
   isAbsent(nowMs: number): boolean {
+    const untilMs = Math.min(nowMs, this.#sender.readsUntilMs);
     return this.isSuspended ||
-      !this.isEmpty && nowMs >= this.#silentSinceMs + absentAfterMs;
+      !this.isEmpty && untilMs >= this.#silentSinceMs + absentAfterMs;
+  }
+
+  /** Takes the time since `readsUntilMs` out of the recipient's silence. */
+  excuse(nowMs: number): void {
+    const sinceMs = Math.max(this.#silentSinceMs, this.#sender.readsUntilMs);
+    this.#silentSinceMs += Math.max(0, nowMs - sinceMs);
   }
 
   hasRoom(nowMs: number): boolean {

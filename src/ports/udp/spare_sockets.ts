@@ -1,0 +1,22 @@
+/**
+ * An overlay binds some addresses that it can do without. Such a spare socket gives way to an overlay that needs its port,
+ * in any process of this host. The request is a datagram of one byte, from the socket's own address.
+ *
+ * @module
+ */
+import type { UdpOptions } from "../world.ts";
+
+export interface YieldingOptions extends UdpOptions {
+  /** Whether to ask for the port if it is in use. */
+  readonly isNeeded?: boolean;
+  /** Makes the socket a spare one. Called when another asks for its port. */
+  readonly giveWay?: () => void;
+}
+
+export function spare(
+  options: UdpOptions,
+  address: string,
+  giveWay: () => void,
+): YieldingOptions {
+  return { ...options, address, isNeeded: false, giveWay };
+}
