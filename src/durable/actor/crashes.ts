@@ -22,6 +22,9 @@ const TRIAL_MS = 10_000, WEIGHT_AFTER_TRIAL = 0.25;
 /** How long work must run until its crashes are forgotten, in ms. */
 const HEALTHY_MS = 300_000;
 
+/** The longest trial, in ms. */
+const TRIAL_MS_MAX = 256 * TRIAL_MS;
+
 /** Places for work on trial in one replica. */
 export const TRIAL_PLACES = 64;
 
@@ -42,7 +45,11 @@ export function afterCrash(
   const delayMs = backoffMs(blame - DELAYED + 1, DELAY_MS) *
     (1 + random.bytes(1)[0]! / 128);
   const resumeAtMs = blame < DELAYED ? 0 : Math.ceil(wallMs + delayMs);
-  return { count, blame, resumeAtMs };
+  // The trial grows until it includes the crash, or the culprit would never run alone.
+  const trialMs = before?.hasPassed && blame >= DELAYED
+    ? Math.min(4 * (before.trialMs ?? TRIAL_MS), TRIAL_MS_MAX)
+    : before?.trialMs;
+  return { count, blame, resumeAtMs, ...(trialMs && { trialMs }) };
 }
 
 /** The places that work takes while it is on trial: one from a crash count of 4, eight from 5, and all from 6. */
@@ -52,8 +59,10 @@ export function placesFor(recoveries: Recoveries | undefined): number {
 }
 
 /** How long work must run until `afterRunning` applies, in ms. */
-export function provingMs({ hasPassed }: Recoveries): number {
-  return hasPassed ? HEALTHY_MS : TRIAL_MS;
+export function provingMs(
+  { hasPassed, trialMs = TRIAL_MS }: Recoveries,
+): number {
+  return hasPassed ? HEALTHY_MS : trialMs;
 }
 
 /** Ends the trial, or after that forgets the crashes. */

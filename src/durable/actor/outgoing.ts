@@ -14,11 +14,19 @@ const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
 
 export class Outgoings {
   readonly #sharesStore: ((type: string) => boolean) | undefined;
+  readonly #name: () => string;
   #letters: Letter[] | undefined;
   #length = 0;
 
-  /** @param sharesStore Whether the actors of a type are in the same store; undefined if that has no inboxes. */
-  constructor(sharesStore: ((type: string) => boolean) | undefined) {
+  /**
+   * @param sharesStore Whether the actors of a type are in the same store; undefined if that has no inboxes.
+   * @param name Returns the sender's name for other stores.
+   */
+  constructor(
+    sharesStore: ((type: string) => boolean) | undefined,
+    name: () => string,
+  ) {
+    this.#name = name;
     this.#sharesStore = sharesStore;
   }
 
@@ -39,8 +47,12 @@ export class Outgoings {
     const root = rootAbove(bookkeeping);
     const incarnation = root?.id === to ? root.incarnation : undefined;
     if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
-      const details = incarnation === undefined ? {} : { incarnation };
-      return addOutgoing(bookkeeping, to, event, details);
+      const isForeign = this.#sharesStore?.(partsOf(to)[0]) === false;
+      const n = bookkeeping.lastSent + 1;
+      return addOutgoing(bookkeeping, to, event, {
+        ...(incarnation !== undefined && { incarnation }),
+        ...(isForeign && { sentAs: { from: this.#name(), n } }),
+      });
     }
     const body = encodeInboxEvent(origin, event, incarnation);
     const count = (this.#letters ??= []).push({ to, body });
