@@ -80,6 +80,8 @@ export type OverlayCommand =
 export type EnvelopeEvent =
   /** A member has dropped events for this process. */
   | { readonly type: "digests.missed"; readonly member: string }
+  /** This host has used a wildcard, and some node knows none. */
+  | { readonly type: "patterns.unmatched" }
   /** For subscribers in this process. */
   | { readonly type: "envelope.delivered"; readonly envelope: StreamEvent }
   | {

@@ -14,6 +14,7 @@ import type { AnyRef } from "../otp/mod.ts";
 import { eventTypeRule } from "../protocol/overlay/events.ts";
 import type { StreamEvent } from "../protocol/overlay/reaction.ts";
 import type { Outcome } from "../protocol/overlay/streams/output.ts";
+import { FirstSeconds } from "./first_seconds.ts";
 import { Flushes } from "./flushes.ts";
 import type { Dropped } from "../protocol/overlay/redelivery.ts";
 import { eventOf } from "./envelope.ts";
@@ -51,6 +52,8 @@ export class Messages {
     this.#host = host;
     const { state: { streams, redelivery }, world: { clock } } = host.parts();
     this.flushes = new Flushes(streams, redelivery, clock);
+    const seconds = streams.settings().drop_stale_subscriptions_after;
+    this.#subscribers.start = new FirstSeconds(clock, seconds);
   }
 
   /**
@@ -91,7 +94,12 @@ export class Messages {
         return deliver(outcome, this.#host.parts().paths, this.#outbox);
       case "dropped":
         return this.emitted(droppedEvent(outcome));
+      case "unmatched":
+        return this.emitted({ type: "patterns.unmatched" });
+      case "inherited":
+        return void (this.#subscribers.start!.hasInherited = true);
       case "missed":
+        this.#subscribers.start!.hasGap = true;
         return this.emitted({ type: "digests.missed", member: outcome.member });
     }
   };

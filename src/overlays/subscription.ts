@@ -5,6 +5,8 @@
  */
 import { EventQueue } from "../api/event_queue.ts";
 import type { OverlayEvent, OverlaySubscription } from "../api/overlays.ts";
+import { wants } from "../protocol/overlay/patterns.ts";
+import type { FirstSeconds } from "./first_seconds.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped and counted. */
 export const overlayEventsMax = 4_096;
@@ -15,6 +17,8 @@ export const overlayBytesMax = 48 * 1_024 * 1_024;
 export class Subscription extends EventQueue<OverlayEvent>
   implements OverlaySubscription {
   readonly eventTypes: ReadonlySet<string>;
+  /** Whether others have already got what has waited for this member. */
+  isLate = false;
 
   /** Calls `onClose` once. */
   constructor(eventTypes: ReadonlySet<string>, onClose: () => void) {
@@ -25,6 +29,7 @@ export class Subscription extends EventQueue<OverlayEvent>
 
 /** All subscriptions of this process in one overlay. */
 export class Subscribers {
+  start: FirstSeconds | undefined;
   readonly #subscriptions = new Set<Subscription>();
   readonly #missed: (event: OverlayEvent) => void;
 
@@ -35,18 +40,22 @@ export class Subscribers {
 
   /** Adds a subscription. Calls `onClose` once. */
   add(eventTypes: ReadonlySet<string>, onClose: () => void): Subscription {
+    const types = [...eventTypes], isLate = this.start?.isLate(types) ?? false;
     const subscription = new Subscription(eventTypes, () => {
       this.#subscriptions.delete(subscription);
+      this.start?.ended(types);
       onClose();
     });
+    subscription.isLate = isLate && !this.start!.replaces(types);
     this.#subscriptions.add(subscription);
     return subscription;
   }
 
   /** Passes an event to all subscribers of its type. */
   push(event: OverlayEvent): void {
+    if (!event.member) this.start?.arrived(event.type);
     for (const subscription of this.#subscriptions) {
-      if (!subscription.eventTypes.has(event.type)) continue;
+      if (!wants(subscription.eventTypes, event.type)) continue;
       const missed = subscription.push(event);
       if (missed) this.#missed(missed);
       while (subscription.bytes > overlayBytesMax) {

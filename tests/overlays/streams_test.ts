@@ -108,7 +108,8 @@ Deno.test("a goodbye ends subscriptions, so a member that returns gets no stale 
   );
   await world.sim.advanceAsync(10);
   publish(one, "fresh");
-  await world.sim.advanceAsync(10);
+  // It follows a gap, which may have to be retransmitted.
+  await world.sim.advanceAsync(50);
   assert.deepEqual([values(atNode), values(atClient), reasons(one)], [
     ["fresh"],
     ["fresh"],

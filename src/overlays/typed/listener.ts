@@ -31,6 +31,7 @@ export function listen(
   { onEvent, onMissed, onComplete }: Listener,
 ): Subscription {
   const queue = overlays.subscribe(name, types);
+  if (queue.isLate) queue.push(gap);
   const stopWatching = events.listen(({ type, overlay = name }) => {
     if (type === "digests_missed" && overlay === name) queue.push(gap);
   });

@@ -5,6 +5,7 @@
  */
 import {
   type ActionArgs,
+  type AnyActor,
   type AnyEventObject,
   type EventObject,
   fromCallback,
@@ -12,16 +13,26 @@ import {
 } from "xstate";
 import type { StatementType, Written } from "../../api/actor_types.ts";
 import type { StandardSchema } from "../../api/actors.ts";
-import type { Feed, Heard, Overlay } from "../../api/overlay.ts";
+import type { Descriptor, Feed, Overlay } from "../../api/overlay.ts";
 import type { OverlayEvent } from "../../api/overlays.ts";
 import { listen } from "./listener.ts";
 import type { AnyRef } from "../../otp/mod.ts";
 import { Relistening } from "./relistening.ts";
 import { validated } from "../../api/validated.ts";
-import { feeds, homeOf } from "../../api/home.ts";
+import { feeds, gapListeners, homeOf } from "../../api/home.ts";
 import { jsonEventOf, jsonFields } from "../../api/json_events.ts";
+import { AgeMap } from "../../protocol/age_map.ts";
+import { subscriptionOf } from "../../protocol/overlay/patterns.ts";
+import { eventIds, hear } from "../../statecharts/heard.ts";
+import { runs } from "../../statecharts/run.ts";
 
 const missed = "rookery.missed";
+
+/** Unlisted types of which a listener remembers that it has reported an invalid event. */
+const reportedMax = 1_024;
+
+/** The listeners of `fromOverlay` with `skipOlder`. Only their events have ids. */
+const skipping = new WeakSet<object>();
 
 /**
  * Declares the events of the overlay with this name. It starts nothing and needs no node. Listeners get only events that
@@ -50,11 +61,25 @@ export function defineOverlay<Event extends EventObject = AnyEventObject>(
           return home.overlays.publish(name, event.type, fields);
         },
         flush: () => home.overlays.flush(name),
-        on: (types, listener, options) =>
-          listen(home, name, listOf(types), {
-            ...options,
-            onEvent: (raw) => listener(read(raw) as never),
-          }),
+        on(types, listener, options) {
+          const list = listOf(types), hasIds = skipping.has(listener);
+          const reported = new AgeMap<true>(reportedMax);
+          const onEvent = (raw: OverlayEvent): void => {
+            let event;
+            try {
+              event = read(raw);
+            } catch (error) {
+              // A wildcard also brings types that the schema doesn't know.
+              if (reported.get(raw.type)) return;
+              if (!list.includes(raw.type)) reported.set(raw.type, true);
+              throw error;
+            }
+            if (hasIds) eventIds.set(Object(event), raw.id);
+            return listener(event as never);
+          };
+          const wanted = list.map(subscriptionOf);
+          return listen(home, name, wanted, { ...options, onEvent });
+        },
       };
     },
   };
@@ -62,20 +87,26 @@ export function defineOverlay<Event extends EventObject = AnyEventObject>(
 
 function listOf(types: string | readonly string[]): readonly string[] {
   const list = [types].flat();
-  const wildcard = list.find((type) => String(type).endsWith("*"));
+  const wildcard = list.find((type) =>
+    String(type).endsWith("*") && subscriptionOf(type) === type
+  );
   if (wildcard === undefined) return list;
   throw new TypeError(
-    `Cannot subscribe to ${wildcard}: overlays have no wildcards. List the types`,
+    `Cannot subscribe to ${wildcard}: wildcards are "*", or like "sensor.*"`,
   );
 }
 
 /**
  * Logic to invoke. While it runs, its machine receives the overlay's events of these types. With `"rookery.missed"` among
  * them, it receives that event where others may be missing, as after its key has moved or was loaded from the store.
+ *
+ * With `skipOlder`, such a key skips each publisher's events up to the latest that its state has taken, even those that it
+ * never had.
  */
 export function fromOverlay<Event extends EventObject>(
   overlay: Overlay<Event>,
-  types: readonly (Heard<Event>["type"] | "rookery.missed")[],
+  types: readonly (Descriptor<Event> | "rookery.missed")[],
+  { skipOlder = false }: { readonly skipOlder?: boolean } = {},
 ): Feed {
   const published = listOf(types).filter((type) => type !== missed);
   const relistening = new Relistening(overlay.name, published);
@@ -83,7 +114,13 @@ export function fromOverlay<Event extends EventObject>(
     const onMissed = (): void => {
       if (types.includes(missed)) send({ type: missed });
     };
-    const { unsubscribe } = overlay.via(self).on(published as never, send, {
+    const pass = (event: EventObject): void => {
+      // A saved or durable actor records it in the step that takes it.
+      if (runs.has(self) || hear(self as never, event)) send(event);
+    };
+    if (skipOlder) skipping.add(pass);
+    gapListeners.set((self as AnyActor).options, onMissed);
+    const { unsubscribe } = overlay.via(self).on(published as never, pass, {
       onMissed,
       onComplete(): never {
         throw new Error(

@@ -7,6 +7,7 @@ import type { StreamEvent } from "../../wire/gossiperl/batch.ts";
 import type { Crossings } from "./crossings.ts";
 import { type DeliveryPlan, reachesAnyone, type Source } from "./delivery.ts";
 import type { Envelopes } from "./envelopes/envelopes.ts";
+import { wants } from "./patterns.ts";
 import type { Link, Subscriber } from "./streams/link.ts";
 import {
   clientsBytesMax,
@@ -50,7 +51,7 @@ export class Dispatch {
     output.wake();
 
     const isKept = source.kind !== "remote" && greeting.isEarly;
-    if (source.kind !== "remote") directory.published++;
+    if (source.kind !== "remote") directory.count(event.payloadType);
     if (isKept) {
       const identities = subscribers.map(({ identity }) => identity);
       const here = isForUs ? [""] : [];
@@ -83,7 +84,7 @@ export class Dispatch {
       const { types, stream } = subscriber;
       const early = link.isLocal ? [] : greeting.takeFor(subscriber);
       const wanted = pending.filter(({ event }) =>
-        types.has(event.payloadType)
+        wants(types, event.payloadType)
       );
       sender.addEarlier([...early, ...wanted], stream);
       const streamed = namesOf([subscriber]);
@@ -100,7 +101,9 @@ export class Dispatch {
     for (const subscriber of directory.subscribersOf(event.payloadType)) {
       const { link } = subscriber;
       const isIncluded = kind === "remote" ? link.isLocal : link.name !== name;
-      if (isIncluded) subscribers.push(subscriber);
+      if (!isIncluded) continue;
+      if (directory.isTakenOver(subscriber, event.payloadType)) continue;
+      subscribers.push(subscriber);
     }
     return subscribers;
   }

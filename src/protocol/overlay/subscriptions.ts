@@ -11,6 +11,7 @@ import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
 import { secondsOf } from "./ack_rows.ts";
 import { isBuiltIn, isEventType } from "./events.ts";
 import { isMemberName } from "./member.ts";
+import { wants } from "./patterns.ts";
 import {
   RemoteSubscriptions,
   type SubscriptionRefusal,
@@ -150,7 +151,7 @@ export class Subscriptions {
     const { memberName } = this.#settings;
     return {
       local: [...here?.keys() ?? []].filter((name) => name !== memberName),
-      isHere: here?.has(memberName) ?? false,
+      isHere: wants(this.#typesOf.get(memberName) ?? new Set(), eventType),
       remote: isBuiltIn(eventType) ? [] : this.#others.membersFor(eventType),
     };
   }

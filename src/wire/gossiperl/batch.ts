@@ -25,6 +25,9 @@ export interface StreamEvent {
   readonly needsRelay?: boolean;
 }
 
+/** The type of a notice for the session in its id, which continues an earlier one. It is in no mask, so 0.6.0 skips it. */
+export const INHERITED = "rookery.inherited";
+
 const CONTINUES = 1;
 const COUNTED = 2;
 const NEEDS_RELAY = 4;

@@ -16,6 +16,8 @@ export interface Trailer {
   readonly wantsLists: boolean;
   /** Whether its frames were sent by unicast, which a socket can't tell. */
   readonly isDirect?: boolean;
+  /** Whether the node sends its events to subscribers of patterns. */
+  readonly matches?: boolean;
   readonly frames: Frame[];
 }
 

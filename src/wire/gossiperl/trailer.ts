@@ -47,6 +47,7 @@ const SHARED = 2;
 const URGENT = 4;
 const HAS_MORE = 8;
 const DIRECT = 16;
+const MATCHES = 32;
 
 /** The size of an encoded frame. */
 export function frameBytes(frame: Frame): number {
@@ -82,7 +83,8 @@ export function writeTrailer(writer: ThriftWriter, trailer: Trailer): void {
   writer.space(8);
   const start = writer.length;
   writer.u8(
-    (trailer.wantsLists ? WANTS_ANSWER : 0) | (trailer.isDirect ? DIRECT : 0),
+    (trailer.wantsLists ? WANTS_ANSWER : 0) | (trailer.isDirect ? DIRECT : 0) |
+      (trailer.matches ? MATCHES : 0),
   );
   writer.u32(trailer.session);
   writer.u16(trailer.clientPort);
@@ -120,6 +122,7 @@ export function readTrailer(
   }
   if (reader.refusal || reader.offset > last) return undefined;
   const trailer = { session, clientPort, revision, wantsLists, frames };
+  if (flags & MATCHES) Object.assign(trailer, { matches: true });
   return flags & DIRECT ? { ...trailer, isDirect: true } : trailer;
 }
 

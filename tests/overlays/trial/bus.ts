@@ -49,6 +49,10 @@ export interface Member {
   run: Run;
   upAtMs: number;
   gaps: number;
+  /** Whether its previous run has said goodbye. */
+  hasStopped?: boolean;
+  /** Until then, a client that its node had dropped may get another gap when it subscribes. */
+  returnsUntilMs?: number;
 }
 
 export interface Sent {
@@ -197,6 +201,7 @@ export class Bus {
   async end(member: Member, isKill: boolean) {
     const { run } = member;
     this.tell(`${member.name} ${isKill ? "is killed" : "stops"}`);
+    member.hasStopped = !isKill;
     if (!isKill) await this.sim.settle(run.node?.stop() ?? run.client!.close());
     run.end(this.now());
     const isAffected = (other: Member) =>
@@ -377,6 +382,8 @@ export class Bus {
         return void this.reported.set(event.id, event.reason);
       case "digests_missed":
         member.gaps++;
+        if (member.isNamed && member.hasStopped) return;
+        if (this.now() < (member.returnsUntilMs ?? 0)) return;
         return this.must(["outage", "absence"].includes(this.round), text);
       case "actor_crashed":
         return this.must(/on purpose/.test(event.reason), text);

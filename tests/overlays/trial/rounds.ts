@@ -223,6 +223,7 @@ const rounds: Record<string, Round> = {
     event.owed.delete(client);
     await bus.wait(bus.pick([38_000, 65_000]));
     await bus.start(client);
+    client.returnsUntilMs = bus.now() + 20_000 + lossyMs;
     await bus.wait(bus.isLossy ? lossyMs : calmMs);
     bus.publish(by, type);
     await bus.check();

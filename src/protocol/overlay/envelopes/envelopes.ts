@@ -9,6 +9,7 @@ import { encodeEnvelope } from "../../../wire/gossiperl/envelope.ts";
 import { type DeliveryPlan, planDelivery, type Source } from "../delivery.ts";
 import type { MemberRecord } from "../member.ts";
 import type { MemberRegistry } from "../member_registry.ts";
+import { wants } from "../patterns.ts";
 import type { Redelivery } from "../redelivery.ts";
 import type { Link } from "../streams/link.ts";
 import type { NodeStreams } from "../streams/node_streams.ts";
@@ -93,7 +94,7 @@ export class Envelopes {
     return redelivery.take(name, ({ id, payloadType }) =>
       // Other nodes stream their own events.
       (sessionOf(id) ?? session) === session &&
-      subscribers.values().some(({ types }) => types.has(payloadType)));
+      subscribers.values().some(({ types }) => wants(types, payloadType)));
   }
 
   /** Whether an envelope from `address` only repeats an event that a stream brings. */

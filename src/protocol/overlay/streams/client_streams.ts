@@ -72,6 +72,7 @@ export class ClientStreams {
         if (!duplicates.isNew(envelope, nowMs)) return;
         output.report({ type: "routed", envelope, plan: forUs });
       },
+      inherited: () => output.report({ type: "inherited" }),
       missed: () => output.report({ type: "missed", member: "" }),
     });
     this.#stream = this.sender.open(0);

@@ -11,6 +11,7 @@ import { getOrInsert } from "../../../wire/built_ins.ts";
 import type { DigestSubscription } from "../../../wire/gossiperl/digests.ts";
 import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { AgeMap } from "../../age_map.ts";
+import { subscriptionsFor, wants } from "../patterns.ts";
 import type { DropReason } from "../redelivery.ts";
 import type { ResolvedOverlay } from "../settings.ts";
 import type { Link, Subscriber } from "./link.ts";
@@ -24,6 +25,7 @@ export interface DirectoryHost {
   /** Gets the subscriptions of clients on this host. */
   readonly pages: OwnPages;
   settings(): ResolvedOverlay;
+  nowMs(): number;
   refuse(reason: string): void;
 }
 
@@ -33,8 +35,25 @@ const pagesBytesMax = 64 * 1_024 * 1_024;
 /** Forgotten subscribers that would learn of their gap, with two entries for each. */
 const forgottenMax = 2 * 16_384;
 
+/** Types and patterns whose latest event is remembered. For more, all count as just published. */
+const countedMax = 16_384;
+
+/** Renewed subscriptions remembered for a subscriber. One more may get a needless gap if it is made twice. */
+const renewedMax = 256;
+
 /** Silence after which a member without subscriptions is forgotten, if events are kept for longer, in ms. */
 const unusedMsMax = 180_000;
+
+/** A named subscriber that has left. */
+interface Departure {
+  readonly session: number;
+  /** `published` at the time, or -1 if it already lacked events. */
+  readonly since: number;
+  /** When a later run first subscribed, in ms. */
+  returnedAtMs?: number;
+  /** Subscriptions that it has made since, and that had missed nothing. */
+  renewed?: Set<string>;
+}
 
 const nobody: ReadonlySet<Subscriber> = new Set();
 
@@ -49,10 +68,27 @@ export class Directory {
   readonly #byIdentity = new Map<string, Set<Subscriber>>();
   /** `published` at the time, by each of `keysOf`. */
   readonly #forgotten = new AgeMap<number>(forgottenMax);
+  /** By identity. */
+  readonly #departures = new AgeMap<Departure>(forgottenMax);
+  /** `published` at the latest event for each subscription, and when these were last cleared. */
+  readonly #publishedAt = new Map<string, number>();
+  #clearedAt = -1;
   #pagesBytes = 0;
 
   constructor(host: DirectoryHost) {
     this.#host = host;
+  }
+
+  /** Notes an event of this host. */
+  count(type: string): void {
+    if (this.#publishedAt.size >= countedMax) {
+      this.#publishedAt.clear();
+      this.#clearedAt = this.published;
+    }
+    this.published++;
+    for (const each of subscriptionsFor(type)) {
+      this.#publishedAt.set(each, this.published);
+    }
   }
 
   link(session: number): Link | undefined {
@@ -75,7 +111,20 @@ export class Directory {
   }
 
   subscribersOf(type: string): ReadonlySet<Subscriber> {
-    return this.#byType.get(type) ?? nobody;
+    let all = nobody;
+    for (const each of subscriptionsFor(type)) {
+      const some = this.#byType.get(each);
+      if (some) all = all === nobody ? some : new Set([...all, ...some]);
+    }
+    return all;
+  }
+
+  /** Whether a later session gets this type, which a replaced one's wildcard must then not collect too. */
+  isTakenOver(subscriber: Subscriber, type: string): boolean {
+    if (subscriber.replacedAtMs === undefined) return false;
+    const sessions = [...this.#byIdentity.get(subscriber.identity)!];
+    return sessions.slice(sessions.indexOf(subscriber) + 1)
+      .some(({ types }) => wants(types, type));
   }
 
   /** All subscribers with at least one type. */
@@ -172,6 +221,9 @@ export class Directory {
     for (const [subscriber, types] of removals) {
       const { stream } = subscriber;
       const reason = stream.isAbsent(nowMs) ? "expired" : "unsubscribed";
+      // Of the goodbye of a client on another host, only this shows.
+      const isLast = types.size > 0 && types.size >= subscriber.types.size;
+      if (subscriber.client && isLast) this.#depart(subscriber);
       this.#unsubscribe(subscriber, types, reason);
       const isGone = subscriber.types.size === 0 && stream.to !== link.session;
       if (isGone) this.#remove(subscriber);
@@ -216,10 +268,46 @@ export class Directory {
 
   /** Ends subscriptions after a goodbye. A node that only changes its sockets returns with its session, and then has a gap. */
   #release(subscriber: Subscriber): void {
+    this.#depart(subscriber);
     if (!subscriber.link.isLocal && subscriber.types.size > 0) {
       this.#remember(subscriber, this.published, [sessionKeyOf(subscriber)]);
     }
     this.#unsubscribeAll(subscriber, "unsubscribed");
+  }
+
+  /** Remembers a subscriber for its next run, unless it has a default name, or that run has begun. */
+  #depart(subscriber: Subscriber): void {
+    const { identity, client, link, stream } = subscriber;
+    if (/@[\da-f-]{36}$/.test(client || link.name)) return;
+    const hasHeir = this.#byIdentity.get(identity)!.values()
+      .some((other) => other !== subscriber && !other.link.hasEnded);
+    if (hasHeir) return;
+    const earlier = this.#departures.get(identity);
+    const since = !stream.isEmpty
+      ? -1
+      : earlier && earlier.returnedAtMs === undefined
+      ? earlier.since
+      : this.published;
+    this.#departures.set(identity, { session: stream.to, since });
+  }
+
+  /** Gives a subscriber that has returned one gap, if a subscription of its first seconds has missed an event. */
+  #welcome({ identity, stream }: Subscriber, types: ReadonlySet<string>): void {
+    const departure = this.#departures.get(identity);
+    if (!departure) return;
+    const nowMs = this.#host.nowMs();
+    const seconds = (nowMs - (departure.returnedAtMs ??= nowMs)) / 1_000;
+    const isOwed = departure.session !== stream.to &&
+      seconds < this.#host.settings().drop_stale_subscriptions_after;
+    const renewed = departure.renewed ??= new Set();
+    const hasMissed = types.values().some((type) =>
+      !wants(renewed, type) &&
+      (this.#publishedAt.get(type) ?? this.#clearedAt) > departure.since
+    );
+    for (const type of types) if (renewed.size < renewedMax) renewed.add(type);
+    if (isOwed && !hasMissed) return;
+    if (isOwed) this.#host.sender.addGap(stream);
+    this.#departures.delete(identity);
   }
 
   /** Ends the subscriptions of a replaced session that its successor has not made. */
@@ -277,7 +365,7 @@ export class Directory {
 
   #remove(subscriber: Subscriber): void {
     const { link, identity, stream } = subscriber;
-    this.#drop(subscriber, undefined, "expired");
+    this.#drop(subscriber, "expired");
     link.subscribers.delete(subscriber);
     this.#subscribers.delete(stream.to);
     deleteFrom(this.#byIdentity, identity, subscriber);
@@ -288,13 +376,14 @@ export class Directory {
     const { sender, pages } = this.#host;
     const { link, identity, stream } = subscriber;
     const { subscriptions_max } = this.#host.settings();
+    this.#welcome(subscriber, types);
     const keys = keysOf(subscriber);
     const forgottenAt = keys.map((key) => this.#forgotten.get(key) ?? Infinity);
     if (Math.min(...forgottenAt) < this.published) sender.addGap(stream);
     for (const key of keys) this.#forgotten.delete(key);
     for (const earlier of this.#byIdentity.get(identity)!) {
       if (!earlier.link.hasEnded) continue;
-      this.#bequeath(earlier, subscriber, earlier.types.intersection(types));
+      this.#bequeath(earlier, subscriber, earlier.types, types);
     }
     for (const type of types) {
       const count = link.isLocal ? pages.size : subscriber.types.size;
@@ -316,31 +405,38 @@ export class Directory {
     if (types.size === 0) return;
     for (const heir of this.#byIdentity.get(subscriber.identity)!) {
       if (heir === subscriber || heir.link.hasEnded) continue;
-      this.#bequeath(subscriber, heir, heir.types.intersection(types));
+      this.#bequeath(subscriber, heir, types, heir.types);
     }
     this.#deleteTypes(subscriber, types);
-    this.#drop(
-      subscriber,
-      subscriber.types.size > 0 ? types : undefined,
-      reason,
-    );
+    this.#drop(subscriber, reason);
   }
 
   #unsubscribeAll(subscriber: Subscriber, reason: DropReason): void {
     this.#deleteTypes(subscriber, subscriber.types);
-    this.#drop(subscriber, undefined, reason);
+    this.#drop(subscriber, reason);
   }
 
-  /** Moves the waiting events of these types to a later session of the same member. */
-  #bequeath(from: Subscriber, heir: Subscriber, types: Set<string>): void {
-    if (types.size === 0) return;
+  /**
+   * Moves the waiting events that a later session of the same member wants. Each offered subscription that a wanted
+   * one covers ends. A wider one stays, since its listener may still come.
+   */
+  #bequeath(
+    from: Subscriber,
+    heir: Subscriber,
+    offered: ReadonlySet<string>,
+    wanted: ReadonlySet<string>,
+  ): void {
+    const has = (type: string): boolean => wants(wanted, type);
+    const types = new Set([...offered].filter(has));
+    const overlaps = types.size > 0 ||
+      wanted.values().some((type) => wants(offered, type));
+    if (!overlaps) return;
     const { sender } = this.#host;
     if (from.stream.hasGap) sender.addGap(heir.stream);
     this.#deleteTypes(from, types);
-    const taken = sender.take(
-      from.stream,
-      from.types.size > 0 ? types : undefined,
-    );
+    const taken = sender.take(from.stream, { has });
+    this.#drop(from, "unsubscribed");
+    sender.addInherited(heir.stream, taken[0]?.atMs ?? this.#host.nowMs());
     sender.addEarlier(taken, heir.stream);
   }
 
@@ -354,14 +450,12 @@ export class Directory {
     }
   }
 
-  /** Drops and reports the waiting events of these types, or all of them. */
-  #drop(
-    { stream, link }: Subscriber,
-    types: ReadonlySet<string> | undefined,
-    reason: DropReason,
-  ): void {
+  /** Drops and reports the waiting events that a subscriber no longer wants. */
+  #drop({ stream, link, types }: Subscriber, reason: DropReason): void {
+    const has = (type: string): boolean => !wants(types, type);
+    const unwanted = types.size > 0 ? { has } : undefined;
     const { sender, output } = this.#host;
-    for (const { event } of sender.take(stream, types)) {
+    for (const { event } of sender.take(stream, unwanted)) {
       output.reportDropped(event, [link.name], reason);
     }
   }

@@ -5,6 +5,7 @@
  * @module
  */
 import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
+import { wants } from "../patterns.ts";
 import type { Subscriber } from "./link.ts";
 
 /** A node counts its greetings instead of the time, so that a busy start doesn't use them up. */
@@ -74,7 +75,7 @@ export class Greeting {
   /** The kept events that a subscriber wants and has not got yet. */
   takeFor({ identity, link, types }: Subscriber): readonly EarlyEvent[] {
     const events = (this.#early ?? []).filter(({ event, recipients }) =>
-      types.has(event.payloadType) && !recipients.has(identity) &&
+      wants(types, event.payloadType) && !recipients.has(identity) &&
       !recipients.has(link.name)
     );
     for (const { recipients } of events) recipients.add(identity);

@@ -48,6 +48,7 @@ export class Link {
   readonly session: number;
   readonly name: string;
   readonly isLocal: boolean;
+  readonly matches: boolean;
   /** What stays the same when the member restarts. */
   identity: string;
   readonly pages: PagesCopy = new PagesCopy();
@@ -75,6 +76,7 @@ export class Link {
   constructor(member: MemberRecord, trailer: Trailer, nowMs: number) {
     this.session = trailer.session;
     this.name = member.name;
+    this.matches = trailer.matches ?? false;
     this.isLocal = member.kind === "local";
     this.identity = identityOf(member, trailer);
     this.destination = destinationOf(member);

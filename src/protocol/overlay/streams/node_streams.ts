@@ -36,6 +36,7 @@ export interface StreamsHost {
   readonly seen: Seen;
   readonly rateLimits: RateLimits;
   readonly redelivery: Redelivery;
+  readonly envelopes: { readonly hasOlderNodes: boolean };
   readonly dispatch: {
     /** An event has arrived for this node, or from one of its clients. */
     arrived(event: StreamEvent, from: Link, nowMs: number): void;
@@ -69,6 +70,7 @@ export class NodeStreams {
   #host: StreamsHost;
   #sendDigests: (isFirst: boolean) => void = () => {};
   #hasUnsubscribed = false;
+  #hasWarned = false;
 
   constructor(host: StreamsHost) {
     const { ambient, settings, seen } = host;
@@ -95,6 +97,7 @@ export class NodeStreams {
         if (!this.duplicates.isNew(event, nowMs)) return;
         this.#host.dispatch.arrived(event, linkOf(from), nowMs);
       },
+      inherited: () => output.report({ type: "inherited" }),
       missed: (from) => this.#missed(linkOf(from)),
     });
     this.greeting = new Greeting({
@@ -136,8 +139,8 @@ export class NodeStreams {
   trailer(wantsLists: boolean = false): Trailer {
     const { multicast, port } = this.#host.settings;
     const clientPort = multicast?.local_port ?? port;
-    const { session, pages: { revision } } = this;
-    return { session, clientPort, revision, wantsLists, frames: [] };
+    const { session, pages: { revision } } = this, matches = true;
+    return { session, clientPort, revision, wantsLists, matches, frames: [] };
   }
 
   /** Greets other nodes through a socket that has opened. `sendDigests` runs with each greeting. */
@@ -222,6 +225,11 @@ export class NodeStreams {
     const triedMs = (retries + 1) * settings.redelivery_retry_every * 1_000;
     if (retries > 0) sender.expire(triedMs, "too_many_attempts", nowMs);
     directory.sweep(nowMs);
+    if (this.pages.hasHadPattern && !this.#hasWarned) {
+      this.#hasWarned = this.#host.envelopes.hasOlderNodes ||
+        directory.nodes().some(({ matches }) => !matches);
+      if (this.#hasWarned) this.output.report({ type: "unmatched" });
+    }
     // Two nodes of a large unicast overlay may not exchange a digest for minutes.
     for (const link of this.isMulticast() ? [] : directory.nodes()) {
       const share = (nowMs - link.heardAtMs) / directory.keepMs(link);

@@ -31,6 +31,7 @@ export type Outcome =
     readonly plan: DeliveryPlan;
   }
   | { readonly type: "dropped" } & Dropped
+  | { readonly type: "unmatched" | "inherited" }
   | { readonly type: "missed"; readonly member: string };
 
 /** Stays within the 1,280 bytes that tunnels carry, with IPv6 and either cipher. */

@@ -9,6 +9,7 @@
 import { getOrInsert } from "../../../wire/built_ins.ts";
 import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { frameBytes, textBytes } from "../../../wire/gossiperl/trailer.ts";
+import { patternPrefix } from "../patterns.ts";
 
 /** Room for the names in a page. */
 const pageBytesMax = 850;
@@ -34,6 +35,7 @@ interface Page {
 /** The subscriptions that a node or a client announces. */
 export class OwnPages {
   revision = 0;
+  hasHadPattern = false;
   /** By number, in the order of their revisions. */
   readonly #pages = new Map<number, Page>();
   readonly #bySubscription = new Map<string, Page>();
@@ -49,6 +51,7 @@ export class OwnPages {
   add(type: string, subscriber: number, client: string = ""): void {
     const key = `${subscriber} ${type}`;
     if (this.#bySubscription.has(key)) return;
+    this.hasHadPattern ||= type.startsWith(patternPrefix);
     const bytes = textBytes(type);
     const pages = getOrInsert(this.#bySubscriber, subscriber, () => []);
     let page = pages.findLast((each) =>

@@ -6,6 +6,7 @@
  */
 import {
   decodeBatch,
+  INHERITED,
   isInMask,
   type StreamEvent,
 } from "../../../wire/gossiperl/batch.ts";
@@ -23,6 +24,7 @@ export interface ReceiverHost {
   arrived(event: StreamEvent, from: number, nowMs: number): void;
   /** Events of this sender are missing before those that arrive next. */
   missed(from: number): void;
+  inherited?(): void;
 }
 
 /**
@@ -198,6 +200,9 @@ export class Receiver {
     if (events.length === 0) this.#host.missed(inbox.from);
     events.forEach((event, index) => {
       if (isInMask(mask, index)) this.#host.arrived(event, inbox.from, nowMs);
+      else if (event.payloadType === INHERITED) {
+        if (event.id === String(this.#host.session())) this.#host.inherited?.();
+      }
     });
     return true;
   }

@@ -9,6 +9,7 @@
 import {
   BATCH_EVENTS_MAX,
   BatchWriter,
+  INHERITED,
   type StreamEvent,
 } from "../../../wire/gossiperl/batch.ts";
 import type { AckFrame } from "../../../wire/gossiperl/frames.ts";
@@ -16,6 +17,7 @@ import {
   DATA_FRAME_BYTES,
   RECIPIENT_BYTES,
 } from "../../../wire/gossiperl/trailer.ts";
+import type { Types } from "../patterns.ts";
 import type { DropReason } from "../redelivery.ts";
 import {
   absentAfterMs,
@@ -136,6 +138,14 @@ export class Sender {
     for (const wait of this.#waits) wait.order = this.#batches;
   }
 
+  /** Tells a recipient that it continues a subscription of an earlier run. */
+  addInherited(stream: Stream, atMs: number): void {
+    const id = String(stream.to), payload = new Uint8Array(0);
+    this.#seal();
+    this.add({ id, payloadType: INHERITED, payload }, [stream], atMs);
+    this.#masks.set(stream, 0);
+  }
+
   /** Tells a recipient that it may have missed events. */
   addGap(stream: Stream): void {
     if (stream.hasGap) return;
@@ -146,7 +156,7 @@ export class Sender {
   }
 
   /** Removes a stream's events of these types, or all of them. */
-  take(stream: Stream, types?: ReadonlySet<string>): readonly TakenEvent[] {
+  take(stream: Stream, types?: Types): readonly TakenEvent[] {
     this.#seal();
     return stream.take(types);
   }

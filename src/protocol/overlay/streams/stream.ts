@@ -19,6 +19,7 @@ import type {
   Recipient,
   Segment,
 } from "../../../wire/gossiperl/frames.ts";
+import type { Types } from "../patterns.ts";
 import { Window } from "./window.ts";
 
 /** Time without an answer after which nobody waits for a recipient, in ms. */
@@ -307,7 +308,7 @@ export class Stream {
   }
 
   /** Removes the events whose type is in `types`, or all of them. */
-  take(types?: ReadonlySet<string>): TakenEvent[] {
+  take(types?: Types): TakenEvent[] {
     const taken: TakenEvent[] = [];
     for (const slot of this.#slots.values()) {
       if (!isLast(slot.segment)) continue;
