@@ -12,6 +12,7 @@ import {
 } from "../../src/protocol/settings/configuration.ts";
 import { durableSchema } from "../../src/protocol/settings/node.ts";
 import { httpSchema } from "../../src/protocol/settings/http.ts";
+import { addressing, cipher } from "../../src/protocol/overlay/by_name.ts";
 import {
   multicastSchema,
   unicastSchema,
@@ -60,11 +61,9 @@ function converted(schema: Schema): JsonSchema {
     overrideSchema({ valibotSchema, jsonSchema }) {
       // In a file a secret is a text, and a function cannot be.
       if (valibotSchema.type === "lazy") {
-        return {
-          anyOf: [multicastSchema, unicastSchema].map((kind) =>
-            inner(kind as unknown as Schema)
-          ),
-        };
+        const multicast = inner(multicastSchema as unknown as Schema);
+        const unicast = inner(unicastSchema as unknown as Schema);
+        return { anyOf: [multicast, unicast, shortForm(multicast)] };
       }
       if (valibotSchema.type !== "union") return undefined;
       const { options } = valibotSchema as unknown as { options: Schema[] };
@@ -76,6 +75,29 @@ function converted(schema: Schema): JsonSchema {
       return more.length === 0 ? first : { anyOf: [first!, ...more] };
     },
   });
+}
+
+/** The settings of a multicast overlay, without those that follow from its name. */
+function shortForm(long: JsonSchema): JsonSchema {
+  const given = long.properties as Record<string, JsonSchema>;
+  const short = without(long, [...addressing, "multicast"]);
+  const properties = {
+    ...short.properties,
+    cipher: { ...given["cipher"], default: cipher },
+    multicast: without(given["multicast"]!, ["ip"]),
+  };
+  return { ...short, properties };
+}
+
+function without(schema: JsonSchema, names: readonly string[]): JsonSchema {
+  const kept = Object.entries(schema.properties ?? {})
+    .filter(([name]) => !names.includes(name));
+  const required = schema.required?.filter((name) => !names.includes(name));
+  return {
+    ...schema,
+    properties: Object.fromEntries(kept),
+    required: required ?? [],
+  };
 }
 
 function inner(schema: Schema): JsonSchema {

@@ -5,6 +5,7 @@
  */
 import type {
   OverlaySettings,
+  OverlaySettingsInput,
   ResolvedOverlay,
 } from "../protocol/overlay/settings.ts";
 import type { HeardAtMs } from "./legacy/methods.ts";
@@ -22,6 +23,8 @@ export interface Overlays {
    * @throws {SettingsError} Names every setting that is unknown or invalid.
    * @throws {OverlayError} If the name exists already or an address is taken. Nothing of the overlay remains.
    */
+  add(name: string, settings: OverlaySettingsInput): Promise<void>;
+  /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
   add(name: string, settings: OverlaySettings): Promise<void>;
   /**
    * Changes the settings of a running overlay. Keeps its members, and opens new sockets only if necessary.
@@ -29,6 +32,8 @@ export interface Overlays {
    * @throws {SettingsError} Names every setting that is unknown, invalid or can't change.
    * @throws {OverlayError} If there is no such overlay or a new address is taken. The old settings stay in effect.
    */
+  reconfigure(name: string, settings: OverlaySettingsInput): Promise<void>;
+  /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
   reconfigure(name: string, settings: OverlaySettings): Promise<void>;
   /** Waits up to two seconds for published events, then leaves and stops an overlay. Returns false if there was none. */
   remove(name: string): Promise<boolean>;

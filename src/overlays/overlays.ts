@@ -21,7 +21,7 @@ import {
 import type { Subscription } from "./subscription.ts";
 import { withInterface } from "../protocol/overlay/interface.ts";
 import {
-  type OverlaySettings,
+  type OverlaySettingsInput,
   type ResolvedOverlay,
   resolveOverlaySettings,
 } from "../protocol/overlay/settings.ts";
@@ -64,7 +64,7 @@ export class RunningOverlays implements Overlays {
 
   async add(
     name: string,
-    given: OverlaySettings,
+    given: OverlaySettingsInput,
     { waits = false }: AddOptions = {},
   ): Promise<void> {
     const settings = this.#resolve(name, given);
@@ -104,7 +104,7 @@ export class RunningOverlays implements Overlays {
 
   /** Starts several overlays concurrently, so that one that waits for its network doesn't delay the others. */
   async addAll(
-    overlays: Readonly<Record<string, OverlaySettings>>,
+    overlays: Readonly<Record<string, OverlaySettingsInput>>,
     options: AddOptions,
   ): Promise<void> {
     const started = Object.entries(overlays).map(async ([name, settings]) => {
@@ -117,7 +117,7 @@ export class RunningOverlays implements Overlays {
     await Promise.all(started);
   }
 
-  async reconfigure(name: string, given: OverlaySettings): Promise<void> {
+  async reconfigure(name: string, given: OverlaySettingsInput): Promise<void> {
     const overlay = this.#of(name);
     await overlay.reconfigure((before) =>
       this.#resolve(name, {

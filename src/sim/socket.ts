@@ -157,7 +157,8 @@ export class SimSocket implements UdpSocket {
         else this.#via = way;
         return typeof way !== "object";
       },
-      leave: () => this.#via = undefined,
+      leave: (on) =>
+        on === "127.0.0.1" ? this.leave("loopback") : this.#via = undefined,
       checked: (isJoined) => isJoined || this.#failJoin(),
       doubted: (message) => this.#handlers.doubted?.(message),
     };

@@ -68,11 +68,10 @@ process.on("SIGHUP", async () => {
   }
 });
 
-process.once("SIGTERM", async () => {
-  await new Promise((resolve) => {
-    server.close(resolve);
-    setTimeout(resolve, 5_000);
-  });
-  await node.stop(); // its keys move to the other nodes
-  process.exit();
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await new Promise((resolve) => {
+  server.close(resolve);
+  setTimeout(resolve, 5_000);
 });
+await node.stop(); // its keys move to the other nodes
+process.exit();

@@ -15,11 +15,12 @@ import type { StatementType, Written } from "../../api/actor_types.ts";
 import type { StandardSchema } from "../../api/actors.ts";
 import type { Descriptor, Feed, Overlay } from "../../api/overlay.ts";
 import type { OverlayEvent } from "../../api/overlays.ts";
+import { followGroup } from "./group_feed.ts";
 import { listen } from "./listener.ts";
 import type { AnyRef } from "../../otp/mod.ts";
 import { Relistening } from "./relistening.ts";
 import { validated } from "../../api/validated.ts";
-import { feeds, gapListeners, homeOf } from "../../api/home.ts";
+import { feeds, gapListeners, homeOf, stopsAfterStep } from "../../api/home.ts";
 import { jsonEventOf, jsonFields } from "../../api/json_events.ts";
 import { AgeMap } from "../../protocol/age_map.ts";
 import { subscriptionOf } from "../../protocol/overlay/patterns.ts";
@@ -150,6 +151,13 @@ export function fromNodes(): Feed {
       if ((type === "node_up" || type === "node_down") && !hidden) sendNodes();
     });
   });
+}
+
+/** Logic to invoke. Its machine receives the group's members and their snapshots, now and after changes: see `GroupEvent`. */
+export function fromGroup(name: string): Feed {
+  const logic = feed((self, send) => followGroup(self, name, send));
+  stopsAfterStep.set(logic, true);
+  return logic;
 }
 
 /** `start` returns a function that stops the feed. */

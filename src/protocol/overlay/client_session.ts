@@ -60,6 +60,7 @@ export class ClientSession {
   #requests: string[] = [];
   /** The name of the node, if it reads only envelopes. */
   #olderNode: string | undefined;
+  #nodeName: string | undefined;
 
   constructor(settings: ResolvedClient, ambient: OverlayAmbient) {
     this.settings = settings;
@@ -76,6 +77,14 @@ export class ClientSession {
   heard(name: string, trailer: Trailer | undefined, nowMs: number): void {
     const { streams, envelopes } = this;
     if (trailer && trailer.session !== streams.node) {
+      // Waiting events go only to the next run of the same node.
+      if (
+        this.settings.takesAnyNode && name !== (this.#nodeName ?? name) &&
+        this.#subscribed.size > 0
+      ) {
+        streams.output.report({ type: "missed", member: "" });
+      }
+      this.#nodeName = name;
       this.#olderNode = undefined;
       this.forgetConfirmed();
       streams.follow(trailer.session, envelopes.takeAll(), nowMs);

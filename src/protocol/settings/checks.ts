@@ -81,13 +81,24 @@ const inheritedNames = ["__proto__", "prototype", "constructor"];
 /** Settings of several parts by name, such as topologies. */
 export function namedParts<
   Part extends v.BaseSchema<unknown, unknown, v.BaseIssue<unknown>>,
->(parts: string, name: RegExp, allowed: string, part: Part) {
+>(
+  parts: string,
+  name: RegExp,
+  allowed: string,
+  part: Part,
+  filled = (_name: string, given: unknown): unknown => given,
+) {
   const [allowedAs] = allowed.split(":");
   return v.pipe(
     notAList(`${parts} by name`),
     v.check(
       (given) => !inheritedNames.some((name) => Object.hasOwn(given, name)),
       `${allowedAs}: none of ${inheritedNames.join(", ")}`,
+    ),
+    v.transform((all) =>
+      Object.fromEntries(
+        Object.entries(all).map(([key, given]) => [key, filled(key, given)]),
+      )
     ),
     v.record(v.pipe(v.string(), v.regex(name, allowed)), part),
   );

@@ -11,6 +11,7 @@ import { getOrInsert } from "../../../wire/built_ins.ts";
 import type { DigestSubscription } from "../../../wire/gossiperl/digests.ts";
 import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { AgeMap } from "../../age_map.ts";
+import { isAtItsPlace, isDefaultName } from "../by_name.ts";
 import { subscriptionsFor, wants } from "../patterns.ts";
 import type { DropReason } from "../redelivery.ts";
 import type { ResolvedOverlay } from "../settings.ts";
@@ -183,7 +184,7 @@ export class Directory {
   moved(link: Link): void {
     for (const subscriber of link.subscribers) {
       deleteFrom(this.#byIdentity, subscriber.identity, subscriber);
-      subscriber.identity = identityOf(link, subscriber.client);
+      subscriber.identity = this.#identityOf(link, subscriber.client);
       getOrInsert(this.#byIdentity, subscriber.identity, () => new Set())
         .add(subscriber);
     }
@@ -278,7 +279,7 @@ export class Directory {
   /** Remembers a subscriber for its next run, unless it has a default name, or that run has begun. */
   #depart(subscriber: Subscriber): void {
     const { identity, client, link, stream } = subscriber;
-    if (/@[\da-f-]{36}$/.test(client || link.name)) return;
+    if (isDefaultName(client || link.name)) return;
     const hasHeir = this.#byIdentity.get(identity)!.values()
       .some((other) => other !== subscriber && !other.link.hasEnded);
     if (hasHeir) return;
@@ -343,13 +344,20 @@ export class Directory {
     }
   }
 
+  /** Where nodes take turns at the bridge, a client changes its node. Only a default name is unique without that. */
+  #identityOf({ identity }: Link, client: string): string {
+    if (!client) return identity;
+    const roams = isDefaultName(client) && isAtItsPlace(this.#host.settings());
+    return `${roams ? "" : identity}\n${client}`;
+  }
+
   #addSubscriber(
     link: Link,
     session: number,
     client: string,
     nowMs: number,
   ): Subscriber {
-    const identity = identityOf(link, client);
+    const identity = this.#identityOf(link, client);
     const stream = this.#host.sender.open(session, link.session);
     const types = new Set<string>();
     const subscriber = { link, client, identity, types, stream };
@@ -459,10 +467,6 @@ export class Directory {
       output.reportDropped(event, [link.name], reason);
     }
   }
-}
-
-function identityOf({ identity }: Link, client: string): string {
-  return client ? `${identity}\n${client}` : identity;
 }
 
 /** A subscriber that returns has kept its identity if it has restarted, and its session if it has another address. */
