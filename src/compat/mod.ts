@@ -10,7 +10,6 @@ import type { Events } from "../api/events.ts";
 import type * as current from "../api/node.ts";
 import type { OverlayClient } from "../api/overlay_client.ts";
 import type { OverlayNotification } from "../api/overlay_events.ts";
-import { warnings } from "../api/warnings.ts";
 import { runNode } from "../node.ts";
 import { realWorld } from "../ports/real_world.ts";
 import type { OverlayClientSettings } from "../protocol/overlay/client_settings.ts";
@@ -68,9 +67,8 @@ export async function startNode(
   const node = await runNode(withEarlierDefaults(settings), {
     world: completeWorld(world),
     compat: true,
-    onEvent: onEvent
-      ? (event) => onEvent(earlierEvent(event))
-      : warnings(completeWorld(world), { warnings: false, ...settings }),
+    onEvent: onEvent ? (event) => onEvent(earlierEvent(event)) : undefined,
+    warns: !onEvent && { warnings: false, ...settings }.warnings !== false,
     ...(signal && { signal }),
   });
   skipPastEvents(node.events);

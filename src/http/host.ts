@@ -83,7 +83,7 @@ export interface RestParts {
   readonly inspector?: InspectorPages;
   readonly meter: Pick<
     NodeMeter,
-    "refresh" | "text" | "statistics" | "answered"
+    "refresh" | "text" | "statistics" | "answered" | "detectors"
   >;
   readonly chart: (path: string) => ChartNode | "missing" | "chartless";
   readonly services: NodeServices;

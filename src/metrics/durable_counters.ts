@@ -31,11 +31,15 @@ export interface DurableSource {
   isStoreUp(): boolean;
   /** The number of runs on this node, for each hosted type. */
   running(): ReadonlyMap<string, number>;
+  /** For how long each queue has stood still, in ms. */
+  standing(): readonly (readonly [string, number])[];
   census(): Promise<readonly TypeCensus[]>;
 }
 
 export class DurableCounters {
   source: DurableSource | undefined;
+  onAsk?: (type: string, failure: string | undefined) => void;
+  onCensus?: (census: readonly TypeCensus[]) => void;
   readonly lateness: Histogram = new Histogram({
     name: "rookery_timer_lateness_seconds",
     help: "Time by which timers of durable actors fired too late.",
@@ -88,6 +92,7 @@ export class DurableCounters {
 
   /** A request has ended, with the code of its `failure` or without one. */
   asked(type: string, tookMs: number, failure: string | undefined): void {
+    this.onAsk?.(type, failure);
     const seconds = tookMs / 1_000;
     const known = failure === undefined && this.#answered.get(type);
     if (known) return known(seconds);
@@ -124,7 +129,10 @@ export class DurableCounters {
       !this.source?.isStoreUp() || this.nowMs() - this.#countedAtMs < FRESH_MS
     ) return;
     this.#counting ??= this.source.census().then(
-      (census) => void (this.#census = census),
+      (census) => {
+        this.#census = census;
+        this.onCensus?.(census);
+      },
       () => this.#storeErrors.add(["census"]),
     ).finally(() => {
       this.#countedAtMs = this.nowMs();

@@ -101,7 +101,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
 
 Deno.test({
   name:
-    "promtool accepts the metrics, and the guide's six alerts fire on a bad day only",
+    "promtool accepts the metrics, and the guide's alerts fire on a bad day only",
   ignore: needs("promtool"),
   fn: async () => {
     await using stack = new AsyncDisposableStack();
@@ -123,7 +123,7 @@ Deno.test({
       `${cwd}/rules.yml`,
       /```yaml\n(groups:.*?)```/s.exec(guide)![1]!,
     );
-    assert.match(promtool("check rules rules.yml"), /6 rules found/);
+    assert.match(promtool("check rules rules.yml"), /7 rules found/);
     const days = await badDay();
     promtool("check metrics", days[1]);
     const tests = days.map((text, isBad) => ({
@@ -141,7 +141,7 @@ Deno.test({
       promql_expr_test: [{
         expr: 'count(count by (alertname) (ALERTS{alertstate="firing"}))',
         eval_time: "30m",
-        exp_samples: isBad ? [{ labels: "{}", value: 6 }] : [],
+        exp_samples: isBad ? [{ labels: "{}", value: 7 }] : [],
       }],
     }));
     await Deno.writeTextFile(

@@ -143,6 +143,7 @@ Deno.test("a program without event listeners sees why nodes can't connect", asyn
     assert.deepEqual(
       texts,
       isSilent ? [] : [
+        "rookery: cluster: this node is alone, and can't reach a@10.0.0.1. Check the network and distribution.connect",
         `rookery: node a@10.0.0.1: Cannot connect: ${why}`,
         `rookery: refused a connection: ${why}`,
       ],
