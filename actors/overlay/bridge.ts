@@ -6,7 +6,8 @@
  *                       a published event: sent to subscribed clients, and to the group if a node subscribes
  *     from the group    a published event: sent to subscribed clients, never back to the group
  *
- * The bridge and the `multicast` actor don't use each other's sockets. They exchange events instead.
+ * The bridge and the `multicast` actor don't use each other's sockets. They exchange messages, and `streams` stands
+ * between them for published events.
  *
  * @module
  */

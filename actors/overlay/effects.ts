@@ -28,6 +28,7 @@ import type {
 } from "../../src/protocol/overlay/redelivery.ts";
 import type { Reactions } from "../../src/protocol/overlay/reactions.ts";
 import type { Side } from "../../src/protocol/overlay/side.ts";
+import type { SocketName } from "../../src/protocol/overlay/streams/output.ts";
 import type { MemberChanged } from "./member.ts";
 
 /** The input of an overlay's socket actors. */
@@ -43,6 +44,7 @@ export interface OverlaySocketInput {
 export interface OverlayPaths {
   readonly members: string;
   readonly subscriptions: string;
+  readonly streams: string;
   /** The actor whose socket reaches other nodes. */
   readonly nodes: string;
   /** The actor whose socket reaches clients on this host. */
@@ -64,7 +66,17 @@ export function assertReceived<Event extends EventObject>(
 /** Sends datagrams of streams. Their senders retransmit what a closed socket or a crash loses. */
 export interface FramesSend {
   readonly type: "frames.send";
+  readonly socket: SocketName;
   readonly sendings: readonly Sending<Outgoing>[];
+}
+
+/** Packets with events that a socket has received together. */
+export interface BatchReceived {
+  readonly type: "batch.received";
+  readonly side: Side;
+  readonly value: Incoming;
+  readonly from: Endpoint;
+  readonly atMs: number;
 }
 
 /** Commands to the overlay's socket actors. */
@@ -116,16 +128,34 @@ export function react(
   context: OverlaySocketContext,
   outbox: Outbox,
 ): void {
-  const reaction = context.reactions.to(value, side, from, atMs);
-  perform(reaction, context, outbox);
-  const { delivery } = reaction;
-  if (delivery) deliver(delivery, context.paths, outbox);
+  const { state, reactions, paths } = context;
+  // Without clients, events end here, and a further step would only cost time.
+  if (state.registry.table.hasClients && hasEvents(value)) {
+    const type = "batch.received";
+    const batch: BatchReceived = { type, side, value, from, atMs };
+    return outbox.sendToPath(paths.streams, batch);
+  }
+  const reaction = reactions.to(value, side, from, atMs);
+  const { sendings = [], delivery } = reaction;
+  for (const { value, to } of sendings) post(value, to, context, outbox);
+  reportToMembers(reaction, context, outbox);
+  if (delivery) deliver(delivery, paths, outbox);
+  const streamed = delivery?.plan.streamed;
+  if (streamed?.nodes.length || streamed?.clients.length) {
+    outbox.sendToPath(paths.streams, { type: "events.queued" });
+  }
   const own = side === "bridge" ? "clients" : "nodes";
-  context.state.streams.output.takeDatagrams((socket, sendings) => {
-    const event: FramesSend = { type: "frames.send", sendings };
+  state.streams.output.takeDatagrams((socket, sendings) => {
+    const event: FramesSend = { type: "frames.send", socket, sendings };
     if (socket === own) sendFrames(event, context, outbox);
-    else outbox.sendToPath(context.paths[socket], event);
+    else outbox.sendToPath(paths[socket], event);
   });
+}
+
+/** Whether a datagram carries events of a stream. */
+function hasEvents({ type, trailer }: Incoming): boolean {
+  return type === "frames" &&
+    trailer!.frames.some((frame) => frame.kind === "data" && frame.segment);
 }
 
 export function sendFrames(
@@ -133,8 +163,7 @@ export function sendFrames(
   { udp }: Pick<OverlaySocketContext, "udp">,
   outbox: Outbox,
 ): void {
-  if (!udp) return;
-  for (const each of sendings) outbox.sendTo(udp, each);
+  if (udp) outbox.sendTo(udp, { type: "datagrams.send", sendings });
 }
 
 /** Sends a message to an endpoint, or to the group if `to` is undefined. Does nothing while the socket is closed. */
@@ -147,12 +176,12 @@ export function post(
   if (udp) outbox.sendTo(udp, sending(message, to));
 }
 
-function perform(
-  { sendings = [], refreshed = [], left, refused }: Reaction,
-  { state, paths, udp }: OverlaySocketContext,
+/** Tells `members` what a datagram has shown. */
+export function reportToMembers(
+  { refreshed = [], left, refused }: Reaction,
+  { state, paths }: OverlaySocketInput,
   outbox: Outbox,
 ): void {
-  if (udp) { for (const each of sendings) outbox.sendTo(udp, each); }
   for (const { member: { name } } of refreshed) {
     outbox.sendToPath(paths.members, { type: "member.alive", name });
   }

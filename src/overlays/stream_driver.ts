@@ -1,19 +1,19 @@
 /**
- * The actor `streams`, which runs the streams of a node or a client: at the end of each turn with work, and when their
- * next deadline is due. It owns their only timer, and has no state that a crash could lose.
+ * The port that runs the streams of a node or a client: at the end of each turn with work, and when their next deadline
+ * is due. It has no state that a crash could lose. In a node, it belongs to the machine `streams`.
  *
  * @module
  */
 import type { FramesSend } from "../../actors/overlay/effects.ts";
+import type {
+  DriverCommand,
+  DriverNotice,
+} from "../../actors/overlay/streams.ts";
 import { fromPort, type Logic } from "../otp/mod.ts";
 import { afterMicrotasks } from "../ports/async_context.ts";
 import { atExit } from "../ports/at_exit.ts";
 import type { Clock } from "../ports/world.ts";
-import type {
-  Outcome,
-  Output,
-  SocketName,
-} from "../protocol/overlay/streams/output.ts";
+import type { Outcome, Output } from "../protocol/overlay/streams/output.ts";
 import type { Sender } from "../protocol/overlay/streams/sender.ts";
 
 export interface DriverSpec {
@@ -23,8 +23,8 @@ export interface DriverSpec {
     run(nowMs: number): number;
   };
   readonly clock: Clock;
-  /** System ids of the actors that own the sockets. */
-  readonly paths: Readonly<Record<SocketName, string>>;
+  /** System id of the actor that gets the datagrams. */
+  readonly path: string;
   readonly handle: (outcome: Outcome) => void;
 }
 
@@ -34,19 +34,20 @@ const outcomesPerTurnMax = 1_024;
 /** A timer that is later than this shows a blocked event loop, in ms. */
 const lateMsMax = 250;
 
-/** Any event makes the actor run the streams at once. */
 export function streamDriver(
-  { streams, clock, paths, handle }: DriverSpec,
-): Logic<{ readonly type: "streams.run" }, unknown> {
+  { streams, clock, path, handle }: DriverSpec,
+): Logic<DriverCommand, unknown> {
   const { output, sender } = streams;
   // A test may advance such a clock without running microtasks.
   const isSimulated = !(clock.plain ?? clock).isSystem;
-  return fromPort(({ deliver, fail }) => {
+  return fromPort<DriverCommand, unknown, DriverNotice>((scope) => {
+    const { up, deliver, fail } = scope;
     let state: "asleep" | "awake" | "stopped" = "asleep";
     let timer: unknown;
     let timerAtMs = Infinity;
     /** A listener that publishes causes a run for each event. Those runs must not pass on further outcomes. */
     let isTurnFull = false;
+    let isWatched = false;
 
     function runAt(atMs: number): void {
       if (atMs >= timerAtMs || state === "stopped") return;
@@ -66,9 +67,13 @@ export function streamDriver(
       try {
         const nowMs = clock.nowMs();
         runAt(streams.run(nowMs));
+        if (isWatched && !sender.isIdle) {
+          isWatched = false;
+          up({ type: "events.queued" });
+        }
         output.takeDatagrams((socket, sendings) => {
-          const event: FramesSend = { type: "frames.send", sendings };
-          deliver(paths[socket], event);
+          const event: FramesSend = { type: "frames.send", socket, sendings };
+          deliver(path, event);
         });
         if (!isTurnFull) passOutcomes();
         if (isTurnFull) runAt(nowMs + 1);
@@ -78,9 +83,18 @@ export function streamDriver(
     }
 
     function passOutcomes(): void {
-      output.takeOutcomes(outcomesPerTurnMax).forEach(handle);
+      output.takeOutcomes(outcomesPerTurnMax).forEach(pass);
       isTurnFull = output.hasOutcomes;
       if (isTurnFull) afterMicrotasks(() => isTurnFull = false);
+    }
+
+    /** The machine sends an event's envelope. The program gets the event outside any step, so that it may stop the node. */
+    function pass(outcome: Outcome): void {
+      if (outcome.type !== "routed" || !outcome.plan.bytes) {
+        return handle(outcome);
+      }
+      up({ ...outcome, type: "envelope.routed" });
+      handle({ ...outcome, plan: { ...outcome.plan, bytes: undefined } });
     }
 
     function runIfAwake(): void {
@@ -105,7 +119,10 @@ export function streamDriver(
       if (state === "awake") output.wake();
     });
     return {
-      receive: run,
+      receive({ type }): void {
+        if (type === "streams.watch") isWatched = true;
+        else run();
+      },
       [Symbol.dispose](): void {
         state = "stopped";
         forget?.();

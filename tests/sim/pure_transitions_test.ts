@@ -74,7 +74,7 @@ Deno.test("the machines of overlays and their clients have pure transitions", as
   events.close();
   assertPure([
     ...["multicast", "bridge", "members", "member", "subscriptions"],
-    ...["unicast", "overlay_client"],
+    ...["unicast", "streams", "overlay_client"],
   ]);
 });
 

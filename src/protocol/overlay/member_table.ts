@@ -10,7 +10,12 @@ import type { Stage } from "./thresholds.ts";
 export class MemberTable {
   readonly #members = new Map<string, MemberRecord>();
   readonly #endpoints = new Map<string, Set<string>>();
+  readonly #clients = new Set<string>();
   #changes = 0;
+
+  get hasClients(): boolean {
+    return this.#clients.size > 0;
+  }
 
   get size(): number {
     return this.#members.size;
@@ -37,6 +42,7 @@ export class MemberTable {
 
   add(member: MemberRecord): void {
     this.#members.set(member.name, member);
+    if (member.kind === "local") this.#clients.add(member.name);
     this.#enter(member);
     this.#changes++;
   }
@@ -60,6 +66,7 @@ export class MemberTable {
 
   remove(member: MemberRecord): void {
     this.#members.delete(member.name);
+    this.#clients.delete(member.name);
     this.#leave(member);
     this.#changes++;
   }

@@ -69,6 +69,7 @@ export function startActor(
   const paths = {
     members: "members",
     subscriptions: "subscriptions",
+    streams: "streams",
     nodes,
     clients,
   };
@@ -77,7 +78,12 @@ export function startActor(
     createMachine({
       on: {
         "*": {
-          actions: ({ event }) => void done.push(textOf(name, event)),
+          actions: ({ event }) => {
+            const isBatch = event.type === "datagrams.send";
+            for (const each of isBatch ? event.sendings : [event]) {
+              done.push(textOf(name, each));
+            }
+          },
         },
       },
     });

@@ -90,6 +90,14 @@ export class Sender {
     return this.#masks.size + this.#busy.size + this.#waits.length === 0;
   }
 
+  /** Whether it keeps anything for a recipient that doesn't answer. */
+  hasAbsent(nowMs: number): boolean {
+    const busy = [...this.#busy].filter((stream) => !stream.isEmpty);
+    return [...busy, ...this.#masks.keys()].some((each) =>
+      each.isAbsent(nowMs)
+    );
+  }
+
   /** Starts beyond the sequence numbers of all earlier streams, which the recipient may remember. */
   open(to: number, via: number = to): Stream {
     return new Stream(to, via, this.#segments, this);
@@ -215,6 +223,19 @@ export class Sender {
     while (this.#waits[0] && this.#waits[0].order < order) {
       this.#waits.shift()!.done();
     }
+  }
+
+  /** Its own, and those of each stream. */
+  invariants(): Record<string, boolean>[] {
+    const streams = [...this.#busy];
+    const keepsEvents = streams.some(({ oldest }) => oldest);
+    return [{
+      "memory is counted while events are kept": keepsEvents
+        ? this.#bytes > 0
+        : this.#bytes === 0,
+      "an open batch has events and recipients":
+        (this.#writer.count === 0) === (this.#masks.size === 0),
+    }, ...streams.map((stream) => stream.invariants())];
   }
 
   #segmentBytes(recipients: number): number {
