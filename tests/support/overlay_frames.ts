@@ -14,7 +14,7 @@ export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {
   const name = fc.constantFrom("chat", "news", "é");
   const header = {
     from: session,
-    timestamp: counter,
+    timestampUs: counter,
     isShared: flag,
     isUrgent: flag,
   };

@@ -14,7 +14,7 @@ import type { ResolvedClient } from "./client_settings.ts";
 import type { OverlayAmbient } from "./state.ts";
 import { ClientEnvelopes } from "./envelopes/client_envelopes.ts";
 import { isBuiltIn } from "./events.ts";
-import { ClientStreams } from "./streams/client_streams.ts";
+import { ClientStreams } from "./streams/mod.ts";
 import { Seen } from "./seen.ts";
 
 /** Time between two digests, in ms, as in gossiperl's clients. */

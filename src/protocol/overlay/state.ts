@@ -21,7 +21,7 @@ import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
 import { Dispatch } from "./dispatch.ts";
 import { Envelopes } from "./envelopes/envelopes.ts";
 import { isBuiltIn } from "./events.ts";
-import { NodeStreams } from "./streams/node_streams.ts";
+import { NodeStreams } from "./streams/mod.ts";
 
 /** Number of remembered envelopes that we sent to the group for clients. */
 const echoesMax = 8_192;

@@ -36,7 +36,7 @@ interface StreamHeader {
   /** The session that wrote the frame. */
   readonly from: number;
   /** When the data was sent, in µs of its sender's clock. No two frames of data have the same. */
-  readonly timestamp: number;
+  readonly timestampUs: number;
   /** Whether the data takes the group, if there is one. Other frames take unicast. */
   readonly isShared: boolean;
   /** Whether unicast is in doubt, so that the frame and its answer take both paths. */
@@ -67,7 +67,7 @@ export interface Segment {
   readonly body: Uint8Array;
 }
 
-/** An acknowledgement. It repeats `timestamp` and `isShared` of the latest data. */
+/** An acknowledgement. It repeats `timestampUs` and `isShared` of the latest data. */
 export interface AckFrame extends StreamHeader {
   readonly kind: "ack";
   readonly to: number;

@@ -167,7 +167,7 @@ function writeContent(writer: ThriftWriter, frame: Frame): void {
       return writeData(writer, frame);
     case "ack":
       writer.u32(frame.from);
-      writer.safeI64(frame.timestamp);
+      writer.safeI64(frame.timestampUs);
       writer.u32(frame.to);
       writer.safeI64(frame.next);
       writer.safeI64(frame.kept);
@@ -197,7 +197,7 @@ function writeContent(writer: ThriftWriter, frame: Frame): void {
 
 function writeData(writer: ThriftWriter, frame: DataFrame): void {
   writer.u32(frame.from);
-  writer.safeI64(frame.timestamp);
+  writer.safeI64(frame.timestampUs);
   writer.u8(frame.recipients.length);
   for (const { to, sequence, outstanding, mask } of frame.recipients) {
     writer.u32(to);
@@ -263,7 +263,7 @@ function readContent(
 
 function readData(reader: ThriftReader, flags: number, end: number): DataFrame {
   const from = reader.i32();
-  const timestamp = readCounter(reader);
+  const timestampUs = readCounter(reader);
   const recipients: Recipient[] = [];
   for (let left = reader.u8(); left > 0 && !reader.error; left--) {
     const to = reader.i32();
@@ -275,7 +275,7 @@ function readData(reader: ThriftReader, flags: number, end: number): DataFrame {
   return {
     kind: "data",
     from,
-    timestamp,
+    timestampUs,
     isShared: (flags & SHARED) !== 0,
     isUrgent: (flags & URGENT) !== 0,
     wantsAck: (flags & WANTS_ANSWER) !== 0,
@@ -298,7 +298,7 @@ function readAck(reader: ThriftReader, flags: number, end: number): AckFrame {
   return {
     kind: "ack",
     from: reader.i32(),
-    timestamp: readCounter(reader),
+    timestampUs: readCounter(reader),
     isShared: (flags & SHARED) !== 0,
     isUrgent: (flags & URGENT) !== 0,
     to: reader.i32(),

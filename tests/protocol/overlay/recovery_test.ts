@@ -129,7 +129,7 @@ Deno.test("nobody waits for a recipient that is gone", () => {
 Deno.test("an acknowledgement of something that was never sent is ignored", () => {
   const { streams, publish, receive, acknowledge } = fanOut();
   const [ack] = receive(0, publish(1));
-  acknowledge([{ ...ack!, next: 5, kept: 5 }, { ...ack!, timestamp: 1e9 }]);
+  acknowledge([{ ...ack!, next: 5, kept: 5 }, { ...ack!, timestampUs: 1e9 }]);
   assert.equal(streams[0]!.backlog(), 1);
   acknowledge([ack!]);
   assert.equal(streams[0]!.backlog(), 0);

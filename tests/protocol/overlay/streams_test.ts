@@ -17,6 +17,7 @@ import type {
   DataFrame,
   PageFrame,
 } from "../../../src/wire/gossiperl/frames.ts";
+import { brokenInvariants } from "../../support/stream_invariants.ts";
 
 const eventOf = (number: number, size = 10) => ({
   id: String(number),
@@ -87,6 +88,7 @@ Deno.test("whatever happens to frames, events arrive once and in order, or both 
           if (what !== "lose") deliver(frame, nowMs);
         }
         sender.run(nowMs);
+        assert.deepEqual(brokenInvariants({ sender, receiver }), []);
       }
       for (let round = 0; round < 200 && !sender.isIdle; round++) {
         sender.run(nowMs += 100);

@@ -35,7 +35,7 @@ const layouts: readonly [Frame, string][] = [
     {
       kind: "data",
       from: 1,
-      timestamp: 2,
+      timestampUs: 2,
       isShared: true,
       isUrgent: false,
       wantsAck: true,
@@ -48,7 +48,7 @@ const layouts: readonly [Frame, string][] = [
     {
       kind: "ack",
       from: 1,
-      timestamp: 2,
+      timestampUs: 2,
       isShared: false,
       isUrgent: true,
       to: 3,

@@ -51,10 +51,10 @@ interface Inbox {
   /** `next` in the latest acknowledgement. */
   acknowledged: number;
   /** Of the latest frame. */
-  timestamp: number;
+  timestampUs: number;
   isShared: boolean;
   /** The timestamp of the frame that last skipped segments. Earlier frames may carry what the sender has dropped. */
-  readonly skippedAt: number;
+  readonly skippedAtUs: number;
   advancedAtMs: number;
   readonly waiting: Map<number, { segment: Segment; mask: number }>;
   /** A batch whose first segments have arrived. */
@@ -87,11 +87,13 @@ export class Receiver {
     nowMs: number,
     hold?: Hold,
   ): void {
-    const { timestamp, segment } = frame;
+    const { timestampUs, segment } = frame;
     const inbox = this.#inboxOf(frame, sequence - outstanding, nowMs);
     // A frame that takes two paths needs only one answer.
-    if (timestamp === inbox.timestamp || timestamp < inbox.skippedAt) return;
-    inbox.timestamp = timestamp;
+    if (timestampUs === inbox.timestampUs || timestampUs < inbox.skippedAtUs) {
+      return;
+    }
+    inbox.timestampUs = timestampUs;
     inbox.isShared = frame.isShared;
     const followsHole = sequence > inbox.end;
     if (segment && sequence >= inbox.next) {
@@ -121,9 +123,24 @@ export class Receiver {
     this.#bytes = 0;
   }
 
+  invariants(): Record<string, boolean> {
+    const inboxes = [...this.#inboxes.values()];
+    const bytes = inboxes.reduce((sum, inbox) => sum + bytesOf(inbox), 0);
+    return {
+      "kept ≤ next ≤ end": inboxes.every(({ kept, next, end }) =>
+        kept <= next && next <= end
+      ),
+      "segments wait only behind a missing one": inboxes.every((
+        { waiting, next, end },
+      ) => waiting.keys().every((at) => next < at && at < end)),
+      "memory is counted and limited": bytes === this.#bytes &&
+        bytes <= reassemblyBytesMax,
+    };
+  }
+
   /** The sender's inbox, or a new one if the sender has skipped segments before `first`. */
   #inboxOf(
-    { from, timestamp }: DataFrame,
+    { from, timestampUs }: DataFrame,
     first: number,
     nowMs: number,
   ): Inbox {
@@ -137,9 +154,9 @@ export class Receiver {
       kept: first,
       end: first,
       acknowledged: first,
-      timestamp: -1,
+      timestampUs: -1,
       isShared: false,
-      skippedAt: timestamp,
+      skippedAtUs: timestampUs,
       advancedAtMs: nowMs,
       waiting: new Map(),
       partial: undefined,
@@ -220,7 +237,7 @@ export class Receiver {
   }
 
   #acknowledge(inbox: Inbox, isUrgent: boolean): void {
-    const { from: to, next, kept, end, timestamp, isShared } = inbox;
+    const { from: to, next, kept, end, timestampUs, isShared } = inbox;
     const arrived = new Uint8Array(Math.ceil((end - next) / 8));
     for (const sequence of inbox.waiting.keys()) {
       const index = sequence - next;
@@ -230,7 +247,7 @@ export class Receiver {
     this.#host.send({
       kind: "ack",
       from: this.#host.session(),
-      timestamp,
+      timestampUs,
       isShared,
       isUrgent,
       to,
@@ -260,10 +277,8 @@ export class Receiver {
   }
 
   #free(inbox: Inbox): void {
-    this.#takePartial(inbox);
-    for (const { segment } of inbox.waiting.values()) {
-      this.#bytes -= waitingBytes + segment.body.length;
-    }
+    this.#bytes -= bytesOf(inbox);
+    inbox.partial = undefined;
     inbox.waiting.clear();
   }
 
@@ -275,4 +290,12 @@ export class Receiver {
       this.#inboxes.delete(inbox.from);
     }
   }
+}
+
+function bytesOf({ partial, waiting }: Inbox): number {
+  let bytes = partial?.length ?? 0;
+  for (const { segment } of waiting.values()) {
+    bytes += waitingBytes + segment.body.length;
+  }
+  return bytes;
 }

@@ -20,7 +20,7 @@ import type {
   Segment,
 } from "../../../wire/gossiperl/frames.ts";
 import type { Types } from "../patterns.ts";
-import { Window } from "./window.ts";
+import { Window, windowMax } from "./window.ts";
 
 /** Time without an answer after which nobody waits for a recipient, in ms. */
 export const absentAfterMs = 2_000;
@@ -71,7 +71,7 @@ interface Slot {
   readonly segment: QueuedSegment;
   mask: number;
   /** Of the latest transmission. */
-  timestamp: number;
+  timestampUs: number;
   isShared: boolean;
 }
 
@@ -230,16 +230,16 @@ export class Stream {
   }
 
   /** Whether the next segment should request an acknowledgement. */
-  needsAck(timestamp: number): boolean {
+  needsAck(timestampUs: number): boolean {
     const most = Math.min(requestEverySegments, this.window.size / 2);
     return this.#sentSinceRequest + 1 >= most ||
       this.#sent === this.#flushedSequence ||
-      timestamp - this.#requestedAtUs >= (requestEveryMs - 1) * 1_000;
+      timestampUs - this.#requestedAtUs >= (requestEveryMs - 1) * 1_000;
   }
 
   /** Records the transmission of the next segment, or of an earlier one. */
   transmit(
-    timestamp: number,
+    timestampUs: number,
     isShared: boolean,
     nowMs: number,
     sequence: number,
@@ -249,9 +249,9 @@ export class Stream {
       this.awaitedSinceMs = undefined;
     } else this.retransmissions++;
     const slot = this.#slots.get(sequence)!;
-    slot.timestamp = timestamp;
+    slot.timestampUs = timestampUs;
     slot.isShared = isShared;
-    const pauseMs = (timestamp - this.#requestedAtUs) / 1_000;
+    const pauseMs = (timestampUs - this.#requestedAtUs) / 1_000;
     if (pauseMs >= absentAfterMs) this.window.restart();
     this.#sentSinceRequest++;
     if (!this.isSilent && this.#sentSinceRequest === 1) {
@@ -262,8 +262,8 @@ export class Stream {
   }
 
   /** Records a request for an acknowledgement. */
-  request(timestamp: number, nowMs: number): void {
-    this.#requestedAtUs = timestamp;
+  request(timestampUs: number, nowMs: number): void {
+    this.#requestedAtUs = timestampUs;
     this.#sentSinceRequest = 0;
     if (this.isSilent) return;
     this.#silentSinceMs = nowMs;
@@ -271,9 +271,9 @@ export class Stream {
   }
 
   /** Records a probe. */
-  probe(timestamp: number, nowMs: number): Recipient {
+  probe(timestampUs: number, nowMs: number): Recipient {
     this.#probes++;
-    this.request(timestamp, nowMs);
+    this.request(timestampUs, nowMs);
     this.#probeLater(nowMs);
     const sequence = this.#acknowledged;
     return { to: this.to, sequence, outstanding: 0, mask: 0 };
@@ -281,7 +281,7 @@ export class Stream {
 
   /** Handles an acknowledgement that took `tookMs`. Returns the sequence numbers that it proves lost. */
   acknowledge(ack: AckFrame, tookMs: number, nowMs: number): number[] {
-    const isOvertaken = ack.timestamp < this.#answeredRequestAtUs;
+    const isOvertaken = ack.timestampUs < this.#answeredRequestAtUs;
     const claimsUnsent = ack.next > this.#sent;
     if (isOvertaken || claimsUnsent) return [];
     const queued = this.#end - this.#acknowledged;
@@ -289,10 +289,10 @@ export class Stream {
     this.#acknowledged += progress;
     while (this.#kept < Math.min(ack.kept, ack.next)) this.#shift();
     // A second answer to one frame may release segments, but measures no round trip and proves no new loss.
-    if (ack.timestamp === this.#answeredRequestAtUs) return [];
+    if (ack.timestampUs === this.#answeredRequestAtUs) return [];
 
-    this.#answeredRequestAtUs = ack.timestamp;
-    this.#silentSinceMs = ack.timestamp < this.#requestedAtUs
+    this.#answeredRequestAtUs = ack.timestampUs;
+    this.#silentSinceMs = ack.timestampUs < this.#requestedAtUs
       ? nowMs
       : Infinity;
     this.window.measure(Math.min(tookMs, absentAfterMs), nowMs);
@@ -338,16 +338,30 @@ export class Stream {
     return decodeBatch(batch.bytes).filter((_, at) => isInMask(mask, at));
   }
 
+  invariants(): Record<string, boolean> {
+    return {
+      "kept ≤ acknowledged ≤ sent ≤ end": this.#kept <= this.#acknowledged &&
+        this.#acknowledged <= this.#sent && this.#sent <= this.#end,
+      "the slots are those from kept to end":
+        this.#slots.size === this.#end - this.#kept &&
+        this.#slots.keys().every((at) => at >= this.#kept && at < this.#end),
+      "no more is in flight than a receiver buffers":
+        this.#sent - this.#acknowledged <= windowMax,
+      "a probe will ask for what is in flight": this.isSuspended ||
+        this.#kept === this.#sent || this.probeAtMs < Infinity,
+    };
+  }
+
   /** A segment is lost if it is missing although a later frame has arrived. */
-  #lost({ next, arrived, timestamp, isShared }: AckFrame): number[] {
+  #lost({ next, arrived, timestampUs, isShared }: AckFrame): number[] {
     const reorderMs = Math.max(reorderMsMin, this.window.roundTripMs);
     const lost: number[] = [];
     for (let at = this.#acknowledged; at < this.#sent; at++) {
       const index = at - next;
       if (isInMask(arrived[index >> 3] ?? 0, index & 7)) continue;
       const slot = this.#slots.get(at)!;
-      const slack = slot.isShared === isShared ? 0 : reorderMs * 1_000;
-      if (slot.timestamp + slack < timestamp) lost.push(at);
+      const slackUs = slot.isShared === isShared ? 0 : reorderMs * 1_000;
+      if (slot.timestampUs + slackUs < timestampUs) lost.push(at);
     }
     return lost;
   }
@@ -377,7 +391,7 @@ export class Stream {
 }
 
 function slotOf(segment: QueuedSegment, mask: number): Slot {
-  return { segment, mask, timestamp: 0, isShared: false };
+  return { segment, mask, timestampUs: 0, isShared: false };
 }
 
 /** The mask of a batch's last segment decides which events the recipient takes. */

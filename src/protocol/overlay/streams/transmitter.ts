@@ -36,7 +36,7 @@ export class Transmitter {
   readonly #host: TransmitterHost;
   /** When the first frame was sent, from which timestamps count. */
   #startedAtMs = Infinity;
-  #timestamp = 0;
+  #timestampUs = 0;
 
   constructor(host: TransmitterHost) {
     this.#host = host;
@@ -45,21 +45,21 @@ export class Transmitter {
   /** Sends the segments that have room, and the probes that are due. Returns when to call it again, in ms. */
   run(streams: ReadonlySet<Stream>, nowMs: number): number {
     let dueAtMs: number;
-    let before: number;
+    let beforeUs: number;
     // A frame of one stream may end the wait of another.
     do {
-      before = this.#timestamp;
+      beforeUs = this.#timestampUs;
       dueAtMs = Infinity;
       for (const stream of streams) {
         dueAtMs = Math.min(dueAtMs, this.#advance(stream, nowMs));
       }
-    } while (this.#timestamp > before && dueAtMs < Infinity);
+    } while (this.#timestampUs > beforeUs && dueAtMs < Infinity);
     return Math.min(dueAtMs, this.#probe(streams, nowMs));
   }
 
   acknowledge(stream: Stream, ack: AckFrame, nowMs: number): void {
-    if (ack.timestamp > this.#timestamp) return;
-    const sentAtMs = this.#startedAtMs + ack.timestamp / 1_000;
+    if (ack.timestampUs > this.#timestampUs) return;
+    const sentAtMs = this.#startedAtMs + ack.timestampUs / 1_000;
     const lost = stream.acknowledge(ack, Math.max(0, nowMs - sentAtMs), nowMs);
     this.retransmissions += lost.length;
     const isOverflow = lost.length >= overflowSegmentsMin;
@@ -122,18 +122,23 @@ export class Transmitter {
     if (segment.state === "unsent") segment.state = "sent";
     while (places.length > 0) {
       const some = places.splice(0, recipientsMax);
-      const timestamp = this.#nextTimestamp(nowMs);
+      const timestampUs = this.#nextTimestampUs(nowMs);
       const wantsAck = manner.wantsAck ||
-        some.some(({ stream }) => stream.needsAck(timestamp));
+        some.some(({ stream }) => stream.needsAck(timestampUs));
       const recipients = some.map(({ stream, sequence }) => {
-        const recipient = stream.transmit(timestamp, isShared, nowMs, sequence);
-        if (wantsAck) stream.request(timestamp, nowMs);
+        const recipient = stream.transmit(
+          timestampUs,
+          isShared,
+          nowMs,
+          sequence,
+        );
+        if (wantsAck) stream.request(timestampUs, nowMs);
         return recipient;
       });
       this.#host.send({
         kind: "data",
         from: this.#host.session(),
-        timestamp,
+        timestampUs,
         isShared,
         isUrgent: manner.isUrgent,
         wantsAck,
@@ -156,16 +161,16 @@ export class Transmitter {
     }
     for (const [path, streams] of due) {
       while (streams.length > 0) {
-        const timestamp = this.#nextTimestamp(nowMs);
+        const timestampUs = this.#nextTimestampUs(nowMs);
         this.#host.send({
           kind: "data",
           from: this.#host.session(),
-          timestamp,
+          timestampUs,
           isShared: path === "shared",
           isUrgent: path === "urgent",
           wantsAck: true,
           recipients: streams.splice(0, recipientsMax)
-            .map((stream) => stream.probe(timestamp, nowMs)),
+            .map((stream) => stream.probe(timestampUs, nowMs)),
           segment: undefined,
         });
       }
@@ -175,10 +180,10 @@ export class Transmitter {
     return dueAtMs;
   }
 
-  #nextTimestamp(nowMs: number): number {
+  #nextTimestampUs(nowMs: number): number {
     this.#startedAtMs = Math.min(this.#startedAtMs, nowMs);
-    const now = Math.floor((nowMs - this.#startedAtMs) * 1_000);
-    this.#timestamp = Math.max(this.#timestamp + 1, now);
-    return this.#timestamp;
+    const nowUs = Math.floor((nowMs - this.#startedAtMs) * 1_000);
+    this.#timestampUs = Math.max(this.#timestampUs + 1, nowUs);
+    return this.#timestampUs;
   }
 }
