@@ -7,7 +7,12 @@
 import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
 import { isFullRun } from "../support/sim_scenario.ts";
-import { needsRelease, released, sixthRelease } from "./checkout.ts";
+import {
+  needsRelease,
+  released,
+  seventhRelease,
+  sixthRelease,
+} from "./checkout.ts";
 import { loadVersions, Site } from "./pages.ts";
 
 const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
@@ -15,8 +20,8 @@ const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
   "old",
 ], ["new", "batches", "old"]] as const;
 
-const cases = [sixthRelease, released].flatMap((release) =>
-  mixes.slice(release === released && !isFullRun ? -1 : 0).map((mix) =>
+const cases = [sixthRelease, seventhRelease, released].flatMap((release) =>
+  mixes.slice(release !== sixthRelease && !isFullRun ? -1 : 0).map((mix) =>
     [release, ...mix] as const
   )
 );

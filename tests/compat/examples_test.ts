@@ -364,3 +364,16 @@ Deno.test(
     await run(host, "bidder.ts").waitFor(/^Tea 500$/);
   },
 );
+
+Deno.test(
+  "the overlay and the restaurant of 0723c01b work",
+  { ignore },
+  async () => {
+    await using host = await loneHost();
+    await run(host, "0723c01b/examples/first/overlay.ts").waitFor(/^hello$/);
+    const restaurant = run(host, "0723c01b/examples/restaurant/main.ts");
+    await restaurant.waitFor(/^Type "order/, 60_000);
+    await restaurant.writeLine("order 4 tea");
+    await restaurant.waitFor(/^Printed tea for table 4$/);
+  },
+);

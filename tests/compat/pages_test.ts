@@ -10,6 +10,7 @@ import {
   fifthRelease,
   needsRelease,
   released,
+  seventhRelease,
   sixthRelease,
 } from "./checkout.ts";
 import {
@@ -21,14 +22,16 @@ import {
 } from "./pages.ts";
 
 const releases = await Promise.all(
-  [fifthRelease, sixthRelease, released].map(async (release) => {
-    const ignore = needsRelease(release);
-    return {
-      release,
-      ignore,
-      versions: ignore ? undefined! : await loadVersions(release),
-    };
-  }),
+  [fifthRelease, sixthRelease, seventhRelease, released].map(
+    async (release) => {
+      const ignore = needsRelease(release);
+      return {
+        release,
+        ignore,
+        versions: ignore ? undefined! : await loadVersions(release),
+      };
+    },
+  ),
 );
 const both: readonly Version[] = ["old", "new"];
 const kinds = Object.keys(servers) as ServerKind[];

@@ -9,6 +9,7 @@ import {
   fifthRelease,
   needsRelease,
   released,
+  seventhRelease,
   sixthRelease,
 } from "./checkout.ts";
 import { loadVersions } from "./pages.ts";
@@ -16,7 +17,7 @@ import { loadVersions } from "./pages.ts";
 const hasSplice = (texts: readonly string[]): boolean =>
   texts.some((text) => /"text\\?":\[3,/.test(text));
 
-for (const release of [fifthRelease, sixthRelease, released]) {
+for (const release of [fifthRelease, sixthRelease, seventhRelease, released]) {
   const ignore = needsRelease(release);
   const old = ignore ? undefined! : (await loadVersions(release)).old;
   for (const kind of ["memory", "durable"] as const) {
@@ -47,7 +48,7 @@ for (const release of [fifthRelease, sixthRelease, released]) {
             [site.betweenNodes, ...viewers.map(({ received }) => received)].map(
               hasSplice,
             ),
-            release === released
+            release === released || release === seventhRelease
               ? [true, true, true]
               : [part === "client", part !== "server", false],
           );

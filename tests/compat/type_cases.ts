@@ -1,5 +1,5 @@
 /**
- * Programs that must pass the type check: the released examples, and assignments between the types of the two latest
+ * Programs that must pass the type check: the released examples, and assignments between the types of the three latest
  * releases and today's.
  *
  * @module
@@ -9,6 +9,7 @@ import {
   checkOutRelease,
   needsRelease,
   released,
+  seventhRelease,
   sixthRelease,
 } from "./checkout.ts";
 import { fileOf, writePrograms } from "./releases.ts";
@@ -16,7 +17,7 @@ import { fileOf, writePrograms } from "./releases.ts";
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
-  for (const release of [sixthRelease, released]) {
+  for (const release of [sixthRelease, seventhRelease, released]) {
     if (needsRelease(release)) continue;
     const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;
     checkOutRelease(root, release);
@@ -85,7 +86,8 @@ function shareTypes(root: string, release: string): void {
 /** The arguments of generic types. */
 const argumentsOf = new Map(
   Object.entries({
-    "<Press>": "ClientLog StepsArguments StepsArgumentsWithPolicy StepsLogic " +
+    "<Press>":
+      "Overlay ClientLog StepsArguments StepsArgumentsWithPolicy StepsLogic " +
       "Reply StandardSchema TermReader TermWriter TermType ErlangShapes Schedule Creation Field ErlangProcess PubSub " +
       "Events Json ClientObserver Observable Accepted Result Viewer ServeOptions PortState WorkPolicy Rendered",
     "<Press, { on: boolean }>":
