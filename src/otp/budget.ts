@@ -12,6 +12,9 @@ import {
 } from "./strategy.ts";
 import { adopt, childPath, pathOf } from "./system.ts";
 
+/** Most siblings in a report, since the lifecycle keeps a thousand reports. */
+const siblingsMax = 100;
+
 /**
  * Records one more restart of the child `id`, and returns the restart history of `owner`.
  *
@@ -24,6 +27,7 @@ export function spend(
   owner: AnyRef,
   id: string,
   ended: object,
+  siblings?: readonly string[],
 ): readonly number[] {
   const lifecycle = adopt(owner);
   const spent = recordRestart(restarts, lifecycle.nowMs(), intensity);
@@ -36,18 +40,22 @@ export function spend(
     lifecycle.record({ type: "gave_up", path, error }, owner);
     throw error;
   }
-  reportRestart(owner, id, spent.length);
+  reportRestart(owner, id, spent.length, siblings);
   return spent;
 }
 
-/** Records that `owner` restarts its child `id`. `restarts` counts those within the window. */
+/** Records that `owner` restarts its child `id`, and these siblings with it. `restarts` counts those within the window. */
 export function reportRestart(
   owner: AnyRef,
   id: string,
   restarts: number,
+  siblingIds: readonly string[] = [],
 ): void {
   const path = childPath(owner, id);
-  adopt(owner).record({ type: "restarted", path, restarts }, owner);
+  const siblings = siblingIds.slice(0, siblingsMax)
+    .map((sibling) => childPath(owner, sibling));
+  const others = siblings.length > 0 && { siblings };
+  adopt(owner).record({ type: "restarted", path, restarts, ...others }, owner);
 }
 
 /** Records that a child has exceeded its own budget, and when it restarts. */

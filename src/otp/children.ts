@@ -8,7 +8,7 @@ import { kindOf } from "./kind.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { allowObservers } from "./own_system.ts";
 import { startInOrder } from "./start_order.ts";
-import type { Intensity, Restart, Spending } from "./strategy.ts";
+import type { Intensity, Restart, Spending, Strategy } from "./strategy.ts";
 import {
   childPath,
   childrenOf,
@@ -47,6 +47,8 @@ export interface State extends AnyState {
 export interface Context {
   /** The system's monotonic time, in ms. */
   readonly nowMs: () => number;
+  readonly strategy: Strategy;
+  readonly intensity: Intensity;
   /** In start order. */
   readonly specs: Map<string, ChildSpec>;
   /** Times of recent restarts, in ms, oldest first. Excludes children with a budget of their own. */
@@ -162,7 +164,8 @@ function has(ref: AnyRef, id: string): boolean {
   return contextOf(ref)?.specs.has(id) ?? false;
 }
 
-function contextOf(ref: AnyRef): Context | undefined {
+/** Undefined for other actors than supervisors. */
+export function contextOf(ref: AnyRef): Context | undefined {
   if (kindOf(ref) !== "supervisor") return undefined;
   // An actor under construction has no state yet, and one whose construction failed has no context.
   return (snapshotOf(ref) as Partial<State> | undefined)?.context;

@@ -102,6 +102,10 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
   refuseDuplicates(spec.id, spec.children ?? []);
   const affectedBy = ({ specs }: Context, id: string) =>
     affected(strategy, specs.keys(), id);
+  const restartedWith = (context: Context, id: string): readonly string[] =>
+    affectedBy(context, id).filter((other) =>
+      other !== id && context.specs.get(other)?.restart !== "temporary"
+    );
 
   const machine = setup({
     types: {
@@ -177,12 +181,20 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
       restartAffected: afterStep(({ context, event, self }) => {
         const id = idOf(event);
         const spending = spendingAfter(context, event);
+        const siblings = restartedWith(context, id);
         if (spending) {
           context.spent.set(id, spending);
-          reportRestart(self, id, spending.restarts.length);
+          reportRestart(self, id, spending.restarts.length, siblings);
         } else {
           const { restarts } = context;
-          context.restarts = spend(restarts, intensity, self, id, event);
+          context.restarts = spend(
+            restarts,
+            intensity,
+            self,
+            id,
+            event,
+            siblings,
+          );
         }
         restart(self, forgetTemporary(context, affectedBy(context, id)));
         // The siblings that restarted with it may have been waiting.
@@ -213,7 +225,8 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
             const soonestMs = Math.max(atMs, nowMs + resumeEveryMsMin);
             context.resumesAtMs = Math.min(context.resumesAtMs, soonestMs);
           } else if (context.waiting.has(id)) {
-            reportRestart(self, id, context.spent.get(id)!.restarts.length);
+            const { length } = context.spent.get(id)!.restarts;
+            reportRestart(self, id, length, restartedWith(context, id));
             restart(self, forgetTemporary(context, affectedBy(context, id)));
           }
         }
@@ -224,6 +237,8 @@ export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
     id: spec.id,
     context: ({ self }) => ({
       nowMs: adopt(self).nowMs,
+      strategy,
+      intensity,
       specs: new Map(spec.children?.map((child) => [child.id, child])),
       restarts: [],
       spent: new Map(),
