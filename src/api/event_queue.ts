@@ -37,6 +37,11 @@ export class EventQueue<Event>
     return this.#dropped;
   }
 
+  /** Number of waiting events. */
+  get size(): number {
+    return this.#events.length;
+  }
+
   /** The size of the waiting events, by `bytesOf`. */
   get bytes(): number {
     return this.#bytes;

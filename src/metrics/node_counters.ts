@@ -5,6 +5,7 @@
  */
 import type { NodeEvent } from "../api/events.ts";
 import type { TimerStep } from "../otp/mod.ts";
+import { ActorLabels, namedHistogramsMax } from "./actor_labels.ts";
 import { Counter, type Family, Histogram } from "./registry.ts";
 import type { DurableCounters } from "./durable_counters.ts";
 import { KeyedCounters } from "./keyed_counters.ts";
@@ -82,6 +83,8 @@ export class NodeCounters {
     help: "Lost connections to other nodes.",
     labels: ["reason"],
   });
+  readonly #troubled = new ActorLabels();
+  readonly #timed = new ActorLabels(namedHistogramsMax);
 
   constructor(durable: DurableCounters) {
     this.durable = durable;
@@ -132,11 +135,11 @@ export class NodeCounters {
         return this.#sockets.add([`overlays/${overlay}/${socket}`, reason]);
       }
       case "actor_crashed":
-        return this.#crashes.add([this.#labelOf(event.actor)]);
+        return this.#crashes.add(this.#labelsOf(event.actor));
       case "actor_restarted":
-        return this.#restarts.add([this.#labelOf(event.actor)]);
+        return this.#restarts.add(this.#labelsOf(event.actor));
       case "actor_suspended":
-        return this.#suspensions.add([this.#labelOf(event.actor)]);
+        return this.#suspensions.add(this.#labelsOf(event.actor));
       case "connect_node_ok":
         return this.#dials.observe(["ok"], event.durationMs / perSecond);
       case "connect_node_error":
@@ -151,14 +154,16 @@ export class NodeCounters {
     }
   }
 
-  #labelOf(path: string): string {
+  #labelsOf(path: string): readonly string[] {
     // Callers choose keys.
-    if (path.startsWith("keyed/")) return path.split("/", 2).join("/");
-    return withoutMember(this.durable.withoutKey(path));
+    if (path.startsWith("keyed/")) return [path.split("/", 2).join("/")];
+    const type = this.durable.withoutKey(path);
+    return type === path ? this.#troubled.of(withoutMember(path)) : [type];
   }
 
   stepped({ path, delay, durationMs }: TimerStep): void {
-    this.#steps.observe([withoutMember(path), delay], durationMs / perSecond);
+    const labels = this.#timed.of(withoutMember(path), delay);
+    this.#steps.observe(labels, durationMs / perSecond);
   }
 }
 

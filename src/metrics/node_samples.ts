@@ -7,14 +7,16 @@ import type { Node } from "../api/node.ts";
 import {
   type AnyRef,
   childrenOf,
+  kindOf,
   mailboxDepth,
   membersOf,
   pathOf,
 } from "../otp/mod.ts";
-import type { Family, Sample } from "./registry.ts";
+import { getOrInsert } from "../wire/built_ins.ts";
+import { ActorLabels, isProgram } from "./actor_labels.ts";
+import type { Cell, Family, Sample } from "./registry.ts";
 
-/** Most actors visited for one request. Trees are much smaller, because members of pools are only counted. */
-const actorsMax = 4_096;
+const memberStates = ["reachable", "quarantine", "unreachable", "dropped"];
 
 /** Messages dropped outside of actors. */
 export interface Drops {
@@ -32,6 +34,7 @@ export interface Backlog {
   readonly events: number;
   readonly bytes: number;
   readonly retransmissions: number;
+  readonly unread: number;
 }
 
 export function backlogFamilies(
@@ -52,6 +55,12 @@ export function backlogFamilies(
       ["overlay"],
       samples("bytes"),
     ),
+    gauge(
+      "rookery_overlay_unread_events",
+      "Events that subscribers in this process have not read yet.",
+      ["overlay"],
+      samples("unread"),
+    ),
     {
       name: "rookery_overlay_retransmissions_total",
       help: "Segments and envelopes that were sent again.",
@@ -68,7 +77,8 @@ export function sampledFamilies(
   outside: readonly Drops[],
 ): readonly Family[] {
   const actors = actorsUnder(root);
-  const connections = countBy(node.nodes(), ({ direction }) => [direction]);
+  const pools = actors.filter(isPool);
+  const overlays = node.overlays.names();
   return [
     gauge("rookery_actors", "Actors, without members of pools.", [], [
       { labels: [], value: actors.length },
@@ -77,36 +87,41 @@ export function sampledFamilies(
       "rookery_pool_members",
       "Actors in each pool.",
       ["pool"],
-      actors.filter(isPool)
-        .map((ref) => ({ labels: [pathOf(ref)], value: membersOf(ref).size })),
+      byActor(pools, (ref) => membersOf(ref).size),
     ),
     gauge(
       "rookery_peers",
       "Discovered peers, by state.",
       ["topology", "state"],
-      countBy(node.peers(), ({ topology, state }) => [topology, state]),
+      counted(
+        node.peers().map(({ topology, state }) => [topology, state]),
+        pairs(node.topologies.names(), ["alive", "silent"]),
+      ),
     ),
     gauge(
       "rookery_members",
       "Members of overlays, by state.",
       ["overlay", "state"],
-      node.overlays.names().flatMap((overlay) =>
-        countBy(node.overlays.members(overlay), ({ state }) => [overlay, state])
+      counted(
+        overlays.flatMap((overlay) =>
+          node.overlays.members(overlay).map(({ state }) => [overlay, state])
+        ),
+        pairs(overlays, memberStates),
       ),
     ),
     gauge(
       "rookery_connections",
       "Connections to other nodes, by direction.",
       ["direction"],
-      connections,
+      counted(node.nodes().map(({ direction }) => [direction]), [["in"], [
+        "out",
+      ]]),
     ),
     gauge(
       "rookery_mailbox_events",
       "Events waiting in the mailbox of an actor, if there are any.",
       ["actor"],
-      actors
-        .map((ref) => ({ labels: [pathOf(ref)], value: mailboxDepth(ref) }))
-        .filter(({ value }) => value > 0),
+      byActor(actors.filter((ref) => mailboxDepth(ref) > 0), mailboxDepth),
     ),
     {
       name: "rookery_dropped_total",
@@ -115,7 +130,8 @@ export function sampledFamilies(
       type: "counter",
       labels: ["actor", "reason"],
       samples: [
-        ...drops(actors),
+        ...poolDrops(pools),
+        ...socketDrops(actors),
         ...outside.map(({ place, reason, count }) => ({
           labels: [place, reason],
           value: count,
@@ -141,56 +157,73 @@ export function gauge(
   return { name, help, type: "gauge", labels, samples };
 }
 
-export function countBy<Item>(
-  items: readonly Item[],
-  labelsOf: (item: Item) => readonly string[],
+type Labels = Sample["labels"];
+
+/** How often each series occurs. The `expected` ones are 0 if they don't, since no alert matches a missing series. */
+export function counted(
+  occurrences: readonly Labels[],
+  expected: readonly Labels[],
 ): readonly Sample[] {
-  const counts = new Map<
-    string,
-    { labels: readonly string[]; value: number }
-  >();
-  for (const item of items) {
-    const labels = labelsOf(item);
-    const key = labels.join("\0");
-    const known = counts.get(key);
-    if (known) known.value++;
-    else counts.set(key, { labels, value: 1 });
+  return summed([
+    ...expected.map((labels) => ({ labels, value: 0 })),
+    ...occurrences.map((labels) => ({ labels, value: 1 })),
+  ]);
+}
+
+/** All combinations of the values of two labels. */
+export function pairs(firsts: Labels, seconds: Labels): readonly Labels[] {
+  return firsts.flatMap((first) => seconds.map((second) => [first, second]));
+}
+
+function summed(samples: readonly Sample[]): readonly Sample[] {
+  const sums = new Map<string, Cell>();
+  for (const { labels, value } of samples) {
+    const zero = (): Cell => ({ labels, value: 0 });
+    getOrInsert(sums, labels.join("\0"), zero).value += value;
   }
-  return [...counts.values()];
+  return [...sums.values()];
+}
+
+function byActor(
+  actors: readonly AnyRef[],
+  valueOf: (ref: AnyRef) => number,
+): readonly Sample[] {
+  const names = new ActorLabels();
+  return summed(actors.map((ref) => ({
+    labels: names.of(pathOf(ref)),
+    value: valueOf(ref),
+  })));
 }
 
 /** `root` and its descendants, without members of pools. */
 function actorsUnder(root: AnyRef): readonly AnyRef[] {
-  const found: AnyRef[] = [root];
-  for (let at = 0; at < found.length && found.length < actorsMax; at++) {
-    const ref = found[at]!;
-    if (!isPool(ref)) found.push(...childrenOf(ref));
+  const found = new Set([root]);
+  for (const ref of found) {
+    if (isPool(ref)) continue;
+    for (const child of childrenOf(ref)) found.add(child);
   }
-  return found;
-}
-
-interface Dropping {
-  /** Pools count by reason, sockets have one number. */
-  readonly dropped?: Readonly<Record<string, number>> | number;
+  return [...found];
 }
 
 function isPool(ref: AnyRef): boolean {
-  const { dropped } = (ref.getSnapshot() ?? {}) as Dropping;
-  return typeof dropped === "object";
+  // The first check is the quicker one.
+  return ref.getSnapshot()?.dropped !== undefined && kindOf(ref) === "pool";
 }
 
-function drops(actors: readonly AnyRef[]): readonly Sample[] {
+function poolDrops(pools: readonly AnyRef[]): readonly Sample[] {
+  return ["full", "missed"].flatMap((reason) =>
+    byActor(pools, (ref) => ref.getSnapshot().dropped[reason])
+      .map(({ labels, value }) => ({ labels: [...labels, reason], value }))
+  );
+}
+
+/** Never reads the context of a program's actor. */
+function socketDrops(actors: readonly AnyRef[]): readonly Sample[] {
   return actors.flatMap((ref) => {
-    const state = (ref.getSnapshot() ?? {}) as Dropping & {
-      readonly context?: Dropping;
-    };
-    const dropped = state.dropped ?? state.context?.dropped;
-    if (typeof dropped === "number") {
-      return [{ labels: [pathOf(ref), "datagrams"], value: dropped }];
-    }
-    return Object.entries(dropped ?? {}).map(([reason, value]) => ({
-      labels: [pathOf(ref), reason],
-      value,
-    }));
+    const path = pathOf(ref);
+    if (isProgram(path)) return [];
+    const value: unknown = ref.getSnapshot()?.context?.dropped;
+    if (typeof value !== "number") return [];
+    return [{ labels: [path, "datagrams"], value }];
   });
 }

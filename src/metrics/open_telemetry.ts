@@ -22,6 +22,7 @@ import {
   type Family,
   type Histogram,
   type Sample,
+  seriesMax,
 } from "./registry.ts";
 import { registered } from "./registered.ts";
 import { apiTracer } from "./tracer.ts";
@@ -71,22 +72,18 @@ export function exportMetrics(
   const meter = registered()?.metrics?.getMeter("rookery");
   if (!meter) return () => {};
   for (const histogram of histograms) exportHistogram(meter, histogram);
-  const observables = new Map<string, Observable>();
+  const exported = new Map<string, ExportedFamily>();
   for (const family of families()) {
     if (family.type === "histogram") continue;
-    observables.set(family.name, observableOf(meter, family));
+    exported.set(family.name, new ExportedFamily(meter, family));
   }
   const observe = async (result: BatchObservableResult) => {
     await refresh();
-    for (const { name, labels, samples } of families()) {
-      const observable = observables.get(name);
-      if (!observable) continue;
-      for (const sample of samples) {
-        result.observe(observable, sample.value, attributesOf(labels, sample));
-      }
+    for (const family of families()) {
+      exported.get(family.name)?.observe(family, result);
     }
   };
-  const all = [...observables.values()];
+  const all = [...exported.values()].flatMap((each) => each.observables);
   meter.addBatchObservableCallback(observe, all);
   return () => meter.removeBatchObservableCallback(observe, all);
 }
@@ -102,11 +99,41 @@ function exportHistogram(meter: Meter, histogram: Histogram): void {
     exported.record(seconds, attributesOf(names, { labels }));
 }
 
-function observableOf(meter: Meter, family: Family): Observable {
-  const options = { description: family.help };
-  return family.type === "counter"
-    ? meter.createObservableCounter(nameOf(family), options)
-    : meter.createObservableGauge(nameOf(family), options);
+/** A counter or a gauge. */
+class ExportedFamily {
+  readonly observables: readonly Observable[];
+  /** The series that a gauge has had. Some SDKs repeat the last value of one that is missing. */
+  readonly #zeros = new Map<string, Sample>();
+
+  constructor(meter: Meter, family: Family) {
+    const name = nameOf(family), options = { description: family.help };
+    // A unit would make collectors rename the gauge that earlier releases export, so a second one has the suffix.
+    const names = family.name.endsWith("_seconds")
+      ? [name, `${name}_seconds`]
+      : [name];
+    this.observables = family.type === "counter"
+      ? [meter.createObservableCounter(name, options)]
+      : names.map((each) => meter.createObservableGauge(each, options));
+  }
+
+  observe(
+    { type, labels, samples }: Family,
+    result: BatchObservableResult,
+  ): void {
+    const all = new Map(this.#zeros);
+    for (const sample of samples) {
+      const key = sample.labels.join("\0");
+      all.set(key, sample);
+      if (type === "gauge" && this.#zeros.size < seriesMax) {
+        this.#zeros.set(key, { ...sample, value: 0 });
+      }
+    }
+    for (const observable of this.observables) {
+      for (const sample of all.values()) {
+        result.observe(observable, sample.value, attributesOf(labels, sample));
+      }
+    }
+  }
 }
 
 /** `rookery_dial_seconds` becomes `rookery.dial`, because OpenTelemetry states kind and unit separately. */

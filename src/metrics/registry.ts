@@ -109,7 +109,7 @@ export class Histogram implements Family {
       const at = durationBounds.findIndex((bound) => seconds <= bound);
       spread.counts[at < 0 ? durationBounds.length : at]!++;
       spread.value += seconds;
-      this.observed?.(labels, seconds);
+      this.observed?.(spread.labels, seconds);
     };
   }
 

@@ -244,7 +244,9 @@ Deno.test("uploads keep a socket open while its echoes wait behind them", async 
 
 Deno.test("metrics count connections by transport and state, also while their handler drains", async () => {
   await using world = await room({ socket: true, identify });
-  const lines = () => metricsOf(world.nodes[0], "rookery_serve_connections");
+  const all = () => metricsOf(world.nodes[0], "rookery_serve_connections");
+  const lines = () =>
+    Object.fromEntries(Object.entries(all()).filter(([, count]) => count > 0));
   await openSocket(world, "ann", { hello: undefined, addEventListener() {} });
   (await openSocket(world, "ann")).say(1, "ask", call("search"));
   for (const user of ["ann", "bob"]) await post(world, user, "stream", stream);
@@ -257,6 +259,7 @@ Deno.test("metrics count connections by transport and state, also while their ha
   assert.deepEqual(lines(), { "socket draining": 1, "socket closing": 1 });
   await world.pass(5_000);
   assert.deepEqual(lines(), {});
+  assert.equal(all()["socket open"], 0);
 });
 
 Deno.test("the server warns once of a user at streamsPerCaller, and of a reserved name in a view", async () => {
