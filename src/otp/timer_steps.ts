@@ -27,6 +27,10 @@ interface Relaying {
   ): void;
 }
 
+interface Scheduling {
+  readonly scheduler: { schedule(...given: unknown[]): void };
+}
+
 /** Prefix of the events for `after`. */
 const prefix = "xstate.after.";
 
@@ -53,6 +57,16 @@ export function onTimerSteps(
     const durationMs = Math.max(0, nowMs() - beganAtMs);
     listener({ path, delay: delayOf(event.type), durationMs });
   };
+}
+
+/** Lets `around` set each timer in the system of `ref`, which decides the asynchronous context of its step. */
+export function setTimersWithin(
+  ref: AnyRef,
+  around: (set: () => void) => void,
+): void {
+  const { scheduler } = sharedSystemOf(ref) as unknown as Scheduling;
+  const { schedule } = scheduler;
+  scheduler.schedule = (...given) => around(() => schedule(...given));
 }
 
 /** The delay in the name of an event for `after`, as in `TimerStep`; undefined for other events. */

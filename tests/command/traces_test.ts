@@ -4,10 +4,11 @@ import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-ho
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
 import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { createMachine, fromPromise, sendTo, setup } from "xstate";
+import { assign, createMachine, fromPromise, sendTo, setup } from "xstate";
 import { Replicas } from "../durable/replicas.ts";
 import {
   clusterSettings,
+  patiently,
   root,
   startInspectedNode,
 } from "../support/browser/nodes.ts";
@@ -195,3 +196,57 @@ Deno.test("on another node, timers and recoveries link to their cause, and attem
     code: SpanStatusCode.ERROR,
   });
 });
+
+for (const kind of ["spawned", "in memory", "saved"]) {
+  Deno.test(`${kind}: a span has the key and the failure of its step, and timers leave the trace`, async () => {
+    spans.length = 0;
+    await using node = await startNode({
+      topologies: {},
+      warnings: false,
+      durable: { store: new MemoryStore() },
+    });
+    const ticked = Promise.withResolvers<unknown>();
+    const machine = createMachine({
+      initial: "idle",
+      on: {
+        fail: {
+          actions: assign(() => {
+            throw new RangeError("secret");
+          }),
+        },
+      },
+      states: {
+        idle: { on: { start: "running" } },
+        running: {
+          after: {
+            1: { actions: () => ticked.resolve(trace.getActiveSpan()) },
+          },
+        },
+      },
+    });
+    if (kind === "spawned") node.spawn("game", machine);
+    else if (kind === "saved") {
+      node.host("game", machine, { store: { everyMs: 1_000 } });
+    } else node.host("game", machine, { store: false });
+    const [type, key] = kind === "spawned" ? [] : ["game", "7"];
+    const ask = (type: string) =>
+      key
+        ? node.actor("game", key).ask({ type }, patiently)
+        : node.actor("game").ask({ type }, patiently);
+    await assert.rejects(ask("fail"));
+    await ask("start");
+    assert.equal(await ticked.promise, undefined);
+    const steps = spans.filter(({ name }) => name === "process").map((
+      { attributes, status },
+    ) => [
+      ...["rookery.type", "rookery.key", "error.type"].map((name) =>
+        attributes[name]
+      ),
+      status.code,
+    ]);
+    assert.deepEqual(steps, [
+      [type, key, "RangeError", SpanStatusCode.ERROR],
+      [type, key, undefined, SpanStatusCode.UNSET],
+    ]);
+  });
+}
