@@ -17,6 +17,7 @@ import type { Outcome } from "../protocol/overlay/streams/output.ts";
 import { FirstSeconds } from "./first_seconds.ts";
 import { Flushes } from "./flushes.ts";
 import type { Dropped } from "../protocol/overlay/redelivery.ts";
+import { TypeCounts } from "../protocol/overlay/type_counts.ts";
 import { eventOf } from "./envelope.ts";
 import { Subscribers, type Subscription } from "./subscription.ts";
 import type { OverlayParts } from "./tree.ts";
@@ -34,6 +35,7 @@ interface MessagesHost {
 
 export class Messages {
   readonly flushes: Flushes;
+  readonly counts: TypeCounts = new TypeCounts();
   readonly #host: MessagesHost;
   readonly #subscribers = new Subscribers(({ type: digest, id }) => {
     const to = [this.#host.parts().state.settings.member_name];
@@ -54,6 +56,11 @@ export class Messages {
     this.flushes = new Flushes(streams, redelivery, clock);
     const seconds = streams.settings().drop_stale_subscriptions_after;
     this.#subscribers.start = new FirstSeconds(clock, seconds);
+  }
+
+  /** Events that wait for subscribers in this process. */
+  get unread(): number {
+    return this.#subscribers.unread;
   }
 
   /**
@@ -130,13 +137,18 @@ export class Messages {
 
   emitted(event: EnvelopeEvent): void {
     if (event.type === "envelope.delivered") {
+      this.counts.of(event.envelope.payloadType).delivered++;
       return this.push(eventOf(event.envelope));
+    }
+    if (event.type === "digest.forwarded") {
+      this.counts.of(event.digest).sent += event.to.length;
     }
     if (event.type === "digest.dropped") {
       const { reason, to } = event;
       const { dropped } = this.#host;
-      const before = dropped.get(reason) ?? 0;
-      dropped.set(reason, before + Math.max(1, to.length));
+      const count = Math.max(1, to.length);
+      dropped.set(reason, (dropped.get(reason) ?? 0) + count);
+      this.counts.drop(event.digest, reason, count);
     }
     this.#host.report(event);
   }

@@ -18,6 +18,7 @@ import {
   type OverlayActivity,
   summaryOf,
 } from "../protocol/overlay/activity.ts";
+import { isEventType } from "../protocol/overlay/events.ts";
 import type { Subscription } from "./subscription.ts";
 import { withInterface } from "../protocol/overlay/interface.ts";
 import {
@@ -172,7 +173,33 @@ export class RunningOverlays implements Overlays {
     fields: readonly ThriftField[],
     to?: Endpoint,
   ): string {
-    const overlay = this.#of(name);
+    const overlay = this.#of(name), { counts } = overlay.messages;
+    try {
+      const id = this.#publish(overlay, eventType, fields, to);
+      counts.of(eventType).published++;
+      return id;
+    } catch (error) {
+      const reason = error instanceof OverlayError
+        ? error.reason
+        : error instanceof RangeError
+        ? "too_large"
+        : "invalid";
+      if (isEventType(eventType)) counts.refuse(eventType, reason);
+      throw error;
+    }
+  }
+
+  /** Counts an event that the schema of a listener has refused. */
+  countInvalid(name: string, eventType: string): void {
+    this.#running.get(name)?.messages.counts.refuse(eventType, "invalid");
+  }
+
+  #publish(
+    overlay: RunningOverlay,
+    eventType: string,
+    fields: readonly ThriftField[],
+    to: Endpoint | undefined,
+  ): string {
     const { codec, state } = overlay.parts;
     if (to) {
       const { id, bytes } = ownEnvelope(
@@ -182,6 +209,7 @@ export class RunningOverlays implements Overlays {
         codec,
       );
       overlay.sendTo(to, bytes);
+      overlay.messages.counts.of(eventType).sent++;
       return id;
     }
     const payload = ownPayload(eventType, fields);
@@ -204,18 +232,20 @@ export class RunningOverlays implements Overlays {
 
   /** What waits for acknowledgements in each overlay, and how much was sent again. */
   backlogs(): readonly Backlog[] {
-    return [...this.#running].map(([overlay, { parts: { state } }]) => {
-      const { streams: { sender }, redelivery } = state;
+    return [...this.#running].map(([overlay, { parts, messages }]) => {
+      const { streams: { sender }, redelivery } = parts.state;
       const events = sender.pending()
         .reduce((sum, stream) => sum + stream.backlog(), redelivery.size);
       const retransmissions = sender.retransmissions +
         redelivery.retransmissions;
-      return { overlay, events, bytes: sender.bytes, retransmissions };
+      const { unread } = messages;
+      return { overlay, events, bytes: sender.bytes, retransmissions, unread };
     });
   }
 
   activity(name: string): OverlayActivity {
-    return activityOf(this.#of(name).parts.state);
+    const { parts, messages: { counts, unread } } = this.#of(name);
+    return { ...activityOf(parts.state, unread), types: counts.all() };
   }
 
   /** Numbers of dropped deliveries by overlay and reason. */

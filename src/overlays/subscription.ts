@@ -38,6 +38,14 @@ export class Subscribers {
     this.#missed = missed;
   }
 
+  /** Events that wait in their queues. */
+  get unread(): number {
+    return this.#subscriptions.values().reduce(
+      (sum, { size }) => sum + size,
+      0,
+    );
+  }
+
   /** Adds a subscription. Calls `onClose` once. */
   add(eventTypes: ReadonlySet<string>, onClose: () => void): Subscription {
     const types = [...eventTypes], isLate = this.start?.isLate(types) ?? false;

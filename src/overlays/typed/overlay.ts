@@ -70,6 +70,7 @@ export function defineOverlay<Event extends EventObject = AnyEventObject>(
             try {
               event = read(raw);
             } catch (error) {
+              home.overlays.countInvalid?.(name, raw.type);
               // A wildcard also brings types that the schema doesn't know.
               if (reported.get(raw.type)) return;
               if (!list.includes(raw.type)) reported.set(raw.type, true);
@@ -195,6 +196,9 @@ export function publishTo<
   // See `reply` for these members.
   return Object.assign(function publishTo() {}, {
     type: "publishTo",
+    // The inspector shows these two.
+    overlay: name,
+    event,
     resolve(_scope: unknown, snapshot: unknown, args: never, params: Params) {
       const given = typeof event === "function" ? event(args, params) : event;
       jsonFields(given); // throws while the step can still fail
