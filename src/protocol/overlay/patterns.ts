@@ -4,41 +4,109 @@
  *
  * @module
  */
+import { getOrInsert } from "../../wire/built_ins.ts";
 import { isBuiltIn } from "./events.ts";
 
 export const patternPrefix = "rookery.match:";
 
 export type Types = Pick<ReadonlySet<string>, "has">;
 
-/** The results of `subscriptionsFor`, which each event needs several times. */
-const known = new Map<string, readonly string[]>();
-const knownMax = 4_096;
+/** Types that no wildcard matches. `xstate.stop` or `*` would end a machine that listens to everything. */
+const reserved = /^(xstate\.|rookery\.|\*$)/;
+
+/** Types in a cache. One more empties it. */
+const cachedMax = 16_384;
+
+/** The largest merged set of subscribers that is cached. Thousands of keys may listen to thousands of types. */
+const copiedMax = 64;
+
+/** The results of `subscriptionsFor`. */
+const cache = new Map<string, readonly string[]>();
+
+export const olderNodeWarning =
+  "a node of Rookery 0.6 or earlier, or of gossiperl, sends nothing to wildcards. Upgrade it, or list its types too";
 
 /** The subscription for a type, for `"*"`, or for a pattern such as `"sensor.*"`. */
 export function subscriptionOf(text: string): string {
   return /^([^*]+\.)?\*$/.test(text) ? patternPrefix + text : text;
 }
 
+export function isPattern(subscription: string): boolean {
+  return subscription.startsWith(patternPrefix);
+}
+
 /** The subscriptions that get all events of a type, or of another subscription. */
 export function subscriptionsFor(type: string): readonly string[] {
-  const found = known.get(type);
-  if (found) return found;
-  const all = new Set([type]);
-  const isPattern = type.startsWith(patternPrefix);
-  // `xstate.stop` or `*` would end a machine that listens to everything.
-  if (
-    isPattern || !isBuiltIn(type) && !/^(xstate\.|rookery\.|\*$)/.test(type)
-  ) {
+  const cached = cache.get(type);
+  if (cached) return cached;
+  const all = [type];
+  const text = isPattern(type) ? type.slice(patternPrefix.length) : type;
+  if (!isBuiltIn(text) && !reserved.test(text)) {
     let start = patternPrefix;
-    all.add(`${start}*`);
-    for (const word of type.slice(isPattern ? start.length : 0).split(".")) {
-      all.add(`${start += `${word}.`}*`);
+    all.push(`${start}*`);
+    for (const word of text.split(".")) {
+      start += `${word}.`;
+      all.push(`${start}*`);
     }
   }
-  if (known.size >= knownMax) known.clear();
-  return known.set(type, [...all]).get(type)!;
+  if (cache.size >= cachedMax) cache.clear();
+  cache.set(type, all);
+  return all;
 }
 
 export function wants(subscriptions: Types, type: string): boolean {
-  return subscriptionsFor(type).some((each) => subscriptions.has(each));
+  return subscriptions.has(type) ||
+    subscriptionsFor(type).some((each) => subscriptions.has(each));
+}
+
+/** Advice for a type that looks like a pattern of MQTT, NATS or a shell. */
+export function spellingWarning(type: string): string | undefined {
+  const at = type.search(/(?<=^|[./])[#+>*](?=$|[./])|\*$/);
+  if (at < 0 || isPattern(subscriptionOf(type))) return undefined;
+  const words = type.slice(0, at).split(/[./]/).filter(Boolean);
+  const ours = [...words, "*"].join(".");
+  return `"${type}" matches only that exact type. Wildcards follow a dot and come last, as in "${ours}"`;
+}
+
+const nobody: ReadonlySet<never> = new Set();
+
+/** Finds the subscribers of a type in one lookup, with or without patterns. */
+export class SubscriberIndex<Subscriber> {
+  readonly #byType = new Map<string, Set<Subscriber>>();
+  readonly #byPattern = new Map<string, Set<Subscriber>>();
+  /** The results of `of` since the last change. */
+  readonly #cache = new Map<string, ReadonlySet<Subscriber>>();
+
+  add(subscription: string, subscriber: Subscriber): void {
+    const index = this.#indexFor(subscription);
+    getOrInsert(index, subscription, () => new Set()).add(subscriber);
+    this.#cache.clear();
+  }
+
+  delete(subscription: string, subscriber: Subscriber): void {
+    const index = this.#indexFor(subscription);
+    index.get(subscription)?.delete(subscriber);
+    if (index.get(subscription)?.size === 0) index.delete(subscription);
+    this.#cache.clear();
+  }
+
+  of(type: string): ReadonlySet<Subscriber> {
+    if (this.#byPattern.size === 0) return this.#byType.get(type) ?? nobody;
+    const cached = this.#cache.get(type);
+    if (cached) return cached;
+    const [first = nobody, ...others] = subscriptionsFor(type)
+      .flatMap((each) => this.#indexFor(each).get(each) ?? []);
+    const all = others.reduce<ReadonlySet<Subscriber>>(
+      (some, more) => some.union(more),
+      first,
+    );
+    if (all !== first && all.size > copiedMax) return all;
+    if (this.#cache.size >= cachedMax) this.#cache.clear();
+    this.#cache.set(type, all);
+    return all;
+  }
+
+  #indexFor(subscription: string): Map<string, Set<Subscriber>> {
+    return isPattern(subscription) ? this.#byPattern : this.#byType;
+  }
 }

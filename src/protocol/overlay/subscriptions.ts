@@ -149,9 +149,10 @@ export class Subscriptions {
   subscribersOf(eventType: string): Subscribers {
     const here = this.#ours.get(eventType);
     const { memberName } = this.#settings;
+    const own = this.#typesOf.get(memberName);
     return {
       local: [...here?.keys() ?? []].filter((name) => name !== memberName),
-      isHere: wants(this.#typesOf.get(memberName) ?? new Set(), eventType),
+      isHere: own !== undefined && wants(own, eventType),
       remote: isBuiltIn(eventType) ? [] : this.#others.membersFor(eventType),
     };
   }

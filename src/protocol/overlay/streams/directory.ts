@@ -12,9 +12,10 @@ import type { DigestSubscription } from "../../../wire/gossiperl/digests.ts";
 import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { AgeMap } from "../../age_map.ts";
 import { isAtItsPlace, isDefaultName } from "../by_name.ts";
-import { subscriptionsFor, wants } from "../patterns.ts";
+import { SubscriberIndex, wants } from "../patterns.ts";
 import type { DropReason } from "../redelivery.ts";
 import type { ResolvedOverlay } from "../settings.ts";
+import { Departures } from "./departures.ts";
 import type { Link, Subscriber } from "./link.ts";
 import type { Output } from "./output.ts";
 import type { OwnPages } from "./pages.ts";
@@ -36,44 +37,22 @@ const pagesBytesMax = 64 * 1_024 * 1_024;
 /** Forgotten subscribers that would learn of their gap, with two entries for each. */
 const forgottenMax = 2 * 16_384;
 
-/** Types and patterns whose latest event is remembered. For more, all count as just published. */
-const countedMax = 16_384;
-
-/** Renewed subscriptions remembered for a subscriber. One more may get a needless gap if it is made twice. */
-const renewedMax = 256;
-
 /** Silence after which a member without subscriptions is forgotten, if events are kept for longer, in ms. */
 const unusedMsMax = 180_000;
 
-/** A named subscriber that has left. */
-interface Departure {
-  readonly session: number;
-  /** `published` at the time, or -1 if it already lacked events. */
-  readonly since: number;
-  /** When a later run first subscribed, in ms. */
-  returnedAtMs?: number;
-  /** Subscriptions that it has made since, and that had missed nothing. */
-  renewed?: Set<string>;
-}
-
-const nobody: ReadonlySet<Subscriber> = new Set();
-
 export class Directory {
-  /** Counts the events of this host, which shows whether a forgotten subscriber can have missed any. */
-  published = 0;
   readonly #host: DirectoryHost;
   readonly #links = new Map<number, Link>();
   readonly #latestByName = new Map<string, Link>();
   readonly #subscribers = new Map<number, Subscriber>();
-  readonly #byType = new Map<string, Set<Subscriber>>();
+  readonly #byType = new SubscriberIndex<Subscriber>();
   readonly #byIdentity = new Map<string, Set<Subscriber>>();
-  /** `published` at the time, by each of `keysOf`. */
+  /** The count of published events at the time, by each of `keysOf`. */
   readonly #forgotten = new AgeMap<number>(forgottenMax);
-  /** By identity. */
-  readonly #departures = new AgeMap<Departure>(forgottenMax);
-  /** `published` at the latest event for each subscription, and when these were last cleared. */
-  readonly #publishedAt = new Map<string, number>();
-  #clearedAt = -1;
+  readonly #departures = new Departures({
+    nowMs: () => this.#host.nowMs(),
+    graceMs: () => this.#staleMs(),
+  });
   #pagesBytes = 0;
 
   constructor(host: DirectoryHost) {
@@ -82,14 +61,7 @@ export class Directory {
 
   /** Notes an event of this host. */
   count(type: string): void {
-    if (this.#publishedAt.size >= countedMax) {
-      this.#publishedAt.clear();
-      this.#clearedAt = this.published;
-    }
-    this.published++;
-    for (const each of subscriptionsFor(type)) {
-      this.#publishedAt.set(each, this.published);
-    }
+    this.#departures.count(type);
   }
 
   link(session: number): Link | undefined {
@@ -112,12 +84,7 @@ export class Directory {
   }
 
   subscribersOf(type: string): ReadonlySet<Subscriber> {
-    let all = nobody;
-    for (const each of subscriptionsFor(type)) {
-      const some = this.#byType.get(each);
-      if (some) all = all === nobody ? some : new Set([...all, ...some]);
-    }
-    return all;
+    return this.#byType.of(type);
   }
 
   /** Whether a later session gets this type, which a replaced one's wildcard must then not collect too. */
@@ -222,9 +189,6 @@ export class Directory {
     for (const [subscriber, types] of removals) {
       const { stream } = subscriber;
       const reason = stream.isAbsent(nowMs) ? "expired" : "unsubscribed";
-      // Of the goodbye of a client on another host, only this shows.
-      const isLast = types.size > 0 && types.size >= subscriber.types.size;
-      if (subscriber.client && isLast) this.#depart(subscriber);
       this.#unsubscribe(subscriber, types, reason);
       const isGone = subscriber.types.size === 0 && stream.to !== link.session;
       if (isGone) this.#remove(subscriber);
@@ -247,8 +211,7 @@ export class Directory {
 
   /** Ends the subscriptions that restarted members haven't renewed, and forgets silent members. */
   sweep(nowMs: number): void {
-    const staleMs = this.#host.settings().drop_stale_subscriptions_after *
-      1_000;
+    const staleMs = this.#staleMs();
     for (const subscriber of this.#subscribers.values()) {
       const { replacedAtMs, identity, types } = subscriber;
       if (replacedAtMs === undefined || types.size === 0) continue;
@@ -262,6 +225,10 @@ export class Directory {
     }
   }
 
+  #staleMs(): number {
+    return this.#host.settings().drop_stale_subscriptions_after * 1_000;
+  }
+
   #end(link: Link, nowMs: number): void {
     link.endedAtMs ??= nowMs;
     for (const { stream } of link.subscribers) stream.isSuspended = true;
@@ -269,46 +236,21 @@ export class Directory {
 
   /** Ends subscriptions after a goodbye. A node that only changes its sockets returns with its session, and then has a gap. */
   #release(subscriber: Subscriber): void {
-    this.#depart(subscriber);
-    if (!subscriber.link.isLocal && subscriber.types.size > 0) {
-      this.#remember(subscriber, this.published, [sessionKeyOf(subscriber)]);
+    const { link, types } = subscriber;
+    if (this.#mayReturn(subscriber)) this.#departures.left(subscriber);
+    if (!link.isLocal && types.size > 0) {
+      const { published } = this.#departures;
+      this.#remember(subscriber, published, [sessionKeyOf(subscriber)]);
     }
-    this.#unsubscribeAll(subscriber, "unsubscribed");
+    this.#cancel(subscriber, new Set(types), "unsubscribed");
   }
 
-  /** Remembers a subscriber for its next run, unless it has a default name, or that run has begun. */
-  #depart(subscriber: Subscriber): void {
-    const { identity, client, link, stream } = subscriber;
-    if (isDefaultName(client || link.name)) return;
-    const hasHeir = this.#byIdentity.get(identity)!.values()
-      .some((other) => other !== subscriber && !other.link.hasEnded);
-    if (hasHeir) return;
-    const earlier = this.#departures.get(identity);
-    const since = !stream.isEmpty
-      ? -1
-      : earlier && earlier.returnedAtMs === undefined
-      ? earlier.since
-      : this.published;
-    this.#departures.set(identity, { session: stream.to, since });
-  }
-
-  /** Gives a subscriber that has returned one gap, if a subscription of its first seconds has missed an event. */
-  #welcome({ identity, stream }: Subscriber, types: ReadonlySet<string>): void {
-    const departure = this.#departures.get(identity);
-    if (!departure) return;
-    const nowMs = this.#host.nowMs();
-    const seconds = (nowMs - (departure.returnedAtMs ??= nowMs)) / 1_000;
-    const isOwed = departure.session !== stream.to &&
-      seconds < this.#host.settings().drop_stale_subscriptions_after;
-    const renewed = departure.renewed ??= new Set();
-    const hasMissed = types.values().some((type) =>
-      !wants(renewed, type) &&
-      (this.#publishedAt.get(type) ?? this.#clearedAt) > departure.since
-    );
-    for (const type of types) if (renewed.size < renewedMax) renewed.add(type);
-    if (isOwed && !hasMissed) return;
-    if (isOwed) this.#host.sender.addGap(stream);
-    this.#departures.delete(identity);
+  /** Whether a subscriber has a lasting name, and its next run has not begun. */
+  #mayReturn(subscriber: Subscriber): boolean {
+    const { identity, client, link } = subscriber;
+    return !isDefaultName(client || link.name) &&
+      this.#byIdentity.get(identity)!.values()
+        .every((other) => other === subscriber || other.link.hasEnded);
   }
 
   /** Ends the subscriptions of a replaced session that its successor has not made. */
@@ -334,7 +276,7 @@ export class Directory {
   /** Notes that a subscriber gets no events after the count `since`. A client's own node reports that for all publishers. */
   #remember(
     subscriber: Subscriber,
-    since: number = this.published,
+    since: number = this.#departures.published,
     keys: readonly string[] = keysOf(subscriber),
   ): void {
     const { link, stream } = subscriber;
@@ -384,10 +326,13 @@ export class Directory {
     const { sender, pages } = this.#host;
     const { link, identity, stream } = subscriber;
     const { subscriptions_max } = this.#host.settings();
-    this.#welcome(subscriber, types);
+    for (const type of types) {
+      if (this.#departures.subscribed(subscriber, type)) sender.addGap(stream);
+    }
+    const { published } = this.#departures;
     const keys = keysOf(subscriber);
     const forgottenAt = keys.map((key) => this.#forgotten.get(key) ?? Infinity);
-    if (Math.min(...forgottenAt) < this.published) sender.addGap(stream);
+    if (Math.min(...forgottenAt) < published) sender.addGap(stream);
     for (const key of keys) this.#forgotten.delete(key);
     for (const earlier of this.#byIdentity.get(identity)!) {
       if (!earlier.link.hasEnded) continue;
@@ -400,7 +345,7 @@ export class Directory {
         continue;
       }
       subscriber.types.add(type);
-      getOrInsert(this.#byType, type, () => new Set()).add(subscriber);
+      this.#byType.add(type, subscriber);
       if (link.isLocal) pages.add(type, stream.to, link.name);
     }
   }
@@ -415,8 +360,25 @@ export class Directory {
       if (heir === subscriber || heir.link.hasEnded) continue;
       this.#bequeath(subscriber, heir, types, heir.types);
     }
+    // Of the goodbye of a client on another host, only this shows.
+    const isLast = subscriber.client && types.size >= subscriber.types.size;
+    if (isLast && this.#mayReturn(subscriber)) {
+      this.#departures.left(subscriber);
+    }
+    this.#cancel(subscriber, types, reason);
+  }
+
+  /** Ends subscriptions on request. */
+  #cancel(
+    subscriber: Subscriber,
+    types: ReadonlySet<string>,
+    reason: DropReason,
+  ): void {
     this.#deleteTypes(subscriber, types);
-    this.#drop(subscriber, reason);
+    const dropped = this.#drop(subscriber, reason);
+    if (this.#mayReturn(subscriber)) {
+      this.#departures.unsubscribed(subscriber, types, dropped);
+    }
   }
 
   #unsubscribeAll(subscriber: Subscriber, reason: DropReason): void {
@@ -451,21 +413,24 @@ export class Directory {
   #deleteTypes(subscriber: Subscriber, types: ReadonlySet<string>): void {
     for (const type of types) {
       subscriber.types.delete(type);
-      deleteFrom(this.#byType, type, subscriber);
+      this.#byType.delete(type, subscriber);
       if (subscriber.link.isLocal) {
         this.#host.pages.remove(type, subscriber.stream.to);
       }
     }
   }
 
-  /** Drops and reports the waiting events that a subscriber no longer wants. */
-  #drop({ stream, link, types }: Subscriber, reason: DropReason): void {
+  /** Drops and reports the waiting events that a subscriber no longer wants. Returns their types. */
+  #drop({ stream, link, types }: Subscriber, reason: DropReason): Set<string> {
     const has = (type: string): boolean => !wants(types, type);
     const unwanted = types.size > 0 ? { has } : undefined;
     const { sender, output } = this.#host;
+    const dropped = new Set<string>();
     for (const { event } of sender.take(stream, unwanted)) {
       output.reportDropped(event, [link.name], reason);
+      dropped.add(event.payloadType);
     }
+    return dropped;
   }
 }
 

@@ -1,0 +1,131 @@
+/**
+ * A goodbye ends subscriptions, so no events wait for a member's next run. Instead, that run gets one gap if a
+ * subscription of its first seconds has missed an event of this host.
+ *
+ * @module
+ */
+import { AgeMap } from "../../age_map.ts";
+import { isPattern, subscriptionsFor, wants } from "../patterns.ts";
+
+/** Entries in each map. With more types, all count as just published. */
+export const entriesMax = 16_384;
+
+/** Renewed subscriptions remembered for a member. One more may get a needless gap if it is made twice. */
+const renewedMax = 256;
+
+/** A count before any event. */
+const beginning = -1;
+
+interface Moment {
+  /** The value of `published`. */
+  readonly count: number;
+  readonly atMs: number;
+}
+
+/** After several short runs, `atMs` is the time of the first goodbye. */
+interface Departure extends Moment {
+  readonly session: number;
+  /** The subscriptions of the next run, and when it made the first. */
+  readonly renewed: Set<string>;
+  returnedAtMs?: number;
+  isTold?: boolean;
+}
+
+interface DeparturesHost {
+  nowMs(): number;
+  /** How long a program may take to start its listeners, or to stop them. */
+  graceMs(): number;
+}
+
+/** One run of a named member. */
+interface Run {
+  readonly identity: string;
+  readonly stream: { readonly to: number; readonly hasGap: boolean };
+}
+
+export class Departures {
+  /** Counts the events of this host. */
+  published = 0;
+  readonly #host: DeparturesHost;
+  readonly #byIdentity = new AgeMap<Departure>(entriesMax);
+  /** By identity and subscription. A program's listeners end before its goodbye. */
+  readonly #ends = new AgeMap<Moment>(entriesMax);
+  /** The count of each type's latest event, and the count when this map was last cleared. */
+  readonly #counts = new Map<string, number>();
+  #clearedCount = beginning;
+
+  constructor(host: DeparturesHost) {
+    this.#host = host;
+  }
+
+  count(type: string): void {
+    if (this.#counts.size >= entriesMax) {
+      this.#counts.clear();
+      this.#clearedCount = this.published;
+    }
+    this.#counts.set(type, ++this.published);
+  }
+
+  /** `dropped` has the types of the events that were still waiting. */
+  unsubscribed(
+    { identity }: Run,
+    subscriptions: Iterable<string>,
+    dropped: Iterable<string>,
+  ): void {
+    const atMs = this.#host.nowMs();
+    for (const each of subscriptions) {
+      this.#ends.set(`${identity}\n${each}`, { count: this.published, atMs });
+    }
+    for (const each of [...dropped].flatMap(subscriptionsFor)) {
+      this.#ends.set(`${identity}\n${each}`, { count: beginning, atMs });
+    }
+  }
+
+  left({ identity, stream }: Run): void {
+    const earlier = this.#open(identity);
+    // This run has never listened.
+    if (earlier && earlier.returnedAtMs === undefined) return;
+    this.#byIdentity.set(identity, {
+      session: stream.to,
+      count: stream.hasGap ? beginning : this.published,
+      atMs: earlier?.atMs ?? this.#host.nowMs(),
+      renewed: new Set(),
+    });
+  }
+
+  /** Returns whether the member must get a gap now. */
+  subscribed({ identity, stream }: Run, subscription: string): boolean {
+    const end = this.#ends.get(`${identity}\n${subscription}`);
+    this.#ends.delete(`${identity}\n${subscription}`);
+    const departure = this.#open(identity);
+    if (!departure || departure.isTold) return false;
+    if (departure.session === stream.to) {
+      this.#byIdentity.delete(identity);
+      return false;
+    }
+    departure.returnedAtMs ??= this.#host.nowMs();
+    const { renewed, count, atMs } = departure;
+    if (wants(renewed, subscription)) return false;
+    if (renewed.size < renewedMax) renewed.add(subscription);
+    const wasStopping = end && atMs - end.atMs < this.#host.graceMs();
+    const since = wasStopping ? Math.min(end.count, count) : count;
+    departure.isTold = this.#hasPublished(subscription, since);
+    return departure.isTold;
+  }
+
+  /** A member's departure, unless the first seconds of its next run are over. */
+  #open(identity: string): Departure | undefined {
+    const departure = this.#byIdentity.get(identity);
+    const ageMs = this.#host.nowMs() - (departure?.returnedAtMs ?? Infinity);
+    return ageMs < this.#host.graceMs() ? departure : undefined;
+  }
+
+  #hasPublished(subscription: string, since: number): boolean {
+    const latest = this.#counts.get(subscription) ?? this.#clearedCount;
+    if (latest > since) return true;
+    return isPattern(subscription) &&
+      this.#counts.entries().some(([type, count]) =>
+        count > since && subscriptionsFor(type).includes(subscription)
+      );
+  }
+}
