@@ -33,23 +33,23 @@ export class FirstSeconds {
     if (isOver || this.#served.size > entriesMax) this.#served = undefined;
   }
 
-  isLate(types: readonly string[]): boolean {
-    if (this.#clock.nowMs() >= this.#endsAtMs) return false;
-    return this.hasGap ||
-      this.hasInherited &&
-        types.some((type) => this.#served?.has(type) ?? true);
-  }
-
-  /** Whether a late listener takes the place of one that has been told. */
-  replaces(types: readonly string[]): boolean {
+  /** Returns whether a new listener must get a gap. It needs none if it takes the place of one that has been told. */
+  began(types: readonly string[]): boolean {
+    if (!this.#isLate(types)) return false;
     const key = types.join(), count = this.#told.get(key) ?? 0;
     if (count > 0) this.#told.set(key, count - 1);
-    return count > 0;
+    return count === 0;
   }
 
   ended(types: readonly string[]): void {
-    if (!this.isLate(types)) return;
+    if (!this.#isLate(types)) return;
     const key = types.join();
     this.#told.set(key, (this.#told.get(key) ?? 0) + 1);
+  }
+
+  #isLate(types: readonly string[]): boolean {
+    if (this.#clock.nowMs() >= this.#endsAtMs) return false;
+    const isServed = (type: string): boolean => this.#served?.has(type) ?? true;
+    return this.hasGap || this.hasInherited && types.some(isServed);
   }
 }

@@ -13,6 +13,7 @@ import { OverlayError, type OverlayEvent } from "../api/overlays.ts";
 import type { AnyRef } from "../otp/mod.ts";
 import { eventTypeRule } from "../protocol/overlay/events.ts";
 import type { StreamEvent } from "../protocol/overlay/reaction.ts";
+import { olderNodeWarning } from "../protocol/overlay/patterns.ts";
 import type { Outcome } from "../protocol/overlay/streams/output.ts";
 import { FirstSeconds } from "./first_seconds.ts";
 import { Flushes } from "./flushes.ts";
@@ -37,12 +38,8 @@ export class Messages {
   readonly flushes: Flushes;
   readonly counts: TypeCounts = new TypeCounts();
   readonly #host: MessagesHost;
-  readonly #subscribers = new Subscribers(({ type: digest, id }) => {
-    const to = [this.#host.parts().state.settings.member_name];
-    const reason = "slow_subscriber";
-    this.emitted({ type: "digest.dropped", digest, id, to, reason });
-  });
-
+  readonly #start: FirstSeconds;
+  readonly #subscribers: Subscribers;
   readonly #outbox = {
     emit: (event: EnvelopeEvent): void => this.emitted(event),
     sendToPath: (path: string, event: { type: string }): void =>
@@ -55,7 +52,16 @@ export class Messages {
     const { state: { streams, redelivery }, world: { clock } } = host.parts();
     this.flushes = new Flushes(streams, redelivery, clock);
     const seconds = streams.settings().drop_stale_subscriptions_after;
-    this.#subscribers.start = new FirstSeconds(clock, seconds);
+    this.#start = new FirstSeconds(clock, seconds);
+    this.#subscribers = new Subscribers({
+      start: this.#start,
+      dropped: ({ type: digest, id }) => {
+        const to = [host.parts().state.settings.member_name];
+        const reason = "slow_subscriber";
+        this.emitted({ type: "digest.dropped", digest, id, to, reason });
+      },
+      warn: (message) => this.#warn(message),
+    });
   }
 
   /** Events that wait for subscribers in this process. */
@@ -102,11 +108,11 @@ export class Messages {
       case "dropped":
         return this.emitted(droppedEvent(outcome));
       case "unmatched":
-        return this.emitted({ type: "patterns.unmatched" });
+        return this.#warn(olderNodeWarning);
       case "inherited":
-        return void (this.#subscribers.start!.hasInherited = true);
+        return void (this.#start.hasInherited = true);
       case "missed":
-        this.#subscribers.start!.hasGap = true;
+        this.#start.hasGap = true;
         return this.emitted({ type: "digests.missed", member: outcome.member });
     }
   };
@@ -182,6 +188,10 @@ export class Messages {
     } finally {
       this.#isReporting = false;
     }
+  }
+
+  #warn(message: string): void {
+    this.emitted({ type: "types.doubted", message });
   }
 
   #register(eventType: string): OverlayError | undefined {

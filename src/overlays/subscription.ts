@@ -5,7 +5,11 @@
  */
 import { EventQueue } from "../api/event_queue.ts";
 import type { OverlayEvent, OverlaySubscription } from "../api/overlays.ts";
-import { wants } from "../protocol/overlay/patterns.ts";
+import { AgeMap } from "../protocol/age_map.ts";
+import {
+  spellingWarning,
+  SubscriberIndex,
+} from "../protocol/overlay/patterns.ts";
 import type { FirstSeconds } from "./first_seconds.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped and counted. */
@@ -13,6 +17,9 @@ export const overlayEventsMax = 4_096;
 
 /** The same limit for their payloads. It holds 4,096 of the largest events that fit into a datagram. */
 export const overlayBytesMax = 48 * 1_024 * 1_024;
+
+/** Misspelt patterns remembered, so that each gets one warning. */
+const warnedMax = 256;
 
 export class Subscription extends EventQueue<OverlayEvent>
   implements OverlaySubscription {
@@ -27,15 +34,22 @@ export class Subscription extends EventQueue<OverlayEvent>
   }
 }
 
+interface SubscribersHost {
+  readonly start: FirstSeconds;
+  /** Receives each event that a slow subscription dropped. */
+  dropped(event: OverlayEvent): void;
+  warn(message: string): void;
+}
+
 /** All subscriptions of this process in one overlay. */
 export class Subscribers {
-  start: FirstSeconds | undefined;
+  readonly #host: SubscribersHost;
   readonly #subscriptions = new Set<Subscription>();
-  readonly #missed: (event: OverlayEvent) => void;
+  readonly #byType = new SubscriberIndex<Subscription>();
+  readonly #warned = new AgeMap<true>(warnedMax);
 
-  /** @param missed Receives each event that a slow subscription dropped. */
-  constructor(missed: (event: OverlayEvent) => void) {
-    this.#missed = missed;
+  constructor(host: SubscribersHost) {
+    this.#host = host;
   }
 
   /** Events that wait in their queues. */
@@ -48,26 +62,34 @@ export class Subscribers {
 
   /** Adds a subscription. Calls `onClose` once. */
   add(eventTypes: ReadonlySet<string>, onClose: () => void): Subscription {
-    const types = [...eventTypes], isLate = this.start?.isLate(types) ?? false;
+    const { start } = this.#host;
+    const types = [...eventTypes];
     const subscription = new Subscription(eventTypes, () => {
       this.#subscriptions.delete(subscription);
-      this.start?.ended(types);
+      for (const type of types) this.#byType.delete(type, subscription);
+      start.ended(types);
       onClose();
     });
-    subscription.isLate = isLate && !this.start!.replaces(types);
+    subscription.isLate = start.began(types);
     this.#subscriptions.add(subscription);
+    for (const type of types) {
+      this.#byType.add(type, subscription);
+      const warning = spellingWarning(type);
+      if (!warning || this.#warned.get(type)) continue;
+      this.#warned.set(type, true);
+      this.#host.warn(warning);
+    }
     return subscription;
   }
 
   /** Passes an event to all subscribers of its type. */
   push(event: OverlayEvent): void {
-    if (!event.member) this.start?.arrived(event.type);
-    for (const subscription of this.#subscriptions) {
-      if (!wants(subscription.eventTypes, event.type)) continue;
+    if (!event.member) this.#host.start.arrived(event.type);
+    for (const subscription of this.#byType.of(event.type)) {
       const missed = subscription.push(event);
-      if (missed) this.#missed(missed);
+      if (missed) this.#host.dropped(missed);
       while (subscription.bytes > overlayBytesMax) {
-        this.#missed(subscription.dropOldest());
+        this.#host.dropped(subscription.dropOldest());
       }
     }
   }

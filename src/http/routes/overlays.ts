@@ -138,7 +138,7 @@ export const v1OverlayRoutes: readonly Route[] = [
       {
         name: "types",
         description:
-          "Event types, separated by commas. Includes `member_in` and similar ones.",
+          "Event types or wildcards (`*`, `sensor.*`), separated by commas. `member_in` and similar ones must be listed.",
       },
       lastEventId,
     ],

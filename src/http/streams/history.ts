@@ -119,7 +119,7 @@ export class History<Event extends Kept> {
   }
 
   /**
-   * Streams the events after `lastId` if it is known, otherwise new ones.
+   * Streams the events after `lastId` if it is known, otherwise new ones. `warnings` come first, as comments.
    *
    * @throws {Problem} 503 if there are too many readers.
    */
@@ -127,9 +127,11 @@ export class History<Event extends Kept> {
     reader: Principal,
     lastId: string | null,
     wants: (event: Event) => boolean,
+    warnings: readonly string[] = [],
   ): Response {
     const leave = this.#parts.readers.enter(reader, () => over());
     const start = this.#placeOf(lastId);
+    start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
     const lines = this.#lines(start, wants);
     const encoder = new TextEncoder();
     const dismissals = this.#dismissals;

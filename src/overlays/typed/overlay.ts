@@ -66,7 +66,7 @@ export function defineOverlay<Event extends EventObject = AnyEventObject>(
           const list = listOf(types), hasIds = skipping.has(listener);
           const reported = new AgeMap<true>(reportedMax);
           const onEvent = (raw: OverlayEvent): void => {
-            let event;
+            let event: EventObject;
             try {
               event = read(raw);
             } catch (error) {

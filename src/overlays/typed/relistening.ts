@@ -7,6 +7,10 @@
 import type { AnyActor } from "xstate";
 import { type Home, homeOf } from "../../api/home.ts";
 import { type AnyRef, parentOf } from "../../otp/mod.ts";
+import {
+  subscriptionOf,
+  subscriptionsFor,
+} from "../../protocol/overlay/patterns.ts";
 
 /** By machine, the listeners that it has stopped since the last microtask. */
 const justStopped = new WeakMap<AnyRef, readonly Relistening[]>();
@@ -45,7 +49,9 @@ export class Relistening {
     const type = justStopped.get(parentOf(self) ?? self)
       ?.filter((other) => other.#overlay === this.#overlay)
       .flatMap((other) => other.#types)
-      .find((type) => this.#types.includes(type));
+      .find((type) =>
+        this.#types.some((own) => covers(own, type) || covers(type, own))
+      );
     if (type === undefined || this.#warned.has(home)) return;
     this.#warned.add(home);
     home.failed(
@@ -54,4 +60,10 @@ export class Relistening {
       ),
     );
   }
+}
+
+function covers(wide: string, narrow: string): boolean {
+  return subscriptionsFor(subscriptionOf(narrow)).includes(
+    subscriptionOf(wide),
+  );
 }

@@ -48,6 +48,7 @@ export class ClientStreams {
   #ids: EventIds | undefined;
   #announced = 0;
   #pausedUntilMs = -Infinity;
+  #hasWarned = false;
 
   constructor(host: ClientStreamsHost) {
     const { settings, ambient, seen } = host;
@@ -81,6 +82,13 @@ export class ClientStreams {
   /** The session of the node, if it reads streams. */
   get node(): number | undefined {
     return this.#ids && this.#stream.to;
+  }
+
+  /** Notes that the node knows no wildcards, and warns once if this client uses any. */
+  heardOlderNode(): void {
+    if (this.#hasWarned || !this.#pages.hasHadPattern) return;
+    this.#hasWarned = true;
+    this.output.report({ type: "unmatched" });
   }
 
   trailer(): Trailer {
