@@ -92,8 +92,8 @@ export type OverlayCommand =
 export type EnvelopeEvent =
   /** A member has dropped events for this process. */
   | { readonly type: "digests.missed"; readonly member: string }
-  /** This host has used a wildcard, and some node knows none. */
-  | { readonly type: "patterns.unmatched" }
+  /** A subscription may get fewer events than its author expects. */
+  | { readonly type: "types.doubted"; readonly message: string }
   /** For subscribers in this process. */
   | { readonly type: "envelope.delivered"; readonly envelope: StreamEvent }
   | {

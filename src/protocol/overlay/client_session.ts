@@ -96,6 +96,7 @@ export class ClientSession {
         if (refusal) streams.output.reportDropped(event, [], refusal);
       }
     }
+    if (!trailer?.matches) streams.heardOlderNode();
     for (const frame of trailer?.frames ?? []) streams.receive(frame, nowMs);
   }
 
