@@ -5,7 +5,7 @@
  */
 
 import { EventQueue } from "./event_queue.ts";
-import { onRejection } from "../otp/rejections.ts";
+import { callListener } from "../otp/triggers.ts";
 
 /** Number of events held for a slow iteration. Beyond it, the oldest are dropped. */
 export const queuedEventsMax = 1_024;
@@ -96,11 +96,7 @@ export class EventStream<Event> implements AsyncIterable<Event> {
   }
 
   #call(listener: (event: Event) => void, event: Event): void {
-    try {
-      onRejection(listener(event), this.#failed);
-    } catch (error) {
-      // An error in a user's listener must not crash the actor that publishes the event.
-      this.#failed(error);
-    }
+    // An error in a user's listener must not crash the actor that publishes the event.
+    callListener(listener, event, this.#failed);
   }
 }

@@ -6,6 +6,7 @@
  */
 import type { AnyRef } from "./logic.ts";
 import type { TimerSystem } from "./timer_index.ts";
+import { thrownOn } from "./triggers.ts";
 
 interface Item {
   readonly value: { readonly type: string };
@@ -13,6 +14,7 @@ interface Item {
 }
 
 interface WithMailbox {
+  readonly _snapshot?: { readonly status: string; readonly error?: unknown };
   readonly mailbox?: {
     /** Whether the actor has started. */
     readonly _active: boolean;
@@ -50,10 +52,21 @@ export function keepLastEvents({ scheduler }: TimerSystem): void {
 
 /** For a system with a scheduler of its own, whose `cancelAll` must call this. */
 export function noteLastEvent(ref: AnyRef): void {
+  const event = currentEventOf(ref);
+  if (event) lastEvents.set(ref, event);
+  noteTrigger(ref);
+}
+
+/** Like {@linkcode noteLastEvent}, but keeps only the type of the event, and only after a crash. */
+export function noteTrigger(ref: AnyRef): void {
+  const { _snapshot: snapshot } = ref as unknown as WithMailbox;
+  if (snapshot?.status !== "error") return;
+  thrownOn(snapshot.error, currentEventOf(ref)?.type ?? "xstate.init");
+}
+
+function currentEventOf(ref: AnyRef): Item["value"] | undefined {
   const { mailbox } = ref as unknown as WithMailbox;
-  if (mailbox?._active && mailbox._current) {
-    lastEvents.set(ref, mailbox._current.value);
-  }
+  return mailbox?._active ? mailbox._current?.value : undefined;
 }
 
 /** The event that an actor was handling when it ended; undefined if it ended by itself or while it started. */

@@ -1,0 +1,67 @@
+/**
+ * Remembers during which event an error was thrown, so that its report can say so. The error itself stays unchanged.
+ *
+ * @module
+ */
+import { onRejection } from "./rejections.ts";
+
+export interface Trigger {
+  /** The type of the event. Empty for an observer, which gets none. */
+  readonly type: string;
+  /** For a listener, the actor or overlay that it listens to. */
+  readonly source?: string | undefined;
+}
+
+const triggers = new WeakMap<object, Trigger>();
+
+/** A thrown string or number can't be a key. It is reported before the next one is thrown. */
+let latest: { readonly error: unknown; readonly trigger: Trigger } | undefined;
+
+/** Events that only pass an error on, and those that say less than the parent's event, which names the work. */
+const passing = /^(xstate\.error|actor\.crash$)/;
+const vague = /^xstate\.(init|error$|promise|observable)/;
+
+/** Returns the error. */
+export function thrownOn(
+  error: unknown,
+  type: string,
+  source?: string,
+): unknown {
+  const known = triggerOf(error), trigger = { type: String(type), source };
+  if (known && passing.test(trigger.type) && !vague.test(known.type)) {
+    return error;
+  }
+  if (isObject(error)) triggers.set(error, trigger);
+  else latest = { error, trigger };
+  return error;
+}
+
+/** The same for an action, given its first argument. */
+export function thrownOnAction(error: unknown, info: unknown): unknown {
+  return thrownOn(error, (info as { readonly event: Trigger }).event.type);
+}
+
+/** Calls a listener of the program, and passes on what it throws or rejects with. */
+export function callListener<Event>(
+  listener: (event: Event) => unknown,
+  event: Event,
+  failed: (error: unknown) => void,
+  source?: string,
+): void {
+  const fail = (error: unknown): void =>
+    failed(thrownOn(error, (event as Trigger).type, source));
+  try {
+    onRejection(listener(event), fail);
+  } catch (error) {
+    fail(error);
+  }
+}
+
+export function triggerOf(error: unknown): Trigger | undefined {
+  if (isObject(error)) return triggers.get(error);
+  return latest?.error === error ? latest?.trigger : undefined;
+}
+
+function isObject(value: unknown): value is object {
+  return Object(value) === value;
+}
