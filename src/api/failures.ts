@@ -3,6 +3,9 @@
  *
  * @module
  */
+import { triggerOf } from "../otp/triggers.ts";
+import { chainOf, framesOf, reasonOf } from "../protocol/reason.ts";
+import type { Finding } from "./problems.ts";
 
 export interface Failure {
   readonly error: unknown;
@@ -10,8 +13,8 @@ export interface Failure {
   readonly type?: string;
   /** How often this timer or work has failed in a row. */
   readonly attempt?: number | undefined;
-  /** Whether the stored state can't be opened. */
-  readonly isUnreadable?: boolean;
+  /** What has become of a stored actor's failure, such as `retry`, `parked` or `unreadable`. */
+  readonly fate?: string | undefined;
 }
 
 /** By event. */
@@ -23,4 +26,66 @@ export function withFailure<const Event extends object>(
 ): Event {
   if (failure) failures.set(event, failure);
   return event;
+}
+
+/** Frames of the runtime, and of packages in `node_modules`, in Deno's cache or on JSR. */
+const foreign =
+  /[ (](node|ext|bun|native|unknown):|node_modules|\/npm\/.*\/\d+\.\d+\.\d+|\/\/jsr\.io\//;
+
+/** Where Rookery's sources are, unless it runs from a bundle. */
+const ownRoot = /([^ (]+\/)src\/api\/failures\.ts/
+  .exec(framesOf(new Error())[0] ?? "")?.[1];
+
+function isOfProgram(frame: string): boolean {
+  const isOwn = ownRoot !== undefined &&
+    (frame.includes(`${ownRoot}src/`) || frame.includes(`${ownRoot}actors/`));
+  return /:\d+\)?$/.test(frame) && !isOwn && !foreign.test(frame);
+}
+
+/**
+ * The program's frames in the innermost cause that has any, or else all frames. The first line also names the event. Each
+ * place has a lane, so that refused input hides no bug, not even one in the same machine.
+ */
+export function placeOf(
+  failure: Failure | undefined,
+): Pick<Finding, "stack" | "lane"> {
+  const chain = chainOf(failure?.error).toReversed();
+  const stacks = chain.map(framesOf);
+  const ofProgram = stacks.map((frames) => frames.filter(isOfProgram));
+  const [first = "", ...rest] =
+    [...ofProgram, ...stacks].find((frames) => frames.length > 0) ?? [];
+  const { type, source } = chain.map(triggerOf).find(Boolean) ?? {};
+  const event = [type && `on "${type}"`, source && `from ${source}`].filter(
+    Boolean,
+  ).join(" ");
+  const head = [first, event && reasonOf(event)].filter(Boolean).join(", ");
+  return {
+    stack: head === "" ? [] : [head, ...rest],
+    lane: (failure?.type ?? "") + first,
+  };
+}
+
+/** Whether the error is of a class that isn't built in, as those are with which a program refuses a request. */
+export function isDeliberate(error: unknown): boolean {
+  return error instanceof Error && !(error.constructor.name in globalThis);
+}
+
+/** An error of the program for which no event is published, since its caller gets it. */
+export function refusedEvent(actor: string, failure: Failure): Finding {
+  return {
+    kind: "code_failed",
+    subject: actor,
+    text: `keeps running after an error: ${reasonOf(failure.error)}`,
+    ...placeOf(failure),
+  };
+}
+
+/** The states of a type can't be read or written, although the store works. Its actors try again within a minute. */
+export function unusableStates(type: string): Finding {
+  return {
+    kind: "work_failing",
+    subject: `actors of ${type}`,
+    text: "their stored states can't be used. Other warnings say why",
+    holdsMs: 60_000,
+  };
 }

@@ -6,7 +6,7 @@
  * @module
  */
 import { AgeMap } from "../protocol/age_map.ts";
-import { oneLine } from "../protocol/reason.ts";
+import { oneLine, withoutMiddle } from "../protocol/reason.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
 
 const minuteMs = 60_000;
@@ -32,6 +32,7 @@ export const criticalAfterMs = {
   calls_unanswered: lastingMs,
   work_failing: lastingMs,
   queue_stalled: lastingMs,
+  type_unhosted: lastingMs,
   discovery_refused: Infinity,
   node_unreachable: Infinity,
   peer_refused: Infinity,
@@ -44,7 +45,12 @@ export type Kind = keyof typeof criticalAfterMs;
 
 /** For all lanes together, though each may write its first three. Other hosts can announce any number of nodes that don't exist. */
 export const linesPerMinuteMax = 20;
-const rowsMax = 32;
+
+/** Rows of a lane. */
+export const rowsMax = 32;
+
+/** Strangers can choose parts of a subject or text. */
+const charsMax = 2_000;
 
 /** Members whose harm a row times. For one more, the least recent is forgotten. */
 const membersMax = 4_096;
@@ -67,13 +73,23 @@ export interface Finding {
   readonly lane?: string;
   /** Whom it harms. It is critical only if it lasts for one of them, so restarts of one after another aren't. */
   readonly members?: readonly string[];
+  /** Its first line is written each time, and the others only now and then. */
   readonly stack?: readonly string[];
   readonly count?: number;
   /** For how long it is known to go on: until the next attempt, or with Infinity until `end`. */
   readonly holdsMs?: number;
   /** For how long it is normal, and isn't shown. */
   readonly graceMs?: number;
+  /** Whether it has gone on since its previous sign, even after a long pause. */
+  readonly continues?: boolean;
+  /** Whether somebody may have wanted it, so that it never becomes critical. */
+  readonly isIntended?: boolean;
+  /** Whether no event reports it. */
+  readonly isDetected?: boolean;
 }
+
+/** Gets each line of the log, and the problem if the line describes one. */
+export type WriteProblem = (line: string, finding?: Finding) => void;
 
 export interface CurrentProblem extends Finding {
   readonly severity: "critical" | "warning";
@@ -84,7 +100,8 @@ export interface CurrentProblem extends Finding {
 interface Row {
   finding: Finding;
   sinceMs: number;
-  seenAtMs: number;
+  /** Until when it is known to go on. */
+  untilMs: number;
   /** The end of the latest long pause. */
   resumedAtMs?: number;
   /** For each member, its latest signs without such a pause. */
@@ -99,42 +116,9 @@ class Lane {
   minuteAtMs = -Infinity;
   lines = 0;
   stackAtMs = -Infinity;
-}
 
-export class Problems {
-  readonly #kinds = new Map<Kind, Map<string, Lane>>();
-  readonly #nowMs: () => number;
-  readonly #write: ((line: string) => void) | undefined;
-  #minuteAtMs = -Infinity;
-  #lines = 0;
-
-  constructor(nowMs: () => number, write?: (line: string) => void) {
-    this.#nowMs = nowMs;
-    this.#write = write;
-  }
-
-  raise(finding: Finding): void {
-    const { kind, subject, id = subject, lane: name = "", count = 1 } = finding;
-    const lanes = getOrInsert(this.#kinds, kind, () => new Map<string, Lane>());
-    const nowMs = this.#nowMs();
-    if (!lanes.has(name) && lanes.size >= lanesMax) {
-      for (const [other, { rows }] of lanes) {
-        if (!rows.values().some((it) => isCurrent(it, nowMs))) {
-          lanes.delete(other);
-        }
-      }
-    }
-    const fits = lanes.has(name) || lanes.size < lanesMax;
-    const lane = getOrInsert(lanes, fits ? name : "", () => new Lane());
-    const { rows } = lane, known = rows.get(id);
-    if (known && nowMs - lastMs(known, nowMs) > gapMsMax) {
-      known.resumedAtMs = nowMs;
-    }
-    const row = known && isCurrent(known, nowMs)
-      ? known
-      : { ...known, finding, sinceMs: nowMs, seenAtMs: nowMs, count: 0 };
-    Object.assign(row, { finding, seenAtMs: nowMs, count: row.count + count });
-    for (const member of finding.members ?? []) noteHarm(row, member, nowMs);
+  put(id: string, row: Row, nowMs: number): void {
+    const { rows } = this;
     rows.delete(id);
     if (rows.size >= rowsMax) {
       // The oldest stays, or a problem with very many subjects would never be seen to last.
@@ -143,16 +127,43 @@ export class Problems {
       rows.delete(rows.keys().find((key) => rows.get(key) !== oldest)!);
     }
     rows.set(id, row);
+  }
+}
+
+export class Problems {
+  readonly #kinds = new Map<Kind, Map<string, Lane>>();
+  readonly #nowMs: () => number;
+  readonly #write: WriteProblem | undefined;
+  #minuteAtMs = -Infinity;
+  #lines = 0;
+
+  constructor(nowMs: () => number, write?: WriteProblem) {
+    this.#nowMs = nowMs;
+    this.#write = write;
+  }
+
+  raise(given: Finding): void {
+    const subject = withoutMiddle(given.subject, charsMax);
+    const id = withoutMiddle(given.id ?? subject, charsMax);
+    const text = withoutMiddle(given.text, charsMax);
+    const finding = { ...given, subject, id, text }, nowMs = this.#nowMs();
+    const lane = this.#laneOf(finding, nowMs);
+    const row = withSign(lane.rows.get(id), finding, nowMs);
+    lane.put(id, row, nowMs);
     this.#tell(lane, row);
   }
 
   /** Ends the problems of a kind whose subjects match. Writes `text` for those that were written. */
-  end(kind: Kind, matches: (subject: string) => boolean, text?: string): void {
-    for (const lane of this.#kinds.get(kind)?.values() ?? []) {
-      for (const [id, { finding: { subject }, written }] of lane.rows) {
-        if (!matches(subject)) continue;
+  end(
+    kind: Kind,
+    matches: (subject: string, lane: string) => boolean,
+    text?: string,
+  ): void {
+    for (const [name, lane] of this.#kinds.get(kind) ?? []) {
+      for (const [id, { finding, written }] of lane.rows) {
+        if (!matches(finding.subject, name)) continue;
         lane.rows.delete(id);
-        if (written && text && this.#mayWrite(lane)) this.#line(subject, text);
+        if (written && text && this.#mayWrite(lane)) this.#line(finding, text);
       }
     }
   }
@@ -176,6 +187,18 @@ export class Problems {
     );
   }
 
+  #laneOf({ kind, lane: name = "" }: Finding, nowMs: number): Lane {
+    const lanes = getOrInsert(this.#kinds, kind, () => new Map<string, Lane>());
+    const fits = (): boolean => lanes.has(name) || lanes.size < lanesMax;
+    for (const [other, { rows }] of lanes) {
+      if (fits()) break;
+      if (!rows.values().some((it) => isCurrent(it, nowMs))) {
+        lanes.delete(other);
+      }
+    }
+    return getOrInsert(lanes, fits() ? name : "", () => new Lane());
+  }
+
   #current(): readonly (readonly [Lane, Row])[] {
     const nowMs = this.#nowMs();
     return [...this.#kinds.values()].flatMap((lanes) => [...lanes.values()])
@@ -187,7 +210,7 @@ export class Problems {
 
   #tell(lane: Lane, row: Row): void {
     const { finding, written, sinceMs, count } = row, nowMs = this.#nowMs();
-    const { subject, text, stack = [], graceMs = 0 } = finding;
+    const { text, stack = [], graceMs = 0 } = finding;
     const untilMs = lastMs(row, nowMs), isKnown = written?.text === text;
     if (!this.#write || untilMs - sinceMs < graceMs) return;
     if (isKnown) {
@@ -199,11 +222,12 @@ export class Problems {
     row.written = { text, atMs: nowMs };
     const minutes = Math.round((nowMs - sinceMs) / minuteMs);
     const age = ` (${count > 1 ? `${count} times in` : "for"} ${minutes} min)`;
-    this.#line(subject, isKnown && minutes > 0 ? text + age : text);
-    if (stack.length === 0 || nowMs - lane.stackAtMs < repeatAfterMs) return;
-    // The errors in the shared lane come from different places.
-    if (lane !== this.#kinds.get(finding.kind)!.get("")) lane.stackAtMs = nowMs;
-    for (const frame of stack) this.#write(`    ${frame}`);
+    this.#line(finding, isKnown && minutes > 0 ? text + age : text);
+    const isWhole = nowMs - lane.stackAtMs >= repeatAfterMs;
+    if (isWhole && stack.length > 0) lane.stackAtMs = nowMs;
+    for (const frame of isWhole ? stack : stack.slice(0, 1)) {
+      this.#write(`    ${frame}`);
+    }
   }
 
   #mayWrite(lane: Lane): boolean {
@@ -220,23 +244,45 @@ export class Problems {
     return ++lane.lines <= 3 || this.#lines < linesPerMinuteMax;
   }
 
-  #line(subject: string, text: string): void {
-    this.#write?.(oneLine(`rookery: ${subject}: ${text}`));
+  #line(finding: Finding, text: string): void {
+    this.#write?.(oneLine(`rookery: ${finding.subject}: ${text}`), finding);
   }
 }
 
 /** The latest time at which the problem is known to have existed. */
-function lastMs({ finding, seenAtMs }: Row, nowMs: number): number {
-  return Math.min(nowMs, seenAtMs + (finding.holdsMs ?? 0));
+function lastMs({ untilMs }: Row, nowMs: number): number {
+  return Math.min(nowMs, untilMs);
 }
 
-function noteHarm(row: Row, member: string, nowMs: number): void {
-  const spell = (row.spells ??= new AgeMap(membersMax)).get(member);
-  const goesOn = spell && nowMs - spell.untilMs <= gapMsMax;
-  row.spells.set(member, {
-    fromMs: goesOn ? spell.fromMs : nowMs,
-    untilMs: nowMs,
-  });
+/** Adds a sign to its row, or begins the row anew if that has faded. */
+function withSign(
+  known: Row | undefined,
+  finding: Finding,
+  nowMs: number,
+): Row {
+  const { count = 1, holdsMs = 0, members, continues, isIntended } = finding;
+  const row = known && isCurrent(known, nowMs)
+    ? known
+    : { ...known, finding, sinceMs: nowMs, untilMs: nowMs, count: 0 };
+  const hasPaused = !continues && nowMs - lastMs(row, nowMs) > gapMsMax;
+  if (hasPaused || isIntended) row.resumedAtMs = nowMs;
+  row.finding = finding;
+  row.count += count;
+  row.untilMs = Math.max(row.untilMs, nowMs + holdsMs);
+  if (members) noteHarm(row, members, nowMs);
+  return row;
+}
+
+function noteHarm(row: Row, members: readonly string[], nowMs: number): void {
+  const spells = row.spells ??= new AgeMap(membersMax);
+  for (const member of members) {
+    const spell = spells.get(member);
+    const goesOn = spell && nowMs - spell.untilMs <= gapMsMax;
+    spells.set(member, {
+      fromMs: goesOn ? spell.fromMs : nowMs,
+      untilMs: nowMs,
+    });
+  }
 }
 
 /** For how long the problem has gone on without a long pause; if it has members, for the worst off. */

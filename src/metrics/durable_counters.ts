@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Finding } from "../api/problems.ts";
 import type { Clock } from "../ports/world.ts";
 import { gauge } from "./node_samples.ts";
 import {
@@ -33,12 +34,15 @@ export interface DurableSource {
   running(): ReadonlyMap<string, number>;
   /** For how long each queue has stood still, in ms. */
   standing(): readonly (readonly [string, number])[];
+  /** The types whose actors are overdue, and that no process hosts. */
+  unhosted(): readonly string[];
   census(): Promise<readonly TypeCensus[]>;
 }
 
 export class DurableCounters {
   source: DurableSource | undefined;
   onAsk?: (type: string, failure: string | undefined) => void;
+  onProblem?: (finding: Finding) => void;
   onCensus?: (census: readonly TypeCensus[]) => void;
   readonly lateness: Histogram = new Histogram({
     name: "rookery_timer_lateness_seconds",

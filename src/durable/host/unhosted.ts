@@ -28,10 +28,16 @@ export class Unhosted {
   readonly #parts: UnhostedParts;
   readonly #reported = new Set<string>();
   #hostedBefore: readonly string[] = [];
+  #overdue: readonly string[] = [];
   #checkAtMs: number | undefined;
 
   constructor(parts: UnhostedParts) {
     this.#parts = parts;
+  }
+
+  /** The types that were overdue at the latest check, and still have no host. */
+  get types(): readonly string[] {
+    return this.#overdue.filter((type) => !this.#parts.hosted().includes(type));
   }
 
   /** Returns the time until the next call, in ms. */
@@ -51,15 +57,22 @@ export class Unhosted {
         `No node on this store hosts the type "${type}", so the timers, work and events of ${id} and others of that type wait. Host it under that name, or delete its actors. See "Renaming a type" in docs/reference/maintenance.md`,
       );
     }
+    if (this.#reported.size > 0) {
+      const ids = await this.#dueWithin(-OVERDUE_MS, []);
+      this.#overdue = [...new Set(ids.map((id) => partsOf(id)[0]))];
+    } else this.#overdue = [];
     const ms = lullMs();
     const isCalm = ms > CHECK_MS && (await this.#dueWithin(ms)).length === 0;
     return isCalm ? ms : CHECK_MS;
   }
 
-  async #dueWithin(ms: number): Promise<readonly string[]> {
+  async #dueWithin(
+    ms: number,
+    ignored: Iterable<string> = this.#reported,
+  ): Promise<readonly string[]> {
     const { clock, access: { store }, hosted } = this.#parts;
     if (!hasSurveys(store)) return [];
-    const except = [...new Set([...hosted(), ...this.#reported])]
+    const except = [...new Set([...hosted(), ...ignored])]
       .flatMap((type) => [type, CREATIONS + type]);
     const found = await store.findOverdue(
       Math.floor(clock.wallMs() + ms),

@@ -1,0 +1,96 @@
+/**
+ * Finds out whether a node is alone although its settings name others. With multicast, it may well be the only one.
+ *
+ * @module
+ */
+import type { NodeEvent } from "../api/events.ts";
+import type { Node } from "../api/node.ts";
+import type { Finding } from "../api/problems.ts";
+import { seedAdvice } from "../protocol/overlay/seed_advice.ts";
+
+/** Time for which being alone is normal, in ms. */
+const graceMs = 30_000;
+
+/** Most names in a text. */
+const namesMax = 3;
+
+export interface Cluster {
+  readonly downAfterMs: number;
+  expected(): { nodes: readonly string[]; failing: readonly string[] };
+  isAlone(expected: readonly string[]): boolean;
+}
+
+export class Company {
+  /** Whether another node or member has ever been there. */
+  hasMetOthers = false;
+  /** The subjects whose latest departure was orderly: the other node was stopped, and not cut off. */
+  readonly #left = new Set<string>();
+
+  note(event: NodeEvent): void {
+    switch (event.type) {
+      case "node_up":
+      case "peer_alive":
+      case "member_in":
+        this.hasMetOthers = true;
+        return;
+      case "node_down":
+        return this.#departed("cluster", event.reason === "connection_closed");
+      case "connect_node_error":
+        if (event.detail === "wrong_cookie") this.#left.delete("cluster");
+        return;
+      case "member_out":
+      case "member_quarantine":
+      case "member_unreachable":
+        if (event.local) return;
+        return this.#departed(
+          `overlay ${event.overlay}`,
+          event.type === "member_out",
+        );
+      case "overlay_stopped":
+        this.#left.delete(`overlay ${event.overlay}`);
+    }
+  }
+
+  *missing(
+    overlays: Node["overlays"],
+    cluster: Cluster | undefined,
+  ): Generator<Omit<Finding, "kind">, void, void> {
+    const { nodes = [], failing = [] } = cluster?.expected() ?? {};
+    const expected = [...nodes, ...failing];
+    if (expected.length > 0 && cluster?.isAlone(expected)) {
+      const names = expected.sort().slice(0, namesMax).join(", ");
+      const text =
+        `this node is alone, and can't reach ${names}. Check the network and distribution.connect`;
+      const isIntended = this.#left.has("cluster") && failing.length === 0;
+      yield { subject: "cluster", text, graceMs, isIntended };
+    }
+    for (const name of overlays.names()) {
+      const subject = `overlay ${name}`, text = silentSeeds(overlays, name);
+      if (!text) continue;
+      yield { subject, text, graceMs, isIntended: this.#left.has(subject) };
+    }
+  }
+
+  #departed(subject: string, isOrderly: boolean): void {
+    if (isOrderly) this.#left.add(subject);
+    else this.#left.delete(subject);
+  }
+}
+
+function silentSeeds(
+  overlays: Node["overlays"],
+  name: string,
+): string | undefined {
+  const settings = overlays.settings(name);
+  if (settings.multicast) return undefined;
+  const { racks, rack_name, ip, ip_hint, port } = settings;
+  const seeds = racks[rack_name]?.filter((it) => it !== ip && it !== ip_hint);
+  // Without a definite address, one of the seeds may be this node.
+  const isVague = !ip_hint && (settings.iface || /^[0.:]*$/.test(ip ?? ""));
+  if (
+    !seeds || seeds.length <= (isVague ? 1 : 0) ||
+    overlays.members(name).some((it) => !it.local && it.state === "reachable")
+  ) return undefined;
+  const advice = seedAdvice(seeds.slice(0, namesMax), port);
+  return `no other node answers, so events reach none. ${advice}`;
+}
