@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { seedAdvice } from "../protocol/overlay/seed_advice.ts";
 import { codecOf } from "../overlays/codec.ts";
 import { groupSocket, ownSocket } from "../overlays/tree.ts";
 import { withZone } from "../protocol/overlay/interface.ts";
@@ -60,8 +61,10 @@ export async function checkOverlay(
     found.push({ ...member, isOnThisHost: own.ok });
   }
   const addresses = new Set(found.map(({ address }) => address));
+  const seeds = settings.racks[settings.rack_name] ?? [];
   return {
     ...nothing,
+    ...!settings.multicast && { advice: seedAdvice(seeds, settings.port) },
     members: found,
     undecryptable: [...undecryptable].filter((address) =>
       !addresses.has(address)

@@ -33,26 +33,29 @@ interface ClientSpec<Options extends ClientOptions> {
   readonly example: string;
   /** Adds the command's own arguments and options. */
   readonly shape?: (command: Command) => Command;
+  /** For the help, a further exit code that `action` may return. */
+  readonly ownCode?: string;
   readonly action: (
     client: RestClient,
     args: readonly (string | readonly string[] | undefined)[],
     options: Options,
-  ) => Promise<void>;
+  ) => Promise<number | void>;
 }
 
 const codesText =
-  "Exit codes: 0 success, 1 the node refused the request, 2 usage error,\n3 the node is unreachable.";
+  "Exit codes: 0 success, 1 the node refused the request, 2 usage error,\n3 the node is unreachable";
 
 export function addClientCommand<Options extends ClientOptions>(
   { program, setExitCode, send, findNodes }: ClientSetting,
   spec: ClientSpec<Options>,
 ): void {
+  const codes = spec.ownCode ? `${codesText}, ${spec.ownCode}` : codesText;
   const command = program.command(spec.name)
     .description(spec.description)
     .summary(spec.summary ?? "")
     .addHelpText(
       "after",
-      `\n${codesText}\n\nExample:\n  ${invocation()} ${spec.example}\n`,
+      `\n${codes}.\n\nExample:\n  ${invocation()} ${spec.example}\n`,
     );
   const shaped = spec.shape?.(command) ?? command;
   withClientOptions(shaped).action(async (...parsed: unknown[]) => {
@@ -61,8 +64,7 @@ export function addClientCommand<Options extends ClientOptions>(
     const options = parsed.at(-2) as Options;
     try {
       const client = await clientOf(options, send, findNodes);
-      await spec.action(client, args, options);
-      setExitCode(0);
+      setExitCode(await spec.action(client, args, options) ?? 0);
     } catch (error) {
       if (!(error instanceof ClientError)) throw error;
       for (const line of error.message.split("\n")) {

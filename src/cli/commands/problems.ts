@@ -1,19 +1,23 @@
 /**
- * `rookery problems`: prints a node's current problems.
+ * `rookery problems`: prints a node's current problems. The doctor prints them too.
  *
  * @module
  */
 import * as v from "valibot";
+import type { Finding } from "../../protocol/doctor/finding.ts";
 import { printable } from "../../protocol/reason.ts";
 import {
   addClientCommand,
   answerOf,
   type ClientSetting,
 } from "../client/command.ts";
+import { clientOf, type ClientOptions } from "../client/options.ts";
+import { clientCodes, ClientError, type RestClient } from "../client/rest.ts";
 import { printJson } from "../options/json.ts";
 
 const answer = v.object({
   problems: v.array(v.looseObject({
+    kind: v.string(),
     severity: v.string(),
     subject: v.string(),
     text: v.string(),
@@ -23,20 +27,76 @@ const answer = v.object({
   })),
 });
 
+type Problem = v.InferOutput<typeof answer>["problems"][number];
+
+const criticalCode = 4;
+const runbooks = "docs/reference/problems.md";
+
 export function addProblems(setting: ClientSetting): void {
   addClientCommand(setting, {
     name: "problems",
     description: "Show what is wrong with a node",
     example: "problems",
-    async action(client, _, { json = false }) {
-      const { problems } = answerOf(answer, await client.get("/v1/problems"));
-      if (json) return printJson(problems);
-      if (problems.length === 0) console.log("No known problems");
-      for (const { severity, subject, text, stack = [], ...it } of problems) {
-        const age = `${it.count}× since ${new Date(it.since_ms).toJSON()}`;
-        const lines = [`${severity}: ${subject}: ${text} (${age})`, ...stack];
-        console.log(lines.map(printable).join("\n    "));
-      }
+    ownCode: `${criticalCode} a problem is critical`,
+    async action(client, _, { json = false }): Promise<number> {
+      const problems = await problemsOf(client);
+      if (json) printJson(problems);
+      else console.log(problems.map(textOf).join("\n") || "No known problems");
+      return problems.some(isCritical) ? criticalCode : 0;
     },
   });
+}
+
+/** For the doctor: the problems of the node at `--url`, or else of the user's nodes on this host. */
+export async function problemFindings(
+  options: ClientOptions,
+  { send, findNodes }: ClientSetting,
+): Promise<readonly Finding[]> {
+  const isNamed = options.url !== undefined;
+  const nodes = isNamed ? [{ url: options.url! }] : await findNodes();
+  const found = await Promise.all(
+    nodes.map(async ({ url }): Promise<Finding[]> => {
+      const client = await clientOf({ ...options, url }, send, findNodes);
+      try {
+        return (await problemsOf(client)).map((problem) => ({
+          level: isCritical(problem) ? "error" : "hint",
+          code: problem.kind,
+          message: `${client.origin}: ${problem.subject}: ${problem.text}`,
+          advice: `See ${runbooks}#${problem.kind}`,
+        }));
+      } catch (error) {
+        if (!(error instanceof ClientError)) throw error;
+        // Killed nodes leave their files behind.
+        if (!isNamed && error.code === clientCodes.unreachable) return [];
+        return [{
+          level: isNamed ? "error" : "hint",
+          code: "problems_unknown",
+          message: `Cannot read the problems of ${url}: ${error.message}`,
+          advice:
+            "Check the credentials, and that it runs Rookery 0.7 or later",
+        }];
+      }
+    }),
+  );
+  return found.flat();
+}
+
+async function problemsOf(client: RestClient): Promise<readonly Problem[]> {
+  return answerOf(answer, await client.get("/v1/problems")).problems;
+}
+
+function isCritical({ severity }: Problem): boolean {
+  return severity === "critical";
+}
+
+function textOf(problem: Problem): string {
+  const { severity, kind, subject, text, count, stack = [] } = problem;
+  const times = count > 1 ? `${count} times ` : "";
+  return [
+    `${severity}: ${subject}: ${text}`,
+    ...stack,
+    `${times}since ${
+      new Date(problem.since_ms).toJSON()
+    }; see ${runbooks}#${kind}`,
+  ].map(printable).join("\n    ");
 }

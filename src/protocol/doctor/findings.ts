@@ -33,6 +33,8 @@ export interface Examination {
   readonly overlays: readonly OverlayCheck[];
   readonly epmds: readonly EpmdCheck[];
   readonly connections: readonly ConnectionCheck[];
+  /** What running nodes report about themselves. */
+  readonly problems?: readonly Finding[];
 }
 
 /** Returns errors first, then hints. */
@@ -54,6 +56,7 @@ export function findingsOf(examination: Examination): readonly Finding[] {
     ...overlays.flatMap(overlayFindings),
     ...epmds.map(epmdFinding),
     ...connections.flatMap(connectionFindings),
+    ...examination.problems ?? [],
   ];
   return findings.toSorted((a, b) => rank[a.level] - rank[b.level]);
 }

@@ -14,6 +14,8 @@ export interface OverlayCheck {
   readonly seconds: number;
   /** Why the overlay's socket could not be opened. */
   readonly failure?: { readonly reason: string; readonly message: string };
+  /** What to do if nobody is found, where multicast is not the cause. */
+  readonly advice?: string;
   readonly members: readonly MemberCheck[];
   /** Addresses that sent packets with another key. */
   readonly undecryptable: readonly string[];
@@ -63,7 +65,7 @@ export function overlayFindings(check: OverlayCheck): readonly Finding[] {
     level: "error",
     code: "no_members",
     message: `Overlay ${name}: no ${who} found within ${seconds} s`,
-    advice:
+    advice: check.advice ??
       "Check that another node with this overlay is running, that both use the same group and port, and that no firewall blocks multicast between them. With several networks or a VPN, set multicast.local_iface_address",
   }];
 }
