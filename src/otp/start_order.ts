@@ -43,7 +43,7 @@ interface Sibling {
   readonly options: object;
 }
 
-/** Parents of a child that has crashed for want of what a later sibling spawns. They compute all snapshots first. */
+/** Parents of a child that crashed because a later sibling had not spawned an actor yet. They compute all snapshots first. */
 const eager = new WeakSet<AnyRef>();
 
 /** Calls `created` for each sibling before the first one starts. */
@@ -58,7 +58,9 @@ export function startInOrder(
       : createActor(logic as AnyActorLogic, options)
   );
   children.forEach(created);
-  const missed: string[] = [], lacked: string[] = [];
+  /** The ids that the starting child has not found, and those that crashed children have not. */
+  const missed: string[] = [];
+  const lacked: string[] = [];
   const exists = (id: string): boolean => !!parent.system.get(id);
   const undo = offerDeclaredIds(children.slice(1), missed);
   try {
@@ -92,7 +94,9 @@ function offerDeclaredIds(
   system.get = (id): unknown => {
     const parent = parents.get(id);
     if (parent && snapshotOf(parent) === postponed) parent.getSnapshot();
-    return get(id) ?? void missed.push(id);
+    const found = get(id);
+    if (!found) missed.push(id);
+    return found;
   };
   return () => void (system.get = get);
 }

@@ -111,3 +111,55 @@ for (
     stop();
   });
 }
+
+/** Its `context` spawns the actor `log`. */
+const services = (onContext = () => {}) => ({
+  id: "services",
+  logic: createMachine({
+    context: ({ spawn }) => {
+      onContext();
+      return { log: spawn(fromCallback(() => {}), { systemId: "log" }) };
+    },
+  }),
+});
+
+Deno.test("a child that crashes without what a later sibling spawns finds it after its restart", () => {
+  for (
+    const strategy of ["one_for_one", "one_for_all", "rest_for_one"] as const
+  ) {
+    for (const isNested of [false, true]) {
+      let starts = 0;
+      const logic = fromCallback(({ system }) => {
+        system.get("log").send({ type: "ready" });
+        starts++;
+      });
+      const sensor = { id: "sensor", logic };
+      const sensors = {
+        id: "sensors",
+        logic: supervisor({ id: "sensors", strategy, children: [sensor] }),
+      };
+      const children = [isNested ? sensors : sensor, services()];
+      const tree = startTree(supervisor({ id: "app", strategy, children }));
+      assert.equal(starts, 1, `${strategy}, nested: ${isNested}`);
+      tree.stop();
+    }
+  }
+});
+
+Deno.test("a tolerated lookup and an unrelated crash leave the order of contexts as it is", () => {
+  for (const [id, crashes] of [["log", 0], ["metrics", 1]] as const) {
+    let attempts = 0;
+    const seen: number[] = [];
+    const logic = fromCallback(({ system }) => {
+      system.get(id)?.send({ type: "opening" });
+      if (++attempts <= crashes) throw new Error("locked");
+    });
+    const children = [{ id: "db", logic }, services(() => seen.push(attempts))];
+    const tree = startTree(
+      supervisor({ id: "app", strategy: "rest_for_one", children }),
+    );
+    crash(childOf(tree.root, "db")!, new Error("reset"));
+    assert.deepEqual(seen, crashes ? [1, 2, 3] : [1, 2]);
+    tree.stop();
+  }
+});
