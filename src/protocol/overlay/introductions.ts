@@ -76,7 +76,13 @@ export class Introductions {
   /** Some of the nodes that are known only through others. */
   #indirect(): readonly Endpoint[] {
     const members = this.#state.envelopes.indirect();
-    return this.#some(members.map(({ endpoint }) => endpoint));
+    const { port } = this.#state.settings;
+    // A router that has changed a node's source port may forward only the overlay's port to it.
+    return this.#some(
+      members.flatMap(({ endpoint }) =>
+        endpoint.port === port ? [endpoint] : [endpoint, { ...endpoint, port }]
+      ),
+    );
   }
 
   /** Handles the answer to one of our digests, with the members that it has reported. */

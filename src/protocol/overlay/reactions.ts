@@ -56,10 +56,9 @@ export class Reactions {
     if (isLate) return nothing;
     // Streams have windows instead of rate limits.
     if (trailer && digest.type === "digestForwardedAck") {
-      // Only a multicast node has another port for its clients.
-      const isOfGroup = side === "group" ||
-        kind === "remote" && trailer.clientPort !== from.port;
-      if (isOfGroup && this.#isStray(trailer)) return nothing;
+      if (kind === "remote" && this.#isStray(trailer, side, from)) {
+        return nothing;
+      }
       return this.#frames(digest, trailer, side, from, nowMs);
     }
     // Clients on this host are exempt: they could harm it in worse ways.
@@ -130,9 +129,16 @@ export class Reactions {
   }
 
   /** Whether frames may be for another group. Unicast reaches any one of the sockets that share a port. */
-  #isStray({ isDirect, session, frames }: Trailer): boolean {
-    const { streams } = this.#state;
+  #isStray(
+    { isDirect, session, clientPort, frames }: Trailer,
+    side: Side,
+    { port }: Endpoint,
+  ): boolean {
+    const { streams, settings } = this.#state;
     if (!isDirect || streams.directory.link(session)) return false;
+    // A multicast node sends from the shared port, and has another for its clients.
+    const isFromMulticast = port === settings.port && clientPort !== port;
+    if (side !== "group" && !isFromMulticast) return false;
     return !frames.some((it) => "to" in it && it.to === streams.session);
   }
 
@@ -170,9 +176,9 @@ export class Reactions {
     const kind = kindOf(side, from);
     const isOnOverlayPort = side === "overlay_port";
     const origin = { address: from.address, kind, isOnOverlayPort };
-    // A router may have changed the port. Only gossiperl's programs may listen on another than they send from.
-    const isRouted = trailer && side === "unicast" && kind === "remote";
-    const sender = isRouted ? { ...digest, port: from.port } : digest;
+    // NAT may have changed the port. Only a program without trailers may listen on a port that it doesn't send from.
+    const usesSourcePort = trailer && side === "unicast" && kind === "remote";
+    const sender = usesSourcePort ? { ...digest, port: from.port } : digest;
     const result = registry.receive(sender, origin, nowMs, trailer?.session);
     if (result.refusal === "own_name") {
       if (side !== "group") return nothing;

@@ -70,8 +70,8 @@ export class Link {
   relayedAtMs: number = -Infinity;
   /** The segments that were passed from this node to each local client. */
   readonly #passed = new WeakMap<Link, ReplayWindow>();
-  /** The address that identifies a node without a name, and when it was last heard there, in ms. */
-  #home: { readonly address: string; heardAtMs: number };
+  /** The endpoint that identifies a node without a name, and when it was last heard there, in ms. */
+  #home: { readonly endpoint: Endpoint; heardAtMs: number };
 
   constructor(member: MemberRecord, trailer: Trailer, nowMs: number) {
     this.session = trailer.session;
@@ -81,7 +81,7 @@ export class Link {
     this.identity = identityOf(member, trailer);
     this.destination = destinationOf(member);
     this.heardAtMs = nowMs;
-    this.#home = { address: member.endpoint.address, heardAtMs: nowMs };
+    this.#home = { endpoint: member.endpoint, heardAtMs: nowMs };
   }
 
   get hasEnded(): boolean {
@@ -89,14 +89,16 @@ export class Link {
   }
 
   heard(member: MemberRecord, trailer: Trailer, nowMs: number): void {
-    const { address } = member.endpoint;
+    const { endpoint } = member;
+    const { address, port } = this.#home.endpoint;
+    const isHome = endpoint.address === address && endpoint.port === port;
     this.heardAtMs = nowMs;
-    if (address === this.#home.address) this.#home.heardAtMs = nowMs;
+    if (isHome) this.#home.heardAtMs = nowMs;
     else if (nowMs - this.#home.heardAtMs >= movedAfterMs) {
-      this.#home = { address, heardAtMs: nowMs };
+      this.#home = { endpoint, heardAtMs: nowMs };
       this.identity = identityOf(member, trailer);
     }
-    if (member.endpoint === this.destination.endpoint) return;
+    if (endpoint === this.destination.endpoint) return;
     this.destination = destinationOf(member);
   }
 
@@ -132,7 +134,7 @@ function destinationOf(
   return { socket, endpoint, isLoopback };
 }
 
-/** A default `member_name` changes with each start. But only one node of a host can have a given port for clients. */
+/** A default `member_name` changes with each start. But only one node of a host can have a given port for clients, and NAT gives each host its own source port. */
 function identityOf(
   { name, kind, endpoint }: MemberRecord,
   { clientPort }: Trailer,
