@@ -39,7 +39,7 @@ interface PacedSenderParts {
 export class PacedSender {
   readonly #parts: PacedSenderParts;
   readonly #waiting = new WaitingQueue<WaitingSend>(SENDS_WAITING_MAX);
-  #state: "held" | "idle" | "sending" | "stopped" = "held";
+  #state: "held" | "idle" | "sending" | "exiting" | "stopped" = "held";
   #sentThisTurn = 0;
   /** Received datagrams that no send has followed yet. */
   #unanswered = 0;
@@ -70,6 +70,16 @@ export class PacedSender {
     if (this.#state === "stopped") return;
     if (this.#waiting.push(send)) this.#dropped();
     if (this.#state === "idle") this.#next();
+    else if (this.#state === "exiting") this.hurry();
+  }
+
+  /** Sends without waiting from now on, because the process exits. Deno gets only one of these datagrams out. */
+  hurry(): void {
+    if (this.#state === "held") return;
+    this.#state = "exiting";
+    for (let send; (send = this.#waiting.take());) {
+      this.#parts.transmit(send, () => {});
+    }
   }
 
   /** Calls `done` when the queue is empty, or at once if nothing is being sent. */

@@ -142,3 +142,15 @@ Deno.test("replies to all datagrams of one turn leave in one turn", async () => 
   assert.equal(atTurns.at(-1), 50);
   sender.stop();
 });
+
+Deno.test("at an exit, a bound socket sends all datagrams without waiting", () => {
+  const { sender, transmitted } = start();
+  for (const number of numbers(0, 5)) sender.send(datagram(number));
+  sender.hurry();
+  assert.equal(transmitted.length, 0);
+  sender.start();
+  sender.hurry();
+  sender.send(datagram(5));
+  assert.deepEqual(transmitted, numbers(0, 6));
+  sender.stop();
+});

@@ -117,9 +117,7 @@ export class Router {
   /** Sends a frame to a member, if need be also through a relay. Returns whether it must take the group. */
   #sendUnicast(link: Link, frame: Frame, isUrgent: boolean): boolean {
     const { output, session: from, pages: { revision } } = this.#host;
-    // Nodes of one host share their port, and unicast reaches only one of them.
-    const isHere = link.destination.endpoint.address === this.ownAddress;
-    if (isHere && !link.isLocal && this.#host.isMulticast()) return true;
+    if (this.#takesOnlyGroup(link)) return true;
     const isInDoubt = this.#checkPath(link, isUrgent);
     const needsGroup = isInDoubt && this.#host.isMulticast();
     // Two copies of each segment would crowd a slow link.
@@ -133,6 +131,13 @@ export class Router {
       );
     }
     return needsGroup;
+  }
+
+  /** Nodes of one host share their port, and unicast reaches only one of them. A process that exits has no second try. */
+  #takesOnlyGroup({ isLocal, destination }: Link): boolean {
+    if (isLocal || !this.#host.isMulticast()) return false;
+    return destination.endpoint.address === this.ownAddress ||
+      this.#host.output.isExiting;
   }
 
   /** Returns whether unicast to a member is in doubt, and then pings it now and then. */
