@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { UdpOptions } from "../world.ts";
+import type { Endpoint, UdpOptions } from "../world.ts";
 
 export interface YieldingOptions extends UdpOptions {
   /** Whether to ask for the port if it is in use. */
@@ -13,10 +13,21 @@ export interface YieldingOptions extends UdpOptions {
   readonly giveWay?: () => void;
 }
 
+/** The options of a spare socket on another address. */
 export function spare(
   options: UdpOptions,
   address: string,
   giveWay: () => void,
 ): YieldingOptions {
   return { ...options, address, isNeeded: false, giveWay };
+}
+
+/** Whether a datagram is such a request. An overlay that needs the port ignores it, and doesn't count it as malformed. */
+export function asksForPort(
+  { address, isNeeded, giveWay }: YieldingOptions,
+  bytes: Uint8Array,
+  from: Endpoint,
+): boolean {
+  return bytes.length === 1 && from.address === address &&
+    (isNeeded || giveWay !== undefined);
 }

@@ -18,6 +18,7 @@ import type {
   UdpSocket,
 } from "../world.ts";
 import { isGroup } from "../../wire/addresses.ts";
+import { destinationIn } from "./legacy.ts";
 import { spare } from "./spare_sockets.ts";
 
 /** Addresses that get a socket. For one more, the oldest is closed. */
@@ -113,8 +114,10 @@ export class UnicastBesideGroup implements UdpNetwork {
     socket.close();
   }
 
-  #isAboutUnicast({ during, code, message }: NetworkFailure): boolean {
-    const [, destination = ""] = / to (\S+:\d+)/.exec(message) ?? [];
+  #isAboutUnicast({ during, code, message, to }: NetworkFailure): boolean {
+    const destination = to
+      ? endpointText(to.address, to.port)
+      : destinationIn(message);
     return during === "send" && code !== "too_large" &&
       this.#permitted.has(destination);
   }
