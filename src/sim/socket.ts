@@ -82,7 +82,12 @@ export class SimSocket implements UdpSocket {
     const refused = this.#host.send(this, this.#local, bytes.slice(), to);
     if (refused) {
       this.#later(() =>
-        this.#fail("send", refused, `to ${endpointText(to.address, to.port)}`)
+        this.#fail(
+          "send",
+          refused,
+          `to ${endpointText(to.address, to.port)}`,
+          to,
+        )
       );
     }
   }
@@ -172,11 +177,13 @@ export class SimSocket implements UdpSocket {
     during: NetworkFailure["during"],
     code: NetworkFailureCode,
     what: string,
+    to?: Endpoint,
   ): void {
     this.#handlers.failed({
       during,
       code,
       message: `Cannot ${during} ${what}: ${code} (simulated)`,
+      ...to && { to },
     });
   }
 
