@@ -1,19 +1,23 @@
 /**
  * Follows the members of a group and their snapshots, for `fromGroup`.
  *
+ * - A member's snapshots come after a list that has it, and before the list that it has left.
+ * - Only the latest list, and the latest snapshot of each member, wait for the machine.
+ * - A durable machine gets no further batch until it has taken the last one from its mailbox.
+ *
  * @module
  */
 import type { EventObject, Subscription } from "xstate";
 import { ActorError } from "../../api/actor_error.ts";
 import type { Member } from "../../api/actors.ts";
-import { homeOf, homes, onTaken } from "../../api/home.ts";
+import { type Home, homeOf, homes, onTaken } from "../../api/home.ts";
 import type { AnyRef } from "../../otp/mod.ts";
 import type { GroupEvent } from "../../api/overlay.ts";
 
 type AnyMember = Member<EventObject>;
 
 /** After these errors, the member leaves the group. */
-const ends = ["noproc", "exit", "noconnection", "stopped"];
+const endCodes = ["noproc", "exit", "noconnection", "stopped"];
 
 const retryMs = 1_000;
 
@@ -23,94 +27,132 @@ export function followGroup(
   group: string,
   send: (event: GroupEvent) => void,
 ): () => void {
-  const home = homeOf(self, `group ${group}`),
-    isDurable = homes.has(self.system);
-  const { clock, failed } = home, changes = home.group!(group).changes();
-  const watched = new Map<AnyMember, Subscription>();
-  const unsent = new Map<AnyMember, unknown>();
-  let listed: readonly AnyMember[] = [], isListDue = false;
-  /** The last event that a durable machine has not taken yet. */
-  let awaited: GroupEvent | undefined;
-  let timer: unknown, isOpen = true;
+  const feed = new GroupFeed(self, group, send);
+  return () => feed.stop();
+}
+
+class GroupFeed {
+  readonly #home: Home;
+  readonly #group: string;
+  readonly #send: (event: GroupEvent) => void;
+  readonly #isDurable: boolean;
+  readonly #changes: AsyncIterableIterator<readonly AnyMember[]>;
+  /** The present members. */
+  readonly #watched = new Map<AnyMember, Subscription>();
+  readonly #unsent = new Map<AnyMember, unknown>();
+  /** The members in the machine's latest list. */
+  #listed: ReadonlySet<AnyMember> = new Set();
+  #isListDue = false;
+  #state: "idle" | "due" | "awaiting_machine" | "stopped" = "idle";
+  #timer: unknown;
+
+  constructor(self: AnyRef, group: string, send: (event: GroupEvent) => void) {
+    this.#home = homeOf(self, `group ${group}`);
+    this.#group = group;
+    this.#send = send;
+    // Other actors find their home through their clock.
+    this.#isDurable = homes.has(self.system);
+    this.#changes = this.#home.group!(group).changes();
+    this.#readChanges().catch(this.#home.failed);
+  }
+
+  stop(): void {
+    this.#state = "stopped";
+    this.#home.clock.clearTimeout(this.#timer);
+    for (const member of this.#watched.keys()) this.#unwatch(member);
+    void this.#changes.return!();
+  }
+
+  async #readChanges(): Promise<void> {
+    for await (const members of this.#changes) {
+      if (this.#state === "stopped") return;
+      const present = new Set(members);
+      for (const member of this.#watched.keys()) {
+        if (!present.has(member)) this.#unwatch(member);
+      }
+      for (const member of present) {
+        if (!this.#watched.has(member)) this.#watch(member);
+      }
+      this.#isListDue = true;
+      this.#sendSoon();
+    }
+  }
+
+  #watch(member: AnyMember): void {
+    const { clock, failed } = this.#home;
+    const subscription = member.subscribe({
+      next: (snapshot) => {
+        this.#unsent.set(member, snapshot);
+        this.#sendSoon();
+      },
+      error: (error) => {
+        const hasEnded = error instanceof ActorError &&
+          endCodes.includes(error.code);
+        if (!hasEnded) failed(error);
+        const retry = clock.setTimeout(() => this.#watch(member), retryMs);
+        const unsubscribe = (): void => clock.clearTimeout(retry);
+        this.#watched.set(member, { unsubscribe });
+      },
+    });
+    this.#watched.set(member, subscription);
+  }
+
+  #unwatch(member: AnyMember): void {
+    this.#watched.get(member)!.unsubscribe();
+    this.#watched.delete(member);
+    if (!this.#listed.has(member)) this.#unsent.delete(member);
+  }
 
   /** Through a timer, since members that react to each other would otherwise block the process. */
-  function sendSoon(): void {
-    timer ??= clock.setTimeout(() => {
-      timer = undefined;
-      if (awaited) return;
-      const events = takeEvents(), last = events.at(-1);
-      if (last && isDurable) {
-        onTaken.set(awaited = last, () => {
-          if (awaited === last) awaited = undefined;
-          sendSoon();
-        });
-      }
-      for (const event of events) if (isOpen) send(event);
+  #sendSoon(): void {
+    if (this.#state !== "idle") return;
+    this.#state = "due";
+    this.#timer = this.#home.clock.setTimeout(() => {
+      this.#state = "idle";
+      this.#sendBatch(this.#takeBatch());
     }, 0);
   }
 
-  /** A member's snapshots come after a list that has it, and before the list that it has left. */
-  function takeEvents(): readonly GroupEvent[] {
-    const left = isListDue ? listed.filter((it) => !watched.has(it)) : [];
-    const events = left.filter((it) => unsent.has(it)).map(snapshotOf);
-    if (isListDue) {
-      listed = [...watched.keys()];
-      const ids = { members: listed.map(idOf), left: left.map(idOf) };
-      events.push({ type: "rookery.members", group, ...ids });
-    }
-    for (const it of unsent.keys()) {
-      if (watched.has(it)) events.push(snapshotOf(it));
-    }
-    isListDue = false;
-    unsent.clear();
-    return events;
-  }
-
-  function snapshotOf(member: AnyMember): GroupEvent {
-    const snapshot = { ...unsent.get(member) as object };
-    return { type: "rookery.snapshot", group, ...idOf(member), snapshot };
-  }
-
-  function watch(member: AnyMember): void {
-    const next = (snapshot: unknown): void => {
-      unsent.set(member, snapshot);
-      sendSoon();
-    };
-    const error = (error: unknown): void => {
-      if (!(error instanceof ActorError && ends.includes(error.code))) {
-        failed(error);
-      }
-      const retry = clock.setTimeout(() => watch(member), retryMs);
-      watched.set(member, { unsubscribe: () => clock.clearTimeout(retry) });
-    };
-    watched.set(member, member.subscribe({ next, error }));
-  }
-
-  function keepOnly(members: ReadonlySet<AnyMember>): void {
-    for (const [member, subscription] of watched) {
-      if (members.has(member)) continue;
-      subscription.unsubscribe();
-      watched.delete(member);
+  #sendBatch(events: readonly GroupEvent[]): void {
+    const last = events.at(-1);
+    if (last && this.#isDurable) this.#pauseUntilTaken(last);
+    for (const event of events) {
+      if (this.#state !== "stopped") this.#send(event);
     }
   }
 
-  async function read(): Promise<void> {
-    for await (const members of changes) {
-      if (!isOpen) return;
-      keepOnly(new Set(members));
-      members.filter((member) => !watched.has(member)).forEach(watch);
-      isListDue = true;
-      sendSoon();
-    }
+  #pauseUntilTaken(event: GroupEvent): void {
+    this.#state = "awaiting_machine";
+    onTaken.set(event, () => {
+      // A turn that fails takes its events again.
+      onTaken.delete(event);
+      if (this.#state === "awaiting_machine") this.#state = "idle";
+      this.#sendSoon();
+    });
   }
 
-  read().catch(failed);
-  return () => {
-    isOpen = false;
-    clock.clearTimeout(timer);
-    keepOnly(new Set());
-    void changes.return!();
-  };
+  #takeBatch(): readonly GroupEvent[] {
+    const ofLeft: GroupEvent[] = [], ofPresent: GroupEvent[] = [];
+    for (const [member, snapshot] of this.#unsent) {
+      (this.#watched.has(member) ? ofPresent : ofLeft).push({
+        type: "rookery.snapshot",
+        group: this.#group,
+        ...idOf(member),
+        snapshot: { ...snapshot as object }, // without its methods
+      });
+    }
+    this.#unsent.clear();
+    if (!this.#isListDue) return ofPresent;
+    return [...ofLeft, this.#takeList(), ...ofPresent];
+  }
+
+  #takeList(): GroupEvent {
+    const left = [...this.#listed.difference(this.#watched)].map(idOf);
+    this.#listed = new Set(this.#watched.keys());
+    this.#isListDue = false;
+    const members = [...this.#listed].map(idOf);
+    return { type: "rookery.members", group: this.#group, members, left };
+  }
 }
 
 function idOf({ name, node }: AnyMember): { name: string; node: string } {
