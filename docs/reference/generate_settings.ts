@@ -12,9 +12,9 @@ import {
 } from "../../src/protocol/settings/configuration.ts";
 import { durableSchema } from "../../src/protocol/settings/node.ts";
 import { httpSchema } from "../../src/protocol/settings/http.ts";
-import { addressing, cipher } from "../../src/protocol/overlay/by_name.ts";
 import {
   multicastSchema,
+  shortFormSchema,
   unicastSchema,
 } from "../../src/protocol/overlay/settings_schema.ts";
 
@@ -61,9 +61,8 @@ function converted(schema: Schema): JsonSchema {
     overrideSchema({ valibotSchema, jsonSchema }) {
       // In a file a secret is a text, and a function cannot be.
       if (valibotSchema.type === "lazy") {
-        const multicast = inner(multicastSchema as unknown as Schema);
-        const unicast = inner(unicastSchema as unknown as Schema);
-        return { anyOf: [multicast, unicast, shortForm(multicast)] };
+        const kinds = [multicastSchema, unicastSchema, shortFormSchema];
+        return { anyOf: kinds.map((kind) => inner(kind as unknown as Schema)) };
       }
       if (valibotSchema.type !== "union") return undefined;
       const { options } = valibotSchema as unknown as { options: Schema[] };
@@ -75,29 +74,6 @@ function converted(schema: Schema): JsonSchema {
       return more.length === 0 ? first : { anyOf: [first!, ...more] };
     },
   });
-}
-
-/** The settings of a multicast overlay, without those that follow from its name. */
-function shortForm(long: JsonSchema): JsonSchema {
-  const given = long.properties as Record<string, JsonSchema>;
-  const short = without(long, [...addressing, "multicast"]);
-  const properties = {
-    ...short.properties,
-    cipher: { ...given["cipher"], default: cipher },
-    multicast: without(given["multicast"]!, ["ip"]),
-  };
-  return { ...short, properties };
-}
-
-function without(schema: JsonSchema, names: readonly string[]): JsonSchema {
-  const kept = Object.entries(schema.properties ?? {})
-    .filter(([name]) => !names.includes(name));
-  const required = schema.required?.filter((name) => !names.includes(name));
-  return {
-    ...schema,
-    properties: Object.fromEntries(kept),
-    required: required ?? [],
-  };
 }
 
 function inner(schema: Schema): JsonSchema {
@@ -202,7 +178,7 @@ function page(schema: JsonSchema): string {
 
 # Settings
 
-A settings file is JSON with comments and trailing commas. Every setting is
+A settings file is JSON with comments and trailing commas. Every section is
 optional. \`rookery check FILE\` reports errors in a file with line and column.
 \`rookery --config FILE\` starts a node with it, and needs \`--allow-read=FILE\`.
 

@@ -327,7 +327,10 @@ export class RunningOverlays implements Overlays {
   #of(name: string): RunningOverlay {
     const overlay = this.#running.get(name);
     if (overlay) return overlay;
-    throw new OverlayError(`Overlay ${name} does not exist`, "missing");
+    throw new OverlayError(
+      `Overlay ${name} does not exist. Check the name, or add it to the node's overlays setting`,
+      "missing",
+    );
   }
 
   #finishRemoval(overlay: RunningOverlay): void {

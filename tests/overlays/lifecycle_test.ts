@@ -47,7 +47,11 @@ Deno.test("adding an overlay with an existing name fails and keeps the existing 
 Deno.test("operations on a missing overlay fail", async () => {
   await using world = new Worlds();
   const { node: { overlays } } = await world.node("10.0.0.1");
-  const missing = { reason: "missing", message: "Overlay x does not exist" };
+  const missing = {
+    reason: "missing",
+    message:
+      "Overlay x does not exist. Check the name, or add it to the node's overlays setting",
+  };
   assert.throws(() => overlays.members("x"), missing);
   assert.throws(() => overlays.subscribe("x", ["chat"]), missing);
   assert.throws(() => overlays.publish("x", "chat", []), missing);

@@ -15,7 +15,9 @@ export function takingTurns({ udp, clock }: World): UdpNetwork {
       const { address, port } = options;
       // The node whose turn it is would refuse and report each request for its port.
       const patient: YieldingOptions = { ...options, isNeeded: false };
-      let socket: UdpSocket | undefined, timer: unknown, isReported = false;
+      let socket: UdpSocket | undefined;
+      let timer: unknown;
+      let isReported = false;
       const bound = (): void => {
         if (!isReported) handlers.bound({ address, port });
         isReported = true;

@@ -5,23 +5,31 @@
  */
 import { hashOf } from "../log_mark.ts";
 
-export const cipher = "aes-256-gcm";
+/** No gossiperl program knows the short form, so its default cipher can be the authenticated one. */
+export const shortFormCipher = "aes-256-gcm";
 
 /** With one of these, or with `multicast.ip`, a missing port is a mistake. */
-export const addressing: readonly string[] = [
+const addressing = [
   "port",
   "ip",
   "iface",
   "ip_hint",
   "racks",
   "rack_name",
-];
+] as const;
 
-/** All releases must agree on this. The ports lie below those that systems and Kubernetes hand out. */
+export type Addressing = typeof addressing[number];
+
+/** Each name gets an even port, and the next one for clients. They lie below those that systems and Kubernetes hand out. */
+const firstPort = 20_000, portPairs = 4_999;
+
+/** The group and port of a name. All releases must agree on them. */
 export function placeOf(name: string): { ip: string; port: number } {
-  const hash = hashOf(name) >>> 0, rest = Math.floor(hash / 4_999);
+  const hash = hashOf(name) >>> 0;
+  const rest = Math.floor(hash / portPairs);
+  // Avoids both ends of 239.255.0.0/16, where hand-picked groups and SSDP are.
   const ip = `239.255.${2 + (rest >> 8) % 250}.${rest & 255}`;
-  return { ip, port: 20_000 + 2 * (hash % 4_999) };
+  return { ip, port: firstPort + 2 * (hash % portPairs) };
 }
 
 /** Fills in the short form. Leaves other settings, and all checks, to the schema. */
@@ -30,14 +38,14 @@ export function withPlace(name: string, given: unknown): unknown {
   const { multicast = {} } = given, { ip, port } = placeOf(name);
   if (!isObject(multicast) || "ip" in multicast) return given;
   const place = { port, multicast: { ...multicast, ip } };
-  return { ...given, ...place, cipher: given["cipher"] ?? cipher };
+  return { ...given, ...place, cipher: given["cipher"] ?? shortFormCipher };
 }
 
 /** The same for a client. */
 export function withClientPlace(given: unknown): unknown {
   if (!isObject(given) || "port" in given || !given["overlay"]) return given;
   const port = placeOf(String(given["overlay"])).port + 1;
-  return { ...given, port, cipher: given["cipher"] ?? cipher };
+  return { ...given, port, cipher: given["cipher"] ?? shortFormCipher };
 }
 
 /** Recognises the short form after it was filled in, so that settings which are read and written back keep their meaning. */
