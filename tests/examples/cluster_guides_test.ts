@@ -11,6 +11,7 @@ import { root } from "../architecture/source.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
+import { greetEachOther } from "./town.ts";
 // Loads the command's dependencies, which the hosts can't download.
 import "../support/node_process.ts";
 
@@ -59,13 +60,50 @@ Deno.test({
   const { text } = documents().find(({ path }) => path === "README.md")!;
   const [overlay, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
     .map(([, command]) => command!);
-  assert.equal(await terminal.run(host, overlay!), "hello\n");
+  const copies = [1, 2].map(() => terminal.spawn(host, `${overlay} 2>&1`));
+  for (const warnings of await greetEachOther(copies)) {
+    assert.match(warnings.join("\n"), /^.* stays on this computer .*$/);
+  }
+  const withPorts = "deno run --allow-net docs/examples/first/overlay.ts";
+  assert.equal(await terminal.run(host, withPorts), "hello\n");
   for (const linked of ["typed", "moving"]) {
     const command = `deno run --allow-net docs/examples/first/${linked}.ts`;
     assert.equal(await terminal.run(host, command), "paid\n");
   }
   assert.equal(await terminal.run(host, durable!), "open\n");
   assert.equal(await terminal.run(host, durable!), "paid\n");
+});
+
+Deno.test({
+  name:
+    "on a LAN, the README's overlay prints no warning, and the doctor and a client find it",
+  ignore,
+}, async () => {
+  await using terminal = await terminals();
+  await using lan = await segment(2);
+  const town = "deno run --allow-net docs/examples/first/town.ts 2>&1";
+  const copies = [0, 0, 1].map((n) => terminal.spawn(lan.host(n), town));
+  for (const copy of copies) await copy.waitFor(/^hello/);
+  const key = '"32 random characters, not a word"';
+  const doctor =
+    `deno run --allow-net main.ts doctor --no-gossip --overlay 'town={"symmetric_key":${key}}'`;
+  await eventually(async () => {
+    assert.match(
+      await terminal.run(lan.host(0), doctor),
+      /Overlay town: found town@\S+ \(10\.77\.0\.2\)/,
+    );
+  });
+  await Deno.writeTextFile(
+    `${terminal.cwd}/client.ts`,
+    `import { connectOverlay, defineOverlay } from "rookery";
+    const town = defineOverlay("town"), symmetric_key = ${key};
+    ${blockOf("overlays.md", "connectOverlay")}`,
+  );
+  await terminal.run(
+    lan.host(0),
+    `deno run --allow-net --config '${clone}deno.json' client.ts`,
+  );
+  assert.deepEqual(await greetEachOther(copies), [[], [], []]);
 });
 
 Deno.test({
@@ -183,11 +221,14 @@ Deno.test({
   await arrives("office", subscriber, /^{"type":"chat","text":"hello"}$/m);
   await Deno.writeTextFile(
     `${terminal.cwd}/echo.py`,
-    block("urlopen").replace("10.0.0.", "10.77.0."),
+    blockOf("overlays.md", "urlopen", "reference").replace(
+      "10.0.0.",
+      "10.77.0.",
+    ),
   );
   terminal.spawn(other, "python3 echo.py");
   await eventually(async () => {
-    await terminal.run(other, block("from curl"));
+    await terminal.run(other, blockOf("overlays.md", "from curl", "reference"));
     assert(subscriber.lines.includes('{"type":"echo","text":"from curl"}'));
   });
 

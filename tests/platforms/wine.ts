@@ -81,7 +81,7 @@ Deno.test(
 );
 
 Deno.test(
-  "Wine: the README's overlay and durable actor",
+  "Wine: an overlay, and the README's durable actor",
   { ignore },
   async () => {
     assert.equal(

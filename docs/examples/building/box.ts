@@ -1,0 +1,40 @@
+// One computer of the building. Any box can run the rooms; the one named "hub" also has the alarm and the journal.
+import { createServer } from "node:http";
+import { serve } from "rookery/serve";
+import { panel } from "./shared/hardware.ts";
+import { alarm, room, rooms } from "./shared/machines.ts";
+import { name, node, stopOnSignal } from "./cluster.ts";
+import { board, journal, sensors } from "./machines.ts";
+
+const setLamp = (id: string, value: number) =>
+  node.actor(`device:${id}-lamp`).ask({ type: "set", value })
+    .catch((error) => console.error(error.message));
+const wired = room.provide({
+  actions: { lamp: ({ context }, { value }) => setLamp(context.id, value) },
+  actors: { sensors },
+});
+node.host("room", wired, { store: false, input: (id) => ({ id }) });
+for (const id of rooms) node.actor("room", id).subscribe(() => {}); // keeps each room running
+node.host("board", board, { store: false, singleton: "main" });
+if (name === "hub") {
+  node.host("alarm", alarm);
+  node.host("journal", journal);
+}
+
+const open = { events: [], authorize: () => true };
+export const api = serve(node, {
+  room: { ...open, view: ({ value }) => ({ value }) },
+  alarm: { ...open, view: ({ context }) => ({ context }) },
+  board: { ...open, view: ({ context }) => ({ context }) },
+  "device:hall-lamp": {
+    ...open,
+    spawned: true,
+    events: ["set"],
+    view: { snapshot: () => ({}), replies: { set: (value) => value } },
+  },
+});
+const page = panel();
+createServer((request, response) =>
+  (request.url!.startsWith("/api") ? api.listener : page)(request, response)
+).listen(3000);
+await stopOnSignal(() => api.close());
