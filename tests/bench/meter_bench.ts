@@ -19,7 +19,7 @@ import { PostgresServer } from "../support/postgres.ts";
 import { count } from "./meter/callgrind.ts";
 import { loads } from "./meter/loads.ts";
 import { releasedCopy } from "./released.ts";
-import type { Row } from "./table.ts";
+import { type Row, selected } from "./table.ts";
 
 const program = "tests/bench/meter/program";
 
@@ -69,10 +69,4 @@ export async function run(): Promise<readonly Row[]> {
     rows.push({ name: `${name}: saved`, value: 100 * saved, unit: "%" });
   }
   return rows;
-}
-
-function selected(variable: string, all: readonly string[]): readonly string[] {
-  const given = Deno.env.get(variable)?.split(",") ?? all;
-  if (given.every((name) => all.includes(name))) return given;
-  throw new Error(`${variable}=${given}: choose from ${all.join(", ")}`);
 }

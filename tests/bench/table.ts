@@ -34,3 +34,14 @@ export function deno(...args: readonly string[]): readonly string[] {
   const script = fileURLToPath(new URL(args.at(-1)!, import.meta.url));
   return [Deno.execPath(), "run", "--allow-net", ...args.slice(0, -1), script];
 }
+
+/** The names that an environment variable lists. */
+export function selected(
+  variable: string,
+  all: readonly string[],
+  byDefault = all,
+): readonly string[] {
+  const given = Deno.env.get(variable)?.split(",") ?? byDefault;
+  if (given.every((name) => all.includes(name))) return given;
+  throw new Error(`${variable}=${given}: choose from ${all.join(", ")}`);
+}

@@ -139,6 +139,17 @@ export class SegmentHost extends Host {
     );
   }
 
+  /** Limits both directions of its link, with a queue of 50 ms, or ends the limit. Needs `tc`. */
+  async limit(megabits: number | undefined): Promise<void> {
+    const ends = [[this.name, "eth0"], [this.#bridge, `port${this.#number}`]];
+    for (const [namespace, device] of ends) {
+      const change = megabits
+        ? `replace dev ${device} root tbf rate ${megabits}mbit burst 16kb latency 50ms`
+        : `del dev ${device} root`;
+      await output(`tc -n ${namespace} qdisc ${change}`.split(" "));
+    }
+  }
+
   /** Deletes `eth0`, as happens when a tunnel ends or a container moves. */
   async deleteInterface(): Promise<void> {
     await this.ip("link", "delete", "eth0");

@@ -3,13 +3,16 @@
  *
  * @module
  */
+import { readFileSync } from "node:fs";
 import { createRequire } from "node:module";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
 
-/** `source` is the bundle of Rookery, or the address of the NATS server. */
-const [kind, role, source] = process.argv.slice(2);
+/** `source` is the bundle of Rookery, or the address of the broker. */
+const [kind, role, source, address] = process.argv.slice(2);
+const require = createRequire(import.meta.url);
+const ca = readFileSync("cert.pem", "utf8");
 const symmetric_key = "32 random characters, not a word";
 const fieldsOf = (value) => [{ id: 1, type: "string", value }];
 const textOf = ({ fields }) => fields[0].value;
@@ -23,29 +26,62 @@ const nowMs = () => originMs + performance.now();
 
 let received = { load: -1, delaysMs: [], misplaced: 0 };
 
+function receive(text) {
+  const [load, number, atMs] = text.slice(0, 48).split(" ", 3).map(Number);
+  if (load !== received.load) return;
+  if (number !== received.delaysMs.length) received.misplaced++;
+  received.delaysMs.push(nowMs() - atMs);
+}
+
 async function consume(messages, read) {
-  for await (const message of messages) {
-    const [load, number, atMs] = read(message).slice(0, 48).split(" ", 3).map(
-      Number,
-    );
-    if (load !== received.load) continue;
-    if (number !== received.delaysMs.length) received.misplaced++;
-    received.delaysMs.push(nowMs() - atMs);
-  }
+  for await (const message of messages) receive(read(message));
 }
 
 const starts = {
-  async nats() {
-    const { connect } = createRequire(import.meta.url)(
-      "@nats-io/transport-node",
-    );
-    const nats = await connect({ servers: source, waitOnFirstConnect: true });
+  async nats(tls) {
+    const { connect } = require("@nats-io/transport-node");
+    const nats = await connect({
+      servers: source,
+      waitOnFirstConnect: true,
+      tls,
+    });
     if (role === "subscriber") {
       consume(nats.subscribe("t"), (message) => message.string());
+      await nats.flush();
     }
     return {
       send: (text) => nats.publish("t", text),
       stop: () => nats.close(),
+    };
+  },
+  natsTls: () => starts.nats({ ca }),
+  async mqtt() {
+    const client = require("mqtt").connect(`mqtts://${source}`, { ca });
+    // The client tries again if the broker hasn't started yet.
+    client.on("error", (error) => console.error(error.message));
+    await new Promise((resolve) => client.once("connect", resolve));
+    client.stream.setNoDelay(true).setMaxListeners(0);
+    client.on("message", (_, bytes) => receive(bytes.toString()));
+    if (role === "subscriber") await client.subscribeAsync("t", { qos: 1 });
+    return {
+      send: (text) => client.publish("t", text, { qos: 1 }),
+      stop: () => client.endAsync(true),
+    };
+  },
+  async group() {
+    const { startNode, fromTransition } = await import(source);
+    const distribution = { cookie: symmetric_key };
+    const node = await startNode({ name: `n@${address}`, distribution });
+    const logic = fromTransition((state, { text }) => {
+      if (text) receive(text);
+      return state;
+    }, 0);
+    if (role === "subscriber") node.spawn("t", logic, { groups: ["t"] });
+    const group = node.group("t");
+    return {
+      send: (text) => group.broadcast({ type: "t", text }),
+      stop: () => node.stop(),
+      subscribers: () => group.members.length,
     };
   },
   async node() {
@@ -58,6 +94,7 @@ const starts = {
     return {
       send: (text) => node.overlays.publish("o", "t", fieldsOf(text)),
       stop: () => node.stop(),
+      subscribers: () => node.overlays.subscriptions("o").length,
     };
   },
   async client() {
@@ -78,6 +115,9 @@ const starts = {
 const bus = await starts[kind]();
 
 const commands = {
+  async awaitSubscribers(count) {
+    while (bus.subscribers?.() < count) await sleep(100);
+  },
   expect: (load) => void (received = { load, delaysMs: [], misplaced: 0 }),
   /** Publishes `count` messages: `together` in one turn, at `rate` a second. */
   async send({ load, count, size, rate, together }) {
