@@ -61,10 +61,15 @@ export async function checkOverlay(
     found.push({ ...member, isOnThisHost: own.ok });
   }
   const addresses = new Set(found.map(({ address }) => address));
-  const seeds = settings.racks[settings.rack_name] ?? [];
   return {
     ...nothing,
-    ...!settings.multicast && { advice: seedAdvice(seeds, settings.port) },
+    ...!settings.multicast &&
+      {
+        advice: seedAdvice(
+          settings.racks[settings.rack_name] ?? [],
+          settings.port,
+        ),
+      },
     members: found,
     undecryptable: [...undecryptable].filter((address) =>
       !addresses.has(address)
