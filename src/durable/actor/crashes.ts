@@ -22,9 +22,6 @@ const TRIAL_MS = 10_000, WEIGHT_AFTER_TRIAL = 0.25;
 /** How long work must run until its crashes are forgotten, in ms. */
 const HEALTHY_MS = 300_000;
 
-/** The longest trial, in ms. */
-const TRIAL_MS_MAX = 256 * TRIAL_MS;
-
 /** Places for work on trial in one replica. */
 export const TRIAL_PLACES = 64;
 
@@ -47,7 +44,7 @@ export function afterCrash(
   const resumeAtMs = blame < DELAYED ? 0 : Math.ceil(wallMs + delayMs);
   // The trial grows until it includes the crash, or the culprit would never run alone.
   const trialMs = before?.hasPassed && blame >= DELAYED
-    ? Math.min(4 * (before.trialMs ?? TRIAL_MS), TRIAL_MS_MAX)
+    ? Math.min(4 * (before.trialMs ?? TRIAL_MS), HEALTHY_MS)
     : before?.trialMs;
   return { count, blame, resumeAtMs, ...(trialMs && { trialMs }) };
 }
