@@ -40,6 +40,11 @@ export interface WorkPolicy<Input = unknown, Context = unknown>
   priority?(
     given: { readonly input: Input; readonly context: Context },
   ): number;
+  /**
+   * For `fromSteps`: stops the function while all its steps wait for their next attempts, and queues it again afterwards, so
+   * that these attempts obey the limits. By default it keeps its place. With `false`, the node doesn't warn of that.
+   */
+  readonly requeue?: boolean;
   /** Further limits for each value of a key, such as a tenant. Keys take turns. */
   readonly perKey?: WorkLimits & {
     /** Gets the input of the work, and the context of the durable actor. */

@@ -5,6 +5,7 @@
  */
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
 import type { Clock, Random } from "../../ports/world.ts";
+import type { Run } from "../../statecharts/run.ts";
 import type { References } from "../../wire/values/encode.ts";
 import type { LogServices } from "../logs/actor_logs.ts";
 import type { HostedType } from "./hosted_type.ts";
@@ -44,6 +45,8 @@ export interface ActorHost {
   nextOrder(): number;
   /** Returns a place in this queue, if the replica has reserved one that is free. */
   takePlace(queue: string): ReservedPlace | undefined;
+  /** A function keeps its place in this queue while all its steps back off. */
+  sleeping?(queue: string, run: Run): void;
   /** Returns a new stamp for an append. */
   stamp(): string;
   report(id: string, problem: Problem): void;

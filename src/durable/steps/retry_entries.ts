@@ -14,7 +14,10 @@ export function entriesOfRetry(
   record: StepRecord,
   { length, isAutomatic, repeats }: StepsRetry,
 ): readonly Entry[] {
-  const closing = record.length === length ? record.closing : undefined;
+  // A function that was requeued has only pauses.
+  const closing = record.length === length
+    ? record.closing ?? { open: [] }
+    : undefined;
   return [
     ...closing ? entriesOfOpen(record, closing, isAutomatic) : [],
     ...repeats.filter(({ id }) => !record.retries.has(id))

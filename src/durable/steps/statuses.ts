@@ -88,7 +88,7 @@ async function standingsOf(
     const running = here?.all ??
       new Map([...record.slow].filter(([, { sinceMs }]) => sinceMs >= startMs));
     const hasFailed = !here && own !== undefined && own.retryAtMs !== TRYING &&
-      own.output === undefined;
+      own.output === undefined && !own.requeued;
     return { work: shownName(src), record, running, hasFailed };
   }));
 }
