@@ -94,3 +94,20 @@ Deno.test("a step goes on with the usual pause if retryAfter throws", async () =
   assert.equal(await all.sim.settle(node.actor("job", "1").result()), "sent");
   assert.match(JSON.stringify(all.events), /Cannot compute retryAfter/);
 });
+
+Deno.test("a retryAfter of 0 is obeyed up to three times, and for less than half of the attempts", async () => {
+  for (
+    const [attempts, quick] of [[2, 0], [5, 2], [10, 3], [
+      undefined,
+      3,
+    ]] as const
+  ) {
+    await using all = new Replicas();
+    const pauses = await pausesAfter(all, Array(10).fill(0), { attempts });
+    assert.deepEqual(pauses.splice(0, quick), Array(quick).fill(1));
+    assert.ok(
+      pauses.length > 0 && pauses.every((ms) => ms >= 500),
+      `${pauses}`,
+    );
+  }
+});

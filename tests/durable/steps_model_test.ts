@@ -27,6 +27,12 @@ scenario("random functions keep the rules of steps", async (seed) => {
   await check(seed, planOf(seed));
 }, { count: 160, known: [3816, 11610] });
 
+scenario("requeued functions keep the rules of steps", async (seed) => {
+  const plan = planOf(seed);
+  const policy = { attempts: 3, ...plan.policy, concurrency: 1, requeue: true };
+  await check(seed, { ...plan, policy });
+}, { count: 80 });
+
 scenario(
   "a function keeps the rules of steps if it is interrupted at any point",
   async (seed) => {
