@@ -16,6 +16,7 @@ const own: readonly (readonly [string, (rest: string) => string])[] = [
   ["xstate.promise.reject", () => "work failed"],
   ["rookery.failed", () => "attempt failed"],
   ["rookery.parked", () => "parked"],
+  ["rookery.refused", () => "event refused"],
   ["rookery.retried", () => "retried by hand"],
   ["rookery.recovered", () => "recovered"],
   ["rookery.changed", () => "machine changed"],

@@ -14,6 +14,7 @@ export function failureText(
   if (type === "rookery.failed" || type === "rookery.parked") {
     return `${name}, attempt ${attempt}: ${error}`;
   }
+  if (type === "rookery.refused") return `${name}: ${error}`;
   if (type === "xstate.promise.reject") return errorText(data);
   return type.startsWith("xstate.error") ? errorText(error) : undefined;
 }
