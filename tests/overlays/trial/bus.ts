@@ -21,7 +21,13 @@ import { group, Run } from "./run.ts";
 
 export type Code = Pick<typeof current, "startNode" | "connectOverlay">;
 
-/** Only members with today's code on their whole way use `newTypes`. */
+/** An earlier release, which runs a third of the members. */
+export interface Release {
+  readonly code: Code;
+  readonly hasStreams: boolean;
+}
+
+/** Only members with streams on their whole way use `newTypes`. */
 export const oldTypes = ["a", "b"];
 export const newTypes = ["c", "d"];
 export const allTypes = [...oldTypes, ...newTypes];
@@ -35,6 +41,12 @@ const returnMs = 4_000;
 /** How long events are kept, in ms. */
 export const ageMs = 30_000;
 
+/** What an MTU of 1,280 leaves after the headers of IPv6 and UDP. */
+export const tunnelBytes = 1_232;
+
+/** The default of `drop_stale_subscriptions_after`, in ms. */
+const welcomeMs = 20_000;
+
 /** A node or a client, across its restarts. */
 export interface Member {
   readonly name: string;
@@ -42,6 +54,8 @@ export interface Member {
   readonly port: number;
   /** A client's node. */
   readonly node?: Member;
+  /** Whether it runs an earlier release, and whether that lacks streams. */
+  readonly isReleased: boolean;
   readonly isOld: boolean;
   readonly isNamed: boolean;
   /** Since when it subscribes to each type. */
@@ -49,10 +63,8 @@ export interface Member {
   run: Run;
   upAtMs: number;
   gaps: number;
-  /** Whether its previous run has said goodbye. */
-  hasStopped?: boolean;
-  /** Until then, a client that its node had dropped may get another gap when it subscribes. */
-  returnsUntilMs?: number;
+  /** After a goodbye or a long absence, each node may give it one gap, in the first seconds in which it subscribes. */
+  welcome?: { gapsLeft: number; untilMs?: number };
 }
 
 export interface Sent {
@@ -69,6 +81,8 @@ export interface Sent {
 }
 
 export const isNew = (member: Member) => !member.isOld && !member.node?.isOld;
+export const isCurrent = (member: Member) =>
+  !member.isReleased && !member.node?.isReleased;
 export const nodeOf = (member: Member) => member.node ?? member;
 export const typesOf = (member: Member) => isNew(member) ? allTypes : oldTypes;
 export const nameOf = ({ number, type, by, atMs }: Sent) =>
@@ -82,11 +96,15 @@ export class Bus {
   readonly sim: Simulation;
   readonly isMulticast: boolean;
   readonly hasFirewall: boolean;
+  /** Whether members may lack streams. */
+  readonly old: boolean;
   readonly members: Member[] = [];
   readonly nodes: Member[] = [];
   readonly sent: Sent[] = [];
   /** Reasons by id. */
   readonly reported = new Map<string, string>();
+  /** The ids of events that a node has passed on. */
+  readonly forwarded = new Set<string>();
   keys = [{ id: "1", key: "first key" }, { id: "2", key: "second key" }];
   round = "start";
   isLossy = false;
@@ -97,8 +115,8 @@ export class Bus {
   #fault: string | undefined;
   #checked = 0;
 
-  /** @param old Runs a third of the members. */
-  constructor(seed: number, readonly old?: Code) {
+  constructor(seed: number, readonly release?: Release) {
+    this.old = release?.hasStreams === false;
     this.#random = new SeededRandom(`bus ${seed}`);
     this.sim = simulation({ seed });
     this.#beganAtMs = this.sim.clock.nowMs();
@@ -129,6 +147,7 @@ export class Bus {
   now = () => this.sim.clock.nowMs() - this.#beganAtMs;
   wait = (ms: number) => this.sim.advanceAsync(ms);
   anyNew = () => this.pick(this.members.filter(isNew));
+  anyCurrent = () => this.pick(this.members.filter(isCurrent));
   unchecked = () => this.sent.slice(this.#checked);
 
   /** Whether unicast from other hosts may fail to reach a node. */
@@ -166,8 +185,6 @@ export class Bus {
       port: 6666,
       ...this.#protection(),
       redelivery_age_max: ageMs / 1_000,
-      // By default, lists of members are larger than the packets of streams.
-      remote_ack_bytes_max: 1_232,
       ...isNamed && { member_name: name },
       ...this.isMulticast
         ? { multicast: { ip: group, local_port: port } }
@@ -183,10 +200,10 @@ export class Bus {
       this.#launch(member).then(() => lateMs || subscribe()),
     );
     member.upAtMs = this.now();
-    const { name, ip, isOld, isNamed } = member;
+    const { name, ip, isReleased, isNamed } = member;
     const types = [...member.types.keys()].slice(0, 5);
     this.tell(
-      `${name} starts: ${JSON.stringify({ ip, isOld, isNamed, types })}`,
+      `${name} starts: ${JSON.stringify({ ip, isReleased, isNamed, types })}`,
     );
     (run.node ?? run.client!).events.subscribe(
       (event: NodeEvent | ClientNotification) => {
@@ -201,7 +218,7 @@ export class Bus {
   async end(member: Member, isKill: boolean) {
     const { run } = member;
     this.tell(`${member.name} ${isKill ? "is killed" : "stops"}`);
-    member.hasStopped = !isKill;
+    if (!isKill && member.isNamed) this.expectWelcome(member);
     if (!isKill) await this.sim.settle(run.node?.stop() ?? run.client!.close());
     run.end(this.now());
     const isAffected = (other: Member) =>
@@ -216,6 +233,10 @@ export class Bus {
         if (isExcused) event.owed.delete(to);
       }
     }
+  }
+
+  expectWelcome(member: Member) {
+    member.welcome = { gapsLeft: this.nodes.length };
   }
 
   /** Moves a host to the next subnet, and returns its new address. */
@@ -234,6 +255,9 @@ export class Bus {
     const { run } = member;
     const loop = run.node?.overlays.subscribe("o", types) ??
       run.client!.subscribe(types);
+    if (member.welcome && types.length > 0) {
+      member.welcome.untilMs ??= this.now() + welcomeMs + lossyMs;
+    }
     run.loops.get(key)?.close();
     run.loops.set(key, loop);
     (async () => {
@@ -319,8 +343,14 @@ export class Bus {
         );
       }
     }
-    for (const { run: { bytesMax } } of this.old ? [] : this.nodes) {
-      this.must(bytesMax <= 1_232, () => `a datagram has ${bytesMax} bytes`);
+    // A unicast node may relay the larger frames of 0.6.0.
+    const limit = this.release && !this.isMulticast ? 1_452 : tunnelBytes;
+    for (
+      const { run: { bytesMax } } of this.old
+        ? []
+        : this.nodes.filter(isCurrent)
+    ) {
+      this.must(bytesMax <= limit, () => `a datagram has ${bytesMax} bytes`);
     }
     this.#checked = this.sent.length;
   }
@@ -328,12 +358,13 @@ export class Bus {
   #add(
     given: Pick<Member, "name" | "ip" | "port" | "node" | "isNamed">,
   ): Member {
-    const isOld = this.old !== undefined && given.name !== "n1" &&
+    const isReleased = this.release !== undefined && given.name !== "n1" &&
       this.chance(0.35);
     const run = new Run(this.sim, given.ip, this.hasFirewall);
     const member = {
       ...given,
-      isOld,
+      isReleased,
+      isOld: isReleased && this.old,
       types: new Map(),
       run,
       upAtMs: 0,
@@ -352,8 +383,8 @@ export class Bus {
   }
 
   async #launch(member: Member) {
-    const { run, port, name, node, isOld } = member;
-    const code = isOld ? this.old! : current;
+    const { run, port, name, node, isReleased } = member;
+    const code = isReleased ? this.release!.code : current;
     if (node) {
       const own = {
         port,
@@ -378,13 +409,17 @@ export class Bus {
   #observe(member: Member, event: NodeEvent | ClientNotification) {
     const text = () => `${member.name} reports ${JSON.stringify(event)}`;
     switch (event.type) {
+      case "digest_forwarded":
+        return void this.forwarded.add(event.id);
       case "digest_dropped":
         return void this.reported.set(event.id, event.reason);
-      case "digests_missed":
+      case "digests_missed": {
         member.gaps++;
-        if (member.isNamed && member.hasStopped) return;
-        if (this.now() < (member.returnsUntilMs ?? 0)) return;
-        return this.must(["outage", "absence"].includes(this.round), text);
+        if (["outage", "absence"].includes(this.round)) return;
+        const { welcome } = member;
+        const isInTime = this.now() < (welcome?.untilMs ?? 0);
+        return this.must(isInTime && welcome!.gapsLeft-- > 0, text);
+      }
       case "actor_crashed":
         return this.must(/on purpose/.test(event.reason), text);
       case "digests_refused":
@@ -414,5 +449,6 @@ export class Bus {
     }
     run.latest.set(event.run, event.number);
     event.got.set(member, { run, atMs: this.now() });
+    run.onEvent(event.number);
   }
 }

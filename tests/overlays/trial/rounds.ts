@@ -7,7 +7,8 @@
  *
  * - A restarted subscriber may get again what it got in its last 25 ms, or in its last seconds if packets are lost.
  * - A killed publisher takes its last events with it. A killed node doesn't take those of its clients.
- * - A member that has said goodbye, or a node without `member_name`, needn't get what was published while it was away.
+ * - A member that has said goodbye needn't get what was published while it was away. Earlier events arrive or are reported.
+ * - After that, or after a long absence, a named member may get one gap from each node when it subscribes.
  * - A restarted node's own events needn't reach its clients before they have returned.
  * - After `redelivery_age_max` of silence, the publisher needn't report each further event.
  * - With old code on the way, an event arrives once, in any order, or is reported. Around restarts it may vanish.
@@ -22,7 +23,7 @@ import {
   allTypes,
   Bus,
   calmMs,
-  type Code,
+  isCurrent,
   isNew,
   lacking,
   lossyMs,
@@ -30,7 +31,9 @@ import {
   nameOf,
   newTypes,
   nodeOf,
+  type Release,
   repairMs,
+  tunnelBytes,
   typesOf,
 } from "./bus.ts";
 
@@ -40,8 +43,12 @@ const behind = (member: Member) => (other: Member) =>
 const times = <Item>(length: number, make: (index: number) => Item) =>
   Array.from({ length }, (_, index) => make(index));
 
-export async function playDelivery(seed: number, old?: Code): Promise<void> {
-  const bus = new Bus(seed, old);
+export async function playDelivery(
+  seed: number,
+  release?: Release,
+): Promise<void> {
+  const bus = new Bus(seed, release);
+  const { old } = bus;
   const { network, clock } = bus.sim;
   for (const member of bus.members) {
     await bus.start(member);
@@ -51,9 +58,10 @@ export async function playDelivery(seed: number, old?: Code): Promise<void> {
   await bus.check(500);
   await bus.wait(old ? 21_000 : 6_000);
 
-  for (let n = 0; n < 6; n++) {
+  const all = { ...rounds, ...programs };
+  for (const choice of [...times(6, () => rounds), programs, all]) {
     bus.assertSound();
-    bus.round = bus.pick(Object.keys(rounds));
+    bus.round = bus.pick(Object.keys(choice));
     bus.isLossy = bus.chance(0.5);
     const conditions = !bus.isLossy ? {} : {
       lossRate: bus.pick([0.02, 0.1, 0.2]),
@@ -62,7 +70,7 @@ export async function playDelivery(seed: number, old?: Code): Promise<void> {
     };
     bus.tell(`${bus.round} ${JSON.stringify(conditions)}`);
     network.setConditions(conditions);
-    await rounds[bus.round]!(bus, conditions);
+    await all[bus.round]!(bus, conditions);
     network.setConditions(LAN);
     await bus.wait(2_500);
   }
@@ -222,8 +230,8 @@ const rounds: Record<string, Round> = {
     const event = bus.publish(by, type);
     event.owed.delete(client);
     await bus.wait(bus.pick([38_000, 65_000]));
+    bus.expectWelcome(client);
     await bus.start(client);
-    client.returnsUntilMs = bus.now() + 20_000 + lossyMs;
     await bus.wait(bus.isLossy ? lossyMs : calmMs);
     bus.publish(by, type);
     await bus.check();
@@ -360,11 +368,7 @@ const rounds: Record<string, Round> = {
       () => bus.publish(by, bus.pick(newTypes)),
     );
     const beganAtMs = bus.now();
-    const client = by.run.client as unknown as {
-      flush(): Promise<readonly string[]>;
-    };
-    const flush = () => by.run.node?.overlays.flush("o") ?? client.flush();
-    const silent = await bus.sim.settle(flush());
+    const silent = await bus.sim.settle(flushOf(by));
     const tookMs = bus.now() - beganAtMs;
     const isComplete = (bus.old || silent.length === 0) &&
       events.every((event) => lacking(event).length === 0);
@@ -376,11 +380,122 @@ const rounds: Record<string, Round> = {
     await bus.check(20);
     const idleAtMs = bus.now();
     bus.must(
-      await bus.sim.settle(flush().then(bus.now)) > idleAtMs,
+      await bus.sim.settle(flushOf(by).then(bus.now)) > idleAtMs,
       () => `an idle flush of ${by.name} lets no timer run`,
     );
   },
 };
+
+/** Programs and paths that only today's code copes with. */
+const programs: Record<string, Round> = {
+  /** A job publishes for seconds without a turn of its event loop. Then it flushes or stops. */
+  async busy(bus) {
+    const by = bus.anyCurrent();
+    const { run } = by;
+    const unblock = run.block();
+    const stepMs = bus.pick([25, 60]);
+    for (let n = 0; n < 100; n++) {
+      await bus.wait(stepMs);
+      bus.publish(by, bus.pick(newTypes));
+    }
+    const stops = !bus.isLossy && bus.chance(0.5);
+    const beganAtMs = bus.now();
+    const done = stops ? run.node?.stop() ?? run.client!.close() : flushOf(by);
+    await bus.wait(1);
+    unblock();
+    await bus.sim.settle<unknown>(done);
+    const lost = bus.unchecked().filter((event) => lacking(event).length > 0);
+    bus.must(
+      lost.length === 0 || bus.isLossy && bus.now() - beganAtMs >= 1_500,
+      () => `${by.name} doesn't wait for ${lost.length} events`,
+    );
+    await bus.check(repairMs, behind(by));
+    if (!stops) return;
+    await bus.end(by, false);
+    await startAgain(bus, by);
+  },
+
+  /** A script publishes, and exits in the same turn. A unicast node's one datagram reaches only one member. */
+  async script(bus) {
+    const by = bus.anyCurrent();
+    const [count, size] = bus.pick([[1, 50], [20, 50], [1, 11_000]] as const);
+    const events = times(count, () => bus.publish(by, "c", size));
+    const owed = [...events[0]!.owed].filter((to) => !behind(by)(to));
+    by.run.exit();
+    await bus.end(by, true);
+    if (!bus.isLossy && (by.node || bus.isMulticast)) {
+      for (const event of events) for (const to of owed) event.owed.add(to);
+    }
+    await bus.check(repairMs);
+    await startAgain(bus, by);
+  },
+
+  /** A program exits on an event, which its next run must not get. An earlier event has taken the request to acknowledge. */
+  async command(bus) {
+    const to = bus.anyCurrent(), by = bus.anyNew();
+    if (behind(to)(by)) return;
+    await endOnEvent(bus, to, by, 2, () => to.run.exit());
+  },
+
+  /** A node is killed by an event from a node on the same host. */
+  async neighbour(bus) {
+    const [to, by] = bus.nodes.filter(on(bus.nodes[0]!.ip)).filter(isCurrent)
+      .toReversed();
+    if (to && by) await endOnEvent(bus, to, by, 1, () => {});
+  },
+
+  /** The paths between hosts drop large packets. */
+  async tunnel(bus) {
+    const runs = bus.nodes.filter(isCurrent).map(({ run }) => run);
+    for (const run of runs) run.pathBytesMax = tunnelBytes;
+    await bulk(bus, 100, 60);
+    await bulk(bus, 2, 10_000);
+    for (const run of runs) run.pathBytesMax = Infinity;
+  },
+};
+
+/** Ends `to` when it gets the last of `count` events, and starts it again. */
+async function endOnEvent(
+  bus: Bus,
+  to: Member,
+  by: Member,
+  count: number,
+  lastStep: () => void,
+) {
+  const { run } = to;
+  to.types.set("c", bus.now());
+  bus.listen(to, [...to.types.keys()]);
+  await bus.wait(lossyMs);
+  const last = bus.sent.length + count - 1;
+  run.onEvent = (number) => {
+    if (number !== last) return;
+    lastStep();
+    void bus.end(to, true);
+  };
+  for (let n = 0; n < count; n++) {
+    bus.publish(by, "c");
+    await bus.wait(5);
+  }
+  await bus.wait(lossyMs);
+  await startAgain(bus, to);
+  await bus.check(repairMs, behind(to));
+  bus.must(
+    bus.isLossy || bus.sent[last]!.got.get(to)?.run === run,
+    () => `the next run of ${to.name} gets the event that ended it`,
+  );
+}
+
+async function startAgain(bus: Bus, member: Member) {
+  await bus.start(member);
+  await bus.wait(5_000);
+}
+
+function flushOf({ run }: Member): Promise<readonly string[]> {
+  const client = run.client as unknown as {
+    flush(): Promise<readonly string[]>;
+  };
+  return run.node?.overlays.flush("o") ?? client.flush();
+}
 
 /** Returns a function that counts a node's packets from now on. */
 function countPackets({ nodes }: Bus): (node: Member) => number {
@@ -423,6 +538,10 @@ async function restart(bus: Bus, members: readonly Member[], isKill: boolean) {
   await bus.traffic(100);
   bus.publish(first);
   for (const member of members) await bus.end(member, isKill);
+  // A client's event counts as published once its node has it.
+  const earlier = bus.unchecked().filter(({ by, id }) =>
+    !by.node || bus.forwarded.has(id)
+  );
   await bus.traffic(bus.pick([50, 1_000, 8_000]));
   for (const member of members) {
     await bus.start(
@@ -431,8 +550,11 @@ async function restart(bus: Bus, members: readonly Member[], isKill: boolean) {
     );
   }
   if (!first.isNamed || !isKill) {
-    for (const { owed } of bus.unchecked()) owed.delete(first);
     await bus.wait(bus.isLossy ? lossyMs : calmMs);
+    for (const event of isKill ? [] : bus.unchecked()) {
+      const isReported = bus.reported.get(event.id) === "unsubscribed";
+      if (isReported || !earlier.includes(event)) event.owed.delete(first);
+    }
   } else if (members.length > 1) await bus.wait(1);
   bus.publish(first);
   await bus.traffic(200);

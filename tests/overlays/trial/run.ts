@@ -10,8 +10,8 @@ import type {
   UdpHandlers,
   UdpOptions,
   UdpSocket,
-  World,
 } from "../../../src/ports/world.ts";
+import type { ExitingWorld } from "../../../src/overlays/exit.ts";
 import type { Simulation } from "../../../src/sim/mod.ts";
 
 export const group = "239.255.1.1";
@@ -36,7 +36,15 @@ export class Run {
   loses = 0;
   /** The speed of its uplink, whose queue holds 200 ms. */
   bitsPerMs = Infinity;
+  /** The largest datagram that its path to other hosts carries. */
+  pathBytesMax = Infinity;
+  /** Called with the number of each event that it receives. */
+  onEvent = (_number: number) => {};
   #uplinkFreeAtMs = 0;
+  /** The timers and datagrams that wait while its event loop is blocked. */
+  #blocked: (() => void)[] | undefined;
+  readonly #exitSteps = new Set<() => void>();
+  #isExiting = false;
 
   /** @param hasFirewall Whether unicast from other hosts is blocked. */
   constructor(
@@ -56,18 +64,50 @@ export class Run {
     for (const socket of this.sockets) socket.close();
   }
 
-  world(): World {
+  /** Runs the listeners for `exit`. As on Deno, each socket gets one datagram out. */
+  exit() {
+    this.#isExiting = true;
+    for (const step of this.#exitSteps) step();
+  }
+
+  /** Lets only microtasks run, until the returned function is called. */
+  block(): () => void {
+    const waiting: (() => void)[] = this.#blocked = [];
+    return () => {
+      this.#blocked = undefined;
+      for (const task of waiting) this.sim.clock.setTimeout(task, 0);
+    };
+  }
+
+  world(): ExitingWorld {
     const host = this.sim.host(this.ip);
     const { clock } = host;
+    const timers = new Set<unknown>();
     return {
       ...host,
+      atExit: (step) => {
+        this.#exitSteps.add(step);
+        return () => void this.#exitSteps.delete(step);
+      },
       udp: { open: (options, handlers) => this.#open(options, handlers) },
       clock: {
         nowMs: () => clock.nowMs(),
         wallMs: (atMs) => clock.wallMs(atMs),
-        setTimeout: (fire, ms) =>
-          clock.setTimeout(() => this.endedAtMs ?? fire(), ms),
-        clearTimeout: (timer) => clock.clearTimeout(timer),
+        setTimeout: (fire, ms) => {
+          const due = () => {
+            if (this.#blocked) this.#blocked.push(due);
+            else if (timers.delete(timer) && this.endedAtMs === undefined) {
+              fire();
+            }
+          };
+          const timer = clock.setTimeout(due, ms);
+          timers.add(timer);
+          return timer;
+        },
+        clearTimeout: (timer) => {
+          timers.delete(timer);
+          clock.clearTimeout(timer);
+        },
         isAdvancing: () => true,
         watchJumps: () => () => {},
       },
@@ -76,8 +116,12 @@ export class Run {
 
   #open(options: UdpOptions, handlers: UdpHandlers): UdpSocket {
     const { clock } = this.sim;
-    let buffered = 0;
-    const datagram = (bytes: Uint8Array, from: Endpoint) => {
+    let buffered = 0, hasSentLast = false;
+    const datagram = (bytes: Uint8Array, from: Endpoint): void => {
+      if (!this.sockets.has(socket)) return;
+      if (this.#blocked) {
+        return void this.#blocked.push(() => datagram(bytes, from));
+      }
       const isFar = from.address !== "127.0.0.1" && from.address !== this.ip;
       if (isFar && (options.multicast ? this.isDeaf : this.hasFirewall)) return;
       if (this.loses > 0 && bytes.length > 900) return void this.loses--;
@@ -96,10 +140,13 @@ export class Run {
     const socket = {
       send: (bytes: Uint8Array, to: Endpoint) => {
         if (!this.sockets.has(socket)) return;
+        if (hasSentLast) return;
+        hasSentLast = this.#isExiting;
         if (to.address === "127.0.0.1") return inner.send(bytes, to);
         this.packets++;
         if (to.address === group) this.groupPackets++;
-        this.bytesMax = Math.max(this.bytesMax, bytes.length);
+        if (!hasSentLast) this.bytesMax = Math.max(this.bytesMax, bytes.length);
+        if (bytes.length > this.pathBytesMax) return;
         if (this.bitsPerMs === Infinity) return inner.send(bytes, to);
         const queueMs = Math.max(0, this.#uplinkFreeAtMs - clock.nowMs());
         if (queueMs > 200) return;
