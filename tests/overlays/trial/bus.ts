@@ -17,6 +17,7 @@ import {
   type Simulation,
   simulation,
 } from "../../../src/sim/mod.ts";
+import { brokenInvariants } from "../../support/stream_invariants.ts";
 import { group, Run } from "./run.ts";
 
 export type Code = Pick<typeof current, "startNode" | "connectOverlay">;
@@ -145,7 +146,6 @@ export class Bus {
   chance = (share: number) => this.#random.next() < share;
   pick = <Item>(items: readonly Item[]) => items[this.below(items.length)]!;
   now = () => this.sim.clock.nowMs() - this.#beganAtMs;
-  wait = (ms: number) => this.sim.advanceAsync(ms);
   anyNew = () => this.pick(this.members.filter(isNew));
   anyCurrent = () => this.pick(this.members.filter(isCurrent));
   unchecked = () => this.sent.slice(this.#checked);
@@ -156,6 +156,19 @@ export class Bus {
 
   /** The packets that a node may send anyway in this time. */
   gossip = (ms: number) => (1 + Math.ceil(ms / 2_000)) * (this.old ? 12 : 4);
+
+  /** Advances the time, and then checks the invariants of each node. */
+  async wait(ms: number) {
+    await this.sim.advanceAsync(ms);
+    for (const { name, run } of this.nodes.filter(isNew)) {
+      const actor = run.node?.root.system.get("overlays/o/streams");
+      if (!actor || !run.isRunning) continue;
+      const broken = brokenInvariants(
+        actor.getSnapshot().context.state.streams,
+      );
+      this.must(broken.length === 0, () => `${name} breaks: ${broken}`);
+    }
+  }
 
   tell(text: string) {
     this.#story.push(`${Math.round(this.now())} ms: ${text}`);
