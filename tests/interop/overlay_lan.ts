@@ -31,7 +31,7 @@ const secret = "default-overlay-secret";
 export const port = 6666;
 
 /** The largest ack to a node. Larger ones would be fragmented. */
-export const remoteAckBytesMax = 1_400;
+export const remoteAckBytesMax = 1_232;
 
 /** The largest ack to a client. The JVM client has a buffer of this size. */
 export const localAckBytesMax = 1_024;

@@ -16,6 +16,7 @@ import type {
 } from "../../../wire/gossiperl/frames.ts";
 import type { Endpoint } from "../../../ports/world.ts";
 import type { MemberRecord } from "../member.ts";
+import { isNamedByAddress } from "../settings.ts";
 import type { Destination } from "./output.ts";
 import { PagesCopy } from "./pages.ts";
 import type { Stream } from "./stream.ts";
@@ -139,7 +140,7 @@ function identityOf(
   { name, kind, endpoint }: MemberRecord,
   { clientPort }: Trailer,
 ): string {
-  const isUnnamed = kind === "remote" && /:\d+@[\da-f-]{36}$/.test(name);
+  const isUnnamed = kind === "remote" && isNamedByAddress(name);
   return isUnnamed
     ? `${endpoint.address} ${endpoint.port} ${clientPort}`
     : `${kind} ${name}`;
