@@ -160,7 +160,7 @@ export class Bus {
   /** Advances the time, and then checks the invariants of each node. */
   async wait(ms: number) {
     await this.sim.advanceAsync(ms);
-    for (const { name, run } of this.nodes.filter(isNew)) {
+    for (const { name, run } of this.nodes.filter(isCurrent)) {
       const actor = run.node?.root.system.get("overlays/o/streams");
       if (!actor || !run.isRunning) continue;
       const broken = brokenInvariants(
