@@ -11,18 +11,20 @@ import type {
 } from "../../actors/overlay/streams.ts";
 import { fromPort, type Logic } from "../otp/mod.ts";
 import { afterMicrotasks } from "../ports/async_context.ts";
-import { atExit } from "../ports/at_exit.ts";
-import type { Clock } from "../ports/world.ts";
+import type { World } from "../ports/world.ts";
 import type { Outcome, Output } from "../protocol/overlay/streams/output.ts";
+import type { Receiver } from "../protocol/overlay/streams/receiver.ts";
 import type { Sender } from "../protocol/overlay/streams/sender.ts";
+import { sendAtExit } from "./exit.ts";
 
 export interface DriverSpec {
   readonly streams: {
     readonly output: Output;
     readonly sender: Sender;
+    readonly receiver: Receiver;
     run(nowMs: number): number;
   };
-  readonly clock: Clock;
+  readonly world: World;
   /** System id of the actor that gets the datagrams. */
   readonly path: string;
   readonly handle: (outcome: Outcome) => void;
@@ -35,9 +37,10 @@ const outcomesPerTurnMax = 1_024;
 const lateMsMax = 250;
 
 export function streamDriver(
-  { streams, clock, path, handle }: DriverSpec,
+  { streams, world, path, handle }: DriverSpec,
 ): Logic<DriverCommand, unknown> {
   const { output, sender } = streams;
+  const { clock } = world;
   // A test may advance such a clock without running microtasks.
   const isSimulated = !(clock.plain ?? clock).isSystem;
   return fromPort<DriverCommand, unknown, DriverNotice>((scope) => {
@@ -108,15 +111,9 @@ export function streamDriver(
       if (isSimulated) runAt(clock.nowMs());
     };
     output.wake();
-    // `exit` skips microtasks, also for what later listeners publish.
-    const forget = isSimulated ? undefined : atExit(() => {
+    const forget = sendAtExit(world, streams, () => {
       isTurnFull = true;
-      const { wake } = output;
-      output.wake = (): void => {
-        output.wake = wake;
-        run();
-      };
-      if (state === "awake") output.wake();
+      run();
     });
     return {
       receive({ type }): void {

@@ -27,8 +27,8 @@ const retryMsMax = 2_000;
 /** Queries of other nodes that replace one of ours. Their answers go to the whole group. */
 const queriesPerOwn = 16;
 
-/** Sessions listed in a query. More don't fit into a packet, so those answer each query. */
-const knownMax = 216;
+/** The size of a session in a query, and of the query's head. */
+const sessionBytes = 4;
 
 /** A member whose pages we lack, or which hasn't confirmed ours. */
 interface Retry {
@@ -58,6 +58,8 @@ export class Announcer {
     }
     this.#queriesHeard = 0;
     const { directory, output } = this.#host;
+    // Nodes that don't fit into the packet answer each query.
+    const knownMax = Math.floor(output.frameBytesMax / sessionBytes) - 1;
     const known = directory.nodes().filter(({ isKnown }) => isKnown)
       .slice(0, knownMax).map(({ session }) => session);
     output.send({ kind: "query", known }, group);

@@ -11,8 +11,8 @@ import type { PageFrame } from "../../../wire/gossiperl/frames.ts";
 import { frameBytes, textBytes } from "../../../wire/gossiperl/trailer.ts";
 import { patternPrefix } from "../patterns.ts";
 
-/** Room for the names in a page. */
-const pageBytesMax = 850;
+/** Room for the names in a page. It fits into a packet also beside a long name and secret. */
+const pageBytesMax = 768;
 
 /** Most types in a page, because each change sends its whole page. */
 const pageTypesMax = 32;

@@ -110,10 +110,16 @@ export class Receiver {
     if (frame.wantsAck || followsHole) this.#acknowledge(inbox, false);
   }
 
-  /** Acknowledges without a request, before leaving or unsubscribing. Otherwise senders would report false losses. */
-  acknowledgeAll(): void {
+  /**
+   * Acknowledges without a request, before leaving or unsubscribing. Otherwise senders would report false losses.
+   *
+   * @param againSinceMs What has arrived since then is acknowledged even if it was before.
+   */
+  acknowledgeAll(againSinceMs: number = Infinity): void {
     for (const inbox of this.#inboxes.values()) {
-      if (inbox.acknowledged < inbox.next) this.#acknowledge(inbox, true);
+      const isDue = inbox.acknowledged < inbox.next ||
+        inbox.advancedAtMs >= againSinceMs;
+      if (isDue) this.#acknowledge(inbox, true);
     }
   }
 

@@ -33,8 +33,6 @@ import {
 } from "./transmitter.ts";
 
 export interface SenderHost extends TransmitterHost {
-  /** The largest frame that fits into a packet. */
-  frameBytesMax(): number;
   dropped(event: StreamEvent, stream: Stream, reason: DropReason): void;
 }
 

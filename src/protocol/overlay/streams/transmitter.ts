@@ -8,6 +8,10 @@
  */
 import { getOrInsert } from "../../../wire/built_ins.ts";
 import type { AckFrame, DataFrame } from "../../../wire/gossiperl/frames.ts";
+import {
+  DATA_FRAME_BYTES,
+  RECIPIENT_BYTES,
+} from "../../../wire/gossiperl/trailer.ts";
 import type { Place, QueuedSegment, Stream } from "./stream.ts";
 import { timeoutMsMin } from "./window.ts";
 
@@ -15,6 +19,8 @@ export interface TransmitterHost {
   session(): number;
   /** Whether one datagram can reach several nodes. */
   isMulticast(): boolean;
+  /** The largest frame that fits into a packet. */
+  frameBytesMax(): number;
   send(frame: DataFrame): void;
 }
 
@@ -121,7 +127,7 @@ export class Transmitter {
         places.some(({ stream }) => stream.via !== via));
     if (segment.state === "unsent") segment.state = "sent";
     while (places.length > 0) {
-      const some = places.splice(0, recipientsMax);
+      const some = places.splice(0, this.#recipientsMax(segment));
       const timestampUs = this.#nextTimestampUs(nowMs);
       const wantsAck = manner.wantsAck ||
         some.some(({ stream }) => stream.needsAck(timestampUs));
@@ -146,6 +152,13 @@ export class Transmitter {
         segment,
       });
     }
+  }
+
+  /** A long name or secret leaves room for fewer recipients. */
+  #recipientsMax({ body }: QueuedSegment): number {
+    const room = this.#host.frameBytesMax() - DATA_FRAME_BYTES - body.length;
+    const fitting = Math.floor(room / RECIPIENT_BYTES);
+    return fitting > 0 ? Math.min(fitting, recipientsMax) : recipientsMax;
   }
 
   /** Asks recipients what they have. Returns when the next probe is due, in ms. */
