@@ -76,7 +76,7 @@ Deno.test({
   await host.ip("route", "del", "224.0.0.0/4");
   folder.shell(host, `${blockOf("box.ts hub").replace(/^cd .*/, "")} wait`);
   const page = await made.use(await chromiumOn(host, made)).newPage();
-  await eventually(async () => void await page.goto("http://localhost:3000"));
+  await eventually(async () => void await page.goto("http://127.0.0.1:3000"));
   const shows = (text: string) =>
     page.getByText(text).waitFor({ timeout: 60_000 });
 
