@@ -1,7 +1,12 @@
 import { seedOf, tries } from "../support/sim_scenario.ts";
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { type Node, type NodeEvent, startNode } from "../../mod.ts";
+import {
+  type Node,
+  type NodeEvent,
+  type OverlaySettings,
+  startNode,
+} from "../../mod.ts";
 import { changedKeys } from "../../src/protocol/settings/changes.ts";
 import {
   type Configuration,
@@ -312,4 +317,20 @@ Deno.test("log and HTTP settings go to their handlers, and log settings without 
   assert.match(problem!, /no such port$/);
   assert.deepEqual(taken, [1]);
   assert.equal(both.configuration.http?.port, 8_081);
+});
+
+Deno.test("a file changes an overlay that has only a key, and gives it a port", async () => {
+  const town = { symmetric_key: key } as OverlaySettings;
+  await using running = await following({ overlays: { town } });
+  const shown = () => running.node.overlays.settings("town");
+  const { member_name } = shown();
+  await running.apply({ overlays: { town: { ...town, quarantine_after: 9 } } });
+  assert.deepEqual([
+    shown().quarantine_after,
+    shown().member_name,
+    shown().cipher,
+  ], [9, member_name, "aes-256-gcm"]);
+  const place = { port: 7000, multicast: { ip: "239.1.1.1" } };
+  await running.apply({ overlays: { town: { ...town, ...place } } });
+  assert.equal(shown().port, 7000);
 });

@@ -156,6 +156,9 @@ export function fromNodes(): Feed {
 
 /** Logic to invoke. Its machine receives the group's members and their snapshots, now and after changes: see `GroupEvent`. */
 export function fromGroup(name: string): Feed {
+  if (typeof name !== "string") {
+    throw new TypeError(`fromGroup takes a group's name, such as "devices"`);
+  }
   const logic = feed((self, send) => followGroup(self, name, send));
   stopsAfterStep.set(logic, true);
   return logic;

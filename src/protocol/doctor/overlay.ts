@@ -54,7 +54,8 @@ export function overlayFindings(check: OverlayCheck): readonly Finding[] {
       level: "error",
       code: "wrong_key",
       message: `Overlay ${name}: cannot decrypt packets from ${address}`,
-      advice: "Use the same symmetric_key and cipher on both nodes",
+      advice:
+        "Use the same symmetric_key and cipher on both nodes. If that one belongs to someone else, rename your overlay",
     })),
   ];
   const isHeard = undecryptable.length > 0 ||
@@ -66,7 +67,7 @@ export function overlayFindings(check: OverlayCheck): readonly Finding[] {
     code: "no_members",
     message: `Overlay ${name}: no ${who} found within ${seconds} s`,
     advice: check.advice ??
-      "Check that another node with this overlay is running, that both use the same group and port, and that no firewall blocks multicast between them. With several networks or a VPN, set multicast.local_iface_address",
+      "Check that another node with this overlay is running, that both use the same name, group and port, and that no firewall blocks multicast between them. With several networks or a VPN, set multicast.local_iface_address",
   }];
 }
 

@@ -19,6 +19,7 @@ import { Departures } from "./departures.ts";
 import type { Link, Subscriber } from "./link.ts";
 import type { Output } from "./output.ts";
 import type { OwnPages } from "./pages.ts";
+import { roamingIdentity } from "./roaming.ts";
 import type { Sender } from "./sender.ts";
 
 export interface DirectoryHost {
@@ -26,6 +27,7 @@ export interface DirectoryHost {
   readonly output: Output;
   /** Gets the subscriptions of clients on this host. */
   readonly pages: OwnPages;
+  readonly router?: { readonly ownAddress: string | undefined };
   settings(): ResolvedOverlay;
   nowMs(): number;
   refuse(reason: string): void;
@@ -286,11 +288,15 @@ export class Directory {
     }
   }
 
-  /** Where nodes take turns at the bridge, a client changes its node. Only a default name is unique without that. */
-  #identityOf({ identity }: Link, client: string): string {
-    if (!client) return identity;
-    const roams = isDefaultName(client) && isAtItsPlace(this.#host.settings());
-    return `${roams ? "" : identity}\n${client}`;
+  #identityOf(link: Link, client: string): string {
+    if (!client) return link.identity;
+    if (!this.#clientsRoam()) return `${link.identity}\n${client}`;
+    const ownAddress = this.#host.router?.ownAddress;
+    return roamingIdentity(client, link, this.#links.values(), ownAddress);
+  }
+
+  #clientsRoam(): boolean {
+    return isAtItsPlace(this.#host.settings());
   }
 
   #addSubscriber(
@@ -305,6 +311,9 @@ export class Directory {
     const subscriber = { link, client, identity, types, stream };
     const sessions = getOrInsert(this.#byIdentity, identity, () => new Set());
     for (const earlier of sessions) {
+      // Another node has the bridge, so the earlier one was probably killed. If not, `revive` follows.
+      const hasRoamed = earlier.link !== link && this.#clientsRoam();
+      if (hasRoamed) this.#end(earlier.link, nowMs);
       if (earlier.link.hasEnded) earlier.replacedAtMs = nowMs;
     }
     sessions.add(subscriber);
