@@ -98,6 +98,20 @@ export function hasAdditions(database: Database): boolean {
   );
 }
 
+/** Names tables of other programs. Two copies of SQLite in one process don't see each other's locks. */
+export function foreignTableWarnings(database: Database): readonly string[] {
+  // Litestream adds its tables from a process of its own.
+  const names = database.prepare(
+    "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name",
+  ).all().map(({ name }) => String(name))
+    .filter((name) => !/^(durable|sqlite|_litestream)_/.test(name));
+  return names.length === 0 ? [] : [
+    `The SQLite file has tables that aren't Rookery's, such as "${
+      names[0]
+    }". If this process opens it with another library, such as better-sqlite3 or libsql, it will be corrupted. Give the store a file of its own`,
+  ];
+}
+
 /** Brings the tables up to date. Call it in a transaction. */
 export function migrate(
   database: Database,

@@ -23,6 +23,7 @@ import type {
   SqliteError,
   SqliteRequest,
   SqliteResponse,
+  SqliteWarning,
 } from "./sqlite_worker.ts";
 import {
   type Append,
@@ -70,7 +71,7 @@ export class SqliteStore extends SqlStore implements DurableStore {
   #closing: Promise<void> | undefined;
   /** The version of the tables, if they were left as an earlier release has them. */
   #earlier: number | undefined;
-  /** Risks that `open` found. */
+  /** Risks that it found when it opened or reopened the file. */
   openWarnings: readonly string[] = [];
 
   constructor(file: string, options: SqliteStoreOptions = {}) {
@@ -202,7 +203,11 @@ export class SqliteStore extends SqlStore implements DurableStore {
     }
   }
 
-  #settle(response: SqliteResponse): void {
+  #settle(response: SqliteResponse | SqliteWarning): void {
+    if ("warning" in response) {
+      this.openWarnings = [...this.openWarnings, response.warning];
+      return;
+    }
     const call = this.#sent.shift();
     if ("error" in response) call?.reject(this.#explain(response.error));
     else call?.resolve(response.result);
@@ -259,6 +264,9 @@ function adviceFor(
   }
   if (message.includes("unable to open database file")) {
     return "Check that the folder exists and that the user of this process may write to it";
+  }
+  if (message.includes("disk image is malformed")) {
+    return "Stop all processes that use it, and restore a backup";
   }
   if (message.includes("file is not a database")) {
     return "Choose another file";
