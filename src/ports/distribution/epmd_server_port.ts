@@ -145,7 +145,7 @@ export function epmdServerPort(
       let accepting: Disposable | undefined;
       let addresses = spec.addresses([]);
       const listen = (): TcpListener =>
-        listenAt(world.tcp, addresses, { port, connections }, {
+        listenAt(world.tcp, addresses, { port, connections, exclusive: true }, {
           listening() {
             accepting = watchAccepting(world, listener, () => {
               up({ type: "epmd.rebinding" });

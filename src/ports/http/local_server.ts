@@ -14,7 +14,7 @@ export async function serveLocally(
   const server = createServer(listener);
   await new Promise<void>((resolve, reject) => {
     server.once("error", reject);
-    server.listen(port, "127.0.0.1", resolve);
+    server.listen({ host: "127.0.0.1", port, exclusive: port === 0 }, resolve);
   });
   server.unref();
   return { server, port: (server.address() as AddressInfo).port };

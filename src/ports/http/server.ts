@@ -145,7 +145,7 @@ class NodeHttpListener implements HttpListener {
       this.#report(tcpFailure(during, this.#where, error));
     });
     server.once("listening", () => this.#listening(server, fingerprint));
-    server.listen({ host: address, port });
+    server.listen({ host: address, port, exclusive: port === 0 });
   }
 
   /** Creates the server. Returns undefined if its certificate or key is invalid. */

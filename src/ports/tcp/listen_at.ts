@@ -22,13 +22,14 @@ export function listenAt(
   options: Omit<TcpListenOptions, "address">,
   handlers: TcpListenHandlers,
 ): TcpListener {
+  const { exclusive = options.port === 0 } = options;
   const listeners: TcpListener[] = [];
   let first: { listener: TcpListener; local: Endpoint } | undefined;
   const bind = ([address, ...rest]: readonly string[]): void => {
     if (address === undefined) return handlers.listening(first!.local);
     let isBound = false;
     const { port } = first?.local ?? options;
-    const listener = tcp.listen({ ...options, address, port }, {
+    const listener = tcp.listen({ ...options, address, port, exclusive }, {
       ...handlers,
       listening(local) {
         isBound = true;

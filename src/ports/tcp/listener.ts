@@ -56,7 +56,7 @@ export class NetTcpListener implements TcpListener {
 
   #listen(): void {
     if (this.#isClosed) return;
-    const { address, port } = this.#options;
+    const { address, port, exclusive = port === 0 } = this.#options;
     if (isIP(address) === 0) {
       return this.#refuse(
         "address_unavailable",
@@ -76,7 +76,7 @@ export class NetTcpListener implements TcpListener {
     });
     server.once("listening", () => this.#listening(server));
     try {
-      server.listen({ host: address, port });
+      server.listen({ host: address, port, exclusive });
     } catch (error) {
       this.#report(tcpFailure("listen", this.#where, error));
     }

@@ -32,7 +32,8 @@ export class SelfProbe implements Disposable {
     const { port } = local;
     const host = hereOf(local.address);
     const where = endpointText(host, port);
-    const isAllowed = isPermitted({ name: "net", host: where });
+    const isAllowed = !isClusterWorker() &&
+      isPermitted({ name: "net", host: where });
     if (!isAllowed || !reached.has(host)) queueMicrotask(accepted);
     if (!isAllowed) return;
     this.#host = host;
@@ -74,6 +75,13 @@ export class SelfProbe implements Disposable {
     this.#socket?.destroy();
     this.#socket = undefined;
   }
+}
+
+/** Workers may share a port, so another one could get the probe. Only a forked process has `send`. */
+function isClusterWorker(): boolean {
+  const { process } = globalThis;
+  return process?.send !== undefined && isPermitted({ name: "env" }) &&
+    process.getBuiltinModule("node:cluster").isWorker;
 }
 
 /** The address at which this host reaches a listener. */

@@ -51,6 +51,8 @@ export interface TcpListenOptions extends Endpoint {
   readonly tls?: TlsOptions;
   /** Limits incoming connections; without it, all stay open. */
   readonly connections?: IncomingConnections | undefined;
+  /** Whether workers of `node:cluster` must not share the port. By default, they share any port but 0. */
+  readonly exclusive?: boolean;
 }
 
 /** Decides which incoming connections to close when there are too many. */
