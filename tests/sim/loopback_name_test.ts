@@ -1,0 +1,41 @@
+import assert from "node:assert/strict";
+import { startNode } from "rookery";
+import { simulation } from "rookery/sim";
+
+const cases = [
+  { name: "web", listed: "10.0.0.", hidden: false, count: 1 },
+  { name: "web@localhost", listed: "10.0.0.", hidden: false, count: 1 },
+  { name: "web@10.0.0.1", listed: "10.0.0.", hidden: false, count: 0 },
+  { name: "web", listed: "127.0.0.", hidden: false, count: 0 },
+  { name: "tool", listed: "10.0.0.", hidden: true, count: 0 },
+];
+
+for (const { name, listed, hidden, count } of cases) {
+  Deno.test(`${name}, which finds ${listed}x by DNS, ${count ? "warns once" : "doesn't warn"} of its name`, async () => {
+    const sim = simulation({ seed: 1 }), messages: string[] = [];
+    const distribution = {
+      cookie: "a long random text here",
+      hidden,
+      connect: [{ dns: "web" }],
+    };
+    const node = await sim.settle(
+      startNode(
+        { name, topologies: {}, warnings: false, distribution },
+        sim.host("10.0.0.1"),
+      ),
+    );
+    node.events.subscribe((event) => {
+      if (
+        event.type === "distribution_warning" &&
+        event.reason === "loopback_name"
+      ) messages.push(event.message);
+    });
+    for (const last of [2, 3]) {
+      sim.network.dns.setName("web", [listed + last]);
+      await sim.advanceAsync(30_000);
+    }
+    await sim.settle(node.stop());
+    assert.equal(messages.length, count);
+    for (const message of messages) assert(message.includes(node.name));
+  });
+}
