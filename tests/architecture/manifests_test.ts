@@ -20,7 +20,8 @@ function manifestOf(kind: string): Record<string, string> {
   for (
     const [, indent, key, value] of text.matchAll(/^( *)([\w]+):([^#\n]*)/gm)
   ) {
-    path.splice(indent!.length / 2, Infinity, key!);
+    path.length = indent!.length / 2;
+    path.push(key!);
     values[path.join(".")] = value!.trim();
   }
   return values;
@@ -31,7 +32,7 @@ Deno.test("a rollout stops an old pod only when a new one is ready, and gives it
   assert.partialDeepStrictEqual(deployment, {
     "spec.strategy.rollingUpdate.maxSurge": "1",
     "spec.strategy.rollingUpdate.maxUnavailable": "0",
-    "spec.template.spec.terminationGracePeriodSeconds": "70",
+    "spec.template.spec.terminationGracePeriodSeconds": "80",
   });
   assert(Number(deployment["spec.replicas"]) > 1);
 });
@@ -48,4 +49,19 @@ Deno.test("only one pod of the deployment may be evicted at a time", () => {
 
 Deno.test("DNS lists a pod before it is ready, since it is ready only once it has found its cluster", () => {
   assert.equal(manifestOf("Service")["spec.publishNotReadyAddresses"], "true");
+});
+
+Deno.test("a pod serves on while proxies drop it, may start slowly, and meets the level `restricted`", () => {
+  const pod = Object.entries(manifestOf("Deployment"));
+  const wanted = {
+    "preStop.sleep": "{ seconds: 10 }",
+    "startupProbe.failureThreshold": "90",
+    "securityContext.runAsNonRoot": "true",
+    "securityContext.seccompProfile": "{ type: RuntimeDefault }",
+    "securityContext.allowPrivilegeEscalation": "false",
+    "securityContext.capabilities": "{ drop: [ALL] }",
+  };
+  for (const [end, value] of Object.entries(wanted)) {
+    assert.equal(pod.find(([path]) => path.endsWith(end))?.[1], value, end);
+  }
 });

@@ -14,6 +14,7 @@ import { type Host, type RunningProcess, segment } from "../support/netns.ts";
 import "../support/node_process.ts";
 
 const root = new URL("../../", import.meta.url);
+const READ_TOKEN = "0123456789abcdef".repeat(4);
 
 Deno.test({
   name:
@@ -29,7 +30,7 @@ Deno.test({
   ];
   const probes = [...manifests.matchAll(/httpGet: \{(.*)\}/g)]
     .map(([, fields = ""]) => urlOf(fields));
-  assert.equal(probes.length, 2);
+  assert.equal(probes.length, 3);
 
   await using lan = await segment(3);
   const [server, ...pods] = lan.hosts;
@@ -53,9 +54,17 @@ Deno.test({
   await Deno.writeTextFile(`${secret.path}/cookie`, "another long random text");
   first.kill("SIGHUP");
   await first.waitFor(/reloaded/);
-  await using _second = startPod(pods[1]!, command, secret.path);
+  // As in Compose, this one finds its own address.
+  const unnamed = command.filter((part) => !part.startsWith("--name"));
+  await using _second = startPod(pods[1]!, unnamed, secret.path);
   await ready(pods[1]!);
   await visit(pods[1]!, 2);
+  const metrics = `http://${pods[1]!.address}:8080/metrics`;
+  await assert.rejects(get(metrics), /401/);
+  assert.match(
+    await server!.run(["curl", "-sSf", "--oauth2-bearer", READ_TOKEN, metrics]),
+    /^rookery_connections.* 1$/m,
+  );
   first.kill("SIGTERM");
   assert.equal((await first.status).code, 0);
   await visit(pods[1]!, 3);
@@ -87,7 +96,10 @@ function startPod(
   );
   assert.equal(program, "deno");
   const cwd = fileURLToPath(new URL("docs/examples/service", root));
-  return pod.spawn([Deno.execPath(), ...args], { cwd });
+  return pod.spawn([Deno.execPath(), ...args], {
+    cwd,
+    env: { READ_TOKEN, HOSTNAME: pod.address },
+  });
 }
 
 /** A folder as Kubernetes mounts a secret: its files are links. */

@@ -14,7 +14,7 @@ import { bundle } from "./bundle.ts";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const guide = Deno.readTextFileSync(`${root}docs/guides/production.md`);
 
-/** Saves are rare, so only the stop can have saved the last edits. `/late` uses the node after the signal; `/open` never ends. */
+/** Saves are rare, so only the stop can have saved the last edits. `/late` uses the node after the signal, which it repeats; `/open` never ends. */
 const program = `
   import { once } from "node:events";
   import { createServer } from "node:http";
@@ -30,7 +30,8 @@ const program = `
     if (request.url.startsWith("/api")) return api.listener(request, response);
     response.flushHeaders();
     if (request.url !== "/late") return;
-    await once(process, "SIGTERM");
+    await once(process, process.env.SIGNAL);
+    process.kill(process.pid, process.env.SIGNAL);
     await sleep(200);
     response.end(String((await node.actor("room", "1").ask({ type: "add" })).context.count));
   }).listen(Number(process.env.PORT), "127.0.0.1");
@@ -52,9 +53,10 @@ Deno.test({
 
   for (const round of [0, 1, 2]) {
     const port = freePort(), url = `http://127.0.0.1:${port}`;
+    const SIGNAL = round === 0 ? "SIGINT" : "SIGTERM";
     await using server = new Deno.Command(whereIs("node22")!, {
       args: ["--no-warnings", `${bundles.folder}/${folder}/main.js`],
-      env: { PORT: `${port}`, STORE: `${bundles.folder}/rooms.db` },
+      env: { SIGNAL, PORT: `${port}`, STORE: `${bundles.folder}/rooms.db` },
     }).spawn();
     await eventually(async () => void await (await fetch(`${url}/api`)).text());
     const client = connect(`${url}/api`), room = client.actor("room", "1");
@@ -66,7 +68,7 @@ Deno.test({
       for (let n = 0; n < 20; n++) await room.send({ type: "add" });
       const late = await fetch(`${url}/late`);
       const open = round === 1 && await fetch(`${url}/open`);
-      server.kill("SIGTERM");
+      server.kill(SIGNAL);
       assert.equal(await late.text(), `${round * 21 + 21}`);
       if (open) await assert.rejects(open.text());
       assert.equal((await server.status).code, 0);

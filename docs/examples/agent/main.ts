@@ -35,9 +35,8 @@ app.all("/api/*", (c) => api(c.req.raw));
 const port = Number(process.env.PORT ?? 3000);
 const hostname = process.env.HOST ?? "127.0.0.1";
 const server = Deno.serve({ hostname, port }, app.fetch);
-process.on("SIGTERM", async () => {
-  // Pages move to another replica, and follow the answers that this one finishes from there.
-  void server.shutdown();
-  await node.stop();
-  process.exit();
-});
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+// Pages move to another replica, and follow the answers that this one finishes from there.
+void server.shutdown();
+await node.stop().then(() => process.exit());

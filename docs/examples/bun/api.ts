@@ -7,7 +7,9 @@ const door = createMachine({
   states: { shut: { on: { open: "ajar" } }, ajar: { on: { close: "shut" } } },
 });
 
-const node = await startNode<{ door: ByKey<typeof door> }>({ topologies: {} });
+export const node = await startNode<{ door: ByKey<typeof door> }>({
+  topologies: {},
+});
 node.host("door", door, { store: false });
 
 export const api = serve(node, {

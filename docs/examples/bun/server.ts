@@ -1,4 +1,5 @@
-import { api } from "./api.ts";
+import process from "node:process";
+import { api, node } from "./api.ts";
 
 Bun.serve({
   hostname: "127.0.0.1",
@@ -16,3 +17,7 @@ Bun.serve({
     close: (ws) => ws.data.page?.close(),
   },
 });
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+api.close();
+await node.stop().then(() => process.exit());

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { argv, stdin } from "node:process";
+import process, { argv, stdin } from "node:process";
 import { createInterface } from "node:readline";
 import { startNode } from "rookery";
 import { fromCallback } from "xstate";
@@ -34,7 +34,9 @@ async function showPresence() {
 }
 showPresence();
 
-for await (const text of createInterface(stdin)) {
+const lines = createInterface(stdin), stop = () => lines.close();
+process.on("SIGINT", stop).on("SIGTERM", stop);
+for await (const text of lines) {
   chat.broadcast({ type: "post", from: name, text });
 }
-await node.stop();
+await node.stop().then(() => process.exit());

@@ -1,3 +1,4 @@
+import process from "node:process";
 import { startNode } from "rookery";
 import { type Actors, counter } from "./counter.ts";
 
@@ -8,3 +9,6 @@ const node = await startNode<Actors>({
 });
 node.spawn("counter", counter);
 console.log("The counter runs. Press Ctrl+C to stop it.");
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

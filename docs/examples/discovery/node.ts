@@ -1,3 +1,4 @@
+import process from "node:process";
 import { startNode } from "rookery";
 
 const node = await startNode({
@@ -8,3 +9,6 @@ console.log(`${node.name} runs. Press Ctrl+C to stop it.`);
 node.events.subscribe((event) => {
   if (event.type === "node_up") console.log("Connected to", event.node);
 });
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

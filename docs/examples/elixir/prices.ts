@@ -1,3 +1,4 @@
+import process from "node:process";
 import { reply, startNode } from "rookery";
 import { type ErlangEvents, t } from "rookery/erlang";
 import { setup } from "xstate";
@@ -29,3 +30,6 @@ const prices = setup({
 
 node.spawn("prices", prices, { erlang: quotes, global: "prices" });
 console.log("The service runs. Press Ctrl+C to stop it.");
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

@@ -47,5 +47,8 @@ app.onError((error, c) => {
 });
 
 const port = Number(process.env.PORT ?? 3000);
-Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
-process.on("SIGTERM", () => node.stop().then(() => process.exit()));
+const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+void server.shutdown();
+await node.stop().then(() => process.exit());

@@ -1,3 +1,4 @@
+import process from "node:process";
 import express from "express";
 import { startNode } from "rookery";
 import { inspectSystem } from "rookery/inspector";
@@ -20,6 +21,10 @@ app.post("/count/:n", (request, response) => {
   counter.send({ type: "add", n: Number(request.params.n) });
   response.sendStatus(202);
 });
-app.listen(3000, "127.0.0.1", () => {
+const server = app.listen(3000, "127.0.0.1", () => {
   console.log(`http://localhost:3000/inspector#token=${token}`);
 });
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+server.close();
+await node.stop().then(() => process.exit());

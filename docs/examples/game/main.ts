@@ -32,10 +32,7 @@ app.get("/readyz", (c) => c.body(null, node.health().isReady ? 200 : 503));
 
 const hostname = process.env.HOST ?? "127.0.0.1";
 const server = Deno.serve({ hostname, port }, app.fetch);
-for (const signal of ["SIGINT", "SIGTERM"]) {
-  process.on(signal, async () => {
-    void server.shutdown();
-    await node.stop();
-    process.exit();
-  });
-}
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+void server.shutdown();
+await node.stop().then(() => process.exit());

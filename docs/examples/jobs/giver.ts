@@ -1,4 +1,5 @@
 /** Gives one job after the other to the workers: `deno run --allow-net giver.ts` */
+import process from "node:process";
 import { startNode, waitForMembers } from "rookery";
 import type { Actors } from "./worker.ts";
 
@@ -9,7 +10,11 @@ const node = await startNode<Actors>({
 const jobs = node.group("jobs");
 await waitForMembers(jobs);
 
-for (let n = 1;; n++) {
+let isRunning = true;
+const stop = () => isRunning = false;
+process.on("SIGINT", stop).on("SIGTERM", stop);
+
+for (let n = 1; isRunning; n++) {
   try {
     // If a worker dies during the job, another one does it again.
     const square = await jobs.ask({ type: "square", n }, { retries: 1 });
@@ -18,3 +23,4 @@ for (let n = 1;; n++) {
     console.log(String(error));
   }
 }
+await node.stop().then(() => process.exit());

@@ -1,4 +1,5 @@
 /** Start as many as you like on this computer: `deno run --allow-net worker.ts` */
+import process from "node:process";
 import { type Reply, startNode } from "rookery";
 import { fromTransition } from "xstate";
 
@@ -27,3 +28,6 @@ const node = await startNode<Actors>({
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 });
 node.spawn("jobs", worker, { groups: ["jobs"] });
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

@@ -56,3 +56,6 @@ if (id) {
   // With an id, the payment counts once, however often you start the program.
   await node.actor("order", id).ask({ type: "pay" }, { id: `payment ${id}` });
 }
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

@@ -1,3 +1,4 @@
+import process from "node:process";
 import { startNode } from "rookery";
 import { office } from "./events.ts";
 
@@ -12,3 +13,6 @@ office.via(node).on("ready", ({ tray }) => {
   office.via(node).publish({ type: "job", file: "invoice.pdf" });
 });
 console.log("The overlay runs. Press Ctrl+C to stop it.");
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await node.stop().then(() => process.exit());

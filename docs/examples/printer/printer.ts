@@ -1,3 +1,4 @@
+import process from "node:process";
 import { connectOverlay } from "rookery";
 import { office } from "./events.ts";
 
@@ -8,3 +9,6 @@ const client = await connectOverlay({
 });
 office.via(client).on("job", ({ file }) => console.log("Printing", file));
 office.via(client).publish({ type: "ready", tray: 2 });
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+await client.close().then(() => process.exit());

@@ -1,10 +1,13 @@
 /**
  * A program to deploy. It counts the visits of each path, serves its probes, reloads its cookie and stops gracefully.
  *
- * Usage: main.ts --cookie-file FILE [--name web@ADDRESS --dns NAME]
+ * Usage: main.ts --cookie-file FILE [--dns NAME [--name web@ADDRESS]]
+ *
+ * With the variable READ_TOKEN, it serves metrics on port 8080.
  *
  * @module
  */
+import { lookup } from "node:dns/promises";
 import { readFile } from "node:fs/promises";
 import { createServer } from "node:http";
 import process from "node:process";
@@ -33,11 +36,20 @@ async function readDistribution() {
   return { cookie, port: 9100, connect: dns ? [{ dns }] : [] };
 }
 
+/** Other nodes call this one after its address. A container's host name resolves to that. */
+async function nameInContainer() {
+  const { address } = await lookup(process.env.HOSTNAME ?? "localhost", 4);
+  return `web@${address}`;
+}
+
+const read_token = process.env.READ_TOKEN;
 const node = await startNode<{ page: ByKey<typeof page> }>({
-  name,
+  name: name ?? (dns ? await nameInContainer() : undefined),
   wait_for_network: true,
   topologies: dns ? {} : { gossip: {} },
   distribution: await readDistribution(),
+  ...read_token &&
+    { http: { address: "0.0.0.0", port: 8080, insecure: true, read_token } },
 });
 node.host("page", page, { store: false, idleMs: 3_600_000 });
 node.closed.catch((error) => {

@@ -50,5 +50,8 @@ app.get("/keys", async (c) => {
 
 const port = Number(process.env.PORT ?? 3000);
 const hostname = process.env.HOST ?? "127.0.0.1";
-Deno.serve({ hostname, port }, app.fetch);
-process.on("SIGTERM", () => node.stop().then(() => process.exit()));
+const server = Deno.serve({ hostname, port }, app.fetch);
+
+await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+void server.shutdown();
+await node.stop().then(() => process.exit());

@@ -1,0 +1,93 @@
+/**
+ * Programs as platforms start and stop them.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { fileURLToPath } from "node:url";
+// Fetches what the programs import, because they run without a network.
+import "../../mod.ts";
+import { needs } from "../support/needs.ts";
+import { loneHost } from "../support/netns.ts";
+
+const root = fileURLToPath(new URL("../../", import.meta.url));
+const ignore = needs("ip");
+
+/** A module that sends the signal as soon as the program listens for it, and again while the program stops. */
+function signalling(signal: string): string {
+  return `data:text/javascript,${
+    encodeURIComponent(`
+    const timer = setInterval(() => {
+      if (process.listenerCount("${signal}") === 0) return;
+      clearInterval(timer);
+      const send = () => process.kill(process.pid, "${signal}");
+      process.once("${signal}", () => setTimeout(send));
+      send();
+    }, 50).unref();`)
+  }`;
+}
+
+for (
+  const [program, signal] of [["counter/host", "SIGINT"], [
+    "chat/chat",
+    "SIGTERM",
+  ], ["order/shop", "SIGINT"]] as const
+) {
+  Deno.test(`example: ${program} stops in order if ${signal} comes twice`, {
+    ignore,
+  }, async () => {
+    await using made = new AsyncDisposableStack();
+    const cwd = made.adopt(
+      await Deno.makeTempDir(),
+      (path) => Deno.remove(path, { recursive: true }),
+    );
+    const running = made.use(await loneHost()).spawn([
+      "timeout",
+      "--signal=KILL",
+      "90",
+      Deno.execPath(),
+      "run",
+      "-A",
+      "--preload",
+      signalling(signal),
+      `${root}docs/examples/${program}.ts`,
+    ], { cwd, input: true });
+    assert.equal((await running.status).code, 0);
+  });
+}
+
+Deno.test("the unit and the Dockerfile let the production guide's program keep its SQLite file", async () => {
+  const read = (name: string): string =>
+    Deno.readTextFileSync(`${root}docs/guides/${name}.md`);
+  const guide = read("operating");
+  const [unit = [], docker] = [/^ExecStart=.*/m, /^ENTRYPOINT .*/m].map((
+    line,
+  ) => [...line.exec(guide)![0].match(/--allow[^ "]+/g)!]);
+  assert.deepEqual(unit, docker);
+  await using made = new AsyncDisposableStack();
+  const folder = made.adopt(
+    await Deno.realPath(await Deno.makeTempDir()),
+    (path) => Deno.remove(path, { recursive: true }),
+  );
+  const moved = (text: string): string =>
+    text.replace("/opt/rookery", root).replace(
+      `/var/lib/${/^StateDirectory=(.*)/m.exec(guide)![1]}`,
+      folder,
+    );
+  const program = /```ts\n([^`]+)/.exec(read("production"))![1];
+  await Deno.writeTextFile(
+    `${folder}/main.ts`,
+    `${program} await (await startReplica()).stop();`,
+  );
+  const { success, stderr } = await new Deno.Command(Deno.execPath(), {
+    args: [
+      "run",
+      `--config=${root}deno.json`,
+      ...unit.map(moved),
+      `${folder}/main.ts`,
+    ],
+    env: { DATABASE_URL: moved(/DATABASE_URL=(.*)/.exec(guide)![1]!) },
+  }).output();
+  assert(success, new TextDecoder().decode(stderr));
+  assert((await Deno.stat(`${folder}/actors.db`)).size > 0);
+});
