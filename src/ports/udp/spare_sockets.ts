@@ -9,6 +9,8 @@ import type { Endpoint, UdpOptions } from "../world.ts";
 export interface YieldingOptions extends UdpOptions {
   /** Whether to ask for the port if it is in use. */
   readonly isNeeded?: boolean;
+  /** Whether its owner waits for the port if that is in use. */
+  readonly takesTurns?: boolean;
   /** Makes the socket a spare one. Called when another asks for its port. */
   readonly giveWay?: () => void;
 }

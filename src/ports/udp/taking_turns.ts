@@ -14,7 +14,11 @@ export function takingTurns({ udp, clock }: World): UdpNetwork {
     open(options, handlers): UdpSocket {
       const { address, port } = options;
       // The node whose turn it is would refuse and report each request for its port.
-      const patient: YieldingOptions = { ...options, isNeeded: false };
+      const patient: YieldingOptions = {
+        ...options,
+        isNeeded: false,
+        takesTurns: true,
+      };
       let socket: UdpSocket | undefined;
       let timer: unknown;
       let isReported = false;
