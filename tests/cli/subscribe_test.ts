@@ -65,6 +65,20 @@ Deno.test("--bare prints and counts only JSON events", async () => {
   assert.equal((await subscribed(world, ["office", "--bare"])).code, 2);
 });
 
+Deno.test("wildcards match, and other patterns get a warning", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  const publish = () => {
+    for (const type of ["b.x", "a.x"]) {
+      world.node.overlays.publish("office", type, []);
+    }
+  };
+  const args = ["office", "a.*", "b.>", "--bare", "--count", "1"];
+  const { out, err } = await subscribed(world, args, { publish });
+  assert.deepEqual(out, ['{"type":"a.x"}']);
+  assert.match(err, /^warning: "b\.>" .* "b\.\*"$/);
+});
+
 Deno.test("--bare warns of missing events", async () => {
   await using world = await RestWorld.start();
   await world.overlay();

@@ -58,6 +58,19 @@ Deno.test("an envelope from another node is streamed with its fields, as documen
   await reader.leave();
 });
 
+Deno.test("wildcards bring each event once, and other patterns get a warning", async () => {
+  await using world = await RestWorld.start();
+  const owner = await world.overlay();
+  const reader = await reading(world, `${path}?types=a.*,a.x,b/%23`, {
+    as: owner,
+  });
+  assert.match(await world.done(reader.text()) ?? "", /^: warning: .*"b\.\*"/);
+  for (const type of ["a.x", "b/x", "a.y"]) publish(world, type, "");
+  const events = await world.done(reader.events(2));
+  assert.deepEqual(events.map(({ event }) => event), ["a.x", "a.y"]);
+  await reader.leave();
+});
+
 Deno.test("a reader that reconnects within a minute gets what it missed, and nothing twice", async () => {
   await using world = await RestWorld.start();
   const owner = await world.overlay();

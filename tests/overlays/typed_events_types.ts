@@ -49,6 +49,25 @@ export function handles(node: Node<{ a: Bus }>, client: OverlayClient) {
   defineOverlay("bus").via(node).on("any", ({ thing }) => thing);
 }
 
+export function wildcards(node: Node) {
+  const home = defineOverlay<
+    | { type: "door" | "door.front.open"; by: string }
+    | { type: "doors"; count: number }
+    | { type: `room.${string}`; floor: number }
+  >("home");
+  const handle = home.via(node);
+  handle.on("door.*", ({ by }) => by.length);
+  handle.on("room.7.*", ({ floor }) => floor.toFixed());
+  handle.on("*", (it) => it.type === "doors" && it.count.toFixed());
+  fromOverlay(home, ["door.front.*", "rookery.missed"], { skipOlder: true });
+  // @ts-expect-error: not all have it
+  handle.on("*", ({ by }) => by);
+  // @ts-expect-error: the pattern
+  handle.on("dor.*", () => {});
+  // @ts-expect-error: no dot
+  fromOverlay(home, ["door*"]);
+}
+
 export const nameOf = (it: OverlayClientSettings): string => it.member_name;
 
 // @ts-expect-error: the type

@@ -1,0 +1,195 @@
+/**
+ * The listeners of the trial, and the rules that they check:
+ *
+ * - twice: No state of a key takes an event twice, and no durable key acts on one twice. Nor does a listener that stays on
+ *   its box, except for the last moments before a kill.
+ * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type.
+ * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
+ * - stale: They get nothing that was published while the program was stopped.
+ * - alarm: They get no gap where they must lack nothing. Nor does any listener of a program's first run.
+ * - foreign: Listeners get only the types that XState would match.
+ * - deaf: In the end, each listener gets new events of all its types.
+ *
+ * @module
+ */
+import { defineOverlay, fromOverlay } from "rookery";
+import { assign, createActor, createMachine, setup } from "xstate";
+import type { Run } from "./run.ts";
+
+export const types = [
+  "sensor",
+  "sensor.door",
+  "sensor.door.open",
+  "sensors",
+  "alarm.on",
+];
+export const patterns = ["*", "sensor.*", "sensor.door.*", "alarm.*"];
+
+/** A lane is a publisher and a type. `n` counts its events. */
+export type Numbered = { type: string; lane: string; n: number; atMs: number };
+export const bus = defineOverlay<Numbered>("bus");
+
+interface Trial {
+  readonly isLossy: boolean;
+  now(): number;
+  must(holds: unknown, text: string): void;
+}
+
+/** For each lane, the ranges that a key has taken, and its number of gaps at the latest event. */
+interface KeyState {
+  lanes: Record<string, { ranges: [number, number][]; gaps: number }>;
+  gaps: number;
+}
+
+/** One listener or key, across all runs. */
+export class Listener {
+  readonly #wanted: readonly string[];
+  readonly #got = new Map<string, { run: Run; atMs: number }>();
+  readonly #last = new Map<string, { n: number; gaps: number; run: Run }>();
+  #gaps = 0;
+
+  constructor(
+    readonly trial: Trial,
+    readonly name: string,
+    readonly list: readonly string[],
+  ) {
+    const on = Object.fromEntries(
+      list.map((each) => [each, { actions: () => {} }]),
+    );
+    const snapshot = createActor(createMachine({ on })).getSnapshot();
+    this.#wanted = types.filter((type) => snapshot.can({ type }));
+  }
+
+  /** Listens with a function, or with a named machine. */
+  start(
+    run: Run,
+    { isMachine, getsBacklog, mayMiss }: {
+      isMachine: boolean;
+      getsBacklog: boolean;
+      mayMiss(): boolean;
+    },
+  ) {
+    const onMissed = () => {
+      if (run.hasEnded) return;
+      this.#gaps++;
+      this.trial.must(mayMiss(), `alarm: ${this.name} got a gap`);
+    };
+    const onEvent = (event: object) =>
+      this.#check(event as Numbered, run, getsBacklog);
+    if (!isMachine) {
+      return void bus.via(run.node ?? run.client!).on(this.list, onEvent, {
+        onMissed,
+      });
+    }
+    const actors = { bus: fromOverlay(bus, [...this.list, "rookery.missed"]) };
+    run.node!.spawn(
+      this.name,
+      setup({ actors }).createMachine({
+        invoke: { src: "bus" },
+        on: {
+          "rookery.missed": { actions: onMissed },
+          "*": { actions: ({ event }) => onEvent(event) },
+        },
+      }),
+    );
+  }
+
+  /** The machine of a singleton with `skipOlder`. */
+  machine(run: Run) {
+    return setup({
+      types: { context: {} as KeyState },
+      actors: {
+        bus: fromOverlay(bus, [...this.list, "rookery.missed"], {
+          skipOlder: true,
+        }),
+      },
+      actions: {
+        check: ({ event }, state: KeyState) =>
+          this.#checkKey(event as Numbered, run, state),
+      },
+    }).createMachine({
+      context: { lanes: {}, gaps: 0 },
+      invoke: { src: "bus" },
+      on: {
+        "rookery.missed": {
+          actions: [
+            assign({ gaps: ({ context }) => context.gaps + 1 }),
+            () => this.#gaps++,
+          ],
+        },
+        fail: {
+          actions: assign(() => {
+            throw new Error("on purpose");
+          }),
+        },
+        "*": {
+          guard: ({ event }) => "lane" in event,
+          actions: [
+            { type: "check", params: ({ context }) => context },
+            assign(({ context, event }) => taken(context, event as Numbered)),
+          ],
+        },
+      },
+    });
+  }
+
+  mustHave({ type, lane, n }: Numbered) {
+    const has = (this.#last.get(lane)?.n ?? -1) >= n;
+    this.trial.must(
+      has || !this.#wanted.includes(type),
+      `deaf: ${this.name} lacks ${lane} ${n}`,
+    );
+  }
+
+  /** Returns the earlier handling of the same event. */
+  #note({ lane, n, type }: Numbered, run: Run) {
+    const earlier = this.#got.get(`${lane} ${n}`);
+    this.trial.must(
+      this.#wanted.includes(type),
+      `foreign: ${this.name} got ${type}`,
+    );
+    this.#got.set(`${lane} ${n}`, { run, atMs: this.trial.now() });
+    return earlier;
+  }
+
+  #check(event: Numbered, run: Run, getsBacklog: boolean) {
+    if (run.hasEnded) return;
+    const { must, isLossy } = this.trial, { lane, n, atMs } = event;
+    const earlier = this.#note(event, run), last = this.#last.get(lane);
+    const text = `${this.name}, ${lane} ${n} after ${last?.n}`;
+    if (earlier) {
+      const wasRecent =
+        earlier.run.endedAtMs - earlier.atMs < (isLossy ? 1_000 : 50);
+      must(wasRecent && (earlier.run.wasKilled || isLossy), `twice: ${text}`);
+    } else this.#last.set(lane, { n, gaps: this.#gaps, run });
+    if (last && n > last.n + 1) {
+      must(this.#gaps > last.gaps, `silent: ${text}`);
+      must(!getsBacklog || last.run.stops < run.stops, `lost: ${text}`);
+    }
+    const wasStopped = atMs > run.leftAtMs + 100 && atMs < run.startedAtMs;
+    must(isLossy || !wasStopped, `stale: ${text}`);
+  }
+
+  #checkKey(event: Numbered, run: Run, { lanes, gaps }: KeyState) {
+    if (run.hasEnded) return;
+    const { must } = this.trial, { lane, n } = event;
+    const known = lanes[lane], earlier = this.#note(event, run);
+    const text = `${this.name} key on ${run.ip}, ${lane} ${n}`;
+    const isInState = known?.ranges.some(([from, to]) => from <= n && n <= to);
+    must(!isInState && !(earlier && this.name === "durable"), `twice: ${text}`);
+    // A new state needs no gap that a lost one has had.
+    const follows = known
+      ? n <= known.ranges.at(-1)![1] + 1
+      : this.#gaps !== this.#last.get(lane)?.gaps || earlier ||
+        this.#got.has(`${lane} ${n - 1}`);
+    must(follows || gaps > (known?.gaps ?? 0), `silent: ${text}`);
+    this.#last.set(lane, { n, gaps: this.#gaps, run });
+  }
+}
+
+function taken({ lanes, gaps }: KeyState, { lane, n }: Numbered): KeyState {
+  const ranges = [...lanes[lane]?.ranges ?? []];
+  const from = ranges.at(-1)?.[1] === n - 1 ? ranges.pop()![0] : n;
+  ranges.push([from, n]);
+  return { lanes: { ...lanes, [lane]: { ranges, gaps } }, gaps };
+}
