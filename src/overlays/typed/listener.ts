@@ -8,6 +8,7 @@ import type { ListenOptions } from "../../api/actors.ts";
 import type { Home } from "../../api/home.ts";
 import type { OverlayEvent } from "../../api/overlays.ts";
 import { onRejection } from "../../otp/rejections.ts";
+import { callListener } from "../../otp/triggers.ts";
 
 interface Listener extends ListenOptions {
   readonly onEvent: (event: OverlayEvent) => void;
@@ -37,6 +38,7 @@ export function listen(
   });
   /** What has arrived during a pause. In the queue, a burst could exceed the limit meanwhile. */
   const held: OverlayEvent[] = [];
+  const source = `overlay ${name}`;
   let pause: unknown;
   let isOpen = true;
 
@@ -51,7 +53,8 @@ export function listen(
   function deliver(): void {
     pause = undefined;
     for (const event of held.splice(0)) {
-      call(event === gap ? onMissed : () => onEvent(event));
+      if (event === gap) call(onMissed);
+      else if (isOpen) callListener(onEvent, event, failed, source);
     }
   }
 
