@@ -91,19 +91,20 @@ export class MessageAudit {
       return this.#observe(subscribe(name, eventTypes), member_name);
     };
     const reconfigure = overlays.reconfigure.bind(overlays);
-    const reconfigured = new Map<string, string>();
-    // A node that changes between multicast and unicast says goodbye. Only that node reports what it misses meanwhile.
+    /** For each change between multicast and unicast, the number of events before it. */
+    const switches: { overlay: string; member: string; at: number }[] = [];
+    // Such a change is a goodbye. Only the node itself reports what it misses from then until the gap.
     events.subscribe((event) => {
       if (event.type !== "digests_missed") return;
-      const member = reconfigured.get(event.overlay);
-      for (const { id, by } of member ? this.#published.values() : []) {
-        if (by === event.member) add(this.#dropped, { id, to: [member!] });
+      for (const { overlay, member, at } of switches) {
+        if (overlay === event.overlay) this.#excuse(member, event.member, at);
       }
     });
     overlays.reconfigure = (name, settings) => {
       const before = overlays.names().includes(name) && overlays.settings(name);
       if (before && !before.multicast !== !settings.multicast) {
-        reconfigured.set(name, before.member_name);
+        const at = this.#published.size;
+        switches.push({ overlay: name, member: before.member_name, at });
       }
       this.#forgetKnown();
       return reconfigure(name, settings).finally(() => this.#forgetKnown());
@@ -168,6 +169,18 @@ export class MessageAudit {
       }
     }
     return faults;
+  }
+
+  /** Excuses a publisher's events from number `at` on, unless one has arrived: then the gap has another cause. */
+  #excuse(member: string, publisher: string, at: number): void {
+    const events = [...this.#published.values()].slice(at).filter(({ by }) =>
+      by === publisher
+    );
+    const hasResumed = this.#subscribed.some((each) =>
+      each.member === member && events.some(({ id }) => each.received.has(id))
+    );
+    if (hasResumed) return;
+    for (const { id } of events) add(this.#dropped, { id, to: [member] });
   }
 
   #missing(isIncluded: (to: Subscribed, by: string) => boolean): string[] {
