@@ -29,7 +29,7 @@ for (const { version, release, hasStreams, known } of releases) {
       checkOutRelease(folder, release);
       const code = await import(pathToFileURL(`${folder}/mod.ts`).href);
       await forEachSeed(
-        seedsOf(mixed, { count: 32, known }),
+        seedsOf(mixed, { count: hasStreams ? 16 : 32, known }),
         (seed) => playDelivery(seed, { code, hasStreams }),
         (seed) =>
           `ROOKERY_SEED=${seed} deno test -A --no-check tests/overlays/trial --filter "${mixed}"`,

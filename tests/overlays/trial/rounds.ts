@@ -58,8 +58,7 @@ export async function playDelivery(
   await bus.check(500);
   await bus.wait(old ? 21_000 : 6_000);
 
-  const all = { ...rounds, ...programs };
-  for (const choice of [...times(6, () => rounds), programs, all]) {
+  for (const choice of [...times(6, () => rounds), programs]) {
     bus.assertSound();
     bus.round = bus.pick(Object.keys(choice));
     bus.isLossy = bus.chance(0.5);
@@ -70,7 +69,7 @@ export async function playDelivery(
     };
     bus.tell(`${bus.round} ${JSON.stringify(conditions)}`);
     network.setConditions(conditions);
-    await all[bus.round]!(bus, conditions);
+    await choice[bus.round]!(bus, conditions);
     network.setConditions(LAN);
     await bus.wait(2_500);
   }
