@@ -251,3 +251,15 @@ Deno.test("a node without a name has moved after five seconds of silence at its 
     assert.deepEqual(node.backlog(2), backlog);
   }
 });
+
+Deno.test("a page that adds no subscription doesn't use up a gap", () => {
+  const node = new LoneNode();
+  node.node("a", 1, "t");
+  node.sweep(60_000);
+  const next = node.node("a", 2);
+  next.pages.add("t", 2);
+  next.unsubscribe("t");
+  node.publish("t");
+  next.subscribe("t");
+  assert.deepEqual(node.backlog(2), ["gap"]);
+});

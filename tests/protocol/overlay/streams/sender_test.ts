@@ -154,3 +154,21 @@ Deno.test("a window forgets its shortest round trip after eight of them", () => 
   });
   assert.deepEqual(sizes, [32, 33]);
 });
+
+Deno.test("a sender is idle once all is acknowledged", () => {
+  const { sender, stream, add, run } = sending();
+  add();
+  run();
+  assert(!sender.isIdle);
+  sender.acknowledge(stream, ack(1, us), 1);
+  run(1);
+  assert(sender.isIdle);
+});
+
+Deno.test("an event whose recipients would push a batch beyond one packet begins the next", () => {
+  const { sender, add, run } = sending();
+  add(0, 400);
+  const many = Array.from({ length: 20 }, (_, n) => sender.open(10 + n));
+  sender.add(eventOf("e", 400), many, 0);
+  assert.deepEqual(run().map(({ recipients }) => recipients.length), [1, 20]);
+});
