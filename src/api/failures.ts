@@ -50,7 +50,7 @@ export function placeOf(
   failure: Failure | undefined,
 ): Pick<Finding, "stack" | "lane"> {
   const chain = chainOf(failure?.error).toReversed();
-  const stacks = chain.map(framesOf);
+  const stacks = chain.map((it) => framesOf(triggerOf(it)?.original ?? it));
   const ofProgram = stacks.map((frames) => frames.filter(isOfProgram));
   const [first = "", ...rest] =
     [...ofProgram, ...stacks].find((frames) => frames.length > 0) ?? [];
@@ -67,7 +67,8 @@ export function placeOf(
 
 /** Whether the error is of a class that isn't built in, as those are with which a program refuses a request. */
 export function isDeliberate(error: unknown): boolean {
-  return error instanceof Error && !(error.constructor.name in globalThis);
+  const thrown = triggerOf(error)?.original ?? error;
+  return thrown instanceof Error && !(thrown.constructor.name in globalThis);
 }
 
 /** An error of the program for which no event is published, since its caller gets it. */

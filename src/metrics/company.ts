@@ -25,6 +25,8 @@ export class Company {
   hasMetOthers = false;
   /** The subjects whose latest departure was orderly: the other node was stopped, and not cut off. */
   readonly #left = new Set<string>();
+  /** `member_out` also follows when a silent member is dropped. */
+  #dropped: string | undefined;
 
   note(event: NodeEvent): void {
     switch (event.type) {
@@ -38,14 +40,18 @@ export class Company {
       case "connect_node_error":
         if (event.detail === "wrong_cookie") this.#left.delete("cluster");
         return;
+      case "member_drop":
+        this.#dropped = event.member;
+        return;
       case "member_out":
       case "member_quarantine":
-      case "member_unreachable":
-        if (event.local) return;
-        return this.#departed(
-          `overlay ${event.overlay}`,
-          event.type === "member_out",
-        );
+      case "member_unreachable": {
+        const isOrderly = event.type === "member_out" &&
+          event.member !== this.#dropped;
+        this.#dropped = undefined;
+        if (!event.local) this.#departed(`overlay ${event.overlay}`, isOrderly);
+        return;
+      }
       case "overlay_stopped":
         this.#left.delete(`overlay ${event.overlay}`);
     }

@@ -11,6 +11,7 @@
 import type { AnyRef } from "./logic.ts";
 import { CycleError, ITERATIONS_MAX } from "./microsteps.ts";
 import { stepping, watchMachine, watchValue } from "./stray_promises.ts";
+import { thrownOn } from "./triggers.ts";
 
 interface Event {
   readonly type: string;
@@ -76,7 +77,9 @@ export function asFirstStep<Result>(ref: object, run: () => Result): Result {
   stepping.ref = ref as AnyRef;
   try {
     const first = run();
-    watchValue((first as Actor["_snapshot"] | undefined)?.context, "context");
+    const snapshot = first as Actor["_snapshot"] | undefined;
+    watchValue(snapshot?.context, "context");
+    if (snapshot?.status === "error") thrownOn(snapshot.error, "xstate.init");
     return first;
   } finally {
     stepping.ref = outer;

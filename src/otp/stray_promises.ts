@@ -13,6 +13,7 @@ import { Attached, originals } from "./attached.ts";
 import { perProcess } from "./copies.ts";
 import type { AnyRef } from "./logic.ts";
 import { reportSurvived } from "./system.ts";
+import { thrownByGuard } from "./triggers.ts";
 
 type Watch = (given: unknown) => unknown;
 
@@ -176,7 +177,12 @@ function withWatchedParams(use: any): unknown {
 function wrap(given: any, source: string, watch = watchValue): unknown {
   if (typeof given !== "function" || originals.has(given)) return given;
   function wrapper(this: unknown, args: unknown, params: unknown): unknown {
-    return watch(given.call(this, args, params), source);
+    try {
+      return watch(given.call(this, args, params), source);
+    } catch (error) {
+      // Also for other functions, such as the `params` of a guard.
+      throw thrownByGuard(error);
+    }
   }
   originals.set(wrapper, given);
   return wrapper;

@@ -10,12 +10,16 @@ export interface Trigger {
   readonly type: string;
   /** For a listener, the actor or overlay that it listens to. */
   readonly source?: string | undefined;
+  /** What a guard has thrown. XState throws another error, which has only its message. */
+  readonly original?: unknown;
 }
 
 const triggers = new WeakMap<object, Trigger>();
 
 /** A thrown string or number can't be a key. It is reported before the next one is thrown. */
 let latest: { readonly error: unknown; readonly trigger: Trigger } | undefined;
+
+let guardError: unknown;
 
 /** Events that only pass an error on, and those that say less than the parent's event, which names the work. */
 const passing = /^(xstate\.error|actor\.crash$)/;
@@ -27,7 +31,9 @@ export function thrownOn(
   type: string,
   source?: string,
 ): unknown {
-  const known = triggerOf(error), trigger = { type: String(type), source };
+  const known = triggerOf(error),
+    original = known?.original ?? guardErrorIn(error);
+  const trigger = { type: String(type), source, original };
   if (known && passing.test(trigger.type) && !vague.test(known.type)) {
     return error;
   }
@@ -60,6 +66,19 @@ export function callListener<Event>(
 export function triggerOf(error: unknown): Trigger | undefined {
   if (isObject(error)) return triggers.get(error);
   return latest?.error === error ? latest?.trigger : undefined;
+}
+
+/** Returns the error. */
+export function thrownByGuard(error: unknown): unknown {
+  return guardError = error;
+}
+
+function guardErrorIn(error: unknown): unknown {
+  const thrown = guardError;
+  guardError = undefined;
+  const isWrapped = thrown instanceof Error && error instanceof Error &&
+    String(error.message).endsWith(`:\n${thrown.message}`);
+  return isWrapped ? thrown : undefined;
 }
 
 function isObject(value: unknown): value is object {
