@@ -54,6 +54,11 @@ async function badDay(): Promise<readonly [before: string, after: string]> {
   await sim.advanceAsync(10_000);
   for (const key of [3, 4, 5]) await ask(key, "print");
   await assert.rejects(ask(3, "dance"));
+  const guard = (): boolean => assert.fail("bug");
+  node.host("bill", createMachine({ on: { pay: { guard } } }));
+  await assert.rejects(
+    sim.settle(node.actor("bill", "1").ask({ type: "pay" })),
+  );
   await assert.rejects(sim.settle(node.actor("egg", "2").ask({ type: "get" })));
   await assert.rejects(
     sim.settle(node.actor("customer-1").ask({ type: "get" })),
@@ -101,7 +106,7 @@ Deno.test("metrics count requests, the store, timers and work by type, and have 
 
 Deno.test({
   name:
-    "promtool accepts the metrics, and the guide's alerts fire on a bad day only",
+    "promtool accepts the metrics, and the manual's further alerts fire on a bad day only",
   ignore: needs("promtool"),
   fn: async () => {
     await using stack = new AsyncDisposableStack();
@@ -117,7 +122,7 @@ Deno.test({
       return stdout;
     };
     const guide = await Deno.readTextFile(
-      new URL("../../docs/guides/observing.md", import.meta.url),
+      new URL("../../docs/reference/problems.md", import.meta.url),
     );
     await Deno.writeTextFile(
       `${cwd}/rules.yml`,
