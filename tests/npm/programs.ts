@@ -83,3 +83,34 @@ import { createServer, createServerModuleRunner } from "vite";
 
 const server = await createServer({ server: { middlewareMode: true, ws: false } });
 await createServerModuleRunner(server.environments.ssr).import("/main.js");`;
+
+/** Fails in each way in each kind of actor. Prints the cases whose line, actor or event the log lacks, and then `checked`. */
+export const placesProgram = `function bug() { JSON.parse("{"); }
+import { startNode } from "rookery";
+import { fromSteps, MemoryStore } from "rookery/durable";
+import { simulation } from "rookery/sim";
+import { createMachine, emit, fromPromise } from "xstate";
+
+const late = async () => { await null; bug(); };
+const work = (src) => [{ target: "busy" }, { invoke: { id: "print", src } }];
+const faults = {
+  action: [{ actions: bug }], late: [{ actions: late }], guard: [{ guard: bug }], listener: [{ actions: emit({ type: "print" }) }],
+  work: work(fromPromise(late)), step: work(fromSteps(({ step }) => step("one", late))),
+};
+for (const options of [null, { store: false }, { store: { everyMs: 100 } }, {}]) {
+  for (const [name, [print, busy = {}]] of Object.entries(faults)) {
+    const sim = simulation({ seed: 1 }), lines = [], world = { ...sim.host("10.0.0.1"), warn: (line) => lines.push(line) };
+    const node = await sim.settle(startNode({ topologies: {}, durable: { store: new MemoryStore() } }, world));
+    const machine = createMachine({ initial: "idle", states: { idle: { on: { print } }, busy } });
+    if (options) node.host("desk", machine, options);
+    const desk = options ? node.actor("desk", "1") : node.spawn("desk", machine);
+    if (name === "listener") desk.on("print", bug);
+    await sim.advanceAsync(2_000);
+    desk.send({ type: "print" });
+    await sim.advanceAsync(2_000);
+    const log = lines.join("|");
+    if (!/places.mjs:1:[^|]*print"/.test(log) || !/desk/.test(log) || /node_modules/.test(log)) console.log(options, name, lines);
+    await sim.settle(node.stop());
+  }
+}
+console.log("checked");`;

@@ -1,0 +1,75 @@
+import assert from "node:assert/strict";
+import { createMachine } from "xstate";
+import type { HttpClient } from "../../src/ports/http/client.ts";
+import { users } from "../http/rest_world.ts";
+import { SavingNodes } from "../keyed/saved/nodes.ts";
+import { ran, root } from "../cli/client_world.ts";
+import { freePort } from "../support/free_port.ts";
+
+const reader = ["--token", users.read_token];
+const doctor = [
+  "doctor",
+  "--no-gossip",
+  "--seconds=1",
+  `--epmd-port=${freePort()}`,
+];
+const url = "http://127.0.0.1:8080";
+const silent: HttpClient = () => Promise.reject(new Error("ECONNREFUSED"));
+
+Deno.test("problems and the doctor show the table, and fail for a critical problem", async () => {
+  await using all = new SavingNodes();
+  const node = await all.withStore({ http: users });
+  const send: HttpClient = (request) =>
+    all.settle(
+      node.http.fetch(request, { address: "127.0.0.1", port: 50_000 }),
+    );
+  const problems = (...args: string[]) => ran(["problems", ...args], send);
+  await all.sim.advanceAsync(310_000);
+  assert.deepEqual(await problems(...reader), {
+    code: 0,
+    out: ["No known problems"],
+    err: "",
+  });
+
+  const weigh = (): never => {
+    throw new Error("unplugged\x1b");
+  };
+  node.spawn("scale", createMachine({ after: { 100: { actions: weigh } } }));
+  await all.sim.advanceAsync(5_000);
+  const early = await problems(...root);
+  assert.equal(early.code, 0);
+  assert.match(
+    early.out.join("\n"),
+    /^warning: actors\/scale: crashed: unplugged\\u001b\n.*command_test.*xstate.after.100.*\n.* times since .*#code_failed$/m,
+  );
+
+  await all.sim.advanceAsync(330_000);
+  const late = await problems("--json", ...reader), text = late.out.join("");
+  assert.equal(late.code, 4);
+  assert.equal(JSON.parse(text)[0].severity, "critical");
+  assert.doesNotMatch(text, /command_test/, "only the superuser gets stacks");
+  assert.equal((await problems("--token", "wrong")).code, 1);
+  assert.equal((await ran(["problems"], silent)).code, 3);
+
+  for (
+    const { code, out } of [
+      await ran([...doctor, "--url", url, ...reader], send),
+      await ran(doctor, send, undefined, [{ url, token: users.read_token }]),
+    ]
+  ) {
+    assert.equal(code, 1);
+    assert.match(
+      out.join("\n"),
+      /^error +actor_down: .*scale[^]*^hint +code_failed/m,
+    );
+  }
+});
+
+Deno.test("the doctor minds a silent node only if --url names it", async () => {
+  const named = await ran([...doctor, "--url", url], silent);
+  assert.equal(named.code, 1);
+  assert.match(named.out[0]!, /problems_unknown/);
+  const stale = await ran(doctor, silent, undefined, [{ url, token: "old" }]);
+  assert.equal(stale.code, 0);
+  assert.doesNotMatch(stale.out.join(), /problems_unknown/);
+});

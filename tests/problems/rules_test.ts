@@ -1,0 +1,86 @@
+import assert from "node:assert/strict";
+import { A, B, C, joining, multicast, Scene } from "./scene.ts";
+import { spawnSync } from "node:child_process";
+import { needs } from "../support/needs.ts";
+
+Deno.test(
+  "promtool fires the guide's rules for a node that is cut off, and not before",
+  { ignore: needs("promtool") },
+  async () => {
+    const s = new Scene(),
+      { meter } = await s.start(A, {
+        ...joining(`web@${B}`, `web@${C}`),
+        ...multicast(A),
+      });
+    await s.start(B, multicast(B));
+    await s.start(C);
+    await s.pass(30);
+    const before = meter.text();
+    s.sim.network.partition([[A], [B, C]]);
+    await s.pass(340);
+    const labels = 'job="web",instance="a"';
+    const tests = [before, meter.text()].map((text, isBad) => ({
+      interval: "1m",
+      input_series: [
+        ...Array.from(
+          text.matchAll(/^(rookery_\w+)\{(.*)\} (\d+)$/gm),
+          ([, name, own, value]) => ({
+            series: `${name}{${labels},${own}}`,
+            values: `${value}x10`,
+          }),
+        ),
+        { series: 'up{job="web",instance="b"}', values: `${1 - isBad}x10` },
+      ],
+      promql_expr_test: [{
+        expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
+        eval_time: "10m",
+        exp_samples:
+          (isBad ? ["Problem", "NodeDown", "Partition", "MembersMissing"] : [])
+            .map((name) => ({
+              labels: `{alertname="Rookery${name}"}`,
+              value: 1,
+            })),
+      }],
+      alert_rule_test: [{
+        alertname: "RookeryProblem",
+        eval_time: "1m",
+        exp_alerts: isBad
+          ? [{
+            exp_labels: {
+              job: "web",
+              instance: "a",
+              kind: "alone",
+              severity: "critical",
+            },
+            exp_annotations: {
+              summary: "alone: run rookery problems on a",
+              runbook_url:
+                "https://example.com/rookery/docs/reference/problems.md#alone",
+            },
+          }]
+          : [],
+      }],
+    }));
+    await using stack = new AsyncDisposableStack();
+    const cwd = await Deno.makeTempDir();
+    stack.defer(() => Deno.remove(cwd, { recursive: true }));
+    const guide = await Deno.readTextFile(
+      new URL("../../docs/guides/observing.md", import.meta.url),
+    );
+    const groups = Array.from(
+      guide.matchAll(/```yaml\ngroups:(.*?)```/gs),
+      ([, group]) => group,
+    );
+    await Deno.writeTextFile(`${cwd}/rules.yml`, `groups:${groups.join("")}`);
+    await Deno.writeTextFile(
+      `${cwd}/test.yml`,
+      JSON.stringify({ rule_files: ["rules.yml"], tests }),
+    );
+    const { status, stdout, stderr } = spawnSync("promtool", [
+      "test",
+      "rules",
+      "test.yml",
+    ], { cwd, encoding: "utf8" });
+    assert.equal(status, 0, stdout + stderr);
+  },
+);

@@ -1,0 +1,142 @@
+import assert from "node:assert/strict";
+import {
+  criticalAfterMs,
+  type Finding,
+  Problems,
+  rowsMax,
+} from "../../src/api/problems.ts";
+
+class Table {
+  nowMs = 0;
+  readonly lines: string[] = [];
+  readonly problems: Problems = new Problems(
+    () => this.nowMs,
+    (line) => this.lines.push(line),
+  );
+
+  /** Returns the severity after the last sign. */
+  signs(
+    count: number,
+    everyMs: number,
+    more: (n: number) => Partial<Finding> = () => ({}),
+  ): string | undefined {
+    for (let n = 0; n < count; n++) {
+      this.nowMs += everyMs;
+      this.problems.raise({
+        kind: "events_lost",
+        subject: "bus",
+        text: "lost",
+        ...more(n),
+      });
+    }
+    return this.problems.list()[0]?.severity;
+  }
+}
+
+Deno.test("a problem is critical after five minutes without a long pause, for one member", () => {
+  assert.equal(new Table().signs(5, 60_000), "warning");
+  assert.equal(new Table().signs(6, 60_000), "critical");
+  assert.equal(new Table().signs(20, 91_000), "warning");
+  assert.equal(
+    new Table().signs(20, 91_000, () => ({ continues: true })),
+    "critical",
+  );
+  assert.equal(
+    new Table().signs(20, 60_000, () => ({ isIntended: true })),
+    "warning",
+  );
+  assert.equal(
+    new Table().signs(20, 60_000, (n) => ({ members: [`${n % 2}`] })),
+    "warning",
+  );
+  assert.equal(
+    new Table().signs(20, 60_000, (n) => ({ members: [`${n}`, "a"] })),
+    "critical",
+  );
+});
+
+Deno.test("a problem shows after its grace, and fades after five quiet minutes", () => {
+  const table = new Table(), more = () => ({ graceMs: 30_000 });
+  assert.equal(table.signs(3, 10_000, more), undefined);
+  assert.equal(table.lines.length, 0);
+  assert.equal(table.signs(1, 10_000, more), "warning");
+  table.nowMs += 299_999;
+  assert.equal(table.problems.list()[0]?.count, 4);
+  table.nowMs++;
+  assert.deepEqual(table.problems.list(), []);
+});
+
+Deno.test("a lasting problem is written again after ten minutes, then hourly", () => {
+  const table = new Table();
+  table.signs(120, 60_000);
+  assert.deepEqual(table.lines, [
+    "rookery: bus: lost",
+    "rookery: bus: lost (11 times in 10 min)",
+    "rookery: bus: lost (71 times in 70 min)",
+  ]);
+});
+
+Deno.test("each error has its place, and the first one its whole stack", () => {
+  const table = new Table();
+  table.signs(2, 1, (n) => ({ subject: `${n}`, stack: ["at a", "at b"] }));
+  assert.deepEqual(table.lines, [
+    "rookery: 0: lost",
+    "    at a",
+    "    at b",
+    "rookery: 1: lost",
+    "    at a",
+  ]);
+});
+
+Deno.test("a flood leaves table and log bounded, and hides no other kind", () => {
+  const table = new Table(), long = "x".repeat(100_000);
+  table.signs(
+    5_000,
+    1,
+    (n) => ({
+      kind: "advice",
+      subject: n + long,
+      text: long,
+      lane: `${n % 40}`,
+    }),
+  );
+  const rows = table.problems.list();
+  assert.equal(rows.length, 17 * rowsMax);
+  assert(rows.every((row) => JSON.stringify(row).length < 7_000));
+  assert(table.lines.length < 20 + 17 * 3);
+  table.signs(4, 1, (n) => ({ subject: `${n}` }));
+  assert.equal(table.lines.at(-1), "rookery: 2: lost");
+  table.nowMs += 60_000;
+  table.problems.review();
+  assert.equal(table.lines.at(-1), "rookery: 3: lost");
+  // Lanes that have faded make room for new ones.
+  table.nowMs += 300_000;
+  table.signs(
+    100,
+    1,
+    (n) => ({ kind: "advice", subject: `${n}`, lane: `new ${n % 2}` }),
+  );
+  assert.equal(table.problems.list().length, 2 * rowsMax);
+});
+
+Deno.test("a problem with more subjects than rows still becomes critical", () => {
+  assert.equal(
+    new Table().signs(4_000, 100, (n) => ({ subject: `${n % 200}` })),
+    "critical",
+  );
+});
+
+Deno.test("each kind has a runbook, under the heading of its severity", async () => {
+  const page = await Deno.readTextFile(
+    new URL("../../docs/reference/problems.md", import.meta.url),
+  );
+  const listed = page.split("## Kinds that only warn").map((part) =>
+    Array.from(part.matchAll(/^### (\w+)/gm), ([, kind]) => kind).sort()
+  );
+  const expected = [true, false].map((pages) =>
+    Object.entries(criticalAfterMs).filter(([, ms]) =>
+      Number.isFinite(ms) === pages
+    ).map(([kind]) => kind).sort()
+  );
+  assert.deepEqual(listed, expected);
+});
