@@ -37,7 +37,7 @@ function network() {
     client: (n: number) =>
       sim.settle(connectOverlay({ port: 6667, symmetric_key: key }, world(n))),
     async kill(node: Node, n: number) {
-      sim.host(`10.0.0.${n}`).udp.kill();
+      sim.network.host(`10.0.0.${n}`).kill();
       await sim.settle(node.stop());
     },
   };

@@ -61,7 +61,7 @@ export class Run {
 
   kill() {
     this.wasKilled = true;
-    if (this.node) this.sim.host(this.ip).udp.kill();
+    if (this.node) this.sim.network.host(this.ip).kill();
     else this.#sockets.forEach((socket) => socket.close());
     this.endedAtMs = this.sim.clock.nowMs();
   }
