@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { WorkPolicy } from "rookery/durable";
+import { countFailing } from "../../src/durable/operate/census.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Shop } from "./steps_shop.ts";
 import { intercepted } from "./world.ts";
@@ -219,3 +220,31 @@ for (const requeue of [false, true]) {
     });
   }
 }
+
+Deno.test("a requeued function counts as failing until its step succeeds", async () => {
+  await using shop: Shop = new Shop(async ({ step }) => {
+    await step("mail", shop.work("mail", 10_000));
+    await step("wait", shop.work("wait", 90_000));
+  });
+  shop.failing.add("mail");
+  await shop.create(
+    await shop.open({ ...slow, requeue: true }),
+    "ship",
+    15_000,
+  );
+  shop.failing.clear();
+  for (
+    const [ms, isFailing] of [[0, true], [60_000, true], [
+      10_000,
+      false,
+    ]] as const
+  ) {
+    await shop.sim.advanceAsync(ms);
+    const failing = await countFailing(shop.store, "ship");
+    assert.equal(
+      failing === 1,
+      isFailing,
+      `after ${ms} ms`,
+    );
+  }
+});
