@@ -23,7 +23,7 @@ export interface Inspected {
   /** The state after an event. */
   readonly snapshot?: AnyState;
   /** An action that runs. */
-  readonly action?: { readonly type: string };
+  readonly action?: { readonly type: string; readonly params?: unknown };
   /** The transitions of a microstep, as XState's definitions. */
   // deno-lint-ignore no-explicit-any
   readonly _transitions?: readonly any[];

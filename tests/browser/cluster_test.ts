@@ -81,7 +81,7 @@ Deno.test({
     });
     const { page } = visit;
     await openPart(page, "Cluster", "desktop");
-    const well = page.getByRole("cell", { name: "healthy" });
+    const well = page.getByRole("cell", { name: "no known problems" });
     await well.nth(1).waitFor();
     west.kill("SIGKILL");
     await page.getByRole("row", { name }).filter({ hasText: "disconnected" })
@@ -114,7 +114,8 @@ Deno.test({
       visit.requests.filter((url) => url.includes("stream?node=west"));
     await eventually(() => Promise.resolve(assert(visits().length > 1)));
     await page.evaluate("Date.now = now");
-    await page.getByRole("cell", { name: "healthy" }).nth(1).waitFor();
+    await page.getByRole("cell", { name: "no known problems" }).nth(1)
+      .waitFor();
   },
 });
 

@@ -56,6 +56,11 @@ function inlineOf(action: BuiltIn): ChartAction {
       isInline: true,
     };
   }
+  // Bundlers rename functions, but not this property.
+  if (type === "publishTo") {
+    const params = `${nameOr(action.overlay)}, ${eventName(action.event)}`;
+    return { name: type, params, isInline: true };
+  }
   return noNames.has(name)
     ? { name: "unnamed action", isInline: true, ...inlineCode(action) }
     : { name, isInline: true };

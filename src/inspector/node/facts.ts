@@ -40,13 +40,14 @@ export function nodeFacts(
   return {
     overlays: overlays.names().map((name) => {
       const members = overlays.members(name);
-      const { traffic, subscribers } = activity(name);
+      const { traffic, subscribers, types } = activity(name);
       return {
         name,
         memberName: overlays.settings(name).member_name,
         members: members.slice(0, listedMax).map(memberFacts),
         memberCount: members.length,
         traffic: { ...traffic },
+        types,
         subscribers: subscribers
           .toSorted((a, b) => (b.backlog ?? 0) - (a.backlog ?? 0))
           .slice(0, subscribersMax)

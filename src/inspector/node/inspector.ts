@@ -34,6 +34,7 @@ import { countPages } from "../../processes/typed/watching_pages.ts";
 import type { ProcessAccess } from "../../processes/access.ts";
 import { DIRECTORY_SCOPE } from "../../protocol/messaging/directory.ts";
 import { type ClusterNode, withClusterTypes } from "./cluster_types.ts";
+import type { ProblemSource } from "./problem_table.ts";
 import { StoppedNodes } from "./stopped_nodes.ts";
 
 /** Length of the ids of viewers from other nodes, in bytes. */
@@ -56,7 +57,10 @@ interface InspectorAllows {
 }
 
 export interface NodeInspectorParts {
-  readonly node: Node & { readonly keyed?: KeyedView | undefined };
+  readonly node: Node & {
+    readonly keyed?: KeyedView | undefined;
+    readonly meter: ProblemSource;
+  };
   readonly root: AnyRef;
   readonly world: Pick<World, "clock" | "random">;
   readonly settings: Pick<ResolvedSettings, "allow_chaos" | "http">;

@@ -18,7 +18,9 @@ import { reason } from "../../protocol/distribution/route.ts";
 import { reasonOf } from "../../protocol/reason.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { Crashes } from "../watch/crashes.ts";
+import { problemTables } from "../watch/problems.ts";
 import type { NodeInspector, NodeInspectorParts } from "./inspector.ts";
+import { problemReader } from "./problem_table.ts";
 import { inspectorPath, inspectorProcess, replyTerm } from "./request.ts";
 
 export class LazyInspector {
@@ -36,6 +38,8 @@ export class LazyInspector {
   constructor(parts: NodeInspectorParts) {
     this.#parts = parts;
     this.#crashes = new Crashes(lifecycle(parts.root));
+    const { root, node, world } = parts;
+    problemTables.set(root, problemReader(node.meter, world.clock));
   }
 
   load(): Promise<NodeInspector> {

@@ -9,6 +9,7 @@ import { utf8Text } from "../../wire/text.ts";
 import type { ChartNode } from "../chart/chart.ts";
 import type { DurableRequest } from "../watch/durable.ts";
 import type { Json, ViewerOptions } from "../watch/frame.ts";
+import type { ProblemTable } from "../watch/problems.ts";
 import {
   type InspectorReply,
   type InspectorRequest,
@@ -74,6 +75,14 @@ export class RemoteSource implements InspectorSource {
   async overview(): Promise<Overview> {
     const reply = await this.#ask({ what: "overview", args: {} });
     return valueOf(reply) as Overview | undefined ?? { rows: [], count: 0 };
+  }
+
+  async problems(): Promise<ProblemTable> {
+    const reply = await this.#ask({ what: "problems", args: {} });
+    if (reply.type === "error") throw new Error(reply.why);
+    const table = valueOf(reply) as ProblemTable | undefined;
+    if (table && Array.isArray(table.rows)) return table;
+    throw new Error(`${this.#parts.node} has an incompatible inspector`);
   }
 
   async durable(request: DurableRequest): Promise<Json> {

@@ -129,6 +129,8 @@ export class RemoteViewers {
         return await durable(source, args);
       case "overview":
         return ok(await source.overview?.());
+      case "problems":
+        return ok(await source.problems?.());
       case "preview":
         return await preview(source, args);
       default:

@@ -6,6 +6,7 @@
 import type { ChartNode } from "../chart/chart.ts";
 import type { DurableRequest } from "../watch/durable.ts";
 import type { ViewerOptions } from "../watch/frame.ts";
+import type { NodeProblems } from "../watch/problems.ts";
 import type {
   ActionOutcome,
   ActorAction,
@@ -44,6 +45,13 @@ export async function askAbout(): Promise<About | Failure> {
 export async function askForOverviews(): Promise<readonly NodeOverview[]> {
   const answer = await ask(addressOf("actors"));
   return answer instanceof Response ? await answer.json() : [];
+}
+
+export async function askForProblems(): Promise<NodeProblems[] | Failure> {
+  const answer = await ask(addressOf("problems"));
+  if (!(answer instanceof Response)) return answer;
+  const cutOff = { status: 0, reason: "The response was cut off." };
+  return await answer.json().catch(() => cutOff);
 }
 
 /** Asks a second time if another node didn't respond in time, which one stall can cause. */

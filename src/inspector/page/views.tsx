@@ -6,3 +6,4 @@
 export { ClusterView } from "./cluster/cluster_view.tsx";
 export { DurableView } from "./durable/durable_view.tsx";
 export { Overlays } from "./shell/overlays.tsx";
+export { ProblemsView, SubjectProblems } from "./problems/problem_list.tsx";

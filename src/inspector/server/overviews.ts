@@ -13,7 +13,7 @@ const nodesMax = 32;
 /** A node that takes longer is left out, in ms. */
 const waitMsMax = 1_000;
 
-interface Cluster {
+export interface Cluster {
   readonly clock: Pick<Clock, "setTimeout" | "clearTimeout">;
   readonly nodes: () => About["nodes"];
   readonly source: (node: string) => InspectorSource | undefined;

@@ -22,6 +22,7 @@ import {
 } from "./frame_stream.ts";
 import { mermaidOf } from "../chart/mermaid.ts";
 import type { About } from "./about.ts";
+import { problemsOf } from "./cluster_problems.ts";
 import { overviewsOf } from "./overviews.ts";
 import { objectOf, problem } from "./problem.ts";
 import { reasonOf } from "../../protocol/reason.ts";
@@ -95,6 +96,9 @@ export class InspectorRoutes {
     if (what === "about" && name === undefined) return this.#about(viewer);
     if (what === "actors" && name === undefined) {
       return json(await overviewsOf(this.#parts));
+    }
+    if (what === "problems" && name === undefined) {
+      return json(await problemsOf(this.#parts, viewer.may.restart));
     }
     if (what === "viewers" && name !== undefined) {
       return await this.#configure(name, request);
@@ -179,6 +183,7 @@ const eventBytesMax = 65_536;
 const methods: Readonly<Record<string, "GET" | "POST">> = {
   about: "GET",
   actors: "GET",
+  problems: "GET",
   stream: "GET",
   viewers: "POST",
   charts: "GET",

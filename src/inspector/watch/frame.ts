@@ -89,6 +89,11 @@ export interface Step {
   readonly fired?: readonly string[];
   /** Names of the actions, in order. */
   readonly actions?: readonly string[];
+  /** The events that `publishTo` has published. */
+  readonly published?: readonly {
+    readonly overlay: string;
+    readonly type: string;
+  }[];
   /** What changed in its context. */
   readonly changes?: readonly Change[];
   /** Number of the step in which the event was sent. */
@@ -152,6 +157,8 @@ export interface LifecycleEntry {
     | "event_sent";
   /** For `event_sent`: the type of the event that a viewer sent. */
   readonly event?: string;
+  /** For `restarted`: paths of the siblings that restart with it. */
+  readonly siblings?: readonly string[];
   /** For `crashed` and `gave_up`: the error and its chain of causes, outermost first. */
   readonly causes?: readonly string[];
 }
@@ -172,6 +179,20 @@ export interface ActorDetail {
   readonly mailbox: number;
   /** Active timers, the next first. */
   readonly timers: readonly ActorTimer[];
+  /** Only of a supervisor. */
+  readonly strategy?: string;
+  /** What the children of a supervisor share; missing if each has a budget of its own. */
+  readonly sharedBudget?: RestartBudget;
+  /** Only of a child with a budget of its own. */
+  readonly ownBudget?: RestartBudget;
+}
+
+export interface RestartBudget {
+  /** Restarts that are allowed within `withinMs`. */
+  readonly restarts: number;
+  readonly withinMs: number;
+  /** Those that remain now. */
+  readonly left: number;
 }
 
 export interface ActorTimer {
@@ -253,6 +274,17 @@ export interface OverlayFacts {
   readonly memberCount?: number;
   /** Messages that crossed the bridge, by direction or kind, for example `to_group` and `from_group`. */
   readonly traffic: Readonly<Record<string, number>>;
+  /** What has become of the events on this node. Earlier releases don't send it. */
+  readonly types?: readonly {
+    /** Missing for the sum of the types after the first 256. */
+    readonly type?: string | undefined;
+    readonly published: number;
+    readonly sent: number;
+    readonly delivered: number;
+    /** By reason, as is `refused`. */
+    readonly dropped: Readonly<Record<string, number>>;
+    readonly refused: Readonly<Record<string, number>>;
+  }[];
   /** The 200 with the largest backlogs. Earlier releases don't send them. */
   readonly subscribers?: readonly {
     readonly member: string;
@@ -261,9 +293,10 @@ export interface OverlayFacts {
     /** The first 20. */
     readonly types: readonly string[];
     readonly typeCount: number;
-    /** Events from this node that it hasn't acknowledged. Missing for this node, gossiperl and releases before 0.6. */
+    /** Events from this node that it hasn't acknowledged, or that this node hasn't read. Missing for gossiperl and releases before 0.6. */
     readonly backlog?: number;
     readonly retransmissions?: number;
+    readonly roundTripMs?: number;
   }[];
   /** The number of all subscribers. */
   readonly subscriberCount?: number;

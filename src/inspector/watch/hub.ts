@@ -20,6 +20,7 @@ import type { Clock } from "../../ports/world.ts";
 import { actOn, type ActorActions, actorOf } from "./actions.ts";
 import { Crashes } from "./crashes.ts";
 import { previewOf } from "./preview.ts";
+import { type ProblemTable, problemTables } from "./problems.ts";
 import type { ChartNode } from "../chart/chart.ts";
 import { Charts } from "../chart/charts.ts";
 import type { DurableAnswers, DurableRequest } from "./durable.ts";
@@ -155,6 +156,10 @@ export class Hub implements InspectorSource {
       return JSON.parse(actor.text);
     });
     return { rows, count: refs.length };
+  }
+
+  async problems(): Promise<ProblemTable | undefined> {
+    return await problemTables.get(this.#root)?.();
   }
 
   preview(id: string, event: SentEvent): Preview | NoPreview {

@@ -15,6 +15,7 @@ export function entryOf(event: LifecycleEvent): LifecycleEntry {
     path,
     type,
     ...(event.type === "event_sent" && { event: event.event }),
+    ...("siblings" in event && { siblings: event.siblings }),
     ...("error" in event && { causes: causesOf(event.error) }),
   };
 }

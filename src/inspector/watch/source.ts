@@ -14,6 +14,7 @@ import type {
   StateValue,
   ViewerOptions,
 } from "./frame.ts";
+import type { ProblemTable } from "./problems.ts";
 
 /** A system of actors that can be watched. */
 export interface InspectorSource {
@@ -24,6 +25,8 @@ export interface InspectorSource {
   act(action: ActorAction): ActionOutcome | Promise<ActionOutcome>;
   /** Lists the program's actors without starting to watch them. Only nodes of a cluster need it. */
   overview?(): Overview | Promise<Overview>;
+  /** Undefined if the system is no node. */
+  problems?(): Promise<ProblemTable | undefined>;
   /** Answers a request about durable actors. */
   durable(request: DurableRequest): Promise<Json>;
   /** Returns what an event would do to an actor. Guards and `assign` run, actions don't. */

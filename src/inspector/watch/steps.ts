@@ -31,6 +31,8 @@ const writtenMax = 200;
  */
 const othersPerFlush = 20, othersMax = 2 * stepsMax;
 
+type Action = NonNullable<Inspected["action"]>;
+
 /** An event on its way to an actor. */
 interface Sent {
   readonly number: number;
@@ -46,7 +48,7 @@ interface Sent {
 interface Taken extends Pick<Step, "value" | "crash"> {
   readonly sent: Sent;
   readonly transitions: readonly AnyTransitionDefinition[];
-  readonly actions: readonly string[];
+  readonly actions: readonly Action[];
   readonly before: unknown;
   readonly after: unknown;
 }
@@ -133,7 +135,7 @@ export class StepRecorder {
       case "@xstate.microstep":
         return void actor.transitions.push(...transitionsOf(inspected));
       case "@xstate.action":
-        return void actor.actions.push(inspected.action?.type ?? "");
+        return void actor.actions.push(inspected.action ?? { type: "" });
       case "@xstate.snapshot":
         actor.take(inspected.event, inspected.actorRef);
         if (!actor.handled) this.#busy.delete(actor);
@@ -207,7 +209,7 @@ export class StepRecorder {
 /** One actor, and the events that it has not handled yet. */
 class RecordedActor {
   readonly transitions: AnyTransitionDefinition[] = [];
-  readonly actions: string[] = [];
+  readonly actions: Action[] = [];
   readonly taken: Taken[] = [];
   /** The recorder's number of gaps when its context was read. */
   gaps = 0;
@@ -274,6 +276,7 @@ function stepOf(
   const { number, atMs, event, from, cause, trace } = sent;
   const fired = transitions.flatMap((each) => transitionId(each) ?? []);
   const changes = changesBetween(before, after);
+  const published = actions.flatMap(publishedBy);
   return {
     number,
     atMs: Math.round(atMs),
@@ -282,10 +285,19 @@ function stepOf(
     to,
     ...(value !== undefined && { value }),
     ...(fired.length > 0 && { fired }),
-    ...(actions.length > 0 && { actions }),
+    ...(actions.length > 0 && { actions: actions.map(({ type }) => type) }),
+    ...(published.length > 0 && { published }),
     ...(changes.length > 0 && { changes }),
     ...(cause !== undefined && { cause }),
     trace,
     ...(crash !== undefined && { crash }),
   };
+}
+
+function publishedBy({ type, params }: Action): NonNullable<Step["published"]> {
+  if (type !== "publishTo") return [];
+  // An action of the program may have the same name.
+  const { overlay, event } = Object(params);
+  if (typeof overlay !== "string" || typeof event?.type !== "string") return [];
+  return [{ overlay, type: event.type }];
 }

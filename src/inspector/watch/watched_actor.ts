@@ -19,6 +19,7 @@ import type { Charts } from "../chart/charts.ts";
 import type { ActorDetail, ActorRow, StateValue } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
 import { type MachineState, stateOf } from "./state.ts";
+import { asChild, asSupervisor } from "./supervision.ts";
 
 /** Restarts and last crash of the actor at a path. */
 export type RowTrouble = Pick<ActorRow, "restarts" | "crash">;
@@ -98,6 +99,8 @@ export class WatchedActor {
       ...(input !== undefined && { input: jsonOf(input) }),
       mailbox: mailboxDepth(ref),
       timers: timersOf(ref),
+      ...asSupervisor(ref),
+      ...asChild(ref),
     };
   }
 }

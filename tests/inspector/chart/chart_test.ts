@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { defineOverlay, publishTo } from "rookery";
+import { actionsOf } from "../../../src/inspector/chart/action.ts";
 import fc from "fast-check";
 import {
   and,
@@ -269,4 +271,14 @@ Deno.test("machines and supervisors have charts, other logic has none, and chart
   assert.equal(chartOf(port), undefined);
   assert.equal(chartOf(pool({ logic: port })), undefined);
   assert.equal(chartOf(fromPromise(() => Promise.resolve())), undefined);
+});
+
+Deno.test("publishTo has its overlay and type, even if a bundler has renamed it", () => {
+  const action = publishTo(defineOverlay("town"), { type: "ticket" });
+  Object.defineProperty(action, "name", { value: "publishTo2" });
+  assert.deepEqual(actionsOf([action]), [{
+    name: "publishTo",
+    params: "town, ticket",
+    isInline: true,
+  }]);
 });

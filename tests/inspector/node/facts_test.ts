@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
-import type { MemberView, Node } from "../../../mod.ts";
+import * as v from "valibot";
+import fc from "fast-check";
+import { defineOverlay, type MemberView, type Node } from "../../../mod.ts";
 import type { RunningOverlays } from "../../../src/overlays/overlays.ts";
 import {
   listedMax,
@@ -111,7 +113,7 @@ Deno.test("long lists are cut, and their full length is given", () => {
     topologies: { names: () => ["gossip", "empty"] },
     peers: () => peers,
     nodes: () => [],
-  } as unknown as Node, () => ({ traffic: counts, subscribers }));
+  } as unknown as Node, () => ({ traffic: counts, subscribers, types: [] }));
   const [office] = facts.overlays;
   assert.equal(office!.memberName, "us");
   assert.equal(office!.members.length, listedMax);
@@ -194,10 +196,100 @@ Deno.test("facts have each subscriber's types, backlog and retransmissions", asy
       backlog: 3,
       retransmissions: 0,
     },
-    { member: "a", types: ["ready"], typeCount: 1 },
+    { member: "a", types: ["ready"], typeCount: 1, backlog: 0 },
   ]);
   sim.network.heal();
   await sim.advanceAsync(10_000);
   assert.equal(listed()[0]!.backlog, 0);
   assert(listed()[0]!.retransmissions! > 0);
+});
+
+Deno.test("the counts of each type say what has become of its events", () =>
+  fc.assert(
+    fc.asyncProperty(
+      fc.array(fc.constantFrom("chat", "typo", "bad"), {
+        maxLength: 200,
+        size: "max",
+      }),
+      async (more) => {
+        await using worlds = new Worlds();
+        const { node: one } = await worlds.node("10.0.0.1", multicast());
+        const { node: other } = await worlds.node("10.0.0.2", multicast());
+        const client = await worlds.client("10.0.0.1", "near");
+        gathered(client.subscribe(["chat"]));
+        const accepts = v.object({ type: v.pipe(v.string(), v.value("chat")) });
+        const office = defineOverlay("office", { accepts });
+        office.via(other).on(["chat", "bad"], () => {});
+        await worlds.sim.advanceAsync(10_000);
+        const types = ["chat", "typo", "bad", ...more];
+        for (const type of types) {
+          defineOverlay("office").via(one).publish({ type });
+        }
+        assert.throws(() =>
+          one.overlays.publish("office", "chat", textField("x".repeat(2 ** 20)))
+        );
+        assert.throws(() => one.overlays.publish("office", "", []));
+        await worlds.sim.advanceAsync(5_000);
+        const [chat = 0, typo, bad] = types.slice(0, 3).map((type) =>
+          types.filter((each) => each === type).length
+        );
+        const none = {
+          published: 0,
+          sent: 0,
+          delivered: 0,
+          dropped: {},
+          refused: {},
+        };
+        const countsOf = (node: Node) =>
+          new Set(factsOf(node).overlays[0]!.types);
+        assert.deepEqual(
+          countsOf(one),
+          new Set([
+            {
+              ...none,
+              type: "chat",
+              published: chat,
+              sent: 2 * chat,
+              refused: { too_large: 1 },
+            },
+            {
+              ...none,
+              type: "typo",
+              published: typo,
+              dropped: { no_subscriber: typo },
+            },
+            { ...none, type: "bad", published: bad, sent: bad },
+          ]),
+        );
+        assert.deepEqual(
+          countsOf(other),
+          new Set([
+            { ...none, type: "chat", delivered: chat },
+            { ...none, type: "bad", delivered: bad, refused: { invalid: bad } },
+          ]),
+        );
+        const far = factsOf(one).overlays[0]!.subscribers!.find(({ types }) =>
+          types.includes("bad")
+        )!;
+        assert(
+          far.roundTripMs! > 0 && far.roundTripMs! < 100,
+          `${far.roundTripMs}`,
+        );
+      },
+    ),
+    { numRuns: 5 },
+  ));
+
+Deno.test("types beyond the limit share their counts, and unread events are this node's backlog", async () => {
+  await using worlds = new Worlds();
+  const { node } = await worlds.node("10.0.0.1", multicast());
+  node.overlays.subscribe("office", ["room.1", "room.2999"]);
+  for (let at = 0; at < 3_000; at++) {
+    node.overlays.publish("office", `room.${at}`, []);
+  }
+  const { types = [], subscribers = [] } = factsOf(node).overlays[0]!;
+  assert.equal(types.length, 257);
+  const { type, published, delivered } = types.at(-1)!;
+  assert.deepEqual([type, published, delivered], [undefined, 3_000 - 256, 1]);
+  assert.deepEqual(subscribers.map(({ backlog }) => backlog), [2]);
 });

@@ -99,3 +99,25 @@ Deno.test("a history keeps the latest steps", () => {
   assert.equal(steps.length, entriesMax);
   assert.equal(steps.at(-1)!.number, 99 + count);
 });
+
+Deno.test("a restart names the sibling or the ancestor that has caused it", () => {
+  const recording = new Recording();
+  const lifecycle = ([
+    { type: "crashed", path: "desk/printer", causes: ["jam"] },
+    { type: "restarted", path: "desk/printer", siblings: ["desk/till"] },
+    { type: "started", path: "desk/till" },
+    { type: "started", path: "desk/till/drawer" },
+    { type: "started", path: "desk/tiller" },
+    { type: "completed", path: "desk/printer" },
+    { type: "restarted", path: "desk/printer", siblings: ["desk/till"] },
+  ] as const).map((entry, at) => ({ ...entry, sequence: at + 1, atMs: at }));
+  recording.push({ ...frames[0]!, lifecycle });
+  const reasons = (path: string) =>
+    recording.history(path).restarts.map(({ culprit, causes }) =>
+      [culprit, causes].join()
+    );
+  assert.deepEqual(reasons("desk/till"), ["desk/printer,jam", "desk/printer,"]);
+  assert.deepEqual(reasons("desk/till/drawer"), ["desk/printer,jam"]);
+  assert.deepEqual(reasons("desk/printer"), [",", ","]);
+  assert.deepEqual(reasons("desk/tiller"), []);
+});

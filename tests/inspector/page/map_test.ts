@@ -64,8 +64,8 @@ const fares = (nodes: readonly MapNode[]) =>
 Deno.test("a map has each node once and each connection once, whoever told of it", () => {
   const { nodes, links } = mapOf(sights());
   assert.deepEqual(fares(nodes), [
-    "north@h reachable: healthy",
-    "south@h reachable: healthy",
+    "north@h reachable: connected",
+    "south@h reachable: connected",
     "west@h reachable: connected",
   ]);
   assert.deepEqual(nodes.map(({ isShown }) => isShown), [true, false, false]);
@@ -127,7 +127,7 @@ Deno.test("trouble is told before a crash, and a crash for a minute only", () =>
     "crashed: an actor crashed 30 s ago",
   ]);
   assert.deepEqual(wordsOf({ crashedAtMs: nowMs - 60_000 }), [
-    "reachable: healthy",
+    "reachable: connected",
   ]);
   assert.deepEqual(wordsOf({ refusal: "no inspector" }), [
     "reachable: no inspector",
@@ -149,7 +149,7 @@ Deno.test("a peer that is only heard is told from one that is connected", () => 
   assert.deepEqual(fares(nodes), [
     "a@h silent: discovered, not connected",
     "b@h silent: silent",
-    "north@h reachable: healthy",
+    "north@h reachable: connected",
     "south@h reachable: connected",
   ]);
 });

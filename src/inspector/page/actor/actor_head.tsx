@@ -4,7 +4,7 @@
  * @module
  */
 import type { JSX } from "preact";
-import type { ActorRow } from "../../watch/frame.ts";
+import type { ActorRow, RestartBudget } from "../../watch/frame.ts";
 import { callers } from "../cluster/callers.ts";
 import { memberLabels } from "../cluster/labels.ts";
 import {
@@ -20,7 +20,7 @@ import { ownSupervisor } from "../own_actors.ts";
 import { nowFast } from "../shell/ticks.ts";
 import { phasesOf } from "../timeline/actor_history.ts";
 import { crashShown, history, valueShown } from "../timeline/steps.ts";
-import { countOf, durationText } from "../words/durations.ts";
+import { countOf, delayText, durationText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
 import { lineageOf } from "../world.ts";
@@ -40,6 +40,7 @@ export function ActorHead(): JSX.Element | null {
         </h2>
         <p>
           <State row={row} />
+          <Supervision />
           {caller !== undefined && <span>connection from {caller}</span>}
           {waiting > 0 && (
             <span class="tally look">{countOf(waiting, "event")} waiting</span>
@@ -83,6 +84,39 @@ function State({ row }: { readonly row: ActorRow }): JSX.Element {
       <Duration />
     </>
   );
+}
+
+function Supervision(): JSX.Element {
+  const { strategy, sharedBudget, ownBudget } = detail.value ?? {};
+  return (
+    <>
+      {strategy && (
+        <>
+          <span class="mono">{strategy}</span>
+          <span>
+            {sharedBudget
+              ? budgetText(sharedBudget, "restart")
+              : "each child has its own restart budget"}
+          </span>
+        </>
+      )}
+      {ownBudget && ownBudget.left < ownBudget.restarts && (
+        <span>{budgetText(ownBudget, "own restart")}</span>
+      )}
+    </>
+  );
+}
+
+/** `2 of 3 restarts per 5 s left`. */
+function budgetText(
+  { left, restarts, withinMs }: RestartBudget,
+  noun: string,
+): string {
+  if (restarts === Number.MAX_SAFE_INTEGER) return "unlimited restarts";
+  const within = withinMs === Number.MAX_SAFE_INTEGER
+    ? ""
+    : ` per ${delayText(withinMs)}`;
+  return `${left} of ${countOf(restarts, noun)}${within} left`;
 }
 
 /** How long it has been in this state, if the page knows when that began. */

@@ -101,12 +101,14 @@ export function EventItem(
 
 /** The event, or what happened without one. */
 export function titleOf(
-  { step, crash }: EventRow,
+  { step, crash, restart }: EventRow,
   transitions: Transitions,
 ): string {
   const event = step ?? crash?.event;
   if (event) return eventName(event.type, transitions);
-  return crash ? "crashed" : "restarted";
+  if (crash) return "crashed";
+  const culprit = restart?.culprit?.split("/").at(-1);
+  return culprit === undefined ? "restarted" : `restarted with ${culprit}`;
 }
 
 /** For example `pay` or `after 4 s`. The chart has the durations of named delays. */
@@ -137,7 +139,9 @@ function Origin(
     return <span class="hint">from {nameOf(from)}</span>;
   }
   if (movesOf(before, value).length > 0) return null;
-  const actions = fired?.flatMap((id) => transitions.get(id)?.actions ?? []);
+  const actions = fired?.flatMap((id) => transitions.get(id)?.actions ?? [])
+    // Published events have lines of their own.
+    .filter(({ name }) => name !== "publishTo" || !step.published);
   return (
     <span class="hint">
       {actions ? actionsText(actions) : value !== undefined && "ignored"}
@@ -146,11 +150,11 @@ function Origin(
 }
 
 function Effects({ row }: { readonly row: EventRow }): JSX.Element {
-  const { step, before, crash } = row;
+  const { step, before, crash, restart } = row;
   const moves = movesOf(before, step?.value);
   const changes = innermostChanges(step?.changes);
   // A crash has the same error.
-  const failure = step && !crash ? failureText(step) : undefined;
+  const failure = step && !crash ? failureText(step) : restart?.causes?.[0];
   return (
     <>
       {failure && (
@@ -161,6 +165,12 @@ function Effects({ row }: { readonly row: EventRow }): JSX.Element {
       {moves.map(({ from, to }) => (
         <span key={`${from} ${to}`} class="event-effect mono">
           {from} <span class="hint">→</span> {to}
+        </span>
+      ))}
+      {step?.published?.map(({ overlay, type }, at) => (
+        <span key={at} class="event-effect mono">
+          <span class="hint">published</span> {type}{" "}
+          <span class="hint">to</span> {overlay}
         </span>
       ))}
       {changes.length > 0 && (

@@ -4,7 +4,7 @@
  * @module
  */
 import type { CrashReport, StateValue, Step } from "../../watch/frame.ts";
-import type { ActorHistory } from "../timeline/actor_history.ts";
+import type { ActorHistory, Restart } from "../timeline/actor_history.ts";
 
 /** Events after the shown moment that are listed too, so that the next one is a click away. */
 const laterMax = 3;
@@ -19,6 +19,7 @@ export interface EventRow {
   /** The states before the event, if known. */
   readonly before?: StateValue | undefined;
   readonly crash?: CrashReport | undefined;
+  readonly restart?: Restart;
   /** The number of events that it stands for, if they tick. It is the latest of them. */
   readonly count?: number;
 }
@@ -52,7 +53,7 @@ export function eventRows(
   const rows = [
     ...stepRows,
     ...unseen.map((crash) => ({ ...entryOf(crash), crash })),
-    ...restarts.map(entryOf),
+    ...restarts.map((restart) => ({ ...entryOf(restart), restart })),
   ].sort((a, b) => a.atMs - b.atMs);
   return around(rows, untilMs, max)
     .map(([row]) => ({ ...row, isLater: row.atMs > untilMs })).reverse();

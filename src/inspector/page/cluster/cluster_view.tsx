@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { computed } from "@preact/signals";
+import { computed, type ReadonlySignal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeFacts } from "../../watch/frame.ts";
 import { link, moment } from "../model.ts";
@@ -40,10 +40,14 @@ const subjects = computed((): readonly Subject[] => {
   ];
 });
 
+/** The open tab. */
+export const shownSubject: ReadonlySignal<Subject | undefined> = computed(() =>
+  subjects.value.find(({ key }) => key === clusterSubject.value) ??
+    subjects.value[0]
+);
+
 export function ClusterView(): JSX.Element {
-  const shown =
-    subjects.value.find(({ key }) => key === clusterSubject.value) ??
-      subjects.value[0];
+  const shown = shownSubject.value;
   if (!shown) return <Nothing />;
   return (
     <div class="cluster">

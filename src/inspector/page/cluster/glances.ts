@@ -12,6 +12,7 @@ import {
 } from "@preact/signals";
 import type { ActorRow, Frame, NodeFacts } from "../../watch/frame.ts";
 import { about, link, moment, node, past } from "../model.ts";
+import { tables } from "../problems/problem_state.ts";
 import { addressOf } from "../requests.ts";
 import { server } from "../server.ts";
 import { nowSlow } from "../shell/ticks.ts";
@@ -60,8 +61,20 @@ export const clusterMap: ReadonlySignal<ClusterMap> = computed(() => {
     glances,
     lookable: isPast ? [] : about.value?.nodes.map(({ name }) => name) ?? [],
     met: isPast ? new Map() : met.value,
+    tables: isPast ? [] : tables.value,
     nowMs: nowSlow.value,
   });
+});
+
+/** The nodes that the shown one has lost lately, and that haven't stopped in order. */
+export const disconnected: ReadonlySignal<readonly string[]> = computed(() => {
+  const { facts } = moment.value;
+  if (!facts || past.value) return [];
+  const { connections, stopped = [] } = facts;
+  return [...met.value].filter(([name, atMs]) =>
+    nowSlow.value - atMs <= metMsMax && !stopped.includes(name) &&
+    connections.every(({ node }) => node !== name)
+  ).map(([name]) => name);
 });
 
 /** Messages per second between two nodes; undefined for the past. */

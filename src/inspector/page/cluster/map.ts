@@ -4,7 +4,8 @@
  * @module
  */
 import type { ActorRow, NodeFacts } from "../../watch/frame.ts";
-import { agoText, countText } from "../words/durations.ts";
+import type { NodeProblems } from "../../watch/problems.ts";
+import { agoText, countOf, countText } from "../words/durations.ts";
 import { isTroubled } from "../words/tone.ts";
 
 /** Nodes in the drawing. The list has all of them. */
@@ -28,6 +29,8 @@ export interface Glance {
 }
 
 export interface Sights {
+  /** The current problems of the nodes. */
+  readonly tables?: readonly NodeProblems[];
   readonly shown: string;
   /** By node, including the shown one. */
   readonly glances: ReadonlyMap<string, Glance>;
@@ -137,7 +140,7 @@ function nodeOf(name: string, sights: Sights): MapNode {
 
 function fareOf(
   name: string,
-  { shown, glances, met, nowMs }: Sights,
+  { shown, glances, met, nowMs, tables }: Sights,
 ): Pick<MapNode, "state" | "words"> {
   const own = glances.get(shown)?.facts;
   const metAtMs = met.get(name);
@@ -155,7 +158,17 @@ function fareOf(
       : { state: "silent", words: "discovered, not connected" };
   }
   const glance = glances.get(name);
-  if (!glance) return { state: "reachable", words: "connected" };
+  const table = tables?.find(({ node }) => node === name);
+  const plain = table?.rows.length
+    ? {
+      state: "quarantine",
+      words: countOf(table.rows.length + table.unlisted, "problem"),
+    } as const
+    : {
+      state: "reachable",
+      words: table && !table.unknown ? "no known problems" : "connected",
+    } as const;
+  if (!glance) return plain;
   const { refusal, troubled, crashedAtMs = 0, atMs } = glance;
   if (refusal !== undefined) {
     return { state: "reachable", words: "no inspector" };
@@ -173,7 +186,7 @@ function fareOf(
   const ago = agoText(crashedMs).replace(/\.\d/, "");
   return crashedMs < crashToldMs
     ? { state: "crashed", words: `an actor crashed ${ago}` }
-    : { state: "reachable", words: "healthy" };
+    : plain;
 }
 
 /** The nodes whose heartbeats arrive, and to which there is no connection. */

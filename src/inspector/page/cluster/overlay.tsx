@@ -10,6 +10,7 @@ import type { MemberFacts, OverlayFacts } from "../../watch/frame.ts";
 import { moment, selected } from "../model.ts";
 import { recording } from "../timeline/playhead.ts";
 import { agoText, countOf, countText, rateText } from "../words/durations.ts";
+import { EventTypes } from "./event_types.tsx";
 import { FactTable, NameCell, StateCell } from "./fact_table.tsx";
 import { factsNow } from "./facts_now.ts";
 import { lookAround } from "./glances.ts";
@@ -68,6 +69,7 @@ export function Overlay(
       <div class="overlay-facts">
         <States members={members} />
         <TrafficCounts traffic={traffic} />
+        <EventTypes overlay={overlay} />
         <Members members={members} idOf={idOf} choose={choose} />
         <Subscribers overlay={overlay} words={words.value} />
       </div>

@@ -10,6 +10,9 @@ import { FactTable } from "./fact_table.tsx";
 import { memberLabel } from "./labels.ts";
 import { search } from "./search.ts";
 
+/** How a subscription to a wildcard travels. */
+const wildcardPrefix = /^rookery\.match:/;
+
 export function Subscribers(
   { overlay, words }: {
     readonly overlay: OverlayFacts;
@@ -31,14 +34,21 @@ export function Subscribers(
     <>
       <FactTable
         label="Subscribers"
-        columns={["Subscriber", "Backlog", "Repairs", "Types"]}
+        columns={["Subscriber", "Backlog", "Round trip", "Repairs", "Types"]}
         rows={shown.map((one, index) => (
           <tr key={index}>
             <td class="mono">{one.name}</td>
-            <Count title="Unacknowledged events" value={one.backlog} />
+            <Count title="Events that wait for it" value={one.backlog} />
+            <td class="number">
+              {one.roundTripMs === undefined
+                ? "–"
+                : `${one.roundTripMs.toFixed(1)} ms`}
+            </td>
             <Count title="Retransmissions" value={one.retransmissions} />
             <td class="mono">
-              {one.types.join(", ")}
+              {one.types.map((type) => type.replace(wildcardPrefix, "")).join(
+                ", ",
+              )}
               {one.typeCount > one.types.length &&
                 ` and ${countText(one.typeCount - one.types.length)} more`}
             </td>

@@ -31,19 +31,23 @@ export function App(): JSX.Element {
 }
 
 function Workplace(): JSX.Element {
-  // The list of a type takes the whole width.
+  // The list of a type or of the problems takes the whole width.
   const durable = part.value === "cluster" || link.value === "file"
     ? undefined
     : durableId.value;
-  const isList = durable !== undefined && !durable.includes("/");
+  const isList = part.value === "problems" ||
+    durable !== undefined && !durable.includes("/");
   const hasPanel = !isList && !isClusterAlone.value;
   return (
     <main class={`workplace show-${part.value} link-${link.value}`}>
       <h1 class="unseen">{node.value ?? about.value?.title ?? "Inspector"}</h1>
       <Side />
+      <Later name="SubjectProblems" isQuiet />
       <div class={hasPanel ? "stage" : "stage whole"}>
         {part.value === "cluster"
           ? <Later name="ClusterView" />
+          : part.value === "problems"
+          ? <Later name="ProblemsView" />
           : durable !== undefined
           ? <Later name="DurableView" />
           : (

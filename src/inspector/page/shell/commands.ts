@@ -61,6 +61,7 @@ const common: readonly Command[] = [
     name: "Show the cluster",
     run: () => part.value = "cluster",
   },
+  { name: "Show the problems", run: () => part.value = "problems" },
   { name: "Keyboard shortcuts", key: "?", run: () => isHelpOpen.value = true },
   ...themes.map((theme) => ({
     name: `Colours: ${theme}`,

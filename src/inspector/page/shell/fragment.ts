@@ -26,7 +26,8 @@ const shown = computed(() =>
     path: selectedPath.value,
     durable: durableId.value,
     // A large screen shows the other parts all at once.
-    view: part.value === "cluster" || isNarrow.value && part.value !== "chart"
+    view: part.value === "cluster" || part.value === "problems" ||
+        isNarrow.value && part.value !== "chart"
       ? part.value
       : undefined,
     subject: part.value === "cluster" ? clusterSubject.value : undefined,

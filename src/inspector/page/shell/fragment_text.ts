@@ -4,9 +4,9 @@
  * @module
  */
 
-const views = ["actors", "events", "cluster"] as const;
+const views = ["actors", "events", "cluster", "problems"] as const;
 
-interface Place {
+export interface Place {
   readonly node?: string | undefined;
   readonly path?: string | undefined;
   /** The selected durable actor, or a type of them. */

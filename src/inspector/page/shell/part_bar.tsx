@@ -4,6 +4,8 @@
  * @module
  */
 import type { JSX } from "preact";
+import { ProblemCount } from "../problems/problem_count.tsx";
+import { tables } from "../problems/problem_state.ts";
 import { Icon, type IconName } from "./icons.tsx";
 import { type Part, part } from "./places.ts";
 
@@ -12,12 +14,16 @@ const parts: readonly (readonly [Part, string, IconName])[] = [
   ["chart", "Chart", "machine"],
   ["events", "Events", "history"],
   ["cluster", "Cluster", "cluster"],
+  ["problems", "Problems", "lost"],
 ];
 
 export function PartBar(): JSX.Element {
+  const shown = parts.filter(([id]) =>
+    id !== "problems" || tables.value.length > 0
+  );
   return (
     <nav class="part-bar" aria-label="Parts of the page">
-      {parts.map(([id, label, icon]) => (
+      {shown.map(([id, label, icon]) => (
         <button
           type="button"
           key={id}
@@ -27,6 +33,7 @@ export function PartBar(): JSX.Element {
         >
           <Icon name={icon} />
           {label}
+          {id === "problems" && <ProblemCount />}
         </button>
       ))}
     </nav>

@@ -1,12 +1,12 @@
 /**
- * Which part of the page is open. A phone shows one at a time. Larger screens show all of them, but either the chart or
- * the cluster.
+ * Which part of the page is open. A phone shows one at a time. Larger screens show all of them, but only one of the chart,
+ * the cluster and the problems.
  *
  * @module
  */
 import { type Signal, signal } from "@preact/signals";
 
-export type Part = "actors" | "chart" | "events" | "cluster";
+export type Part = "actors" | "chart" | "events" | "cluster" | "problems";
 
 export const part: Signal<Part> = signal("chart");
 

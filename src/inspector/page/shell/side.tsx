@@ -9,6 +9,7 @@ import { ChartMap } from "../chart/chart_map.tsx";
 import { unconnectedIn } from "../cluster/map.ts";
 import { about, moment, selected } from "../model.ts";
 import { isPaletteOpen } from "../palette/palette_state.ts";
+import { ProblemsButton } from "../problems/problem_count.tsx";
 import {
   infrastructure,
   isInfrastructureOpen,
@@ -37,6 +38,7 @@ export function Side(): JSX.Element {
         <span>Search or run…</span>
         <kbd aria-hidden="true">{isMac ? "⌘K" : "Ctrl K"}</kbd>
       </button>
+      <ProblemsButton />
       <SideLists />
       <ChartMap />
       <div class="side-foot">
@@ -63,7 +65,7 @@ function Infrastructure(): JSX.Element | null {
       <Icon name="infrastructure" />
       <span>Infrastructure</span>
       {troubled === 0
-        ? <span class="hint">{countText(actors)} healthy</span>
+        ? <span class="hint">{countOf(actors, "actor")}</span>
         : (
           <span class="tally look">
             <ToneMark tone="troubled" />

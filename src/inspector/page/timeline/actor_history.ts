@@ -31,7 +31,7 @@ export interface ActorHistory {
   readonly steps: readonly Step[];
   /** A crash has the time of the step in which it happened. */
   readonly crashes: readonly CrashReport[];
-  readonly restarts: readonly LifecycleEntry[];
+  readonly restarts: readonly Restart[];
 }
 
 interface PastRow {
@@ -190,22 +190,34 @@ export class HistoryReader {
   }
 }
 
-/** An actor's own restarts, and the starts that came with a restart of an ancestor. */
+export interface Restart extends LifecycleEntry {
+  /** Path of the other actor whose end has caused it. `causes` has the error of that one, if it is known. */
+  readonly culprit?: string;
+}
+
+/** An actor's own restarts, and the starts that came with a restart of a sibling or an ancestor. */
 function restartsOf(
   path: string,
   lifecycle: readonly LifecycleEntry[],
-): readonly LifecycleEntry[] {
-  const restarts: LifecycleEntry[] = [];
-  let parentRestart: LifecycleEntry | undefined;
+): readonly Restart[] {
+  const restarts: Restart[] = [];
+  const ends = new Map<string, LifecycleEntry>();
+  let culprit: string | undefined;
+  const add = (entry: LifecycleEntry): void => {
+    const causes = ends.get(culprit!)?.causes;
+    const why = culprit !== path && { culprit, causes };
+    restarts.push({ ...entry, type: "restarted", path, ...why });
+    culprit = undefined;
+  };
   for (const entry of lifecycle) {
-    const isRestart = entry.type === "restarted";
-    if (isRestart && path.startsWith(`${entry.path}/`)) parentRestart = entry;
-    if (entry.path !== path) continue;
-    if (!isRestart && entry.type !== "started") continue;
-    if (isRestart || parentRestart) {
-      restarts.push({ ...entry, type: "restarted" });
-    }
-    parentRestart = undefined;
+    const { type, siblings = [] } = entry;
+    if (type === "crashed" || type === "completed") ends.set(entry.path, entry);
+    if (type === "started" && entry.path === path && culprit) add(entry);
+    if (type !== "restarted") continue;
+    const restarted = [entry.path, ...siblings]
+      .find((one) => `${path}/`.startsWith(`${one}/`));
+    if (restarted !== undefined) culprit = entry.path;
+    if (restarted === path) add(entry);
   }
   return restarts;
 }

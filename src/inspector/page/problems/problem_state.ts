@@ -1,0 +1,41 @@
+/**
+ * The current problems of the cluster. Recordings don't have them.
+ *
+ * @module
+ */
+import { computed, type ReadonlySignal, signal } from "@preact/signals";
+import type { NodeProblems } from "../../watch/problems.ts";
+import { useUpdates } from "../durable/updates.ts";
+import { about, link } from "../model.ts";
+import { askForProblems } from "../requests.ts";
+
+/** In ms. */
+const pauseMs = 3_000;
+
+const latest = signal<readonly NodeProblems[]>([]);
+
+/** One for each connected node; none if the program is no node. */
+export const tables: ReadonlySignal<readonly NodeProblems[]> = computed(() =>
+  link.value === "file"
+    ? []
+    : link.value === "lost"
+    ? outdated("The inspector has lost its connection")
+    : latest.value
+);
+
+/** Keeps them up to date. */
+export function useProblems(): void {
+  useUpdates(
+    async () => {
+      const answer = await askForProblems();
+      latest.value = Array.isArray(answer) ? answer : outdated(answer.reason);
+    },
+    about.value?.nodes.length,
+    pauseMs,
+  );
+}
+
+/** The last rows stay, since they may say why the node is gone. */
+function outdated(unknown: string): readonly NodeProblems[] {
+  return latest.value.map((table) => ({ ...table, unknown }));
+}

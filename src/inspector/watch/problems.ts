@@ -1,0 +1,36 @@
+/**
+ * The current problems of a node, as viewers receive them.
+ *
+ * @module
+ */
+import type { AnyRef } from "../../otp/mod.ts";
+
+export interface ProblemRow {
+  readonly kind: string;
+  readonly severity: "critical" | "warning";
+  readonly subject: string;
+  /** The cause, and what to do. */
+  readonly text: string;
+  /** Not a date, because the clocks of nodes differ. */
+  readonly ageMs: number;
+  readonly count: number;
+  /** Shared by a node's rows that are alike, such as the errors from one place in the code. */
+  readonly lane: number;
+  readonly stack?: readonly string[] | undefined;
+}
+
+export interface ProblemTable {
+  readonly rows: readonly ProblemRow[];
+  /** The number of rows beyond the limit. */
+  readonly unlisted: number;
+}
+
+export interface NodeProblems extends ProblemTable {
+  readonly node: string;
+  /** Why the node's table is missing. */
+  readonly unknown?: string;
+}
+
+/** By the root actor of a node, so that `inspectSystem` finds the table too. */
+export const problemTables: WeakMap<AnyRef, () => Promise<ProblemTable>> =
+  new WeakMap();
