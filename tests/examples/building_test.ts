@@ -4,11 +4,11 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { execFileSync } from "node:child_process";
 import { appendFileSync, cpSync, mkdirSync, readFileSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 // Fetches what the example imports, since its hosts have no network.
-import "mqtt";
 import "../support/node_process.ts";
 import { documents, examplesOf } from "../architecture/documents.ts";
 import { root } from "../architecture/source.ts";
@@ -68,7 +68,7 @@ async function startMosquitto(host: Host): Promise<void> {
 Deno.test({
   name:
     "building: the guide's commands lead to a panel that shows and switches the lamp",
-  ignore: needs("ip", "sh", "openssl", "chromium"),
+  ignore: needs("ip", "sh", "curl", "openssl", "chromium"),
 }, async () => {
   fetchForBundle(`${example}/wall.ts`);
   await using made = new AsyncDisposableStack();
@@ -76,7 +76,13 @@ Deno.test({
   await host.ip("route", "del", "224.0.0.0/4");
   folder.shell(host, `${blockOf("box.ts hub").replace(/^cd .*/, "")} wait`);
   const page = await made.use(await chromiumOn(host, made)).newPage();
-  await eventually(async () => void await page.goto("http://127.0.0.1:3000"));
+  const panel = "http://127.0.0.1:3000";
+  await host.run([
+    ..."curl -sf --noproxy * --retry 120 --retry-delay 1 --retry-all-errors"
+      .split(" "),
+    panel,
+  ]);
+  await page.goto(panel);
   const shows = (text: string) =>
     page.getByText(text).waitFor({ timeout: 60_000 });
 
@@ -93,6 +99,10 @@ Deno.test({
     "building: lights work without the hub, door events survive power cuts, and Mosquitto is bridged",
   ignore: needs("ip", "sh", "mosquitto", "mosquitto_pub", "mosquitto_sub"),
 }, async () => {
+  // MQTT.js stays out of the lock file, where its @types/node would replace Deno's.
+  execFileSync(Deno.execPath(), ["cache", "--quiet", "--no-lock", "plug.ts"], {
+    cwd: example,
+  });
   await using folder = await site();
   await using lan = await segment(3);
   for (const host of lan.hosts) await host.ip("route", "del", "224.0.0.0/4");
@@ -136,7 +146,7 @@ Deno.test({
     "box.ts floor",
     "device.ts hall-lamp",
     "device.ts hall-motion",
-    "plug.ts office-plug",
+    "--no-lock plug.ts office-plug",
   ]
     .map((args) => start(floor, args));
   await journalHas("lamp", [0]);

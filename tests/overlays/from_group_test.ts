@@ -6,6 +6,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine } from "xstate";
 import {
+  type ActorHandle,
   fromGroup,
   type GroupEvent,
   type Node,
@@ -79,8 +80,11 @@ const options = {
 } as const;
 type Kind = keyof typeof options;
 
-function watch(node: Node, kind: Kind) {
-  if (kind === "named") return node.spawn("board", board);
+function watch(node: Node, kind: Kind): ActorHandle<typeof board> {
+  if (kind === "named") {
+    node.spawn("board", board);
+    return node.actor("board");
+  }
   node.host("board", board, { ...options[kind], singleton: "main" } as never);
   return node.actor("board", "main");
 }

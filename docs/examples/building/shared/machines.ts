@@ -24,7 +24,11 @@ export const room = setup({
 }).createMachine({
   version: "1",
   context: ({ input }) => input,
-  invoke: { id: "sensors", src: "sensors", input: ({ context }) => context },
+  invoke: {
+    id: "sensors",
+    src: "sensors",
+    input: ({ context }: { context: { id: string } }) => context,
+  },
   type: "parallel",
   states: {
     light: {
