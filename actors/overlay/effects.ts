@@ -153,7 +153,7 @@ export function react(
 }
 
 /** Whether a datagram carries events of a stream. */
-function hasEvents({ type, trailer }: Incoming): boolean {
+export function hasEvents({ type, trailer }: Incoming | Outgoing): boolean {
   return type === "frames" &&
     trailer!.frames.some((frame) => frame.kind === "data" && frame.segment);
 }

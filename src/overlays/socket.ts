@@ -4,6 +4,7 @@
  * @module
  */
 import type { AnyActorLogic } from "xstate";
+import { hasEvents } from "../../actors/overlay/effects.ts";
 import { socketMachine } from "../../actors/socket.ts";
 import type { Logic } from "../otp/mod.ts";
 import { udpPort, type UdpPortSpec } from "../ports/udp/port.ts";
@@ -54,6 +55,7 @@ export function overlaySocket(
     codec,
     listener: path,
     kindOf,
+    skipsEcho: hasEvents,
     joins: joinFrames,
     targets,
     release,
@@ -95,11 +97,7 @@ function ownPaths(world: World, address: string): Paths {
 
 /** The message type for statistics. Users' types share the name `own`, since their number is unlimited. */
 function kindOf(message: Incoming | Outgoing): string {
-  if (message.type === "frames") {
-    const hasEvents = message.trailer!.frames
-      .some((frame) => frame.kind === "data" && frame.segment);
-    return hasEvents ? "own" : "frames";
-  }
+  if (message.type === "frames") return hasEvents(message) ? "own" : "frames";
   if ("digest" in message) return message.digest.type;
   const isList = message.type === "payload" && isKnownType(message.payloadType);
   return isList ? message.payloadType : "own";

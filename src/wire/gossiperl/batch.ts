@@ -152,8 +152,13 @@ function isSeries(text: string): boolean {
   return text.length === SERIES_CHARS && /^[ -~]*$/.test(text);
 }
 
-/** Eight digits. V8 converts small integers much faster than those above 2³¹. */
+const hexBytes = Array.from(
+  { length: 256 },
+  (_, byte) => byte.toString(16).padStart(2, "0"),
+);
+
+/** Eight digits. Each event needs them, and `toString(16)` is slow. */
 function hexOf(value: number): string {
-  return (value >>> 16).toString(16).padStart(4, "0") +
-    (value & 0xffff).toString(16).padStart(4, "0");
+  return hexBytes[value >>> 24]! + hexBytes[value >>> 16 & 255] +
+    hexBytes[value >>> 8 & 255] + hexBytes[value & 255];
 }

@@ -71,7 +71,7 @@ function openBatch(
   const whole = batch.filter(isEnciphered);
   const plain = whole.length === 0
     ? new Uint8Array(0)
-    : cipher.decipher(concat(...whole));
+    : cipher.decipher(whole.length === 1 ? whole[0]! : concat(...whole));
   let at = 0;
   for (const datagram of batch) {
     if (!isEnciphered(datagram)) {
