@@ -26,7 +26,13 @@ export const types = [
 export const patterns = ["*", "sensor.*", "sensor.door.*", "alarm.*"];
 
 /** A lane is a publisher and a type. `n` counts its events. */
-export type Numbered = { type: string; lane: string; n: number; atMs: number };
+export type Numbered = {
+  type: string;
+  lane: string;
+  n: number;
+  atMs: number;
+  previousAtMs: number;
+};
 export const bus = defineOverlay<Numbered>("bus");
 
 interface Trial {
@@ -47,6 +53,8 @@ export class Listener {
   readonly #got = new Map<string, { run: Run; atMs: number }>();
   readonly #last = new Map<string, { n: number; gaps: number; run: Run }>();
   #gaps = 0;
+  /** When the key got its first event. It need not have earlier ones. */
+  #firstAtMs: number | undefined;
 
   constructor(
     readonly trial: Trial,
@@ -177,10 +185,14 @@ export class Listener {
     const text = `${this.name} key on ${run.ip}, ${lane} ${n}`;
     const isInState = known?.ranges.some(([from, to]) => from <= n && n <= to);
     must(!isInState && !(earlier && this.name === "durable"), `twice: ${text}`);
+    this.#firstAtMs ??= this.trial.now();
+    const last = this.#last.get(lane);
+    // During a partition, a second copy may have got later events first.
+    const isFirst = !last || n < last.n && event.previousAtMs < this.#firstAtMs;
     // A new state needs no gap that a lost one has had.
     const follows = known
       ? n <= known.ranges.at(-1)![1] + 1
-      : this.#gaps !== this.#last.get(lane)?.gaps || earlier ||
+      : isFirst || this.#gaps !== last?.gaps || earlier ||
         this.#got.has(`${lane} ${n - 1}`);
     must(follows || gaps > (known?.gaps ?? 0), `silent: ${text}`);
     this.#last.set(lane, { n, gaps: this.#gaps, run });

@@ -243,7 +243,8 @@ class Trial {
     type = types[this.#below(types.length, this.#traffic)]!,
   ) {
     const lane = `p${by}/${type}`, n = (this.#latest.get(lane)?.n ?? -1) + 1;
-    const event = { type, lane, n, atMs: this.now() };
+    const previousAtMs = this.#latest.get(lane)?.atMs ?? 0;
+    const event = { type, lane, n, atMs: this.now(), previousAtMs };
     bus.via(this.#publishers[by]!).publish(event);
     this.#latest.set(lane, event);
     return event;

@@ -14,6 +14,7 @@ import type { DataFrame } from "../../../src/wire/gossiperl/frames.ts";
 
 const graceMs = 20_000;
 const settings = {
+  name: "bus",
   members_max: 100,
   subscriptions_max: 100,
   drop_stale_subscriptions_after: graceMs / 1_000,
