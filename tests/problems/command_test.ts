@@ -1,8 +1,9 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
+import "../../src/http/rest.ts";
 import type { HttpClient } from "../../src/ports/http/client.ts";
 import { users } from "../http/rest_world.ts";
-import { SavingNodes } from "../keyed/saved/nodes.ts";
+import { A, Scene } from "./scene.ts";
 import { ran, root } from "../cli/client_world.ts";
 import { freePort } from "../support/free_port.ts";
 
@@ -17,14 +18,15 @@ const url = "http://127.0.0.1:8080";
 const silent: HttpClient = () => Promise.reject(new Error("ECONNREFUSED"));
 
 Deno.test("problems and the doctor show the table, and fail for a critical problem", async () => {
-  await using all = new SavingNodes();
-  const node = await all.withStore({ http: users });
+  const all = new Scene();
+  const node = await all.start(A, {
+    http: { ...users, port: 8080, local_token: false },
+  });
   const send: HttpClient = (request) =>
-    all.settle(
-      node.http.fetch(request, { address: "127.0.0.1", port: 50_000 }),
+    all.sim.settle(
+      node.http!.fetch(request, { address: "127.0.0.1", port: 50_000 }),
     );
   const problems = (...args: string[]) => ran(["problems", ...args], send);
-  await all.sim.advanceAsync(310_000);
   assert.deepEqual(await problems(...reader), {
     code: 0,
     out: ["No known problems"],

@@ -15,6 +15,7 @@ import { MemoryStore } from "rookery/durable";
 import { type RunningNode, runNode } from "../../src/node.ts";
 import type { NodeSettingsInput as Settings } from "../../src/protocol/settings/node.ts";
 import { simulation } from "../../src/sim/mod.ts";
+import { HttpPorts } from "../support/http_ports.ts";
 
 export const A = "10.0.0.1", B = "10.0.0.2", C = "10.0.0.3";
 
@@ -141,6 +142,7 @@ export class Scene {
     const lines: string[] = [];
     const world = {
       ...this.sim.host(ip),
+      http: new HttpPorts(),
       warn: (line: string) => void lines.push(line),
     };
     const all = {
