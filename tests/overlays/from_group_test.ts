@@ -80,7 +80,10 @@ const options = {
 } as const;
 type Kind = keyof typeof options;
 
-function watch(node: Node, kind: Kind): ActorHandle<typeof board> {
+function watch(
+  node: Node,
+  kind: Kind,
+): ActorHandle<{ type: "close" }, { context: Board }> {
   if (kind === "named") {
     node.spawn("board", board);
     return node.actor("board");
@@ -109,7 +112,7 @@ async function cluster(kind: Kind, seed = 1) {
   const watcher = watch(hub, kind);
   async function read(): Promise<Board> {
     await sim.advanceAsync(6_000);
-    return (await sim.settle<{ context: Board }>(watcher.snapshot())).context;
+    return (await sim.settle(watcher.snapshot())).context;
   }
   const add = (name: string, node = field) =>
     node.spawn(name, device, { groups: ["devices"] });

@@ -7,7 +7,7 @@ import type { Reading } from "./shared/machines.ts";
 type Read = { type: "read"; reading: Reading };
 type Command = { type: "set"; value: number; reply: Reply<number> };
 type Devices = GroupEvent<ReturnType<typeof device>>;
-type Board = { online: string[]; last: Record<string, Reading | undefined> };
+type Board = { online: string[]; last: Record<string, Reading | null> };
 
 /** Its snapshot is the last value, and it is online while it is in the group. */
 export const device = (drive: (value: number) => number) =>
@@ -69,7 +69,7 @@ export const board = createMachine({
     },
     "rookery.snapshot": {
       actions: assign(({ context, event: { name, snapshot } }) => ({
-        last: { ...context.last, [name]: snapshot.context.reading },
+        last: { ...context.last, [name]: snapshot.context.reading ?? null },
       })),
     },
   },
