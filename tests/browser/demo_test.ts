@@ -133,7 +133,7 @@ Deno.test({
       await openPart(page, "Cluster", "desktop");
       await page.getByRole("button", { name: /^overlay town/ }).click();
       await page.getByRole("region", { name: "Subscribers" })
-        .getByRole("row", { name: /^doorbell \d+ \d+ answer$/ }).waitFor();
+        .getByRole("row", { name: /^doorbell \d+ – \d+ answer$/ }).waitFor();
     });
 
     await test.step("the tree has 15 rows, until one of the user's actors is selected", async () => {

@@ -50,7 +50,7 @@ const waiter = createMachine({
         say: {
           actions: publishTo(
             town,
-            ({ event }) => ({ type: String(event.what) }),
+            ({ event }) => ({ type: String(Object(event).what) }),
           ),
         },
       },

@@ -22,7 +22,7 @@ interface ShownChart {
 export const shownChart: Signal<ShownChart | undefined> = signal(undefined);
 
 /** Its largest size in px. */
-const widthMax = 190, heightMax = 160;
+const widthMax = 190, heightMax = 130;
 
 export function ChartMap(): JSX.Element | null {
   if (!shownChart.value) return null;
