@@ -23,7 +23,13 @@ const unicast = (ip: string, seed = "10.77.0.1") => ({
   ip,
   racks: { default: [seed] },
 });
-const clientOf = (port: number) => ({ ...shared, port, answer_within: 60 });
+const clientOf = (port: number) => ({
+  ...shared,
+  port,
+  member_name: "script",
+  secret: "its own",
+  answer_within: 60,
+});
 const large = "x".repeat(8_000);
 
 const commandOf = (

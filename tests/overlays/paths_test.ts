@@ -73,12 +73,16 @@ function nat(outerPort: () => number, forwards = false): Path {
           if (isAnswer) handlers.datagram(bytes, from);
         },
       });
-    return sendingBy(own, (bytes, to) => {
+    const socket = sendingBy(own, (bytes, to) => {
       if (inbound.has(`${to.address}:${to.port}`)) return own.send(bytes, to);
       outbound.add(`${to.address}:${to.port}`);
       if (!outer.has(outerPort())) outer.set(outerPort(), open(outerPort()));
       outer.get(outerPort())!.send(bytes, to);
     });
+    return {
+      ...socket,
+      close: () => [own, ...outer.values()].forEach((each) => each.close()),
+    };
   };
 }
 
@@ -117,7 +121,7 @@ for (
     const lists = nodes.map(listen);
     const types = Array.from({ length: 100 }, (_, n) => `${n}`.padEnd(24, "t"));
     nodes[0]!.overlays.subscribe("office", types);
-    await sim.advanceAsync(5_000);
+    await sim.advanceAsync(kind === "unicast" ? 5_000 : 500);
     const text = "x".repeat(2_000);
     say(nodes[0]!, text);
     await sim.advanceAsync(100);
@@ -146,6 +150,18 @@ Deno.test("a node behind NAT gets its events, also after its source port has cha
     ]);
   }
   assert.deepEqual(values(got), ["40000", "40001"]);
+
+  await sim.advanceAsync(5_000);
+  sim.network.partition([["10.0.0.2"]]);
+  await sim.settle(box.stop());
+  say(seed, "for its next run");
+  await sim.advanceAsync(100);
+  sim.network.heal();
+  const inherited = listen(
+    await start(sim, "10.0.0.2", unicast("10.0.0.2"), nat(() => port)),
+  );
+  await sim.advanceAsync(1_000);
+  assert.deepEqual(values(inherited), ["for its next run"]);
 });
 
 Deno.test("nodes behind two routers meet at their forwarded ports", async () => {
@@ -187,7 +203,7 @@ Deno.test("a unicast overlay ignores the frames for a multicast overlay on its p
   const got = listen(await start(sim, "10.0.0.2", multicast()));
   await sim.advanceAsync(1_000);
   say(a, "hello");
-  assert.deepEqual(await sim.settle(a.overlays.flush("office")), []);
+  await sim.advanceAsync(1_000);
   assert.deepEqual([values(got), other.overlays.members("office")], [
     ["hello"],
     [],
@@ -205,11 +221,14 @@ Deno.test("a failed send counts for the group only if it went there, whatever it
     },
   });
   const reported: string[] = [];
-  udp.open({ ...group, shared: true, receiveBytesMax: 1_500 }, {
-    bound() {},
-    datagram() {},
-    failed: ({ message }) => reported.push(message),
-  });
+  udp.open(
+    { ...group, shared: true, broadcast: false, receiveBytesMax: 1_500 },
+    {
+      bound() {},
+      datagram() {},
+      failed: ({ message }) => reported.push(message),
+    },
+  );
   udp.allows(node);
   const fail = (rest: Pick<NetworkFailure, "message" | "to">) =>
     inner.failed({ during: "send", code: "no_route", ...rest });

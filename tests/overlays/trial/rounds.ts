@@ -104,6 +104,17 @@ export async function playDelivery(
   if (!hadEnds) assert.equal(clock.timersWaiting, 0);
 }
 
+/** Plays one of `programs` a few times, without loss. */
+export async function playProgram(seed: number, name: string): Promise<void> {
+  const bus = new Bus(seed);
+  for (const member of bus.members) await bus.start(member);
+  await bus.wait(3_000);
+  bus.round = name;
+  for (let n = 0; n < 3; n++) await programs[name]!(bus, {});
+  bus.assertSound();
+  assert(bus.sent.some(({ got }) => got.size > 0), "no event has arrived");
+}
+
 type Round = (bus: Bus, conditions: Partial<LinkConditions>) => Promise<void>;
 
 const rounds: Record<string, Round> = {
@@ -386,7 +397,7 @@ const rounds: Record<string, Round> = {
 };
 
 /** Programs and paths that only today's code copes with. */
-const programs: Record<string, Round> = {
+export const programs: Record<string, Round> = {
   /** A job publishes for seconds without a turn of its event loop. Then it flushes or stops. */
   async busy(bus) {
     const by = bus.anyCurrent();

@@ -1,0 +1,9 @@
+import { playProgram, programs } from "./rounds.ts";
+
+/** A small multicast overlay with a client, in which two nodes share a host. */
+const seed = 75;
+
+for (const name of Object.keys(programs)) {
+  Deno.test(`events arrive once in the round "${name}"`, () =>
+    playProgram(seed, name));
+}
