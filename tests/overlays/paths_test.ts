@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import { type Node, type OverlaySettings, startNode } from "../../mod.ts";
 import { UnicastBesideGroup } from "../../src/ports/udp/unicast_beside_group.ts";
 import type {
+  Endpoint,
   NetworkFailure,
   UdpHandlers,
   UdpNetwork,
@@ -49,8 +50,8 @@ function start(
   );
 }
 
-/** A router that sends from `outerPort()`, and lets only answers in there. It may forward the socket's own port. */
-function nat(outerPort: () => number, forwards = false): Path {
+/** A router that sends from `outerPort`, and lets only answers in there. It may forward the socket's own port. */
+function nat(outerPort: (to: Endpoint) => number, forwards = false): Path {
   return (udp) => (options, handlers) => {
     if (options.address === "127.0.0.1") return udp.open(options, handlers);
     const inbound = new Set<string>(), outbound = new Set<string>();
@@ -68,7 +69,7 @@ function nat(outerPort: () => number, forwards = false): Path {
         ...handlers,
         bound() {},
         datagram(bytes, from) {
-          const isAnswer = port === outerPort() &&
+          const isAnswer = port === outerPort(from) &&
             outbound.has(`${from.address}:${from.port}`);
           if (isAnswer) handlers.datagram(bytes, from);
         },
@@ -76,8 +77,9 @@ function nat(outerPort: () => number, forwards = false): Path {
     const socket = sendingBy(own, (bytes, to) => {
       if (inbound.has(`${to.address}:${to.port}`)) return own.send(bytes, to);
       outbound.add(`${to.address}:${to.port}`);
-      if (!outer.has(outerPort())) outer.set(outerPort(), open(outerPort()));
-      outer.get(outerPort())!.send(bytes, to);
+      const port = outerPort(to);
+      if (!outer.has(port)) outer.set(port, open(port));
+      outer.get(port)!.send(bytes, to);
     });
     return {
       ...socket,
@@ -167,17 +169,18 @@ Deno.test("a node behind NAT gets its events, also after its source port has cha
 Deno.test("nodes behind two routers meet at their forwarded ports", async () => {
   const sim = simulation({ seed: 1 });
   await start(sim, "10.0.0.1", unicast("10.0.0.1"));
+  const router = nat(({ address }) => 40_000 + Number(address.at(-1)), true);
   const east = await start(
     sim,
     "10.0.0.2",
     unicast("10.0.0.2"),
-    nat(() => 40_002, true),
+    router,
   );
   const west = await start(
     sim,
     "10.0.0.3",
     unicast("10.0.0.3"),
-    nat(() => 40_003, true),
+    router,
   );
   const got = listen(west);
   await sim.advanceAsync(10_000);

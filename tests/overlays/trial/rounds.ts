@@ -444,14 +444,25 @@ export const programs: Record<string, Round> = {
   async command(bus) {
     const to = bus.anyCurrent(), by = bus.anyNew();
     if (behind(to)(by)) return;
-    await endOnEvent(bus, to, by, 2, () => to.run.exit());
+    await endOnEvent(bus, to, by, 2, () => {
+      to.run.exit();
+      void bus.end(to, true);
+    });
   },
 
   /** A node is killed by an event from a node on the same host. */
   async neighbour(bus) {
     const [to, by] = bus.nodes.filter(on(bus.nodes[0]!.ip)).filter(isCurrent)
       .toReversed();
-    if (to && by) await endOnEvent(bus, to, by, 1, () => {});
+    if (!to || !by) return;
+    // Its socket stays open for as long as a datagram takes, and would swallow its own unicast.
+    await endOnEvent(
+      bus,
+      to,
+      by,
+      1,
+      () => bus.sim.clock.setTimeout(() => bus.end(to, true), 2),
+    );
   },
 
   /** The paths between hosts drop large packets. */
@@ -470,7 +481,7 @@ async function endOnEvent(
   to: Member,
   by: Member,
   count: number,
-  lastStep: () => void,
+  end: () => void,
 ) {
   const { run } = to;
   to.types.set("c", bus.now());
@@ -478,9 +489,7 @@ async function endOnEvent(
   await bus.wait(lossyMs);
   const last = bus.sent.length + count - 1;
   run.onEvent = (number) => {
-    if (number !== last) return;
-    lastStep();
-    void bus.end(to, true);
+    if (number === last) end();
   };
   for (let n = 0; n < count; n++) {
     bus.publish(by, "c");
