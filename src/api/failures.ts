@@ -32,14 +32,18 @@ export function withFailure<const Event extends object>(
 const foreign =
   /[ (](node|ext|bun|native|unknown):|node_modules|\/npm\/.*\/\d+\.\d+\.\d+|\/\/jsr\.io\//;
 
-/** Where Rookery's sources are, unless it runs from a bundle. */
-const ownRoot = /([^ (]+\/)src\/api\/failures\.ts/
+/** Where Rookery's sources are, or its npm package, which may be linked from anywhere. Unknown in a program's bundle. */
+const ownRoot = /([^ (]+\/)(src\/api\/failures\.ts|shared\/[^/]+\.js)/
   .exec(framesOf(new Error())[0] ?? "")?.[1];
 
+const ownFolders = ownRoot
+  ? ["src/", "actors/", "shared/"].map((folder) => ownRoot + folder)
+  : [];
+
 function isOfProgram(frame: string): boolean {
-  const isOwn = ownRoot !== undefined &&
-    (frame.includes(`${ownRoot}src/`) || frame.includes(`${ownRoot}actors/`));
-  return /:\d+\)?$/.test(frame) && !isOwn && !foreign.test(frame);
+  // Built-in functions have no line, or on Bun line 0.
+  return /:[1-9]\d*\)?$/.test(frame) && !foreign.test(frame) &&
+    !ownFolders.some((folder) => frame.includes(folder));
 }
 
 /**

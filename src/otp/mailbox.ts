@@ -6,7 +6,7 @@
  */
 import type { AnyRef } from "./logic.ts";
 import type { TimerSystem } from "./timer_index.ts";
-import { thrownOn } from "./triggers.ts";
+import { textIn, thrownOn } from "./triggers.ts";
 
 interface Item {
   readonly value: { readonly type: string };
@@ -61,7 +61,8 @@ export function noteLastEvent(ref: AnyRef): void {
 export function noteTrigger(ref: AnyRef): void {
   const { _snapshot: snapshot } = ref as unknown as WithMailbox;
   if (snapshot?.status !== "error") return;
-  thrownOn(snapshot.error, currentEventOf(ref)?.type ?? "xstate.init");
+  const event = currentEventOf(ref);
+  thrownOn(snapshot.error, event ? textIn(event, "type") : "xstate.init");
 }
 
 function currentEventOf(ref: AnyRef): Item["value"] | undefined {

@@ -33,8 +33,8 @@ export function thrownOn(
 ): unknown {
   const known = triggerOf(error),
     original = known?.original ?? guardErrorIn(error);
-  const trigger = { type: String(type), source, original };
-  if (known && passing.test(trigger.type) && !vague.test(known.type)) {
+  const trigger = { type, source, original };
+  if (known && passing.test(type) && !vague.test(known.type)) {
     return error;
   }
   if (isObject(error)) triggers.set(error, trigger);
@@ -44,7 +44,10 @@ export function thrownOn(
 
 /** The same for an action, given its first argument. */
 export function thrownOnAction(error: unknown, info: unknown): unknown {
-  return thrownOn(error, (info as { readonly event: Trigger }).event.type);
+  return thrownOn(
+    error,
+    textIn((info as { readonly event: unknown }).event, "type"),
+  );
 }
 
 /** Calls a listener of the program, and passes on what it throws or rejects with. */
@@ -55,7 +58,7 @@ export function callListener<Event>(
   source?: string,
 ): void {
   const fail = (error: unknown): void =>
-    failed(thrownOn(error, (event as Trigger).type, source));
+    failed(thrownOn(error, textIn(event, "type"), source));
   try {
     onRejection(listener(event), fail);
   } catch (error) {
@@ -76,9 +79,17 @@ export function thrownByGuard(error: unknown): unknown {
 function guardErrorIn(error: unknown): unknown {
   const thrown = guardError;
   guardError = undefined;
-  const isWrapped = thrown instanceof Error && error instanceof Error &&
-    String(error.message).endsWith(`:\n${thrown.message}`);
-  return isWrapped ? thrown : undefined;
+  const ending = `:\n${textIn(thrown, "message")}`;
+  return textIn(error, "message").endsWith(ending) ? thrown : undefined;
+}
+
+/** Empty if the field can't be read. The crash that is being reported may be that of its getter. */
+export function textIn(value: unknown, field: "type" | "message"): string {
+  try {
+    return String(Object(value)[field] ?? "");
+  } catch {
+    return "";
+  }
 }
 
 function isObject(value: unknown): value is object {
