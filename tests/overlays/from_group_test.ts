@@ -236,3 +236,15 @@ Deno.test("a snapshot that can't be read is reported, and the next one arrives",
 Deno.test("fromGroup refuses a handle in place of a name", () => {
   assert.throws(() => fromGroup({ name: "devices" } as never), /group's name/);
 });
+
+Deno.test("a watcher that has stopped, even at once, reads no more snapshots", async () => {
+  const { hub, watcher, read, add, failures } = await cluster("named");
+  const member = add("a");
+  await read();
+  watcher.send({ type: "close" });
+  hub.spawn("brief", board).stop();
+  await read();
+  member.send({ type: "garble" });
+  await read();
+  assert.deepEqual(failures, []);
+});
