@@ -195,6 +195,16 @@ Deno.test("a run that stops before a listener has started passes its gap on", ()
   }
 });
 
+Deno.test("a run that is killed before a listener has started passes that listener's gap on", () => {
+  const { start, publish, wait } = publisher();
+  start("a", "b").stop();
+  publish("a", "b", "c");
+  assert.equal(start("a").read(), "gap");
+  wait(2 * graceMs);
+  const next = start("a", "c");
+  assert.deepEqual([next.read(), next.on("b").read()], ["inherited", "gap"]);
+});
+
 Deno.test("with too many types, all count as published", () => {
   const { start, publish } = publisher();
   start("a").stop();

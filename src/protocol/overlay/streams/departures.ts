@@ -25,9 +25,15 @@ interface Moment {
 /** After several short runs, `atMs` is the time of the first goodbye. */
 interface Departure extends Moment {
   readonly session: number;
-  /** The subscriptions of the next run, and when it made the first. */
+  next?: Return;
+}
+
+/** The latest run that has subscribed since a goodbye. */
+interface Return {
+  readonly session: number;
+  readonly atMs: number;
+  readonly followsKill: boolean;
   readonly renewed: Set<string>;
-  returnedAtMs?: number;
   isTold?: boolean;
 }
 
@@ -82,14 +88,14 @@ export class Departures {
   }
 
   left({ identity, stream }: Run): void {
-    const earlier = this.#open(identity);
+    const earlier = this.#byIdentity.get(identity);
     // This run has never listened.
-    if (earlier && earlier.returnedAtMs === undefined) return;
+    if (earlier && !earlier.next) return;
+    const wasShort = earlier?.next && this.#isStarting(earlier.next);
     this.#byIdentity.set(identity, {
       session: stream.to,
       count: stream.hasGap ? beginning : this.published,
-      atMs: earlier?.atMs ?? this.#host.nowMs(),
-      renewed: new Set(),
+      atMs: wasShort ? earlier.atMs : this.#host.nowMs(),
     });
   }
 
@@ -97,27 +103,36 @@ export class Departures {
   subscribed({ identity, stream }: Run, subscription: string): boolean {
     const end = this.#ends.get(`${identity}\n${subscription}`);
     this.#ends.delete(`${identity}\n${subscription}`);
-    const departure = this.#open(identity);
-    if (!departure || departure.isTold) return false;
+    const departure = this.#byIdentity.get(identity);
+    if (!departure) return false;
     if (departure.session === stream.to) {
       this.#byIdentity.delete(identity);
       return false;
     }
-    departure.returnedAtMs ??= this.#host.nowMs();
-    const { renewed, count, atMs } = departure;
-    if (wants(renewed, subscription)) return false;
+    if (departure.next?.session !== stream.to) {
+      departure.next = {
+        session: stream.to,
+        atMs: this.#host.nowMs(),
+        followsKill: departure.next !== undefined,
+        renewed: new Set(),
+      };
+    }
+    const { next, count, atMs } = departure, { renewed } = next;
+    if (next.isTold || !this.#isStarting(next)) return false;
+    const endedWithStop = end !== undefined && end.count <= count &&
+      atMs - end.atMs < this.#host.graceMs();
+    // After a kill, only a listener that the killed run never started still lacks its gap.
+    const isDue = next.followsKill
+      ? endedWithStop
+      : !wants(renewed, subscription);
     if (renewed.size < renewedMax) renewed.add(subscription);
-    const wasStopping = end && atMs - end.atMs < this.#host.graceMs();
-    const since = wasStopping ? Math.min(end.count, count) : count;
-    departure.isTold = this.#hasPublished(subscription, since);
-    return departure.isTold;
+    const since = endedWithStop ? end.count : count;
+    next.isTold = isDue && this.#hasPublished(subscription, since);
+    return next.isTold;
   }
 
-  /** A member's departure, unless the first seconds of its next run are over. */
-  #open(identity: string): Departure | undefined {
-    const departure = this.#byIdentity.get(identity);
-    const ageMs = this.#host.nowMs() - (departure?.returnedAtMs ?? Infinity);
-    return ageMs < this.#host.graceMs() ? departure : undefined;
+  #isStarting({ atMs }: Return): boolean {
+    return this.#host.nowMs() - atMs < this.#host.graceMs();
   }
 
   #hasPublished(subscription: string, since: number): boolean {
