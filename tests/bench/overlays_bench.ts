@@ -29,7 +29,7 @@ import {
   type System,
 } from "./overlays/systems.ts";
 import { releasedCopy } from "./released.ts";
-import { median, type Row, selected } from "./table.ts";
+import { median, type Row, selected, table } from "./table.ts";
 
 const library = "tests/bench/overlays/library";
 const isReleased = (name: string) => name.startsWith("released");
@@ -64,7 +64,10 @@ export async function run(): Promise<readonly Row[]> {
   for (const load of chosen) {
     for (const system of systems) await stopFrom(system, load.subscribers + 1);
     await sleep(1_000);
-    rows.push(...await compare(systems, load));
+    const results = await compare(systems, load);
+    // A run is long, and a later load may fail.
+    if (load !== chosen.at(-1)) console.error(table(results));
+    rows.push(...results);
   }
   for (const system of systems) await stopFrom(system, 0);
   return rows;
