@@ -38,6 +38,8 @@ Deno.test({
     await page.waitForURL(/path=actors\/\w+$/);
     const text = await page.locator("body").innerText();
     assert.doesNotMatch(text, /socket|epmd|connection|listener/i);
+    // The oven may have crashed by now, and then has a problem above its chart.
+    await selectActor(page, "actors/lights");
     for (const [width, height] of [[1_440, 900], [1_280, 800]] as const) {
       await resize(page, width, height);
       await waitForBoxes([chartOf(page)], (box) => {

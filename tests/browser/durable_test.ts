@@ -63,7 +63,7 @@ Deno.test({
     await waitForNotification(page, "order/1234 continues");
     await shown.node.actor("order", "1234")
       .waitFor((state) => state.matches("paid"), patiently);
-    await page.getByText("no bank").waitFor({ state: "detached" });
+    await rows.getByText("no bank").waitFor({ state: "detached" });
   },
 });
 
