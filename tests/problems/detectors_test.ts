@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
 import { startNode } from "rookery";
-import { fromSteps } from "rookery/durable";
+import { fromSteps, MemoryStore } from "rookery/durable";
 import type { RunningNode } from "../../src/node.ts";
 import {
   A,
@@ -119,4 +119,56 @@ Deno.test("a log that throws harms no call", async () => {
   );
   await assert.rejects(sim.settle(printer.ask({ type: "print" })), /no paper/);
   assert(node.health().isReady);
+});
+
+Deno.test("crashes page if the actor stays suspended or its own timer causes them", async () => {
+  const bug = { actions: (): never => fail("bug") };
+  for (
+    const [config, expected] of [
+      [{ on: { get: bug } }, []],
+      [{ after: { 20_000: bug } }, ["work_failing"]],
+      [{ after: { 10: bug } }, ["actor_down", "work_failing"]],
+    ] as const
+  ) {
+    const s = new Scene(),
+      desk = await s.desk("spawned", createMachine(config));
+    s.often(() => desk.send({ type: "get" }));
+    await s.pass(400);
+    assert.deepEqual((await s.look()).critical, expected);
+  }
+});
+
+Deno.test("a stored state that doesn't open counts as failing work", async () => {
+  const s = new Scene(), store = new MemoryStore();
+  const before = await s.desk(
+    "durable",
+    createMachine({ initial: "old", states: { old: {} } }),
+    store,
+  );
+  await s.sim.settle(before.create());
+  await s.stop(s.members[0]!.node);
+  const desk = await s.desk("durable", order(createMachine({})), store);
+  await assert.rejects(s.sim.settle(desk.ask({ type: "pay" })), /doesn't fit/);
+  assert((await s.look()).kinds.includes("work_failing"));
+});
+
+Deno.test("an overlay may be removed before its types are checked", async () => {
+  const s = new Scene(), node = await s.start(A, multicast(A));
+  await s.pass(30);
+  await s.look();
+  bus.via(node).publish({ type: "price" });
+  await s.sim.advanceAsync(100);
+  await s.sim.settle(node.overlays.remove("office"));
+  assert.deepEqual((await s.look()).rows, []);
+});
+
+Deno.test("only the latest 64 names with unanswered calls are remembered", () => {
+  for (const others of [63, 64]) {
+    let nowMs = 0;
+    const calls = new UnansweredCalls(() => nowMs);
+    for (let n = 0; n < 10; n++) calls.note("desk", "timeout");
+    for (let n = 0; n < others; n++) calls.note(`guest${n}`, "timeout");
+    nowMs = 10_000;
+    assert.equal(calls.note("desk", "timeout") !== undefined, others === 63);
+  }
 });
