@@ -79,6 +79,11 @@ export const streamsMachine = setup({
       const { reactions, state, paths } = context;
       const { value, side, from, atMs } = event;
       reportToMembers(reactions.to(value, side, from, atMs), context, outbox);
+      if (side === "bridge") {
+        // What fits into the windows leaves in this step. The driver sends the rest, and sets the timer.
+        state.streams.run(atMs);
+        state.streams.output.wake();
+      }
       state.streams.output.takeDatagrams((socket, sendings) => {
         const batch: FramesSend = { type: "frames.send", socket, sendings };
         outbox.sendToPath(paths[socket], batch);

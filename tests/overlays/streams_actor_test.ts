@@ -129,6 +129,28 @@ Deno.test("a batch passes from bridge through streams to multicast, and the othe
   assert.deepEqual(states, ["idle", "sending", "idle", "sending", "idle"]);
 });
 
+Deno.test("a client's batch leaves in the step that receives it, so that the inspector sees its cause", async () => {
+  await using world = new Worlds();
+  const { here, client } = await withClient(world);
+  const steps: string[] = [];
+  onInspection(here.node.root, ({ type, actorRef: { id }, event }) => {
+    if (type !== "@xstate.event" || !actors.includes(id)) return;
+    if (/^(frames|batch)/.test(event!.type)) {
+      steps.push(`${id}: ${event!.type}`);
+    }
+  });
+  client.publish("out", textField("ring"));
+  await world.sim.advanceAsync(10);
+  assert.deepEqual(
+    steps.filter((text) => text !== "bridge: frames.send").slice(0, 3),
+    [
+      "bridge: frames.received",
+      "streams: batch.received",
+      "multicast: frames.send",
+    ],
+  );
+});
+
 Deno.test("the events of a gossiperl client take the same way", async () => {
   await using world = new Worlds();
   const { here, there, messages, arrived } = await pair(world);
