@@ -7,3 +7,9 @@ for (const name of Object.keys(programs)) {
   Deno.test(`events arrive once in the round "${name}"`, () =>
     playProgram(seed, name));
 }
+
+/** Three unicast nodes. */
+const unicastSeed = 11;
+
+Deno.test("an event ends only one run of a unicast node", () =>
+  playProgram(unicastSeed, "command"));
