@@ -29,7 +29,7 @@ Deno.test("no context or state of an actor reaches the metrics", async () => {
     node.spawn(`gamer${at}`, { ...plain, getInitialSnapshot });
   });
   const text = node.meter.text();
-  assert.doesNotMatch(text, /sword|4711|game/);
+  assert.doesNotMatch(text, /sword|4711|game|undefined|NaN/);
   assert.equal(
     sumOf(text, 'rookery_dropped_total{actor="topologies/gossip/socket"'),
     0,
@@ -84,6 +84,26 @@ Deno.test("further names of actors add no series, and the sums stay correct", as
     sumOf(many, 'rookery_crashes_total{actor="actors/*"}'),
     400 - 32,
   );
+  await sim.settle(node.overlays.add("office", office));
+  await sim.advanceAsync(5_000);
+  assert.match(
+    node.meter.text(),
+    /actor="overlays.office.multicast",delay="round"/,
+  );
+  await node.stop();
+});
+
+Deno.test("members of pools are counted apart from other actors", async () => {
+  const { node, sim } = await start({ topologies: {} });
+  node.spawn("jobs", pool({ logic: createMachine({}) }) as never);
+  const before = sumOf(node.meter.text(), "rookery_actors ");
+  node.actor("jobs").send({ type: "pool.start", id: "a" });
+  await sim.advanceAsync(10);
+  assert.equal(
+    sumOf(node.meter.text(), 'rookery_pool_members{pool="actors/jobs"}'),
+    1,
+  );
+  assert.equal(sumOf(node.meter.text(), "rookery_actors "), before);
   await node.stop();
 });
 
