@@ -191,6 +191,16 @@ Deno.test("the packets of one turn are one message", async () => {
   ]]);
 });
 
+Deno.test("streams takes no step for the events that a node without clients receives", async () => {
+  await using world = new Worlds();
+  const { here, there, arrived } = await pair(world);
+  let steps = 0;
+  actorOf(there, "streams").subscribe(() => steps++);
+  for (const text of numbers(100)) publish(here, "out", text);
+  await world.sim.advanceAsync(100);
+  assert.deepEqual([arrived.length, steps], [100, 0]);
+});
+
 for (const id of actors) {
   Deno.test(`${id} loses no event if it crashes as a batch reaches it`, async () => {
     await using world = new Worlds();
