@@ -107,7 +107,7 @@ Deno.test({
       await selectActor(page, "overlays/town/bridge");
       await panelOf(page).getByRole("region", { name: "Events" })
         .filter({
-          hasText: /frames\.send from multicast.*frames\.received.*restarted/,
+          hasText: /frames\.send from streams.*frames\.received.*restarted/,
         })
         .waitFor();
       await visit.screenshot("demo-bridge");
