@@ -81,7 +81,7 @@ export class SelfProbe implements Disposable {
 function isClusterWorker(): boolean {
   const { process } = globalThis;
   return process?.send !== undefined && isPermitted({ name: "env" }) &&
-    process.getBuiltinModule("node:cluster").isWorker;
+    Reflect.get(process.getBuiltinModule("node:cluster"), "isWorker");
 }
 
 /** The address at which this host reaches a listener. */
