@@ -168,6 +168,16 @@ for (const [what, act] of Object.entries(others).slice(1)) {
   });
 }
 
+test("a removed log is kept for as long as a reader prevents its move into the file", async (scene) => {
+  await scene.otherRuns("BEGIN; SELECT * FROM durable_schema");
+  await scene.write();
+  fs.rmSync(`${scene.file}-wal`);
+  await assert.rejects(scene.write(), /database is locked/);
+  await scene.otherRuns("COMMIT");
+  await scene.write();
+  scene.assertNothingLost();
+});
+
 test("two stores of a process fail until both have left the deleted log", async (scene) => {
   await using second = new SqliteStore(scene.file);
   await second.open();
