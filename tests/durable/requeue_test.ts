@@ -248,3 +248,22 @@ Deno.test("a requeued function counts as failing until its step succeeds", async
     );
   }
 });
+
+Deno.test("a function that leaves while its cancellation is being stored stays cancelled", async () => {
+  await using shop = failingShop();
+  const store = intercepted(shop.store, async (call, method) => {
+    if (method === "append") await shop.work("append", 100)();
+    return await call();
+  });
+  const order = await shop.create(
+    await shop.open({ ...slow, requeue: true }, store),
+    "order",
+  );
+  await shop.sim.settle(order.ask({ type: "cancel" }));
+  await shop.sim.advanceAsync(100_000);
+  assert.deepEqual(shop.ran.filter((name) => name !== "append"), [
+    "pay",
+    "mail",
+  ]);
+  assert.deepEqual(shop.reported("actor_crashed"), []);
+});

@@ -34,9 +34,13 @@ async function afterRetry(
   });
   const node = await all.start(), actor = node.actor("job", "1");
   node.host("job", machine);
-  await sim.settle(
-    actor.schedule("tick", { cron: "*/20 * * * *" }, { type: "tick" }),
-  );
+  await sim.settle(actor.create());
+  // An overdue occurrence must not take the turn of what the retry has made due.
+  if (machine.events.includes("tick")) {
+    await sim.settle(
+      actor.schedule("tick", { cron: "*/20 * * * *" }, { type: "tick" }),
+    );
+  }
   await sim.advanceAsync(1_800_000);
   assert.equal((await store.counts("job"))[0]!.status, "parked");
   for (const type of types) await sim.settle(actor.enqueue({ type }));
@@ -94,7 +98,10 @@ for (const way of ways) {
       });
       return createMachine({
         invoke: { id: "socket", src },
-        on: { "line.*": { actions: forwardTo("socket") } },
+        on: {
+          tick: { actions: () => {} },
+          "line.*": { actions: forwardTo("socket") },
+        },
       });
     });
     assert.equal(seen, "open,line.a,line.b");
