@@ -23,7 +23,7 @@ interface Example {
 
 export function documents(): Document[] {
   return filesUnder(
-    ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", "docs"],
+    ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", ".github", "docs"],
     ".md",
   )
     .map((path) => ({
