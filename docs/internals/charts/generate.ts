@@ -5,7 +5,6 @@
  * @module
  */
 import { type ChartNode, chartOf } from "../../../src/inspector/chart/chart.ts";
-import { actionsText } from "../../../src/inspector/chart/action.ts";
 import { guardText } from "../../../src/inspector/chart/guard.ts";
 import { triggerText } from "../../../src/inspector/chart/trigger.ts";
 import { mermaidOf } from "../../../src/inspector/chart/mermaid.ts";
@@ -72,11 +71,7 @@ function indexPage(drawn: readonly Drawn[]): string {
     ).join("\n");
   return `${notice}# The machines
 
-A node runs its machines in this supervision tree:
-
-\`\`\`text
-${treeOf(aboutOf("src/node.ts"))}
-\`\`\`
+A node runs its machines in a [supervision tree](../architecture.md#the-supervision-tree).
 
 These machines have several states:
 
@@ -105,10 +100,17 @@ ${mermaidOf(chart)}\`\`\`
 | state | | tags |
 | --- | --- | --- |
 ${statesOf(chart).map(stateRow).join("\n")}
+${orderTable(chart)}`;
+}
 
-| in | on | if | leads to | does |
-| --- | --- | --- | --- | --- |
-${[chart, ...statesOf(chart)].flatMap(transitionRows).join("\n")}
+/** The drawing has every transition, but can't show which one is tried first. */
+function orderTable(chart: ChartNode): string {
+  const rows = [chart, ...statesOf(chart)].flatMap(orderRows);
+  if (rows.length === 0) return "";
+  return `
+| in | on | guards, in order |
+| --- | --- | --- |
+${rows.join("\n")}
 `;
 }
 
@@ -119,16 +121,19 @@ function stateRow({ id, description = "", tags }: ChartNode): string {
   return row(id, description, tags.join(", "));
 }
 
-function transitionRows({ id, transitions }: ChartNode): string[] {
-  return transitions.map(({ trigger, guard, targets = [], actions }) =>
-    row(
-      id,
-      triggerText(trigger),
-      guard ? guardText(guard) : "",
-      targets.join(", "),
-      actionsText(actions),
-    )
+function orderRows({ id, transitions }: ChartNode): string[] {
+  const byTrigger = Map.groupBy(
+    transitions,
+    ({ trigger }) => triggerText(trigger),
   );
+  return [...byTrigger]
+    .filter(([, choices]) => choices.length > 1)
+    .map(([trigger, choices]) => {
+      const guards = choices.map(({ guard }) =>
+        guard ? guardText(guard) : "otherwise"
+      );
+      return row(id, trigger, guards.join(", "));
+    });
 }
 
 function statesOf({ states }: ChartNode): ChartNode[] {
@@ -152,12 +157,6 @@ function aboutOf(source: string): string {
 function firstSentence(about: string): string {
   const [paragraph = ""] = about.split("\n\n");
   return paragraph.replaceAll("\n", " ").split(/(?<=\.) /)[0]!;
-}
-
-/** The drawing in a comment: its indented lines. */
-function treeOf(about: string): string {
-  return about.split("\n").filter((line) => line.startsWith("    "))
-    .map((line) => line.slice("    ".length)).join("\n");
 }
 
 if (import.meta.main) {
