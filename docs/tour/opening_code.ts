@@ -4,11 +4,11 @@
  * @module
  */
 
-export const openingCode = `// On each node. They find each other.
-const distribution = { cookie }; // a shared secret
-const node = await startNode({ distribution });
-node.host("order", order, { store: false });
+export const openingCode = `// On each node. All share one cookie and store.
+const node = await startNode({
+  distribution: { cookie }, durable: { store },
+});
+node.host("order", order);
 // From any node, wherever the order runs:
 const mine = node.actor("order", crypto.randomUUID());
-const { value } = await mine.ask({ type: "place" });
-console.log(value); // paying`;
+await mine.ask({ type: "place" }); // now paying`;
