@@ -18,6 +18,11 @@ const unused: readonly (readonly [file: RegExp, contents: string])[] = [
     /\/durable\/store\/open_store\.ts$/,
     `export function storeOf() { throw new Error("The tour has no databases"); }`,
   ],
+  // Overlays need ciphers, which `shims/crypto.ts` lacks.
+  [
+    /\/src\/overlays\/overlay\.ts$/,
+    `export class RunningOverlay { constructor() { throw new Error("The tour has no overlays"); } }`,
+  ],
   // No type of the tour has schedules.
   [
     /\/croner\/dist\/croner\.js$/,
