@@ -16,6 +16,7 @@ const worker = fromTransition(
 /** The actors of the cluster, by name. */
 export interface Actors {
   jobs: { type: "square"; n: number; reply: Reply<number> };
+  [name: `worker-${string}`]: Actors["jobs"];
 }
 
 async function slowSquare(n: number) {
@@ -27,7 +28,7 @@ const node = await startNode<Actors>({
   topologies: {}, // no discovery on the network
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 });
-node.spawn("jobs", worker, { groups: ["jobs"] });
+node.spawn(`worker-${crypto.randomUUID()}`, worker, { groups: ["jobs"] });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 await node.stop().then(() => process.exit());
