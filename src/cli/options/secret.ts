@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
+import { closeSync, openSync, readSync } from "node:fs";
 import process from "node:process";
 import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/reason.ts";
@@ -91,7 +91,7 @@ export function readFileBytes(
     );
   }
   try {
-    const bytes = readFileSync(path);
+    const bytes = firstBytes(path, bytesMax + 1);
     if (bytes.length > bytesMax) {
       throw new Error(`it has more than ${bytesMax} bytes`);
     }
@@ -99,6 +99,23 @@ export function readFileBytes(
   } catch (cause) {
     const { message } = cause as Error;
     throw new UsageError(`Cannot read ${what} from ${path}: ${message}`);
+  }
+}
+
+/** Unlike a check of the size, this also limits pipes and devices. */
+function firstBytes(path: string, count: number): Uint8Array {
+  const file = openSync(path, "r");
+  try {
+    const bytes = new Uint8Array(count);
+    let length = 0;
+    while (length < count) {
+      const read = readSync(file, bytes, length, count - length, null);
+      if (read === 0) break;
+      length += read;
+    }
+    return bytes.subarray(0, length);
+  } finally {
+    closeSync(file);
   }
 }
 
