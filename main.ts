@@ -4,6 +4,7 @@
  * @module
  */
 import process from "node:process";
+import { withCheckedOutput } from "./src/cli/printing.ts";
 import { run } from "./src/cli/program.ts";
 
-process.exit(await run(process.argv.slice(2)));
+process.exit(await withCheckedOutput(() => run(process.argv.slice(2))));

@@ -5,7 +5,7 @@
  */
 import { listenToSignals } from "../ports/signals.ts";
 import type { Clock } from "../ports/world.ts";
-import { outputClosed } from "./lines.ts";
+import { abandonOutput, outputClosed } from "./printing.ts";
 
 interface Interruption extends Disposable {
   readonly signal: AbortSignal;
@@ -14,7 +14,10 @@ interface Interruption extends Disposable {
 /** Aborts its signal on Ctrl+C, SIGTERM and a closed pipe, until it is disposed. */
 export function interruption(): Interruption {
   const interrupted = new AbortController();
-  const abort = () => interrupted.abort();
+  const abort = (): void => {
+    abandonOutput();
+    interrupted.abort();
+  };
   const stopListening = listenToSignals({ SIGINT: abort, SIGTERM: abort });
   const signal = AbortSignal.any([interrupted.signal, outputClosed]);
   return { signal, [Symbol.dispose]: stopListening };

@@ -58,19 +58,37 @@ export async function jsonArgument(
     : path === undefined
     ? argument
     : decoded(readFileBytes(path, what), source);
-  // The runtime has decoded the argument, and has put U+FFFD in place of invalid bytes.
-  const misread = text === argument ? text.indexOf("\uFFFD") : -1;
-  if (misread >= 0) {
-    const message =
-      "this was probably not UTF-8, so it is misread. Pass it as UTF-8, or write \\uFFFD if you mean that character";
-    warn(source, { ...placesIn(text)(misread), message });
+  if (text.trim() === "") {
+    throw refusal(what, `${path ?? `the ${source}`} is empty`);
   }
-  const refuse = (why: string): UsageError =>
-    new UsageError(printable(`Cannot parse ${what}: ${why}`));
-  if (text.trim() === "") throw refuse(`${path ?? `the ${source}`} is empty`);
+  if (text === argument) warnIfMisread(text, source);
+  return parsed(text, what, source);
+}
+
+/** Like {@linkcode jsonArgument}, for the line of standard input with this number. */
+export function jsonLine(text: string, number: number): unknown {
+  warnIfMisread(text, "standard input", number - 1);
+  return parsed(text, `line ${number}`, "standard input", number - 1);
+}
+
+/** For text that is already decoded, with U+FFFD in place of invalid bytes. */
+function warnIfMisread(text: string, source: string, linesBefore = 0): void {
+  const misread = text.indexOf("\uFFFD");
+  if (misread < 0) return;
+  const message =
+    "this was probably not UTF-8, so it is misread. Pass it as UTF-8, or write \\uFFFD if you mean that character";
+  warn(source, { ...placesIn(text)(misread), message }, linesBefore);
+}
+
+function parsed(
+  text: string,
+  what: string,
+  source: string,
+  linesBefore = 0,
+): unknown {
   const read = readText(text, lenient);
   if (read.ok) {
-    warnAbout(read.value, source);
+    warnAbout(read.value, source, linesBefore);
     return read.value.value;
   }
   try {
@@ -81,22 +99,33 @@ export async function jsonArgument(
     const advice = /\.jsonc?$/i.test(text)
       ? ". To read a file, write @FILE"
       : "";
-    throw refuse(`${message} (${source}:${line}:${column})${advice}`);
+    const place = `${source}:${linesBefore + line}:${column}`;
+    throw refusal(what, `${message} (${place})${advice}`);
   }
 }
 
-function warn(source: string, problem: Problem): void {
-  console.error(`warning: ${problemLine(source, problem)}`);
+function refusal(what: string, why: string): UsageError {
+  return new UsageError(printable(`Cannot parse ${what}: ${why}`));
 }
 
-/** Decodes UTF-8, and the UTF-16 that Windows PowerShell writes. */
-function decoded(bytes: Uint8Array, source: string): string {
-  const encoding = encodingOf(bytes);
-  const text = new TextDecoder(encoding).decode(bytes);
+function warn(source: string, problem: Problem, linesBefore = 0): void {
+  const line = linesBefore + problem.line;
+  console.error(`warning: ${problemLine(source, { ...problem, line })}`);
+}
+
+/** Chooses UTF-8, or the UTF-16 that Windows PowerShell writes. */
+export function decoderFor(start: Uint8Array, source: string): TextDecoder {
+  const encoding = encodingOf(start);
   // Editors don't show the encoding, and curl or a node of an earlier release would refuse this one.
   if (encoding !== "utf-8") {
     console.error(printable(`note: reading ${source} as UTF-16`));
   }
+  return new TextDecoder(encoding);
+}
+
+function decoded(bytes: Uint8Array, source: string): string {
+  const encoding = encodingOf(bytes);
+  const text = decoderFor(bytes, source).decode(bytes);
   // UTF-32 looks like UTF-16 with zeros, and single bytes such as Windows-1252's become U+FFFD.
   const misread = text.search(isValid(bytes, encoding) ? /\0/ : /[\0\uFFFD]/);
   if (misread >= 0) {
@@ -127,7 +156,11 @@ function isValid(bytes: Uint8Array, encoding: string): boolean {
 const variable =
   /\$\{[A-Za-z_][^{}]*\}|\$\(\w+\)|(?:^|@)\$[A-Z_][A-Z\d_]*$|^%[A-Z_]\w*%$/;
 
-function warnAbout(text: ConfigurationText, source: string): void {
+function warnAbout(
+  text: ConfigurationText,
+  source: string,
+  linesBefore = 0,
+): void {
   const problems = text.duplicates.map((problem): Problem => ({
     ...problem,
     message: `${problem.message}, so only its last value counts`,
@@ -144,7 +177,7 @@ function warnAbout(text: ConfigurationText, source: string): void {
     const name = path.join(".").slice(0, 200) || "this";
     problems.push({ ...text.placeOf(path), message: `${name} ${doubt}` });
   }
-  for (const problem of problems) warn(source, problem);
+  for (const problem of problems) warn(source, problem, linesBefore);
 }
 
 /** The significant digits of a number: `15` for both `-0.0150` and `1.5e21`. */

@@ -1,40 +1,24 @@
 /**
- * Lines of input and output, for commands in a pipeline.
+ * Lines of input, for commands in a pipeline.
  *
  * @module
  */
+import { Buffer } from "node:buffer";
 import { fstatSync } from "node:fs";
 import process from "node:process";
+import { decoderFor } from "./json_input.ts";
 import { UsageError } from "./options/secret.ts";
 
 /** Twice the largest body of a request. */
 const lineCharsMax = 2 * 1_048_576;
 
-const closed = new AbortController();
-
-/** Aborted once `printLine` finds that its reader has gone. `console.log` ignores that. */
-export const outputClosed: AbortSignal = closed.signal;
-
-/** Resolves once the line is written, or has no reader. */
-export function printLine(line: string): Promise<void> {
-  const { stdout } = process;
-  if (outputClosed.aborted) return Promise.resolve();
-  if (!stdout.listeners("error").includes(onError)) stdout.on("error", onError);
-  return new Promise((resolve) => stdout.write(`${line}\n`, () => resolve()));
-}
-
-function onError(error: { readonly code?: string }): void {
-  // Windows reports EOF, and a socket ECONNRESET.
-  if (!["EPIPE", "EOF", "ECONNRESET"].includes(error.code ?? "")) throw error;
-  closed.abort();
-}
-
 /** Unlike `node:readline`, this doesn't split at U+2028, which JSON strings may contain. */
-export async function* inputLines(): AsyncGenerator<string, void, void> {
-  const decoder = new TextDecoder();
+export async function* inputLines(
+  input: AsyncIterable<Uint8Array> = process.stdin,
+): AsyncGenerator<string, void, void> {
   let rest = "";
-  for await (const chunk of process.stdin) {
-    const lines = (rest + decoder.decode(chunk, { stream: true })).split("\n");
+  for await (const text of decoded(input)) {
+    const lines = (rest + text).split("\n");
     rest = lines.pop()!;
     yield* lines;
     if (rest.length <= lineCharsMax) continue;
@@ -42,7 +26,23 @@ export async function* inputLines(): AsyncGenerator<string, void, void> {
       `Cannot read standard input: a line has more than ${lineCharsMax} characters`,
     );
   }
-  yield rest + decoder.decode();
+  yield rest;
+}
+
+async function* decoded(
+  input: AsyncIterable<Uint8Array>,
+): AsyncGenerator<string, void, void> {
+  let decoder: TextDecoder | undefined;
+  let unread: Uint8Array = new Uint8Array();
+  for await (const chunk of input) {
+    unread = Buffer.concat([unread, chunk]);
+    // The first two bytes tell the encoding.
+    if (!decoder && unread.length < 2) continue;
+    decoder ??= decoderFor(unread, "standard input");
+    yield decoder.decode(unread, { stream: true });
+    unread = new Uint8Array();
+  }
+  yield (decoder ?? new TextDecoder()).decode(unread);
 }
 
 /** Reads nothing, because the input may belong to a loop around the command. */

@@ -20,6 +20,7 @@ import { printable } from "../protocol/reason.ts";
 import { problemWithOption } from "./options/refusals.ts";
 import { UsageError } from "./options/secret.ts";
 import type { UpOptions } from "./options/up.ts";
+import { abandonOutput } from "./printing.ts";
 
 const exitCodes = { ok: 0, failed: 1, usage: 2 } as const;
 
@@ -59,6 +60,7 @@ export async function run(
     async (options) => {
       const { up } = await import("./commands/up.ts");
       setExitCode(await up(options));
+      abandonOutput();
     },
   );
   try {

@@ -3,13 +3,16 @@
  *
  * @module
  */
+import { existsSync, statSync } from "node:fs";
 import * as v from "valibot";
+import { isPermitted } from "../ports/permissions.ts";
 import { printable } from "../protocol/reason.ts";
 import { answerOf } from "./client/command.ts";
 import { clientCodes, ClientError, type RestClient } from "./client/rest.ts";
-import { jsonArgument } from "./json_input.ts";
-import { hasPipedInput, inputLines, outputClosed, printLine } from "./lines.ts";
+import { jsonArgument, jsonLine } from "./json_input.ts";
+import { hasPipedInput, inputLines } from "./lines.ts";
 import { UsageError } from "./options/secret.ts";
+import { outputClosed, printLine } from "./printing.ts";
 
 const names = v.array(v.string());
 
@@ -22,6 +25,13 @@ const published = v.object({
 
 /** Warnings that are remembered, so that each is printed once. */
 const warningsMax = 1_000;
+
+/** Valid types that were probably meant as something else. */
+const doubts: readonly (readonly [RegExp, string])[] = [
+  [/^@/, "There is no such file, or no permission to read it"],
+  [/\.(nd)?json[cl]?$/i, "To read a file, write @FILE, or - < FILE for lines"],
+  [/^\s*['"[]/, "An event is one JSON object, without quotes around it"],
+];
 
 export class Publisher {
   readonly #client: RestClient;
@@ -38,13 +48,16 @@ export class Publisher {
     this.#json = json;
   }
 
-  /** Takes an event as JSON, `-` for lines of them, or a type with optional Thrift fields. */
+  /** Takes an event as JSON or `@FILE`, `-` for lines of them, or a type with optional Thrift fields. */
   async publish(first: string, fields: string | undefined): Promise<void> {
-    if (fields !== undefined || !/^(-$|\s*\{)/.test(first)) {
+    if (fields !== undefined || isType(first)) {
       return await this.#publishFields(first, fields);
     }
     if (first === "-") await this.#publishLines();
-    else await this.#publishEvent(first, "the event");
+    else {
+      const what = "the event";
+      await this.#publishEvent(await jsonArgument(first, what), what);
+    }
     if (this.#unconfirmed === 0) return;
     const message = `Events that a subscriber may lack: ${this.#unconfirmed}`;
     throw new ClientError(message, clientCodes.refused);
@@ -54,6 +67,12 @@ export class Publisher {
     if (given === undefined && hasPipedInput()) {
       this.#warn(
         "standard input is ignored. To publish its lines, write - in place of the type",
+      );
+    }
+    const [, doubt] = doubts.find(([pattern]) => pattern.test(type)) ?? [];
+    if (given === undefined && doubt !== undefined) {
+      this.#warn(
+        `the argument is taken for the type of an empty event. ${doubt}`,
       );
     }
     const fields = await jsonArgument(given ?? "[]", "the fields");
@@ -71,14 +90,13 @@ export class Publisher {
         throw new ClientError(message, clientCodes.refused);
       }
       isEmpty = false;
-      await this.#publishEvent(line, `line ${number}`);
+      const event = /^\s*\{/.test(line) && jsonLine(line, number);
+      await this.#publishEvent(event, `line ${number}`);
     }
     if (isEmpty) this.#warn("standard input has no events");
   }
 
-  async #publishEvent(text: string, what: string): Promise<void> {
-    // `jsonArgument` would take other text for `@FILE` or `-`.
-    const event = /^\s*\{/.test(text) && await jsonArgument(text, what);
+  async #publishEvent(event: unknown, what: string): Promise<void> {
     const { type } = Object(event);
     if (typeof type === "string") return await this.#post(type, event);
     throw new UsageError(
@@ -111,4 +129,12 @@ export class Publisher {
     if (this.#warnings.size < warningsMax) this.#warnings.add(text);
     console.error(printable(`warning: ${text}`));
   }
+}
+
+/** A type may start with `@`, so only a file that exists counts as `@FILE`. */
+function isType(argument: string): boolean {
+  if (!argument.startsWith("@")) return !/^(-$|\s*\{)/.test(argument);
+  const path = argument.slice(1);
+  return path === "" || !isPermitted({ name: "read", path }) ||
+    !existsSync(path) || statSync(path).isDirectory();
 }

@@ -22,7 +22,7 @@ export function outputTerminal(): Terminal | undefined {
   if (!process.stdout.isTTY) return undefined;
   // Reading the environment needs a permission in Deno.
   const noColour = "Deno" in globalThis ? Deno.noColor : process.env.NO_COLOR;
-  return { size, hasColours: !noColour, write };
+  return { size, hasColours: !noColour, write: writeAll };
 }
 
 function size(): ReturnType<Terminal["size"]> {
@@ -30,7 +30,7 @@ function size(): ReturnType<Terminal["size"]> {
   return columns > 0 && rows > 0 ? { columns, rows } : sizeDefault;
 }
 
-function write(text: string): void {
+export function writeAll(text: string, descriptor = 1): void {
   let rest = new TextEncoder().encode(text);
-  while (rest.length > 0) rest = rest.subarray(writeSync(1, rest));
+  while (rest.length > 0) rest = rest.subarray(writeSync(descriptor, rest));
 }

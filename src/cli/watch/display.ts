@@ -12,7 +12,7 @@ import {
   truncatedText,
 } from "./actor_rows.ts";
 import { printable } from "../../protocol/reason.ts";
-import { printLine } from "../lines.ts";
+import { printLine } from "../printing.ts";
 import { tableLines } from "../table.ts";
 import { outputTerminal } from "../terminal.ts";
 import { ActorsScreen } from "./screen.ts";
