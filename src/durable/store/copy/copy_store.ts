@@ -8,6 +8,7 @@
  *
  * @module
  */
+import { withoutPassword } from "../../../protocol/password.ts";
 import { CREATIONS } from "../../format/creations.ts";
 import { type Place, storeAt } from "../open_store.ts";
 import { migrations as postgresMigrations } from "../postgres/postgres_schema.ts";
@@ -16,6 +17,7 @@ import type { Row } from "../sql/sql.ts";
 import { NEVER } from "../sql/times.ts";
 import { UNFINISHED_COPY } from "../sql/unfinished_copy.ts";
 import { migrations as sqliteMigrations } from "../sqlite/sqlite_schema.ts";
+import { adviceFor } from "../sqlite/sqlite_store.ts";
 import { PostgresConnection } from "./postgres_connection.ts";
 import { SqliteConnection } from "./sqlite_connection.ts";
 import { copiedColumns, type CopyConnection } from "./tables.ts";
@@ -88,7 +90,15 @@ async function connect(
       : new SqliteConnection(place.file, role === "source");
   } catch (cause) {
     const { message } = cause as Error;
-    throw new Error(`Cannot open the ${role}: ${message}`, { cause });
+    if ("url" in place) {
+      throw new Error(`Cannot open the ${role}: ${message}`, { cause });
+    }
+    const advice = message.includes("not a database")
+      ? "If the file contains a URL, write @FILE"
+      : adviceFor(cause as Error);
+    const reason = withoutPassword(message) + (advice ? `. ${advice}` : "");
+    const file = withoutPassword(place.file);
+    throw new Error(`Cannot open the ${role} ${file}: ${reason}`, { cause });
   }
 }
 

@@ -18,7 +18,14 @@ export class SqliteConnection implements CopyConnection {
 
   constructor(file: string, readOnly: boolean) {
     this.#database = new DatabaseSync(file, { readOnly });
-    this.#database.exec("PRAGMA busy_timeout = 5000");
+    try {
+      this.#database.exec("PRAGMA busy_timeout = 5000");
+      // SQLite only notices an unusable file or folder when it first reads.
+      this.#database.exec("SELECT 1 FROM sqlite_master LIMIT 1");
+    } catch (error) {
+      this.#database.close();
+      throw error;
+    }
   }
 
   async begin(purpose: "read" | "write"): Promise<void> {

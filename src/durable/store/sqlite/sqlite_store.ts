@@ -250,7 +250,7 @@ function startWorker(workerData: SharedArrayBuffer): Worker {
   );
 }
 
-function adviceFor(
+export function adviceFor(
   { name, message }: Pick<Error, "name" | "message">,
 ): string | undefined {
   if (name === "NotCapable") {
