@@ -110,6 +110,7 @@ For a [durable actor](../guides/durable.md), name its type and add its key: \`PO
 event may have been processed: repeat the request with the same \`Idempotency-Key\`, at any node.
 
 An event is plain JSON. If the actor expects a \`Date\`, let its \`accepts\` schema convert the string.
+Send integers beyond 2^53 as strings: the node rounds them, and publishes \`serve_warning\` once for each route.
 
 ## Differences from gossiperl
 

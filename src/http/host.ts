@@ -77,7 +77,12 @@ export interface RestParts {
   readonly clock: Clock;
   readonly random: Random;
   /** Publishes an event of the HTTP server. */
-  readonly publish: (event: HttpNotification) => void;
+  readonly publish: (
+    event: HttpNotification | {
+      readonly type: "serve_warning";
+      readonly message: string;
+    },
+  ) => void;
   readonly localToken: Pick<LocalToken, "matches">;
   /** Undefined if the inspector is disabled. */
   readonly inspector?: InspectorPages;

@@ -59,7 +59,7 @@ interface HttpTreeParts {
   /** The machine of a type that the node hosts. */
   readonly machineOf: (type: string) => Logic | undefined;
   /** Publishes an event. */
-  readonly publish: (event: HttpNotification) => void;
+  readonly publish: RestParts["publish"];
 }
 
 class RunningHttp implements HttpHandle {

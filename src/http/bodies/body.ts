@@ -14,14 +14,22 @@ export const smallBodyBytesMax = 16_384;
 export const largeBodyBytesMax = 1_048_576;
 
 /**
+ * @param onRounded Called if parsing changes an integer.
  * @throws {Problem} 413 if it is too large, 400 if it isn't JSON. The error doesn't include the parser's message, which
  * quotes the text and could reveal a key.
  */
 export async function readJson(
   request: Pick<Request, "headers" | "body">,
   bytesMax: number,
+  onRounded?: () => void,
 ): Promise<unknown> {
   const text = await readText(request, bytesMax);
+  const value = parsed(text);
+  if (onRounded && hasRoundedInteger(text)) onRounded();
+  return value;
+}
+
+function parsed(text: string): unknown {
   try {
     return JSON.parse(text);
   } catch (error) {
@@ -30,6 +38,17 @@ export async function readJson(
       `The body is not valid JSON${jsonFaultPlace(error)}`,
     );
   }
+}
+
+function hasRoundedInteger(json: string): boolean {
+  // Integers of up to 15 digits are exact.
+  if (!/\d{16}/.test(json)) return false;
+  const withoutStrings = json.replace(/\\./g, "").replace(/"[^"]*"/g, "");
+  const integers = withoutStrings.match(/(?<![\d.])\d{16,}(?![\d.e])/gi) ?? [];
+  return integers.some((written) => {
+    const digits = Number(written).toExponential().replace(/\.|e.*/g, "");
+    return digits.padEnd(written.length, "0") !== written;
+  });
 }
 
 async function readText(
