@@ -61,7 +61,7 @@ Deno.test("an envelope from another node is streamed with its fields, as documen
 Deno.test("wildcards bring each event once, and other patterns get a warning", async () => {
   await using world = await RestWorld.start();
   const owner = await world.overlay();
-  const reader = await reading(world, `${path}?types=a.*,a.x,b/%23`, {
+  const reader = await reading(world, `${path}?types=a.x&types=a.*,b/%23`, {
     as: owner,
   });
   assert.match(await world.done(reader.text()) ?? "", /^: warning: .*"b\.\*"/);

@@ -110,7 +110,7 @@ Deno.test("events can be filtered by type and overlay", async () => {
   const own = await reading(world, "/v1/overlays/office/events", { as: owner });
   const stops = await reading(
     world,
-    "/v1/events?types=overlay_stopped,node_stopped",
+    "/v1/events?types=node_stopped&types=node_started,overlay_stopped",
     { as: as.reader },
   );
   await world.overlay("other", {
@@ -196,3 +196,25 @@ async function flood(world: RestWorld, count: number): Promise<void> {
     });
   }
 }
+
+Deno.test("the streams of an overlay's token end with the overlay, and others continue", async () => {
+  await using world = await RestWorld.start();
+  const owner = { as: await world.overlay() };
+  const path =
+    "/v1/overlays/office/events?types=overlay_started,overlay_stopped";
+  // It is read only after the next overlay has started.
+  const slow = await world.done(world.send("GET", path, owner));
+  const envelopes = await reading(
+    world,
+    "/v1/overlays/office/envelopes?types=a",
+    owner,
+  );
+  const other = await reading(world, path, { as: as.reader });
+  await world.ask("DELETE", "/overlays/office", { as: as.root });
+  await world.overlay();
+  const text = await world.done(slow.text());
+  assert.deepEqual(text.match(/^event: .*/gm), ["event: overlay_stopped"]);
+  assert.deepEqual(await envelopes.events(1), []);
+  assert.equal((await other.events(2))[1]?.event, "overlay_started");
+  await other.leave();
+});

@@ -157,7 +157,7 @@ export const v1OverlayRoutes: readonly Route[] = [
       envelopes.stream(
         principal!,
         params["overlay"]!,
-        query.get("types")?.split(",") ?? [""],
+        typesIn(query),
         lastIdOf(request, query),
       ),
   }),
@@ -186,7 +186,12 @@ function lastIdOf({ headers }: Request, query: URLSearchParams): string | null {
   return headers.get("last-event-id") ?? query.get("last_event_id");
 }
 
+function typesIn(query: URLSearchParams): string[] {
+  return query.getAll("types").join(",").split(",");
+}
+
 function filterOf(query: URLSearchParams): EventFilter {
-  const types = query.get("types")?.split(",").map(earlierType);
-  return types ? ({ type }) => types.includes(earlierType(type)) : () => true;
+  if (!query.has("types")) return () => true;
+  const types = typesIn(query).map(earlierType);
+  return ({ type }) => types.includes(earlierType(type));
 }

@@ -28,7 +28,14 @@ export class EventHistory {
     const keep = (event: NodeEvent): void =>
       this.#history.keep(services.compat ? earlierEvent(event) : event);
     for (const event of earlier()) keep(event);
-    this.#unsubscribe = host.events.listen(keep);
+    this.#unsubscribe = host.events.listen((event) => {
+      keep(event);
+      if (event.type !== "overlay_stopped") return;
+      // Its token has ended, and the next overlay of this name may be someone else's.
+      this.#history.dismiss((reader) =>
+        reader.kind === "overlay" && reader.overlay === event.overlay
+      );
+    });
   }
 
   /** Ends all streams. Readers may reconnect. */

@@ -46,6 +46,12 @@ interface HistoryKeeping<Event extends Kept> {
   readonly onIdle?: () => void;
 }
 
+interface OpenStream {
+  readonly reader: Principal;
+  /** Number of the last event that it may send. Infinite until it is dismissed. */
+  last: number;
+}
+
 /** Limits the open streams of a node and shares them among its users. */
 export class Readers {
   readonly #slots = new FairSlots({
@@ -82,9 +88,7 @@ export class History<Event extends Kept> {
   #last = 0;
   #weight = 0;
   readonly #wakes = new Set<() => void>();
-  #readers = 0;
-  /** Counts calls of `dismiss()`. */
-  #dismissals = 0;
+  readonly #open = new Set<OpenStream>();
   #hasEnded = false;
 
   constructor(parts: HistoryParts, keeping: HistoryKeeping<Event>) {
@@ -106,9 +110,11 @@ export class History<Event extends Kept> {
     this.#wake();
   }
 
-  /** Ends the open streams after they have sent all events. Readers may reconnect. */
-  dismiss(): void {
-    this.#dismissals++;
+  /** Ends the open streams of all or some readers after they have sent the events so far. Readers may reconnect. */
+  dismiss(isMeant: (reader: Principal) => boolean = () => true): void {
+    for (const open of this.#open) {
+      if (isMeant(open.reader)) open.last = Math.min(open.last, this.#last);
+    }
     this.#wake();
   }
 
@@ -132,20 +138,20 @@ export class History<Event extends Kept> {
     const leave = this.#parts.readers.enter(reader, () => over());
     const start = this.#placeOf(lastId);
     start.text += warnings.map((text) => `: warning: ${text}\n\n`).join("");
-    const lines = this.#lines(start, wants);
+    const open: OpenStream = { reader, last: Infinity };
+    const lines = this.#lines(start, wants, open);
     const encoder = new TextEncoder();
-    const dismissals = this.#dismissals;
     let isOver = false;
     let wake = () => {};
-    this.#readers++;
+    this.#open.add(open);
     const over = () => {
       if (isOver) return;
       isOver = true;
-      this.#readers--;
+      this.#open.delete(open);
       leave();
       this.#wakes.delete(wake);
       wake();
-      if (this.#readers === 0) this.#keeping.onIdle?.();
+      if (this.#open.size === 0) this.#keeping.onIdle?.();
     };
     const body = new ReadableStream<Uint8Array>({
       pull: async (controller) => {
@@ -154,7 +160,7 @@ export class History<Event extends Kept> {
           if (text !== "") {
             return controller.enqueue(encoder.encode(text));
           }
-          if (this.#hasEnded || dismissals !== this.#dismissals) break;
+          if (this.#hasEnded || open.last !== Infinity) break;
           const isQuiet = await this.#wait((awake) => wake = awake);
           if (isQuiet && !isOver) {
             return controller.enqueue(encoder.encode(": alive\n\n"));
@@ -187,15 +193,16 @@ export class History<Event extends Kept> {
   #lines(
     { place, text }: { place: number; text: string },
     wants: (event: Event) => boolean,
+    open: OpenStream,
   ): () => string {
     return () => {
       const first = this.#last - this.#kept.size + 1;
-      if (place + 1 < first) {
+      if (place < open.last && place + 1 < first) {
         text += gap(first - 1 - place);
         place = first - 1;
       }
       let sent = 0;
-      while (place < this.#last && sent < chunkEventsMax) {
+      while (place < Math.min(this.#last, open.last) && sent < chunkEventsMax) {
         place++;
         const event = this.#kept.get(place)!;
         if (!wants(event)) continue;
