@@ -2,12 +2,14 @@
  * Applies a changed settings file to a running node: only the differences, and either all of them or none.
  *
  * All settings are checked before anything changes. If the network then refuses a change, the changes before it are undone
- * in reverse order. Topologies and overlays that were added at run time, and are in no settings file, stay as they are.
+ * in reverse order. A topology or overlay whose entry in the file has changed becomes what the file says, whatever REST has
+ * done to it. All others stay as they are.
  *
  * @module
  */
 import type { Node } from "../api/node.ts";
 import type { OverlaySettings } from "../protocol/overlay/settings.ts";
+import { fromShownSettings } from "../protocol/overlay/shown_settings.ts";
 import type { ChangeKind } from "../protocol/settings/changes.ts";
 import type { Configuration } from "../protocol/settings/configuration.ts";
 import {
@@ -39,6 +41,7 @@ export interface SettingsTakers {
    * Applies settings of the HTTP server; undefined removes the server. Also called with unchanged settings, because the files
    * that they name may have changed. Without it, the node applies them, and settings that name files require a restart.
    *
+   * @returns Changes that the text of the settings file doesn't show.
    * @throws If they are refused; the settings before stay in force.
    */
   readonly http?: (
@@ -46,7 +49,7 @@ export interface SettingsTakers {
       Configuration,
       "http" | "rest_ssl" | "givenHttpSettings"
     >,
-  ) => Promise<void>;
+  ) => Promise<ReadonlyMap<string, ChangeKind> | void>;
 }
 
 /** The parts of a node that a settings file describes. */
@@ -108,12 +111,44 @@ export class Reconfiguration {
     };
   }
 
+  /** The previous file, with what runs now in place of each entry that `after` changes. */
+  #startingPoint(after: Configuration): Configuration {
+    const before = this.#configuration;
+    const entries: Record<Step["part"], Record<string, unknown>> = {
+      topologies: { ...before.topologies },
+      overlays: { ...before.overlays },
+    };
+    for (const { part, name } of configurationDifference(before, after).steps) {
+      const running = this.#running(part, name);
+      if (!running) delete entries[part][name];
+      else if (part === "topologies") entries[part][name] = running;
+      else {
+        // A generated name and the address of an interface are no differences.
+        const wanted = after.overlays[name];
+        const named = wanted?.member_name ?? before.overlays[name]?.member_name;
+        entries[part][name] = {
+          ...running,
+          ...(named === undefined && { member_name: undefined }),
+          ...(running.iface !== undefined && { ip: wanted?.ip }),
+        };
+      }
+    }
+    return { ...before, ...entries } as Configuration;
+  }
+
+  #running(part: Step["part"], name: string): OverlaySettings | undefined {
+    const parts = this.#node[part];
+    if (!parts.names().includes(name)) return undefined;
+    return fromShownSettings(name, parts.settings(name)) as OverlaySettings;
+  }
+
   async #apply(
     after: Configuration,
     placeOf: PlaceOf,
   ): Promise<ReconfigurationResult> {
-    const before = this.#configuration;
-    const { changes, steps } = configurationDifference(before, after);
+    const before = this.#startingPoint(after);
+    const { changes: written, steps } = configurationDifference(before, after);
+    const changes = new Map(written);
     const stuck = [...changes].filter(([setting, kind]) =>
       this.#needsRestart(setting, kind, after)
     );
@@ -129,9 +164,12 @@ export class Reconfiguration {
     const undo: Undo[] = [];
     let where: readonly string[] = [];
     try {
+      // Removals can't fail, and undoing one would not bring back its token and subscribers.
+      const end = steps.findLastIndex(({ does }) => does !== "remove") + 1;
       const works = [
-        ...steps.flatMap((step) => this.#worksOf(step, before, after)),
-        ...this.#ownWorks([...changes.keys()], before, after),
+        ...steps.slice(0, end).flatMap((step) => this.#worksOf(step, after)),
+        ...this.#ownWorks(changes, before, after),
+        ...steps.slice(end).flatMap((step) => this.#worksOf(step, after)),
       ];
       for (const work of works) {
         where = work.where;
@@ -165,12 +203,13 @@ export class Reconfiguration {
       isOf("logging")(setting) && !logging;
   }
 
-  /** Changes of the distribution and the HTTP server, of which a node has one each. */
+  /** Changes of the distribution and the HTTP server, of which a node has one each. The latter may add to `changes`. */
   #ownWorks(
-    changed: readonly string[],
+    changes: Map<string, ChangeKind>,
     before: Configuration,
     after: Configuration,
   ): readonly Work[] {
+    const changed = [...changes.keys()];
     const works: Work[] = [];
     if (changed.some(isOf("distribution"))) {
       const take = ({ distribution }: Configuration) => () =>
@@ -182,9 +221,11 @@ export class Reconfiguration {
     }
     const { http } = this.#takers;
     if (http || changed.some(isOf("http"))) {
-      const take = (settings: Configuration) => () =>
-        http?.(settings) ??
-          this.#node.reconfigureHttp(settings.http as HttpSettings);
+      const take = (settings: Configuration) => async () => {
+        const more = await (http?.(settings) ??
+          this.#node.reconfigureHttp(settings.http as HttpSettings));
+        for (const [setting, kind] of more ?? []) changes.set(setting, kind);
+      };
       const where = ["http"];
       works.push({ where, does: take(after), undo: take(before) });
     }
@@ -194,11 +235,10 @@ export class Reconfiguration {
   /** A change of one topology or overlay, each part with its reverse. */
   #worksOf(
     { part, name, does }: Step,
-    before: Configuration,
     after: Configuration,
   ): readonly Work[] {
     // Both configurations passed their checks, so these casts are safe.
-    const one = before[part][name] as OverlaySettings;
+    const one = this.#running(part, name)!;
     const other = after[part][name] as OverlaySettings;
     const parts = this.#node[part] as Node["overlays"];
     const where = [part, name];

@@ -228,3 +228,52 @@ Deno.test("SIGHUP applies the file's changes, and none if the file is invalid", 
     }
   });
 });
+
+Deno.test("a reload applies and reports a new password in @FILE, and keeps it if the file is emptied", async () => {
+  await withFile(
+    '{"topologies": {}, "http": {"local_token": false}}',
+    (path) =>
+      withFile("root:old\n", async (user) => {
+        const port = freePort();
+        await using child = spawn([
+          "--allow-net",
+          `--allow-read=${path},${user}`,
+        ], ["--config", path, "--http", `${port}`, "--superuser", `@${user}`]);
+        const out = textLines(child.stdout), err = textLines(child.stderr);
+        const next = async (
+          lines: typeof out,
+          text: string,
+        ): Promise<string> => {
+          for (;;) {
+            const { value, done } = await lines.next();
+            assert(!done, `the node ended before "${text}"`);
+            if (value.includes(text)) return value;
+          }
+        };
+        const reload = async (text: string): Promise<string> => {
+          await Deno.writeTextFile(user, text);
+          child.kill("SIGHUP");
+          return await next(out, "settings applied");
+        };
+        const statusOf = async (password: string): Promise<number> => {
+          const { status, body } = await fetch(
+            `http://127.0.0.1:${port}/v1/node`,
+            {
+              headers: { authorization: `Basic ${btoa(`root:${password}`)}` },
+            },
+          );
+          await body?.cancel();
+          return status;
+        };
+        await next(err, "generated for this run");
+        assert.match(await reload("root:new\n"), /applied: http.superuser$/);
+        assert.equal(await statusOf("old"), 401);
+        assert.match(await reload(""), /nothing changed$/);
+        await next(err, "The superuser keeps the old password");
+        assert.equal(await statusOf("new"), 200);
+        child.kill("SIGINT");
+        await child.status;
+        await Promise.all([out.return?.(), err.return?.()]);
+      }),
+  );
+});

@@ -271,20 +271,61 @@ Deno.test("overlays that swap ports are refused and stay as they are", async () 
   assert.deepEqual(changedKeys(seen, viewOf(place, before)), []);
 });
 
-Deno.test("the file doesn't affect overlays that were added at run time", async () => {
+Deno.test("an overlay that was added at run time stays until the file takes it over", async () => {
   await using place = await following({});
   const { sim, node } = place;
   await settled(sim, node.overlays.add("mine", office()));
   assert((await place.apply({ topologies: {} })).ok);
   assert.deepEqual(node.overlays.names(), ["mine"]);
-  const [problem] = messagesOf(
-    await place.apply({
-      topologies: { gossip: {} },
-      overlays: { mine: office({ port: 7_000 }) },
-    }),
+  const before = node.overlays.settings("mine");
+  assert.deepEqual(
+    await place.apply({ topologies: {}, overlays: { mine: office() } }),
+    { ok: true, changes: new Map() },
   );
-  assert.match(problem!, /Cannot start overlay mine: it already exists/);
-  assert.deepEqual(node.topologies.names(), []);
+  assert.equal(node.overlays.settings("mine"), before);
+  assert((await place.apply({})).ok);
+  assert.deepEqual(node.overlays.names(), []);
+});
+
+Deno.test("changed entries apply whatever happened to them at run time", async () => {
+  await using place = await following({ overlays: { gone: office() } });
+  const { sim, node } = place;
+  await settled(sim, node.overlays.remove("gone"));
+  await settled(sim, node.overlays.add("mine", office()));
+  await settled(sim, node.overlays.add("short", { symmetric_key: key }));
+  await settled(sim, node.topologies.add("lan", { port: 5_000 }));
+  const file = {
+    topologies: { lan: { port: 5_001 } },
+    overlays: {
+      gone: office({ max_quarantined: 77 }),
+      mine: office({ port: 7_000 }),
+      short: { symmetric_key: key } as OverlaySettings,
+    },
+  };
+  const result = await place.apply(file);
+  assert(result.ok, JSON.stringify(result));
+  await using fresh = await following(file);
+  assert.deepEqual(viewOf(place, file), viewOf(fresh, file));
+});
+
+Deno.test("a refused file keeps settings from run time, and stops no overlay that it omits", async () => {
+  const file = { overlays: { one: office(), other: office({ port: 7_000 }) } };
+  await using place = await following(file);
+  const { sim, node, events } = place;
+  await settled(
+    sim,
+    node.overlays.reconfigure("one", office({ max_quarantined: 77 })),
+  );
+  const refusing = new Reconfiguration(node, configurationOf(file), {
+    http: () => Promise.reject(new Error("no such port")),
+  });
+  const text = JSON.stringify({
+    overlays: { one: office({ max_quarantined: 88 }) },
+  });
+  const result = await settled(sim, refusing.reconfigure(text));
+  assert.deepEqual(messagesOf(result), ["1:1 no such port"]);
+  assert.equal(node.overlays.settings("one").max_quarantined, 77);
+  assert(!events.some(({ type }) => type === "overlay_stopped"));
 });
 
 Deno.test("log and HTTP settings go to their handlers, and log settings without a handler need a restart", async () => {

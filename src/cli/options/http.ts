@@ -6,7 +6,9 @@
  *
  * @module
  */
+import { statSync } from "node:fs";
 import type { Command } from "commander";
+import { printable } from "../../protocol/reason.ts";
 import type { HttpSettings, HttpUser } from "../../protocol/settings/http.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import { collectList } from "./values.ts";
@@ -33,11 +35,11 @@ type OwnUsers = Pick<
 export interface HttpOption {
   /** Missing with `--no-http`. */
   readonly settings?: HttpSettings;
-  /** Lines with the generated credentials, to be printed once. */
+  /** Lines with generated credentials and warnings, to be printed once. */
   readonly notices: readonly string[];
   /** The generated token for the inspector's URL. It is printed only as part of the URL. */
   readonly inspectorToken?: string;
-  /** Credentials that stay the same when the settings file is reloaded. */
+  /** Credentials that a reload keeps, unless their `@FILE` has new ones. */
   readonly own: OwnUsers;
 }
 
@@ -100,13 +102,15 @@ export async function httpOf(
     return { notices: [], own };
   }
   const generated: string[] = [];
+  const warnings: string[] = [];
   const userFor = async (
     key: "rest_user" | "superuser",
     option: string | undefined,
   ): Promise<HttpUser | null> => {
     const known = own[key];
     if (option !== undefined) {
-      return known ?? userOf(await readSecret(option), key);
+      if (!known) return userOf(await readSecret(option), key);
+      return await rereadUser(option, key, warnings) ?? known;
     }
     const fromFile = given[key];
     if (fromFile !== undefined || quiet) return fromFile ?? null;
@@ -147,7 +151,10 @@ export async function httpOf(
   };
   return {
     settings,
-    notices: generated.map((line) => `generated for this run: ${line}`),
+    notices: [
+      ...generated.map((line) => `generated for this run: ${line}`),
+      ...warnings,
+    ],
     ...(inspectorToken !== undefined && { inspectorToken }),
     own: {
       ...own,
@@ -157,6 +164,27 @@ export async function httpOf(
       ...(inspectorToken !== undefined && { inspector_token: inspectorToken }),
     },
   };
+}
+
+/** Reads `@FILE` again. A failure is only a warning, since a script may delete or empty the file after the start. */
+async function rereadUser(
+  option: string,
+  key: string,
+  warnings: string[],
+): Promise<HttpUser | undefined> {
+  if (!option.startsWith("@")) return undefined;
+  const path = option.slice(1);
+  try {
+    // Reading a pipe again would block the node.
+    if (!statSync(path).isFile()) throw new Error("it is not a regular file");
+    return userOf(await readSecret(option), key);
+  } catch (error) {
+    const { message } = error as Error;
+    warnings.push(printable(
+      `warning: The ${key} keeps the old password. Cannot use ${path}: ${message}`,
+    ));
+    return undefined;
+  }
 }
 
 /** Keeps a credential that doesn't come from the file. */
@@ -203,7 +231,7 @@ function placeOf(text: string): Pick<HttpSettings, "address" | "port"> {
   return { address, port: Number(port) };
 }
 
-export async function tlsOf(
+async function tlsOf(
   { tls, tlsCert, tlsKey }: HttpOptions,
 ): Promise<HttpSettings["tls"]> {
   if (tlsCert === undefined && tlsKey === undefined) return tls;
