@@ -524,3 +524,24 @@ async function rowOf(world: RestWorld, name: string): Promise<string> {
   const { all } = JSON.parse(/event: frame\ndata: (.*)\n/.exec(text)![1]!);
   return all.find((row: { name: string }) => row.name === name).id;
 }
+
+Deno.test("login and logout keep the sessions of other nodes behind the same proxy", async () => {
+  await using world = await started();
+  const post = async (path: string, cookie: string): Promise<string> => {
+    const sent = { json: { token }, headers: { ...own, cookie } };
+    return pairOf(
+      await world.done(world.send("POST", `/inspector/${path}`, sent)),
+    );
+  };
+  const foreign = "a".repeat(64);
+  const first = await post("login", `rookery-8080=${foreign}.junk`);
+  const again = await post("login", first);
+  assert.deepEqual(again.split(".").slice(1), [foreign]);
+  const cookie = again.replace(/=(\w+)\.(\w+)/, "=$2.$1");
+  assert.equal((await about(world, { cookie })).status, 200);
+  assert.equal(await post("logout", cookie), `rookery-8080=${foreign}`);
+  assert.equal((await about(world, { cookie })).status, 401);
+  const full = await post("login", `rookery-8080=${`${foreign}.`.repeat(40)}`);
+  assert.equal(full.split(".").length, 16);
+  assert.equal((await about(world, { cookie: full })).status, 200);
+});

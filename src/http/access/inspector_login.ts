@@ -111,8 +111,9 @@ export class InspectorLogin {
 
   /** `POST logout`. */
   logout(request: Request): Response {
+    const others = this.#otherIds(request);
     for (const id of cookie.idsOf(request)) this.#sessions.end(id);
-    const headers = { "set-cookie": cookie.forgotten(request.url) };
+    const headers = { "set-cookie": cookie.header(others, request) };
     return new Response(null, { status: 204, headers });
   }
 
@@ -163,7 +164,12 @@ export class InspectorLogin {
       );
     }
     const id = this.#sessions.begin(principal, this.#nameOf(principal));
-    return cookie.kept(id, request.url);
+    return cookie.header([id, ...this.#otherIds(request)], request);
+  }
+
+  /** The request's sessions with other programs. */
+  #otherIds(request: Request): readonly string[] {
+    return cookie.idsOf(request).filter((id) => !this.#sessions.of(id));
   }
 
   #basisOf(principal: Principal): string {

@@ -55,10 +55,13 @@ export class TokenLogin {
     return undefined;
   }
 
-  #enter(token: string, { url }: Request): Response {
+  #enter(token: string, request: Request): Response {
     if (!this.#isRight(token)) return wrong();
-    const [, name] = /([^/]*)$/.exec(new URL(url).pathname)!;
-    const headers = { location: `./${name}`, "set-cookie": this.#begin(url) };
+    const [, name] = /([^/]*)$/.exec(new URL(request.url).pathname)!;
+    const headers = {
+      location: `./${name}`,
+      "set-cookie": this.#begin(request),
+    };
     return new Response(null, { status: 303, headers });
   }
 
@@ -67,22 +70,28 @@ export class TokenLogin {
     if (body instanceof Response) return body;
     const { token } = body as { readonly token?: unknown };
     if (typeof token !== "string" || !this.#isRight(token)) return wrong();
-    const headers = { "set-cookie": this.#begin(request.url) };
+    const headers = { "set-cookie": this.#begin(request) };
     return new Response(null, { status: 204, headers });
   }
 
   #logout(request: Request): Response {
+    const others = this.#otherIds(request);
     for (const id of cookie.idsOf(request)) this.#sessions.delete(id);
-    const headers = { "set-cookie": cookie.forgotten(request.url) };
+    const headers = { "set-cookie": cookie.header(others, request) };
     return new Response(null, { status: 204, headers });
   }
 
-  #begin(url: string): string {
+  #begin(request: Request): string {
     const id = hexOf(this.#random.bytes(sessionBytes));
     this.#sessions.add(id);
     const [oldest] = this.#sessions;
     if (this.#sessions.size > sessionsMax) this.#sessions.delete(oldest!);
-    return cookie.kept(id, url);
+    return cookie.header([id, ...this.#otherIds(request)], request);
+  }
+
+  /** The request's sessions with other programs. */
+  #otherIds(request: Request): readonly string[] {
+    return cookie.idsOf(request).filter((id) => !this.#sessions.has(id));
   }
 
   /** Compares in constant time. */
