@@ -18,6 +18,7 @@ export interface OpenApi {
     readonly version: string;
     readonly description: string;
   };
+  readonly servers: readonly { readonly url: string }[];
   readonly tags: readonly {
     readonly name: string;
     readonly description: string;
@@ -55,6 +56,8 @@ export function openApiOf(routes: readonly Route[]): OpenApi {
   return {
     openapi: "3.1.0",
     info: { title: "Rookery", version, description: about },
+    // Relative to the document, since a proxy may serve the node under a path.
+    servers: [{ url: "." }],
     tags: [
       {
         name: "gossiperl",
@@ -247,8 +250,15 @@ function jsonSchema(
   schema: Schema,
   typeMode: "ignore" | "output" = "output",
 ): object {
-  // JSON Schema can't express every check. The server still makes them all.
-  const options = { typeMode, errorMode: "ignore" } as const;
-  const { $schema: _, ...rest } = toJsonSchema(schema, options);
+  const { $schema: _, ...rest } = toJsonSchema(schema, {
+    typeMode,
+    // JSON Schema can't express every check. The server still makes them all.
+    errorMode: "ignore",
+    // It is the default, but openapi-typescript takes an object without it for closed.
+    overrideSchema: ({ valibotSchema, jsonSchema }) =>
+      valibotSchema.type === "loose_object"
+        ? { ...jsonSchema, additionalProperties: true }
+        : undefined,
+  });
   return rest;
 }

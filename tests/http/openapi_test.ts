@@ -38,7 +38,7 @@ Deno.test("the documentation page loads nothing, and its content security policy
     ...text.matchAll(/(?:src|href|action|url)\s*[=(]\s*"?([^"\s>)]+)/g),
   ]
     .map(([, source]) => source);
-  assert.deepEqual(sources, ["/openapi.json"]);
+  assert.deepEqual(sources, ["openapi.json"]);
   assert.doesNotMatch(text, /<script|<img|<iframe|<link|@import|\son\w+=/i);
   const style = /<style>([^]*?)<\/style>/.exec(text)![1]!;
   const hash = createHash("sha256").update(style).digest("base64");
@@ -46,5 +46,17 @@ Deno.test("the documentation page loads nothing, and its content security policy
   assert(policy.startsWith(`default-src 'none'; style-src 'sha256-${hash}';`));
   for (const { operation, path } of routes) {
     assert(text.includes(path.replace(/:(\w+)/g, "{$1}")), operation);
+  }
+});
+
+Deno.test("generated clients keep a proxy's path, and can send events with fields", () => {
+  const { servers, paths } = JSON.parse(JSON.stringify(openApi()));
+  const base = new URL(servers[0].url, "https://ops.example/a/openapi.json");
+  assert.equal(base.pathname, "/a/");
+  const sending = Object.keys(paths).filter((it) => /\/(ask|send)$/.test(it));
+  assert(sending.length > 0);
+  for (const path of sending) {
+    const { schema } = paths[path].post.requestBody.content["application/json"];
+    assert.equal(schema.additionalProperties, true, path);
   }
 });

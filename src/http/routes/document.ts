@@ -87,7 +87,7 @@ function page({ info, tags, paths }: OpenApi): string {
     escaped(title)
   }</title><style>${style}</style></head><body><h1>${escaped(title)}</h1><p>${
     escaped(info.description)
-  } For programs: <a href="/openapi.json">/openapi.json</a>.</p>${
+  } For programs: <a href="openapi.json">openapi.json</a>.</p>${
     parts.join("")
   }</body></html>`;
 }
