@@ -100,6 +100,13 @@ const resumeEveryMsMin = 100;
 export function supervisor(spec: SupervisorSpec): Logic<SupervisorEvent> {
   const { strategy, intensity = intensityDefault } = spec;
   refuseDuplicates(spec.id, spec.children ?? []);
+  if (!["one_for_one", "rest_for_one", "one_for_all"].includes(strategy)) {
+    console.warn(
+      `rookery: supervisor ${spec.id} has the strategy ${
+        JSON.stringify(strategy)
+      }, and uses rest_for_one instead. Set strategy to one_for_one, rest_for_one or one_for_all`,
+    );
+  }
   const affectedBy = ({ specs }: Context, id: string) =>
     affected(strategy, specs.keys(), id);
   const restartedWith = (context: Context, id: string): readonly string[] =>

@@ -8,6 +8,15 @@ import { useOwnSystem } from "../otp/own_system.ts";
 import { asFirstStep } from "../otp/steps.ts";
 import { ExitOrder } from "../protocol/distribution/exit.ts";
 
+/** @throws {TypeError} If an actor can't be created from `logic`. */
+export function requireLogic(name: string, logic: Logic): void {
+  if (typeof logic?.getInitialSnapshot === "function") return;
+  const advice = "getSnapshot" in Object(logic)
+    ? "it is an actor already. Pass its machine, without createActor"
+    : "it is not actor logic. Pass the result of createMachine, fromPromise or a similar function";
+  throw new TypeError(`Cannot spawn ${name}: ${advice}`);
+}
+
 /** Returns `logic` with support for {@linkcode ExitOrder}. `targetOf` may replace the target of each `sendTo`. */
 export function processLogic(
   logic: Logic,

@@ -37,7 +37,7 @@ import { offerFunctions } from "../erlang/offered_functions.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 import { PubSubAdapter, pubsubOf } from "../erlang/pubsub.ts";
 import { withSafeCallback } from "../../otp/own_system.ts";
-import { processLogic } from "../logic.ts";
+import { processLogic, requireLogic } from "../logic.ts";
 import { ActorHandle } from "./actor_handle.ts";
 import { ErlangProcessHandle } from "../erlang/erlang_process.ts";
 import { GroupHandle } from "./group_handle.ts";
@@ -95,6 +95,7 @@ export class ClusterActors implements
     supervisor?: string,
   ): OwnActor {
     refuseXState6(logic, "spawn", name);
+    requireLogic(name, logic);
     const { references } = this.#running.access.handles;
     const wrapped = processLogic(
       withSafeCallback(logic),

@@ -115,15 +115,21 @@ export function notAList(what: string) {
 
 const unknownSetting = "unknown setting";
 
-/** Refuses unknown settings. For one that differs only in case and separators, such as `drainMs`, it suggests the right name. */
+/**
+ * Refuses unknown settings. It suggests the right name for one that differs only in case and separators, such as `drainMs`,
+ * or that belongs at one of the `nested` paths.
+ */
 export function settingsObject<const Entries extends v.ObjectEntries>(
   entries: Entries,
+  nested: readonly string[] = [],
 ): v.StrictObjectSchema<Entries, v.ErrorMessage<v.StrictObjectIssue>> {
   const lettersOf = (name: unknown): string =>
     String(name).toLowerCase().replace(/[-_]/g, "");
   return v.strictObject(entries, ({ expected, input, message }) => {
     const meant = expected === "never" &&
-      Object.keys(entries).find((name) => lettersOf(name) === lettersOf(input));
+      [...Object.keys(entries), ...nested].find((path) =>
+        lettersOf(path.split(".").at(-1)) === lettersOf(input)
+      );
     return meant ? `${unknownSetting}; did you mean ${meant}?` : message;
   });
 }

@@ -25,6 +25,7 @@ import {
   type ResolvedLogging,
 } from "./logging.ts";
 import {
+  nestedSettings,
   nodeEntries,
   type NodeSettings,
   type ResolvedSettings,
@@ -127,7 +128,7 @@ export const configurationEntries = {
 
 const configurationSchema = v.pipe(
   notAList("settings of a node"),
-  settingsObject(configurationEntries),
+  settingsObject(configurationEntries, nestedSettings),
   v.forward(v.check((settings) => isNamedForSources(settings), nameMissing), [
     "name",
   ]),
