@@ -164,6 +164,22 @@ Deno.test("the link with the token logs in and redirects to an address without i
   assert.equal(after.status, 401);
 });
 
+Deno.test("two programs behind one proxy keep each other's sessions", async () => {
+  using program = inspectedProgram();
+  using site = siteOf(program.actor, { token });
+  const foreign = "a".repeat(64);
+  const post = async (path: string, cookie: string): Promise<string> => {
+    const sent = { body: { token }, headers: { cookie } };
+    const { headers } = await site.inspector(
+      requestFor(`/inspector/${path}`, sent),
+    );
+    return headers.get("set-cookie")!.split(";")[0]!;
+  };
+  const both = await post("login", `inspector-8080=${foreign}`);
+  assert.deepEqual(both.split(".").slice(1), [foreign]);
+  assert.equal(await post("logout", both), `inspector-8080=${foreign}`);
+});
+
 Deno.test("the login form accepts only the token", async () => {
   using program = inspectedProgram();
   using site = siteOf(program.actor, { token });

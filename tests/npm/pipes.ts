@@ -70,7 +70,7 @@ const durableCommands = [
   "list --json",
   "counts",
   "history order/1",
-  "why order/1 changed.mjs --json",
+  "why order/1 same.mjs",
 ];
 
 /** `rookery` runs the command, and `parent` is a folder in which XState is installed. */
@@ -107,6 +107,11 @@ export async function testPipes(
   for (const words of clientCommands) {
     await step(words, `--url ${server.addr.port} --user a:b`);
   }
+  await step(
+    "doctor --no-gossip",
+    `--url ${server.addr.port} --token a --epmd-port ${server.addr.port}`,
+    1,
+  );
   const store = "--store orders.db";
   for (const words of durableCommands) await step(`durable ${words}`, store);
   await step("durable check changed.mjs", store, 1);
@@ -127,14 +132,14 @@ async function prepare(folder: string): Promise<void> {
     warnings: false,
     durable: { store: `${folder}/orders.db` },
   });
-  const states = { open: { on: { pay: long } }, [long]: {} };
+  const states = {
+    open: { on: { pay: long } },
+    [long]: { on: { [long]: "open" } },
+  };
   node.host("order", createMachine({ initial: "open", states }));
   await node.actor("order", "1").ask({ type: "pay" }, { timeoutMs: 60_000 });
-  await Deno.writeTextFile(
-    `${folder}/changed.mjs`,
-    `import { createMachine } from "xstate";
-    export const order = createMachine({ initial: "open", states: { open: {} } });`,
-  );
+  await Deno.writeTextFile(`${folder}/same.mjs`, moduleWith(states));
+  await Deno.writeTextFile(`${folder}/changed.mjs`, moduleWith({ open: {} }));
   const topologies = Object.fromEntries(
     Array.from(
       { length: 3_000 },
@@ -145,6 +150,12 @@ async function prepare(folder: string): Promise<void> {
     `${folder}/many.json`,
     JSON.stringify({ topologies }),
   );
+}
+
+function moduleWith(states: object): string {
+  const config = JSON.stringify({ initial: "open", states });
+  return `import { createMachine } from "xstate";
+    export const order = createMachine(${config});`;
 }
 
 /** Checks the exit codes with a closed pipe, a full disk, and a file that takes only a part of the output. */
