@@ -53,18 +53,16 @@ Deno.test("problems and the doctor show the table, and fail for a critical probl
   assert.equal((await problems("--token", "wrong")).code, 1);
   assert.equal((await ran(["problems"], silent)).code, 3);
 
-  for (
-    const { code, out } of [
-      await ran([...doctor, "--url", url, ...reader], send),
-      await ran(doctor, send, undefined, [{ url, token: users.read_token }]),
-    ]
-  ) {
-    assert.equal(code, 1);
-    assert.match(
-      out.join("\n"),
-      /^error +actor_down: .*scale[^]*^hint +code_failed/m,
-    );
-  }
+  const named = await ran([...doctor, "--url", url, ...reader], send);
+  assert.equal(named.code, 1);
+  assert.match(
+    named.out.join("\n"),
+    /^error +actor_down: .*scale[^]*^hint +code_failed/m,
+  );
+  const token = users.read_token;
+  const unasked = await ran(doctor, send, undefined, [{ url, token }]);
+  assert.equal(unasked.code, 0, "scripts use it to check the network");
+  assert.match(unasked.out.join("\n"), /^hint +actor_down: .*critical.*scale/m);
 });
 
 Deno.test("the doctor minds a silent node only if --url names it", async () => {

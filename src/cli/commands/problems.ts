@@ -59,9 +59,11 @@ export async function problemFindings(
       const client = await clientOf({ ...options, url }, send, findNodes);
       try {
         return (await problemsOf(client)).map((problem) => ({
-          level: isCritical(problem) ? "error" : "hint",
+          // Scripts use the exit code of the plain command to check the network.
+          level: isNamed && isCritical(problem) ? "error" : "hint",
           code: problem.kind,
-          message: `${client.origin}: ${problem.subject}: ${problem.text}`,
+          message:
+            `${client.origin}: ${problem.severity}: ${problem.subject}: ${problem.text}`,
           advice: `See ${runbooks}#${problem.kind}`,
         }));
       } catch (error) {
