@@ -93,6 +93,34 @@ Deno.test("further names of actors add no series, and the sums stay correct", as
   await node.stop();
 });
 
+Deno.test("actors with fixed names keep their series, also after many numbered ones", async () => {
+  const { node, sim } = await start({ topologies: {} });
+  const timed = createMachine({ after: { 100: {} } });
+  const machine = createMachine({
+    invoke: { src: timed },
+    after: { 100: {} },
+    on: { fail: { actions: () => assert.fail("boom") } },
+  });
+  const run = async (names: readonly string[]): Promise<string> => {
+    for (const name of names) node.spawn(name, machine).send({ type: "fail" });
+    await sim.advanceAsync(1_000);
+    return node.meter.text();
+  };
+  const letters = [..."abcdefghijklmn"];
+  const words = letters.flatMap((one) => letters.map((other) => one + other));
+  await run(words.slice(0, 40).map((_, at) => `job-${at}`));
+  const fixed = words.slice(0, 40), text = await run(fixed);
+  for (const name of fixed) {
+    const label = `{actor="actors/${name}`;
+    assert.equal(sumOf(text, `rookery_crashes_total${label}"`), 1, name);
+    assert.equal(sumOf(text, `rookery_timer_step_seconds_count${label}`), 2);
+  }
+  const full = await run(words.slice(40, 150));
+  const later = await run(words.slice(150));
+  assert.equal(later.split("\n").length, full.split("\n").length);
+  await node.stop();
+});
+
 Deno.test("members of pools are counted apart from other actors", async () => {
   const { node, sim } = await start({ topologies: {} });
   node.spawn("jobs", pool({ logic: createMachine({}) }) as never);
