@@ -9,6 +9,7 @@ import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
 import { startNode } from "rookery";
 import { SqliteStore } from "rookery/durable";
+import { assign, createMachine, fromCallback } from "xstate";
 import { eventually } from "../support/eventually.ts";
 import { needsLinux } from "../support/system.ts";
 import { RunningProcess } from "../support/netns_process.ts";
@@ -192,6 +193,32 @@ test("a store whose files are deleted fails, and creates no empty ones", async (
   for (const suffix of ["", "-wal", "-shm"]) fs.rmSync(scene.file + suffix);
   await assert.rejects(scene.write(), /deleted or replaced while in use/);
   assert.deepEqual(fs.readdirSync(scene.folder), []);
+});
+
+test("a node whose files are deleted stops without waiting for its store", async ({ file, store }) => {
+  const drain_ms = 60_000, lost: string[] = [];
+  const node = await startNode(
+    { topologies: {}, drain_ms, durable: { store } },
+    undefined,
+    (event) => event.type === "state_lost" && lost.push(event.actor),
+  );
+  const room = createMachine({
+    context: { count: 0 },
+    invoke: { src: fromCallback(() => {}) },
+    on: {
+      add: { actions: assign(({ context }) => ({ count: context.count + 1 })) },
+    },
+  });
+  node.host("durable", room);
+  node.host("saved", room, { store: { everyMs: 60_000 } });
+  for (const type of ["durable", "saved", "saved"]) {
+    await node.actor(type, "1").ask({ type: "add" }, { timeoutMs: 60_000 });
+  }
+  for (const suffix of ["", "-wal", "-shm"]) fs.rmSync(file + suffix);
+  const sinceMs = performance.now();
+  await node.stop();
+  assert(performance.now() - sinceMs < drain_ms / 2);
+  assert.match(`${lost}`, /^saved/);
 });
 
 test("a node warns when its store has reopened the file", async (scene) => {

@@ -8,7 +8,11 @@ import { reasonOf } from "../../protocol/reason.ts";
 /** What the node does with the store. Each is repeated until it succeeds. */
 export type Use = "lease" | "append" | "poller" | "scanner";
 
+/** The code in the cause of an error after which the store never works again. */
+export const STORE_GONE = "store_gone";
+
 export class StoreHealth {
+  readonly #gone = Promise.withResolvers<void>();
   readonly #errors = new Map<Use, unknown>();
   readonly #listeners = new Set<() => void>();
   /** Whether anything has succeeded or failed yet. */
@@ -34,6 +38,12 @@ export class StoreHealth {
 
   failed(use: Use, error: unknown): void {
     this.#change(() => this.#errors.set(use, error));
+    if (Object(error).cause?.code === STORE_GONE) this.#gone.resolve();
+  }
+
+  /** Waits for the last writes of a node, unless they can't succeed. Tests often delete the store before they stop it. */
+  unlessGone(writes: Promise<void>): Promise<void> {
+    return Promise.race([writes, this.#gone.promise]);
   }
 
   succeeded(use: Use): void {
