@@ -55,6 +55,5 @@ const grown = /^rookery Node /;
 const conflicts =
   /^rookery .*(peer_heard|neighbour_storms|'heard'|SpawnOptions,)/;
 
-/** Defaults that now depend on the node's name, so that a local node stays local, and one that didn't fit into tunnels. docs/upgrading.md lists that. */
-const corrected =
-  /^settings\.distribution\.(epmd_)?address,default=|\.remote_ack_bytes_max,default=/;
+/** Defaults that now depend on the node's name, so that a local node stays local. docs/upgrading.md lists that. */
+const corrected = /^settings\.distribution\.(epmd_)?address,default=/;

@@ -31,6 +31,9 @@ export type EnvelopeBytesMax = (datagramBytesMax: number) => number;
 /** Lists cached per kind of requester. A hundred clients need about this many. */
 const listsKeptMax = 128;
 
+/** The default of `remote_ack_bytes_max`, and what an MTU of 1,280 leaves after the headers of IPv6 and UDP. */
+const lanBytesMax = 1_400, tunnelBytesMax = 1_232;
+
 /** Encoded lists, valid while these values stay the same. */
 interface Kept {
   readonly version: number;
@@ -213,7 +216,7 @@ export class Answers {
       settings;
     const bytesMax = kind === "local"
       ? local_ack_bytes_max
-      : remote_ack_bytes_max;
+      : remoteBytesMax(type, remote_ack_bytes_max);
     return roomForRows(
       type,
       { name, replyId },
@@ -248,4 +251,10 @@ export class Answers {
     const { member_name, port, family } = settings;
     return encodeMember(ownRow(member_name, port, family, this.#second(nowMs)));
   }
+}
+
+/** Lists of subscriptions keep their size: Rookery before 0.6 reads only a few packets, and would miss types. */
+function remoteBytesMax(type: RowsType, setting: number): number {
+  if (type !== "digestAck" || setting > lanBytesMax) return setting;
+  return Math.min(setting, tunnelBytesMax);
 }
