@@ -22,7 +22,7 @@ export interface WorkPolicy<Input = unknown, Context = unknown>
   retryIf?(error: unknown): boolean;
   /**
    * The pause that an error asks for in ms, such as HTTP's Retry-After, or undefined for the usual one. It is kept exactly,
-   * whatever `pauseMsMax` says, but 0 only after the first few failures.
+   * whatever `pauseMsMax` says, but 0 only while more than half of the attempts are left.
    * Without `attempts`, only errors that ask for a pause are retried, in up to 10 attempts.
    */
   // deno-lint-ignore no-explicit-any -- only the program knows the fields of its errors

@@ -95,11 +95,11 @@ Deno.test("a step goes on with the usual pause if retryAfter throws", async () =
   assert.match(JSON.stringify(all.events), /Cannot compute retryAfter/);
 });
 
-Deno.test("a retryAfter of 0 is obeyed up to three times, and for less than half of the attempts", async () => {
+Deno.test("a retryAfter of 0 is obeyed for less than half of the attempts", async () => {
   for (
-    const [attempts, quick] of [[2, 0], [5, 2], [10, 3], [
+    const [attempts, quick] of [[2, 0], [5, 2], [12, 5], [
       undefined,
-      3,
+      4,
     ]] as const
   ) {
     await using all = new Replicas();
