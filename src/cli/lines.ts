@@ -3,9 +3,9 @@
  *
  * @module
  */
-import { Buffer } from "node:buffer";
 import { fstatSync } from "node:fs";
 import process from "node:process";
+import { concat } from "../wire/bytes.ts";
 import { decoderFor } from "./json_input.ts";
 import { UsageError } from "./options/secret.ts";
 
@@ -35,7 +35,7 @@ async function* decoded(
   let decoder: TextDecoder | undefined;
   let unread: Uint8Array = new Uint8Array();
   for await (const chunk of input) {
-    unread = Buffer.concat([unread, chunk]);
+    unread = concat(unread, chunk);
     // The first two bytes tell the encoding.
     if (!decoder && unread.length < 2) continue;
     decoder ??= decoderFor(unread, "standard input");
