@@ -221,7 +221,7 @@ const wrongNodes: [what: string, settings: unknown, problem: string][] = [
   [
     "a topology's setting in the wrong place",
     { secret: hidden },
-    "secret: unknown setting",
+    "secret: unknown setting; did you mean topologies.<name>.secret?",
   ],
   [
     "an unknown setting of a topology",
