@@ -16,6 +16,7 @@ import {
   assign,
   createMachine,
   enqueueActions,
+  sendTo,
 } from "xstate";
 import { scenario } from "../support/sim_scenario.ts";
 import { intercepted } from "./world.ts";
@@ -214,6 +215,54 @@ scenario(
     await all.check();
   },
   { count: 32 },
+);
+
+scenario(
+  "stored events wait while the actor that passes them on has a full outbox",
+  async (seed) => {
+    const all = new Restaurant(seed), { sim, till } = all;
+    const random = new SeededRandom(seed), [bill, stock] = all.others;
+    // An outbox has room for eleven of these.
+    const text = "x".repeat(90_000),
+      orders = Array.from({ length: 30 }, (_, n) => n);
+    const waiter = createMachine({
+      on: {
+        order: { actions: sendTo(refTo("outbox", "1"), ({ event }) => event) },
+      },
+    });
+    await all.open();
+    await all.stop(bill!);
+    stock!.node!.host("far", waiter);
+    till.node!.host("near", waiter);
+    for (const n of orders) {
+      const type = ["far", "near", "outbox"][n % 3]!;
+      const actor = till.node!.actor(type, "1");
+      // A short one would fit, but must not overtake.
+      const event = { type: "order", n, text: random.next() < 0.8 ? text : "" };
+      await sim.settle<unknown>(
+        type === "outbox" ? actor.enqueue(event) : actor.ask(event, patient),
+      );
+    }
+    await sim.advanceAsync(3_000);
+    // A caller is still told at once.
+    const extra = { type: "order", n: -1, text: text.repeat(2) };
+    await assert.rejects(
+      sim.settle(till.node!.actor("outbox", "1").ask(extra)),
+      /have not arrived yet/,
+    );
+    if (random.next() < 0.5) {
+      till.kill();
+      await all.boot(till);
+    }
+    await all.boot(bill!);
+    await sim.advanceAsync(45_000);
+    const bySender = (list: number[]) => Object.groupBy(list, (n) => n % 3);
+    for (const { node, type } of all.others) {
+      const { context } = await sim.settle(node!.actor(type, "1").snapshot());
+      assert.deepEqual(bySender(context.orders), bySender(orders));
+    }
+  },
+  { count: 3 },
 );
 
 Deno.test("events of several leases wait only for their own recipient, and count once after their receipts have expired", async () => {

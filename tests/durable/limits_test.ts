@@ -87,6 +87,36 @@ Deno.test("an actor can't send without end to actors that don't take it", async 
   assert.equal((await world.settle(node.snapshot("m/1"))).context.n, 1_000);
 });
 
+Deno.test("an event whose step fits no outbox holds up no later one", async () => {
+  const world = new World();
+  const node = world.start("a", [
+    createMachine({
+      id: "first",
+      on: { TELL: { actions: sendTo(Ref.to("m/1"), ({ event }) => event) } },
+    } as any),
+    createMachine({
+      id: "m",
+      context: { n: 0 },
+      on: {
+        TELL: {
+          actions: [
+            assign({ n: ({ context }: any) => context.n + 1 }),
+            sendTo(
+              Ref.to("gone/1"),
+              ({ event }: any) => ({ type: "x".repeat(event.length) }),
+            ),
+          ],
+        },
+      },
+    } as any),
+  ]);
+  for (const length of [1_000_000, 1]) {
+    await world.settle(node.ask("first/1", { type: "TELL", length }));
+  }
+  await world.pass(3_000);
+  assert.equal((await world.settle(node.snapshot("m/1"))).context.n, 1);
+});
+
 Deno.test("a sender with too many waiting messages is told so at once", async () => {
   const world = new World();
   const machine = createMachine({

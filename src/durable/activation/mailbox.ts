@@ -72,6 +72,11 @@ export class Mailbox {
     this.putBack();
   }
 
+  /** Undoes `separate`. */
+  reunite(): void {
+    this.#singly = 0;
+  }
+
   /** Puts the items back behind all messages and inbox events. The other items keep their order. */
   defer(): void {
     const ahead = this.#removeIf(({ type }) =>
