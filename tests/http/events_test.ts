@@ -210,6 +210,11 @@ Deno.test("the streams of an overlay's token end with the overlay, and others co
     owner,
   );
   const other = await reading(world, path, { as: as.reader });
+  // Other events of the overlay end no stream.
+  await world.ask("PUT", "/overlays/office/quarantine_after", {
+    ...owner,
+    body: "9",
+  });
   await world.ask("DELETE", "/overlays/office", { as: as.root });
   await world.overlay();
   const text = await world.done(slow.text());
