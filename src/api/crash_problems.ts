@@ -5,8 +5,9 @@
  * @module
  */
 import { triggerOf } from "../otp/triggers.ts";
+import { reasonOf } from "../protocol/reason.ts";
 import type { NodeEvent } from "./events.ts";
-import { failures, placeOf, unusableStates } from "./failures.ts";
+import { type Failure, failures, placeOf, unusableStates } from "./failures.ts";
 import { type Finding, lastingMs, type Problems } from "./problems.ts";
 
 type Crashed = Extract<NodeEvent, { type: "actor_crashed" }>;
@@ -33,7 +34,7 @@ export function noteCrashes(
       return;
     }
     const { actor, reason, keepsRunning } = event;
-    const failure = failures.get(event), { type, fate } = failure ?? {};
+    const failure = failures.get(event), { type } = failure ?? {};
     const what = keepsRunning ? "keeps running after an error" : "crashed";
     problems.raise({
       kind: "code_failed",
@@ -43,16 +44,27 @@ export function noteCrashes(
     });
     const loop = loopOf(event);
     if (type === undefined) pending = loop;
-    else if (fate === "unreadable") problems.raise(unusableStates(type));
-    else if (loop) problems.raise(loop);
+    else if (fateOf(failure) === "unreadable") {
+      problems.raise(unusableStates(type));
+    } else if (loop) problems.raise(loop);
   };
+}
+
+/** A durable actor that doesn't start is reported as unreadable, but has no stored state. Its key may be invalid input. */
+function fateOf(failure: Failure | undefined): string {
+  const { error, fate = "action" } = failure ?? {};
+  const { type, source } = triggerOf(error) ?? {};
+  const isStart = type === "xstate.init" || source === "input";
+  return fate === "unreadable" && isStart ? "action" : fate;
 }
 
 /** Undefined if an event from outside has caused the error, or if attempts are counted for it. */
 function loopOf(event: Crashed): Finding | undefined {
-  const { error, type, fate = "action" } = failures.get(event) ?? {};
+  const failure = failures.get(event), { error, type } = failure ?? {};
   const trigger = triggerOf(error)?.type;
-  if (fate !== "action" || !trigger?.startsWith("xstate.")) return undefined;
+  if (fateOf(failure) !== "action" || !trigger?.startsWith("xstate.")) {
+    return undefined;
+  }
   const isStart = trigger === "xstate.init";
   const what = isStart ? "the start" : "a timer or invoked work";
   return {
@@ -86,4 +98,44 @@ function suspended(event: Suspended, problems: Problems): void {
     holdsMs: Math.min(restartInMs, lastingMs),
     continues: attempt > attemptsMin,
   });
+}
+
+/**
+ * Work or a step has succeeded, or has failed and will be retried. A service can be down although no actor fails five times:
+ * its policy may allow fewer attempts, or they may wait in a long queue.
+ */
+export function noteAttempt(
+  problems: Problems,
+  type: string,
+  name: string,
+  failure?: Failure,
+): void {
+  const kind = "work_failing", id = `${type}/${name}`;
+  if (!failure) {
+    return problems.end(kind, (_, __, it) => it === id, "works again");
+  }
+  const { error } = failure;
+  problems.raise({
+    kind,
+    id,
+    subject: `work of ${type}`,
+    text: `no attempt of ${name} succeeds: ${reasonOf(error)}`,
+    lane: `attempts ${type}`,
+    graceMs: loopMs,
+    continues: error instanceof Error && error.name === "TimeoutError",
+    isDetected: true,
+  });
+}
+
+/** The machine has thrown on the event of a schedule, which no caller can cause. It holds until a next one in five minutes. */
+export function failedOccurrence(type: string, error: unknown): Finding {
+  return {
+    kind: "work_failing",
+    subject: `work of ${type}`,
+    text: `scheduled events keep failing: ${reasonOf(error)}`,
+    lane: "schedules",
+    holdsMs: loopMs / 2,
+    graceMs: loopMs,
+    continues: true,
+  };
 }

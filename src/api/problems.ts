@@ -156,12 +156,12 @@ export class Problems {
   /** Ends the problems of a kind whose subjects match. Writes `text` for those that were written. */
   end(
     kind: Kind,
-    matches: (subject: string, lane: string) => boolean,
+    matches: (subject: string, lane: string, id: string) => boolean,
     text?: string,
   ): void {
     for (const [name, lane] of this.#kinds.get(kind) ?? []) {
       for (const [id, { finding, written }] of lane.rows) {
-        if (!matches(finding.subject, name)) continue;
+        if (!matches(finding.subject, name, id)) continue;
         lane.rows.delete(id);
         if (written && text && this.#mayWrite(lane)) this.#line(finding, text);
       }
@@ -179,7 +179,8 @@ export class Problems {
     return this.#current().flatMap(([, row]): CurrentProblem[] => {
       const { finding, sinceMs } = row, lastedMs = lastMs(row, nowMs) - sinceMs;
       if (lastedMs < (finding.graceMs ?? 0)) return [];
-      const isCritical = steadyMs(row, nowMs) >= criticalAfterMs[finding.kind];
+      const isCritical = !finding.isIntended &&
+        steadyMs(row, nowMs) >= criticalAfterMs[finding.kind];
       const severity = isCritical ? "critical" : "warning";
       return [{ ...finding, severity, sinceMs, count: row.count || 1 }];
     }).sort((a, b) =>

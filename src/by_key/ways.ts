@@ -80,6 +80,13 @@ export class Ways {
     );
   }
 
+  /** The types for which an event from an outbox waits. */
+  get awaited(): readonly string[] {
+    return [...this.#lines].filter(([, { waiters }]) =>
+      waiters.values().some(({ purpose }) => purpose === "outbox")
+    ).map(([type]) => type);
+  }
+
   /** Undefined while no host is known. Otherwise, all that has waited for the type continues first, so nothing overtakes it. */
   find(type: string, id: string): Way | undefined {
     const { routes, router } = this.#parts, route = routes.find(type);

@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { noteAttempt } from "../api/crash_problems.ts";
 import type { NodeEvent } from "../api/events.ts";
 import type { Node } from "../api/node.ts";
 import {
@@ -31,6 +32,9 @@ const lookMs = 5_000, storeLookMs = 30_000;
 
 /** Time by which a save may be late, in ms. */
 const unsavedMsMax = 60_000;
+
+/** Time for which events may wait for a host, as in a deployment, in ms. */
+const awaitedMsMax = 60_000;
 
 /** A pause of the event loop that is never a problem, and one that is if no setting says otherwise, in ms. */
 const blockedMsMin = 1_000, blockedMsDefault = 5_000;
@@ -70,6 +74,8 @@ export class Detectors {
     durable.onProblem = keyed.onProblem = (finding) => this.#raise(finding);
     durable.onAsk = (type, failure) =>
       this.asked(failure === undefined ? type : `${type}/`, failure);
+    durable.onAttempt = (type, name, failure) =>
+      noteAttempt(this.#problems, type, name, failure);
     durable.onCensus = (census) => {
       const parked = census.filter((it) => it.parked > 0).map((it) => it.type);
       const text =
@@ -211,6 +217,15 @@ export class Detectors {
     // An event has reported the beginning.
     const graceMs = lastingMs;
     this.#set("type_unhosted", ofTypes(source.unhosted(), { text, graceMs }));
+    const awaited = source.awaited().map((type) => ({
+      subject: `events for ${type}`,
+      text:
+        `they wait at their senders. Check the spelling, that a node hosts ${type}, and that its actors answer`,
+      graceMs: awaitedMsMax,
+      // The host may be a switched-off device.
+      isIntended: true,
+    }));
+    this.#set("type_unhosted", awaited, "awaited");
   }
 
   #lookAtSaved(): void {

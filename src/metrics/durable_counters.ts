@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Failure } from "../api/failures.ts";
 import type { Finding } from "../api/problems.ts";
 import type { Clock } from "../ports/world.ts";
 import { gauge } from "./node_samples.ts";
@@ -36,12 +37,15 @@ export interface DurableSource {
   standing(): readonly (readonly [string, number])[];
   /** The types whose actors are overdue, and that no process hosts. */
   unhosted(): readonly string[];
+  /** The types for which events are stuck in outboxes. */
+  awaited(): readonly string[];
   census(): Promise<readonly TypeCensus[]>;
 }
 
 export class DurableCounters {
   source: DurableSource | undefined;
   onAsk?: (type: string, failure: string | undefined) => void;
+  onAttempt?: (type: string, name: string, failure?: Failure) => void;
   onProblem?: (finding: Finding) => void;
   onCensus?: (census: readonly TypeCensus[]) => void;
   readonly lateness: Histogram = new Histogram({

@@ -106,6 +106,12 @@ export function durable(store: MemoryStore = new MemoryStore()): Settings {
 export const kinds = ["spawned", "memory", "saved", "durable"] as const;
 export type ActorKind = typeof kinds[number];
 
+export const hosting = {
+  memory: { store: false },
+  saved: { store: { everyMs: 1_000 } },
+  durable: {},
+} as const;
+
 export interface Member {
   readonly node: RunningNode;
   /** Its standard error. */
@@ -171,12 +177,7 @@ export class Scene {
       node.spawn("desk", machine);
       return node.actor("desk");
     }
-    const options = {
-      memory: { store: false },
-      saved: { store: { everyMs: 1_000 } },
-      durable: {},
-    } as const;
-    node.host("desk", machine, options[kind]);
+    node.host("desk", machine, hosting[kind]);
     return node.actor("desk", "1");
   }
 

@@ -3,9 +3,22 @@ import {
   assign,
   createMachine,
   fromPromise,
+  sendTo,
 } from "xstate";
-import { MemoryStore } from "rookery/durable";
-import { fail, ignore, kinds, order, room, type Scene } from "../scene.ts";
+import { MemoryStore, refTo } from "rookery/durable";
+import {
+  A,
+  B,
+  durable,
+  fail,
+  hosting,
+  ignore,
+  joining,
+  kinds,
+  order,
+  room,
+  type Scene,
+} from "../scene.ts";
 import { healthy, incidents } from "./drill.ts";
 
 /** Enters the state `busy` every 20 seconds. */
@@ -22,6 +35,10 @@ function ticking(
     },
   });
 }
+
+const mailing = createMachine({
+  on: { get: { actions: sendTo(refTo("mail", "1"), { type: "add" }) } },
+});
 
 for (const kind of kinds) {
   /** Builds an actor that gets an event every ten seconds. */
@@ -125,8 +142,49 @@ for (const kind of kinds) {
       },
     },
   });
+  healthy({
+    async [`${kind}: callers use invalid keys`](s, watch) {
+      await s.desk(kind, createMachine({ context: () => fail("invalid") }));
+      const { node } = s.members[0]!;
+      node.host("room", room, {
+        ...hosting[kind],
+        input: () => fail("invalid"),
+      });
+      s.often((round) => node.actor("desk", `${round}`).ask({ type: "add" }));
+      s.often(() => node.actor("room", "undefined").ask({ type: "add" }));
+      await watch(420);
+    },
+  });
   if (kind === "memory") continue;
   incidents({
+    [`${kind}: no node hosts the recipient of sendTo`]: {
+      says: [/events for mail/, /hosts mail/],
+      withinS: 120,
+      pages: false,
+      async build(s) {
+        const desk = await s.desk(kind, mailing);
+        return {
+          begin: () => desk.send({ type: "get" }),
+          repair: () => s.members[0]!.node.host("mail", room),
+        };
+      },
+    },
+    [`${kind}: the host for sendTo stops`]: {
+      says: [/events for mail/],
+      withinS: 180,
+      pages: false,
+      async build(s) {
+        const a = await s.start(A, durable()),
+          b = await s.start(B, joining(a.name));
+        a.host("desk", mailing, hosting[kind]);
+        b.host("mail", room, hosting.memory);
+        s.often(() => a.actor("desk", "1").ask({ type: "get" }));
+        return {
+          begin: () => s.stop(b),
+          repair: () => a.host("mail", room, hosting.memory),
+        };
+      },
+    },
     [`${kind}: the store takes no writes, and only timers run`]: {
       says: [/disk full/],
       withinS: 60,
