@@ -109,3 +109,40 @@ Deno.test(
     await serves(next.ca);
   },
 );
+
+Deno.test(
+  "SIGHUP renews --tls-cert also while the settings file waits for a restart",
+  { ignore },
+  async () => {
+    await using old = await certificates([address]);
+    await using next = await certificates([address]);
+    const port = freePort(), { folder } = old;
+    const configure = (name: string): void =>
+      Deno.writeTextFileSync(
+        `${folder}/node.json`,
+        JSON.stringify({ name, topologies: {} }),
+      );
+    configure("before");
+    await using node = new RunningProcess([
+      ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
+      ...program.toSpliced(2, 0, "--allow-read"),
+      `--config=${folder}/node.json`,
+      `--http=${port}`,
+      `--tls-cert=${folder}/cert.pem`,
+      `--tls-key=${folder}/key.pem`,
+    ]);
+    await node.waitFor(/generated for this run/);
+    configure("after");
+    await Deno.writeTextFile(`${folder}/cert.pem`, next.cert);
+    await Deno.writeTextFile(`${folder}/key.pem`, next.key);
+    node.kill("SIGHUP");
+    await node.waitFor(/needs a restart/);
+    await eventually(async () => {
+      using client = Deno.createHttpClient({ caCerts: [next.ca] });
+      const response = await fetch(`https://${address}:${port}/livez`, {
+        client,
+      });
+      assert(response.ok, await response.text());
+    });
+  },
+);

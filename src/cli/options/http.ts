@@ -231,7 +231,7 @@ function placeOf(text: string): Pick<HttpSettings, "address" | "port"> {
   return { address, port: Number(port) };
 }
 
-async function tlsOf(
+export async function tlsOf(
   { tls, tlsCert, tlsKey }: HttpOptions,
 ): Promise<HttpSettings["tls"]> {
   if (tlsCert === undefined && tlsKey === undefined) return tls;
