@@ -28,6 +28,9 @@ import { TRAILER_BYTES } from "../../wire/gossiperl/trailer.ts";
 /** Returns the size of the largest envelope that fits into a datagram of the given size. */
 export type EnvelopeBytesMax = (datagramBytesMax: number) => number;
 
+/** Who gets a list. `older` is for subscriptions: Rookery before 0.6 reads only a few packets, so smaller ones lose types. */
+type Reader = MemberKind | "older";
+
 /** Lists cached per kind of requester. A hundred clients need about this many. */
 const listsKeptMax = 128;
 
@@ -128,7 +131,7 @@ export class Answers {
     if (!envelopes.hasOlderNodes) return [];
     const rows = groupSubscriptions.take(this.shareable(nowMs), nowMs);
     const replyId = groupAcks.lastRequestId || ambient.uuid();
-    return this.subscriptions(rows, replyId, nowMs);
+    return this.subscriptions(rows, replyId, "older", nowMs);
   }
 
   /** The rows for the group, or for a unicast node. Only the latter needs those of other nodes that read streams. */
@@ -152,9 +155,10 @@ export class Answers {
   subscriptions(
     rows: readonly DigestSubscription[],
     replyId: string,
+    reader: Reader,
     nowMs: number,
   ): readonly Outgoing[] {
-    const room = this.#room("digestSubscriptions", replyId, "remote");
+    const room = this.#room("digestSubscriptions", replyId, reader);
     const encoded = rows.map(encodeSubscription);
     const packets: Outgoing[] = [];
     for (let start = 0, end = 0; start < encoded.length; start = end) {
@@ -210,13 +214,13 @@ export class Answers {
     return { type: "payload", id: ambient.uuid(), ...encoded };
   }
 
-  #room(type: RowsType, replyId: string, kind: MemberRecord["kind"]): number {
+  #room(type: RowsType, replyId: string, reader: Reader): number {
     const { settings } = this.#state;
     const { member_name: name, local_ack_bytes_max, remote_ack_bytes_max } =
       settings;
-    const bytesMax = kind === "local"
+    const bytesMax = reader === "local"
       ? local_ack_bytes_max
-      : remoteBytesMax(type, remote_ack_bytes_max);
+      : remoteBytesMax(reader, remote_ack_bytes_max);
     return roomForRows(
       type,
       { name, replyId },
@@ -253,8 +257,7 @@ export class Answers {
   }
 }
 
-/** Lists of subscriptions keep their size: Rookery before 0.6 reads only a few packets, and would miss types. */
-function remoteBytesMax(type: RowsType, setting: number): number {
-  if (type !== "digestAck" || setting > lanBytesMax) return setting;
+function remoteBytesMax(reader: Reader, setting: number): number {
+  if (reader === "older" || setting > lanBytesMax) return setting;
   return Math.min(setting, tunnelBytesMax);
 }

@@ -205,7 +205,13 @@ export class Reactions {
     const sendings = [sending(ack, endpoint)];
     if (kind === "remote" && (trailer?.wantsLists ?? true)) {
       const rows = this.#answers.shareable(nowMs, member.name);
-      const packets = this.#answers.subscriptions(rows, digest.id, nowMs);
+      const reader = trailer ? "remote" : "older";
+      const packets = this.#answers.subscriptions(
+        rows,
+        digest.id,
+        reader,
+        nowMs,
+      );
       sendings.push(...packets.map((packet) => sending(packet, endpoint)));
     }
     return { sendings, refreshed };
