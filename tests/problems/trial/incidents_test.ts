@@ -6,9 +6,10 @@ import {
   fromCallback,
   fromPromise,
   fromTransition,
+  sendTo,
 } from "xstate";
 import { defineOverlay } from "rookery";
-import { fromSteps, MemoryStore } from "rookery/durable";
+import { fromSteps, MemoryStore, refTo } from "rookery/durable";
 import type { RunningNode } from "../../../src/node.ts";
 import {
   A,
@@ -538,6 +539,49 @@ incidents({
         s.often(() => a.actor("room", key).ask({ type: "add" }));
       }
       return { begin: () => s.stop(b), repair: () => a.host("room", room) };
+    },
+  },
+  "durable: an outbox's recipient has no host": {
+    says: [/events for room/, /no node hosts room/],
+    withinS: 120,
+    pages: false,
+    async build(s) {
+      const a = await s.start(A, durable());
+      const event = { type: "add" };
+      a.host(
+        "till",
+        createMachine({
+          on: { add: { actions: sendTo(refTo("room", "1"), event) } },
+        }),
+      );
+      const add = () => a.actor("till", "1").enqueue({ type: "add" });
+      return {
+        begin: () => s.sim.settle(add()),
+        repair: () => a.host("room", room),
+      };
+    },
+  },
+  "durable: events wait behind a full outbox": {
+    says: [/outbox is full/, /room\/1/],
+    withinS: 120,
+    pages: "work_failing",
+    async build(s) {
+      const a = await s.start(A, durable());
+      const event = { type: "add", text: "x".repeat(600_000) };
+      a.host(
+        "till",
+        createMachine({
+          on: { add: { actions: sendTo(refTo("room", "1"), event) } },
+        }),
+      );
+      const add = () => a.actor("till", "1").enqueue({ type: "add" });
+      // Without writes, a simulated node stops polling.
+      a.host("hall", room);
+      s.often(() => a.actor("hall", "1").ask({ type: "add" }));
+      return {
+        begin: () => s.sim.settle(add().then(add)),
+        repair: () => a.host("room", room),
+      };
     },
   },
   "durable: timers are due, and no node hosts their type": {
