@@ -238,7 +238,8 @@ scenario(
       const type = ["far", "near", "outbox"][n % 3]!;
       const actor = till.node!.actor(type, "1");
       // A short one would fit, but must not overtake.
-      const event = { type: "order", n, text: random.next() < 0.8 ? text : "" };
+      const isLong = n < 27 && (n >= 15 || random.next() < 0.8);
+      const event = { type: "order", n, text: isLong ? text : "" };
       await sim.settle<unknown>(
         type === "outbox" ? actor.enqueue(event) : actor.ask(event, patient),
       );
