@@ -7,11 +7,21 @@
 const steps = new Set<() => void>();
 const runAll = (): void => steps.forEach((step) => step());
 
-/** Returns a function that removes the step. Browsers, where the tour runs, have no `process`. */
+/** `Deno.exit()` emits no `exit`, only `unload`. */
+const deno = "Deno" in globalThis
+  ? globalThis as unknown as EventTarget
+  : undefined;
+
+/** Returns a function that removes the step, which may run twice. Browsers, where the tour runs, have no `process`. */
 export function atExit(step: () => void): () => void {
-  if (steps.add(step).size === 1) globalThis.process?.on?.("exit", runAll);
+  if (steps.add(step).size === 1) {
+    globalThis.process?.on?.("exit", runAll);
+    deno?.addEventListener("unload", runAll);
+  }
   return () => {
     steps.delete(step);
-    if (steps.size === 0) globalThis.process?.off?.("exit", runAll);
+    if (steps.size > 0) return;
+    globalThis.process?.off?.("exit", runAll);
+    deno?.removeEventListener("unload", runAll);
   };
 }

@@ -25,8 +25,8 @@ export interface Command {
   readonly type: string;
   readonly text: string;
   readonly to?: { readonly address: string; readonly port: number };
-  /** Whether it exits after publishing, or publishes in a listener for `exit`. */
-  readonly exit?: "after" | "before";
+  /** Whether it exits after publishing, does so with `Deno.exit`, or publishes in a listener for `exit`. */
+  readonly exit?: "after" | "deno" | "before";
 }
 
 const script: Script = JSON.parse(process.argv[2]!);
@@ -42,6 +42,7 @@ function perform({ type, text, to, exit }: Command): void {
       client!.publish(type, fields);
   if (exit === "before") process.on("exit", publish);
   else publish();
+  if (exit === "deno") Deno.exit(0);
   if (exit) process.exit(0);
 }
 
