@@ -69,7 +69,7 @@ Deno.test(
     await using lan = await segment(2);
     const desk = start(lan.host(0), { node: multicast, types: ["done"] });
     await knows(desk);
-    for (const exit of ["after", "before"] as const) {
+    for (const exit of ["after", "deno", "before"] as const) {
       const first = { type: "done", text: exit, exit };
       await lan.host(0).run(commandOf({ client: clientOf(6667), first }));
       await gets(desk, exit);
@@ -169,7 +169,7 @@ Deno.test("two nodes without names join from behind a masquerading router", {
 });
 
 Deno.test(
-  "a large event crosses an IPv6 link with an MTU of 1,280 that drops fragments",
+  "a large event crosses an IPv6 link with an MTU of 1,280 that drops fragments, even at an exit",
   { ignore },
   async () => {
     await using lan = await segment(2);
@@ -186,5 +186,7 @@ Deno.test(
       });
     }));
     await exchange(a!, b!, "to_1");
+    await publish(a!, { type: "to_1", text: `last ${large}`, exit: "deno" });
+    await gets(b!, `last ${large}`);
   },
 );

@@ -73,7 +73,7 @@ export class PacedSender {
     else if (this.#state === "exiting") this.hurry();
   }
 
-  /** Sends without waiting from now on, because the process exits. Deno gets only one of these datagrams out. */
+  /** Sends without waiting from now on, because the process exits. */
   hurry(): void {
     if (this.#state === "held") return;
     this.#state = "exiting";

@@ -44,7 +44,6 @@ export class Run {
   /** The timers and datagrams that wait while its event loop is blocked. */
   #blocked: (() => void)[] | undefined;
   readonly #exitSteps = new Set<() => void>();
-  #isExiting = false;
 
   /** @param hasFirewall Whether unicast from other hosts is blocked. */
   constructor(
@@ -64,9 +63,8 @@ export class Run {
     for (const socket of this.sockets) socket.close();
   }
 
-  /** Runs the listeners for `exit`. As on Deno, each socket gets one datagram out. */
+  /** Runs the listeners for `exit`. */
   exit() {
-    this.#isExiting = true;
     for (const step of this.#exitSteps) step();
   }
 
@@ -116,7 +114,7 @@ export class Run {
 
   #open(options: UdpOptions, handlers: UdpHandlers): UdpSocket {
     const { clock } = this.sim;
-    let buffered = 0, hasSentLast = false;
+    let buffered = 0;
     const datagram = (bytes: Uint8Array, from: Endpoint): void => {
       if (!this.sockets.has(socket)) return;
       if (this.#blocked) {
@@ -140,12 +138,10 @@ export class Run {
     const socket = {
       send: (bytes: Uint8Array, to: Endpoint) => {
         if (!this.sockets.has(socket)) return;
-        if (hasSentLast) return;
-        hasSentLast = this.#isExiting;
         if (to.address === "127.0.0.1") return inner.send(bytes, to);
         this.packets++;
         if (to.address === group) this.groupPackets++;
-        if (!hasSentLast) this.bytesMax = Math.max(this.bytesMax, bytes.length);
+        this.bytesMax = Math.max(this.bytesMax, bytes.length);
         if (bytes.length > this.pathBytesMax) return;
         if (this.bitsPerMs === Infinity) return inner.send(bytes, to);
         const queueMs = Math.max(0, this.#uplinkFreeAtMs - clock.nowMs());

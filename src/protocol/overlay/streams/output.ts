@@ -43,16 +43,13 @@ const usualCarrierBytes = 184;
 /** Stays within the 9,216 bytes that macOS sends. */
 const loopbackBytesMax = 9_120;
 
-/** Stays within the 16,384 bytes that members read. */
-const exitBytesMax = 16_000;
-
 /** Outcomes that may wait for the program. Beyond this, streams accept no segments. */
 const outcomesMax = 16_384;
 
 export class Output {
   /** Requests a run of the streams. The actor that drives them sets it. */
   wake: () => void = () => {};
-  /** Whether the process exits. Frames then share a large datagram, because a second one may not get out. */
+  /** Whether the process exits, so that no frame gets a second try. */
   isExiting = false;
   readonly #trailer: () => Trailer;
   readonly #outcomes: Outcome[] = [];
@@ -93,8 +90,10 @@ export class Output {
     if (!open || open.room < bytes) {
       const isDirect = destination.endpoint !== undefined;
       const trailer = { ...this.#trailer(), isDirect };
-      const usual = destination.isLoopback ? loopbackBytesMax : packetBytesMax;
-      const more = (this.isExiting ? exitBytesMax : usual) - packetBytesMax;
+      const bytesMax = destination.isLoopback
+        ? loopbackBytesMax
+        : packetBytesMax;
+      const more = bytesMax - packetBytesMax;
       open = { frames: trailer.frames, room: this.frameBytesMax + more };
       this.#open.set(destination, open);
       this.post({ type: "frames", bytes: this.#carrier, trailer }, destination);
