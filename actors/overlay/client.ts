@@ -77,7 +77,10 @@ export const overlayClientMachine = setup({
     }),
     reportDropped: effect(({ context: { session }, outbox }) => {
       const { streams, envelopes: { pending }, ambient } = session;
-      streams.sender.expire(publishedAgeMsMax, "expired", ambient.nowMs());
+      // The events of a busy loop may be old before they can leave.
+      if (streams.sender.hasAbsent(ambient.nowMs())) {
+        streams.sender.expire(publishedAgeMsMax, "expired", ambient.nowMs());
+      }
       pending.expire(ambient.nowMs());
       for (const dropped of pending.takeDropped()) {
         outbox.emit(droppedEvent(dropped));

@@ -13,3 +13,9 @@ const unicastSeed = 11;
 
 Deno.test("an event ends only one run of a unicast node", () =>
   playProgram(unicastSeed, "command"));
+
+/** A unicast overlay whose first busy publisher is a client. */
+const clientSeed = 76;
+
+Deno.test("a client that is busy for two minutes loses no event", () =>
+  playProgram(clientSeed, "busy"));

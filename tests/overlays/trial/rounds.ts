@@ -398,12 +398,12 @@ const rounds: Record<string, Round> = {
 
 /** Programs and paths that only today's code copes with. */
 export const programs: Record<string, Round> = {
-  /** A job publishes for seconds without a turn of its event loop. Then it flushes or stops. */
+  /** A job publishes for seconds or minutes without a turn of its event loop. Then it flushes or stops. */
   async busy(bus) {
     const by = bus.anyCurrent();
     const { run } = by;
     const unblock = run.block();
-    const stepMs = bus.pick([25, 60]);
+    const stepMs = bus.pick(by.node ? [25, 1_200] : [25, 60]);
     for (let n = 0; n < 100; n++) {
       await bus.wait(stepMs);
       bus.publish(by, bus.pick(newTypes));
@@ -425,15 +425,16 @@ export const programs: Record<string, Round> = {
     await startAgain(bus, by);
   },
 
-  /** A script publishes, and exits in the same turn. A unicast node's one datagram reaches only one member. */
+  /** A script behind a tunnel publishes, and exits in the same turn. */
   async script(bus) {
     const by = bus.anyCurrent();
     const [count, size] = bus.pick([[1, 50], [20, 50], [1, 11_000]] as const);
     const events = times(count, () => bus.publish(by, "c", size));
     const owed = [...events[0]!.owed].filter((to) => !behind(by)(to));
+    by.run.pathBytesMax = tunnelBytes;
     by.run.exit();
     await bus.end(by, true);
-    if (!bus.isLossy && (by.node || bus.isMulticast)) {
+    if (!bus.isLossy) {
       for (const event of events) for (const to of owed) event.owed.add(to);
     }
     await bus.check(repairMs);
