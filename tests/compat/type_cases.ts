@@ -128,6 +128,7 @@ const homonyms = new Map([
 const genericMethods = new Map([
   ["Node", "actor count group host list process pubsub spawn supervisor"],
   ["Client", "actor"],
+  ["Overlay", "via"],
 ]);
 
 /** Expressions whose types have no name. A program may keep them in variables, and assign to those. */
@@ -146,6 +147,20 @@ const uses = [
   'node.pubsub("news")',
   'client.actor<"room">',
 ];
+
+/** The same for typed overlays, which came with 0723c01b. */
+function overlayUses(): string[] {
+  const handle = (side: string): string =>
+    `some<${side}.Overlay<Press>>().via(${side}_my_node)`;
+  return [
+    swap((side) => `({ ...${handle(side)}, on: null })`),
+    swap((side) => `(${handle(side)}.on<"press" | "member_in">)`),
+    // A wrapper that is generic in the type.
+    `void (<Type extends "press">(type: Type) => ${
+      handle("today")
+    }.on(type, (_: Press) => {}));`,
+  ];
+}
 
 function assignments(root: string, release: string): string {
   const { exports } = JSON.parse(readFileSync(`${root}/deno.json`, "utf8"));
@@ -168,6 +183,9 @@ function assignments(root: string, release: string): string {
     });
   });
   const results = uses.map((use) => swap((side) => `(${side}_my_${use})`));
+  if (exported(release, "types").some(([, name]) => name === "Overlay")) {
+    results.push(...overlayUses());
+  }
   return `${imports.join("\n")}
 import { createMachine } from "xstate";
 import { t } from "rookery/erlang";
