@@ -95,7 +95,8 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     }, null);
     const groups = ["broken"];
     const actors = times(
-      n,
+      // Both sizes must fill the table of problems, or only the larger would evict rows.
+      4 * n,
       (i) => node.erlang.spawn(`actor${i}`, broken, { groups }),
     );
     for (let round = 0; round < 10; round++) {
