@@ -118,8 +118,12 @@ export class Reconfiguration {
       topologies: { ...before.topologies },
       overlays: { ...before.overlays },
     };
+    const names = {
+      topologies: new Set(this.#node.topologies.names()),
+      overlays: new Set(this.#node.overlays.names()),
+    };
     for (const { part, name } of configurationDifference(before, after).steps) {
-      const running = this.#running(part, name);
+      const running = names[part].has(name) && this.#running(part, name);
       if (!running) delete entries[part][name];
       else if (part === "topologies") entries[part][name] = running;
       else {
@@ -136,9 +140,8 @@ export class Reconfiguration {
     return { ...before, ...entries } as Configuration;
   }
 
-  #running(part: Step["part"], name: string): OverlaySettings | undefined {
+  #running(part: Step["part"], name: string): OverlaySettings {
     const parts = this.#node[part];
-    if (!parts.names().includes(name)) return undefined;
     return fromShownSettings(name, parts.settings(name)) as OverlaySettings;
   }
 
@@ -238,7 +241,6 @@ export class Reconfiguration {
     after: Configuration,
   ): readonly Work[] {
     // Both configurations passed their checks, so these casts are safe.
-    const one = this.#running(part, name)!;
     const other = after[part][name] as OverlaySettings;
     const parts = this.#node[part] as Node["overlays"];
     const where = [part, name];
@@ -246,9 +248,9 @@ export class Reconfiguration {
       parts.reconfigure(name, settings);
     const add = (settings: OverlaySettings) => () => parts.add(name, settings);
     const remove = () => parts.remove(name);
+    if (does === "add") return [{ where, does: add(other), undo: remove }];
+    const one = this.#running(part, name);
     switch (does) {
-      case "add":
-        return [{ where, does: add(other), undo: remove }];
       case "remove":
         return [{ where, does: remove, undo: add(one) }];
       case "change":
