@@ -95,8 +95,8 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
     }, null);
     const groups = ["broken"];
     const actors = times(
-      // Both sizes must fill the table of problems, or only the larger would evict rows.
-      4 * n,
+      // Both sizes must fill the table of problems and the queue of early events, or only the larger would evict.
+      8 * n,
       (i) => node.erlang.spawn(`actor${i}`, broken, { groups }),
     );
     for (let round = 0; round < 10; round++) {
