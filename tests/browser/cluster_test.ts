@@ -149,6 +149,8 @@ Deno.test({
     await assertWholeRows(3);
     await showInfrastructure(page);
     await assertWholeRows(2);
+    // Beside the open tree, west's actors fold away once those of other nodes are listed.
+    await page.getByRole("button", { name: /^Infrastructure/ }).click();
     await resize(page, 1_280, 800);
     await nodes.getByRole("button", { name: "west" }).click();
     await rowOf(page, "actors/pong").waitFor();
