@@ -172,6 +172,9 @@ for (const [what, act] of Object.entries(others).slice(1)) {
 test("a removed log is kept for as long as a reader prevents its move into the file", async (scene) => {
   await scene.otherRuns("BEGIN; SELECT * FROM durable_schema");
   await scene.write();
+  // The store's own partial checkpoint then makes the file look newer than the log.
+  fs.utimesSync(`${scene.file}-wal`, 1, 1);
+  fs.utimesSync(scene.file, 1, 1);
   fs.rmSync(`${scene.file}-wal`);
   await assert.rejects(scene.write(), /database is locked/);
   await scene.otherRuns("COMMIT");

@@ -55,12 +55,14 @@ export class WalWatch {
    */
   abandon(database: DatabaseSync): void {
     if (this.isFileGone) return database.close();
+    // While the index lasts, only checkpoints of this log change the file, such as an earlier attempt below.
+    const hasIndex = statOf(`${this.path}-shm`)?.ino === this.#indexInode;
     const isOutdated = this.#indexInode === undefined ||
       Boolean(statOf(`${this.path}-wal`)?.size) ||
-      statSync(this.path).mtime.getTime() > deletedAtMs(this.#log);
+      !hasIndex && statSync(this.path).mtime.getTime() > deletedAtMs(this.#log);
     if (isOutdated) return closeWithoutCheckpoint(database, this.path);
     // If only the log was deleted, other processes may still share the index, and closing would move nothing.
-    if (statOf(`${this.path}-shm`)?.ino === this.#indexInode) {
+    if (hasIndex) {
       const result = database.prepare("PRAGMA wal_checkpoint(TRUNCATE)").get();
       if (result?.busy) throw new Error("database is locked");
     }
