@@ -137,3 +137,15 @@ Deno.test("the system's choice is doubted once, and only if it avoids a LAN", ()
   assert.equal(doubtsOf("10.8.0.2", "tun0"), "");
   assert.equal(doubtsOf("10.8.0.2", undefined, false), "");
 });
+
+Deno.test("the choice is also doubted between two heartbeats that are 5 s apart", () => {
+  for (let first = 0; first < 5; first++) {
+    const { doubts, hear } = joined();
+    hear(first);
+    for (let beat = 0; beat < 12; beat++) {
+      hear(1, "10.8.0.2");
+      hear(4);
+    }
+    assert.equal(doubts.length, 1, `first heartbeat after ${first} s`);
+  }
+});
