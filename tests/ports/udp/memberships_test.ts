@@ -139,9 +139,9 @@ Deno.test("the system's choice is doubted once, and only if it avoids a LAN", ()
 });
 
 Deno.test("the choice is also doubted between two heartbeats that are 5 s apart", () => {
-  for (let first = 0; first < 5; first++) {
-    const { doubts, hear } = joined();
-    hear(first);
+  for (let first = 0; first < 5; first += 0.5) {
+    const { clock, doubts, hear } = joined();
+    clock.advance(first * 1_000);
     for (let beat = 0; beat < 12; beat++) {
       hear(1, "10.8.0.2");
       hear(4);
