@@ -15,7 +15,7 @@ const releases = [
     version: "0.5",
     release: "6d8e0c79",
     hasStreams: false,
-    known: [57, 1025330607],
+    known: [57, 149779976, 1025330607],
   },
   { version: "0.6", release: "0723c01b", hasStreams: true, known: [] },
 ];

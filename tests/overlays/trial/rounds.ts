@@ -534,6 +534,8 @@ function setLinks(
 }
 
 async function bulk(bus: Bus, count: number, size: number) {
+  // A node that has just restarted also sends envelopes, since it may not know the subscriptions of old nodes yet.
+  if (bus.old) await bus.wait(21_000);
   const by = bus.anyNew();
   const sentBy = countPackets(bus);
   const beganAtMs = bus.now();
