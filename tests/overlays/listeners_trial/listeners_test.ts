@@ -16,7 +16,7 @@ import { Run } from "./run.ts";
 scenario(
   "each listener gets its events or a gap",
   (seed) => new Trial(simulation({ seed })).play(),
-  { count: isFullRun ? 200 : 24 },
+  { count: isFullRun ? 200 : 24, known: [4223317258] },
 );
 
 const kinds: Record<string, object> = {
@@ -42,6 +42,7 @@ interface Program {
 
 class Trial {
   readonly isLossy: boolean;
+  readonly publishedAtMs = new Map<string, number>();
   readonly #isMulticast: boolean;
   readonly #expires: boolean;
   readonly #plan;
@@ -247,6 +248,7 @@ class Trial {
     const event = { type, lane, n, atMs: this.now(), previousAtMs };
     bus.via(this.#publishers[by]!).publish(event);
     this.#latest.set(lane, event);
+    this.publishedAtMs.set(`${lane} ${n}`, event.atMs);
     return event;
   }
 
