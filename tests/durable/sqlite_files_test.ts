@@ -6,10 +6,12 @@
 import assert from "node:assert/strict";
 import fs from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { startNode } from "rookery";
 import { SqliteStore } from "rookery/durable";
 import { assign, createMachine, fromCallback } from "xstate";
+import { TIMESTAMP_MS } from "../../src/ports/folder_watch.ts";
 import { eventually } from "../support/eventually.ts";
 import { needsLinux } from "../support/system.ts";
 import { RunningProcess } from "../support/netns_process.ts";
@@ -118,6 +120,15 @@ for (const [what, act] of Object.entries(others)) {
     });
   }
 }
+
+test("a store notices a deleted log in a folder that has long been unchanged", async (scene) => {
+  await sleep(TIMESTAMP_MS + 100);
+  await scene.write();
+  await scene.loseLog();
+  await scene.otherWrites();
+  await scene.write();
+  scene.assertNothingLost();
+});
 
 test("a busy store keeps what it commits while another process deletes its log", async (scene) => {
   for (let round = 1; round <= 10; round++) {

@@ -9,6 +9,7 @@
  */
 import { type Stats, statSync } from "node:fs";
 import { DatabaseSync } from "node:sqlite";
+import { FolderWatch } from "../../../ports/folder_watch.ts";
 import { type HeldFile, holdFile } from "../../../ports/held_file.ts";
 import { isPermitted } from "../../../ports/permissions.ts";
 
@@ -19,8 +20,10 @@ export class WalWatch {
   readonly path: string;
   /** SQLite has no locks on the log, so this descriptor is safe to close. One of the other two files wouldn't be. */
   readonly #log: HeldFile;
+  readonly #folder: FolderWatch | undefined;
   readonly #fileInode: number | undefined;
   readonly #indexInode: number | undefined;
+  #isDeleted: boolean;
 
   /** Returns undefined if the connection has no log, or Deno may not read it. */
   static of(database: DatabaseSync): WalWatch | undefined {
@@ -35,13 +38,17 @@ export class WalWatch {
   private constructor(path: string) {
     this.path = path;
     this.#log = holdFile(`${path}-wal`);
+    this.#folder = FolderWatch.around(path);
     this.#fileInode = statOf(path)?.ino;
     this.#indexInode = statOf(`${path}-shm`)?.ino;
+    // A new connection lacks an index if it shares the deleted one with another connection of this process.
+    this.#isDeleted = this.#indexInode === undefined;
   }
 
-  /** A new connection lacks an index if it shares the deleted one with another connection of this process. */
   get isDeleted(): boolean {
-    return this.#indexInode === undefined || this.#log.statSync().nlink === 0;
+    this.#isDeleted ||= !this.#folder?.isUnchanged() &&
+      this.#log.statSync().nlink === 0;
+    return this.#isDeleted;
   }
 
   /** Whether the database itself was deleted or replaced. */
@@ -71,6 +78,7 @@ export class WalWatch {
 
   close(): void {
     this.#log.close();
+    this.#folder?.close();
   }
 }
 
