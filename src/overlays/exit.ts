@@ -35,7 +35,8 @@ export function sendAtExit(
     send();
     output.wake = sendNow;
   }
-  return register?.(() => {
+  return register?.((mayGoOn) => {
+    if (mayGoOn) return send();
     output.isExiting = true;
     // If the event that ends this run stays unacknowledged, it also ends the next.
     receiver.acknowledgeAll(clock.nowMs() - absentAfterMs);

@@ -4,8 +4,17 @@
  * @module
  */
 
-const steps = new Set<() => void>();
+/** With `mayGoOn`, the process can still survive, so the step must change nothing for good. */
+type Step = (mayGoOn?: boolean) => void;
+
+const steps = new Set<Step>();
 const runAll = (): void => steps.forEach((step) => step());
+
+/** After an uncaught exception, Deno ends without a further event, unless a listener handles it. */
+function runAllAtError(): void {
+  // Twice, since a step may leave work for an earlier one.
+  for (const step of [...steps, ...steps]) step(true);
+}
 
 /** `Deno.exit()` emits no `exit`, only `unload`. */
 const deno = "Deno" in globalThis
@@ -13,15 +22,17 @@ const deno = "Deno" in globalThis
   : undefined;
 
 /** Returns a function that removes the step, which may run twice. Browsers, where the tour runs, have no `process`. */
-export function atExit(step: () => void): () => void {
+export function atExit(step: Step): () => void {
   if (steps.add(step).size === 1) {
     globalThis.process?.on?.("exit", runAll);
     deno?.addEventListener("unload", runAll);
+    deno?.addEventListener("error", runAllAtError);
   }
   return () => {
     steps.delete(step);
     if (steps.size > 0) return;
     globalThis.process?.off?.("exit", runAll);
     deno?.removeEventListener("unload", runAll);
+    deno?.removeEventListener("error", runAllAtError);
   };
 }

@@ -74,10 +74,13 @@ Deno.test(
       await lan.host(0).run(commandOf({ client: clientOf(6667), first }));
       await gets(desk, exit);
     }
-    const job = start(lan.host(1), { node: multicast });
-    await knows(job, "done");
-    await publish(job, { type: "done", text: large, exit: "after" });
-    await gets(desk, large);
+    for (const exit of ["after", "throw"] as const) {
+      const job = start(lan.host(1), { node: multicast });
+      await knows(job, "done");
+      await publish(job, { type: "done", text: `${exit} ${large}`, exit });
+      await gets(desk, `${exit} ${large}`);
+      await job.status;
+    }
   },
 );
 

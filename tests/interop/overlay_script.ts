@@ -25,8 +25,8 @@ export interface Command {
   readonly type: string;
   readonly text: string;
   readonly to?: { readonly address: string; readonly port: number };
-  /** Whether it exits after publishing, does so with `Deno.exit`, or publishes in a listener for `exit`. */
-  readonly exit?: "after" | "deno" | "before";
+  /** Whether it exits after publishing, does so with `Deno.exit` or an exception, or publishes in a listener for `exit`. */
+  readonly exit?: "after" | "deno" | "throw" | "before";
 }
 
 const script: Script = JSON.parse(process.argv[2]!);
@@ -43,13 +43,14 @@ function perform({ type, text, to, exit }: Command): void {
   if (exit === "before") process.on("exit", publish);
   else publish();
   if (exit === "deno") Deno.exit(0);
+  if (exit === "throw") throw new Error("on purpose");
   if (exit) process.exit(0);
 }
 
 if (script.first) perform(script.first);
 createInterface({ input: process.stdin }).on(
   "line",
-  (line) => perform(JSON.parse(line)),
+  (line) => setTimeout(perform, 0, JSON.parse(line)),
 );
 setInterval(() => {
   const known = node?.overlays.subscriptions("bus") ?? [];

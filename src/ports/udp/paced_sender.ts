@@ -73,10 +73,10 @@ export class PacedSender {
     else if (this.#state === "exiting") this.hurry();
   }
 
-  /** Sends without waiting from now on, because the process exits. */
-  hurry(): void {
+  /** Sends without waiting from now on, because the process exits. If it may go on, later datagrams wait as usual. */
+  hurry(mayGoOn = false): void {
     if (this.#state === "held") return;
-    this.#state = "exiting";
+    if (!mayGoOn) this.#state = "exiting";
     for (let send; (send = this.#waiting.take());) {
       this.#parts.transmit(send, () => {});
     }

@@ -154,3 +154,14 @@ Deno.test("at an exit, a bound socket sends all datagrams without waiting", () =
   assert.deepEqual(transmitted, numbers(0, 6));
   sender.stop();
 });
+
+Deno.test("after an exit that may not happen, later datagrams wait as usual", async () => {
+  const { sender, transmitted } = start();
+  sender.start();
+  for (const number of numbers(0, 5)) sender.send(datagram(number));
+  sender.hurry(true);
+  sender.send(datagram(5));
+  assert.deepEqual(transmitted, numbers(0, 5));
+  await turns(() => transmitted.length === 6);
+  sender.stop();
+});
