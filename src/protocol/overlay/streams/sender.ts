@@ -39,9 +39,12 @@ export interface SenderHost extends TransmitterHost {
 /** The first segment of a batch has room for an event's type and id. */
 const segmentBytesMin = 336;
 
-/** Estimated memory for an event without its payload, and for a segment in one stream. */
-const eventBytes = 512;
-const slotBytes = 64;
+/**
+ * Estimated memory for an event without its payload, and for a segment in one stream. With higher estimates, bursts would
+ * be refused that 0.6.0 takes in its larger packets.
+ */
+const eventBytes = 480;
+const slotBytes = 32;
 
 /** Time that a recipient which answers has for an event before newer ones may replace it, in ms. */
 const replaceAfterMs = 5_000;
