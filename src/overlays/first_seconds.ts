@@ -11,7 +11,7 @@ import { subscriptionsFor } from "../protocol/overlay/patterns.ts";
 const entriesMax = 4_096;
 
 export class FirstSeconds {
-  /** Whether a publisher has kept a subscription of an earlier run, and whether one has reported a gap. */
+  /** Whether a publisher knows a subscription of an earlier run, and whether one has reported a gap. */
   hasInherited = false;
   hasGap = false;
   readonly #clock: Clock;

@@ -3,8 +3,7 @@
  *
  * - twice: No state of a key takes an event twice, and no durable key acts on one twice. Nor does a listener that stays on
  *   its box, except for the last moments before a kill.
- * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type. After a deployment,
- *   that excludes events published between the program's start and the listener's, as in a first run.
+ * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type.
  * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
  * - stale: They get nothing that was published while the program was stopped.
  * - alarm: They get no gap where they must lack nothing. Nor does any listener of a program's first run.
@@ -38,8 +37,6 @@ export const bus = defineOverlay<Numbered>("bus");
 
 interface Trial {
   readonly isLossy: boolean;
-  /** By lane and number. */
-  readonly publishedAtMs: ReadonlyMap<string, number>;
   now(): number;
   must(holds: unknown, text: string): void;
 }
@@ -56,7 +53,6 @@ export class Listener {
   readonly #got = new Map<string, { run: Run; atMs: number }>();
   readonly #last = new Map<string, { n: number; gaps: number; run: Run }>();
   #gaps = 0;
-  #startedAtMs = 0;
   /** When the key got its first event. It need not have earlier ones. */
   #firstAtMs: number | undefined;
 
@@ -81,7 +77,6 @@ export class Listener {
       mayMiss(): boolean;
     },
   ) {
-    this.#startedAtMs = this.trial.now();
     const onMissed = () => {
       if (run.hasEnded) return;
       this.#gaps++;
@@ -176,10 +171,7 @@ export class Listener {
       must(wasRecent && (earlier.run.wasKilled || isLossy), `twice: ${text}`);
     } else this.#last.set(lane, { n, gaps: this.#gaps, run });
     if (last && n > last.n + 1) {
-      const sinceMs = this.trial.publishedAtMs.get(`${lane} ${last.n + 1}`)!;
-      const wasStarting = run.leftAtMs < Infinity &&
-        sinceMs > run.startedAtMs && event.previousAtMs < this.#startedAtMs;
-      must(this.#gaps > last.gaps || wasStarting, `silent: ${text}`);
+      must(this.#gaps > last.gaps, `silent: ${text}`);
       must(!getsBacklog || last.run.stops < run.stops, `lost: ${text}`);
     }
     const wasStopped = atMs > run.leftAtMs + 100 && atMs < run.startedAtMs;

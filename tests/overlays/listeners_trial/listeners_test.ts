@@ -42,7 +42,6 @@ interface Program {
 
 class Trial {
   readonly isLossy: boolean;
-  readonly publishedAtMs = new Map<string, number>();
   readonly #isMulticast: boolean;
   readonly #expires: boolean;
   readonly #plan;
@@ -248,7 +247,6 @@ class Trial {
     const event = { type, lane, n, atMs: this.now(), previousAtMs };
     bus.via(this.#publishers[by]!).publish(event);
     this.#latest.set(lane, event);
-    this.publishedAtMs.set(`${lane} ${n}`, event.atMs);
     return event;
   }
 

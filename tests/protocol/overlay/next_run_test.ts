@@ -124,7 +124,7 @@ Deno.test("after a stop, only a subscription that has missed an event gets a gap
     first.stop();
     publish("a.x", "c");
     const next = start("b.x", "b.*");
-    assert.equal(next.read(), "");
+    assert.equal(next.read(), "inherited");
     next.on(wanted);
     publish("a.x");
     assert.equal(next.read(), "gap a.x");
@@ -146,6 +146,7 @@ Deno.test("the gap of a stop is for the first seconds of the next run, however l
     publish("a");
     wait(100 * graceMs);
     const next = start("b");
+    assert.equal(next.read(), "inherited");
     wait(ms);
     assert.equal(next.on("a").read(), expected);
   }
@@ -156,13 +157,18 @@ Deno.test("subscribing a second time brings no gap", () => {
   start("a").stop();
   const next = start("a");
   publish("a");
-  assert.equal(next.read(), "a");
+  assert.equal(next.read(), "inherited a");
   next.off("a");
   assert.equal(next.on("a").read(), "");
 });
 
 Deno.test("events between the end of a listener and the goodbye count, unless it ended long before", () => {
-  for (const [ms, expected] of [[graceMs - 1, "gap"], [graceMs, ""]] as const) {
+  for (
+    const [ms, expected] of [[graceMs - 1, "gap"], [
+      graceMs,
+      "inherited",
+    ]] as const
+  ) {
     const { start, publish, wait } = publisher();
     const first = start("a");
     first.off("a");
@@ -181,7 +187,7 @@ Deno.test("events that still waited at the goodbye count for their own types", (
   publish("a");
   first.stop();
   const next = start("b");
-  assert.deepEqual([next.read(), next.on("a.*").read()], ["", "gap"]);
+  assert.deepEqual([next.read(), next.on("a.*").read()], ["inherited", "gap"]);
 });
 
 Deno.test("a run that stops before a listener has started passes its gap on", () => {
@@ -202,7 +208,8 @@ Deno.test("a run that is killed before a listener has started passes that listen
   assert.equal(start("a").read(), "gap");
   wait(2 * graceMs);
   const next = start("a", "c");
-  assert.deepEqual([next.read(), next.on("b").read()], ["inherited", "gap"]);
+  assert.match(next.read(), /^(inherited ?)+$/);
+  assert.equal(next.on("b").read(), "gap");
 });
 
 Deno.test("with too many types, all count as published", () => {

@@ -99,6 +99,13 @@ export class Departures {
     });
   }
 
+  /** Whether this run follows a goodbye, and has not yet subscribed. */
+  isReturning({ identity, stream }: Run): boolean {
+    const departure = this.#byIdentity.get(identity);
+    return departure !== undefined && departure.session !== stream.to &&
+      departure.next?.session !== stream.to;
+  }
+
   /** Returns whether the member must get a gap now. */
   subscribed({ identity, stream }: Run, subscription: string): boolean {
     const end = this.#ends.get(`${identity}\n${subscription}`);

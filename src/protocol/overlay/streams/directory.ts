@@ -335,8 +335,13 @@ export class Directory {
     const { sender, pages } = this.#host;
     const { link, identity, stream } = subscriber;
     const { subscriptions_max } = this.#host.settings();
+    const isReturning = this.#departures.isReturning(subscriber);
     for (const type of types) {
       if (this.#departures.subscribed(subscriber, type)) sender.addGap(stream);
+    }
+    // Even if it has missed nothing so far, its later listeners will.
+    if (isReturning && !stream.hasGap) {
+      sender.addInherited(stream, this.#host.nowMs());
     }
     const { published } = this.#departures;
     const keys = keysOf(subscriber);
