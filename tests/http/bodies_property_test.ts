@@ -200,3 +200,16 @@ function json(given: unknown): Uint8Array<ArrayBuffer> {
 function utf8(text: string): Uint8Array<ArrayBuffer> {
   return new TextEncoder().encode(text);
 }
+
+Deno.test("a body with the names of inherited properties is refused like any other", async () => {
+  await using world = await RestWorld.start();
+  await world.overlay();
+  for (const name of ["toString", "constructor"]) {
+    const { status, text } = await world.ask(
+      "PUT",
+      "/overlays/office/multicast",
+      { as: as.root, body: json({ [name]: { caller: null } }) },
+    );
+    assert.equal(status, 409, text);
+  }
+});

@@ -69,13 +69,19 @@ function fill(
     // A list of keys may have another order now.
     const before = Array.isArray(present)
       ? present.find((each) => each?.id === value?.id)
-      : (present as Fields | undefined)?.[name];
+      : ownField(present, name);
     const filled = fill(value, before, [...path, name], missing);
     return Object.is(filled, value) ? [] : [[name, filled] as const];
   });
   if (changed.length === 0) return given;
   const copy = Array.isArray(given) ? [...given] : { ...given };
   return Object.assign(copy, Object.fromEntries(changed));
+}
+
+/** Reading an inherited one can throw, as `toString.caller` does. */
+function ownField(value: unknown, name: string): unknown {
+  const fields: Fields = Object(value);
+  return Object.hasOwn(fields, name) ? fields[name] : undefined;
 }
 
 function findingAt(path: Path, problem: string): Finding {
