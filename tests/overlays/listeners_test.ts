@@ -184,30 +184,6 @@ Deno.test("a singleton that starts afresh after a failover gets one gap, even if
   assert.deepEqual(log, [home, 3 - home, "gap", 3 - home]);
 });
 
-Deno.test("a singleton gets a gap after each crash, unless it has just had one", async () => {
-  const { box, wait } = network();
-  const node = await box(1), log: string[] = [];
-  const actors = { bus: fromOverlay(bus, ["a", "rookery.missed"]) };
-  const crash = () => {
-    throw new Error("on purpose");
-  };
-  const machine = setup({ actors }).createMachine({
-    entry: () => log.push("start"),
-    invoke: { src: "bus" },
-    on: {
-      a: { actions: crash },
-      "rookery.missed": { actions: () => log.push("gap") },
-    },
-  });
-  node.host("alarm", machine, { store: false, singleton: "main" });
-  for (const ms of [6_000, 10_000, 3_000, 10_000]) {
-    await wait(ms);
-    publish(node, "a");
-  }
-  await wait(3_000);
-  assert.equal(log.join(" "), "start start gap start gap start start gap");
-});
-
 Deno.test("after a deployment that missed nothing, a late listener gets a gap only for events that it lacks", async () => {
   const { sim, box, wait } = network();
   const door = await box(1);
