@@ -140,8 +140,9 @@ const rounds: Record<string, Round> = {
   async tail(bus) {
     const { run } = bus.anyNew();
     run.loses = 1;
-    bus.publish(bus.anyNew(), bus.pick(newTypes), 750);
-    await bus.check(repairMs);
+    const { by } = bus.publish(bus.anyNew(), bus.pick(newTypes), 750);
+    // The timeout is two round trips, which may have been measured while the uplink was narrow.
+    await bus.check(repairMs + 2 * nodeOf(by).run.uplinkMsMax);
     run.loses = 0;
   },
 

@@ -36,6 +36,8 @@ export class Run {
   loses = 0;
   /** The speed of its uplink, whose queue holds 200 ms. */
   bitsPerMs = Infinity;
+  /** The longest time that a packet has spent on the uplink, in ms. */
+  uplinkMsMax = 0;
   /** The largest datagram that its path to other hosts carries. */
   pathBytesMax = Infinity;
   /** Called with the number of each event that it receives. */
@@ -147,6 +149,7 @@ export class Run {
         const queueMs = Math.max(0, this.#uplinkFreeAtMs - clock.nowMs());
         if (queueMs > 200) return;
         const delayMs = queueMs + 8 * bytes.length / this.bitsPerMs;
+        this.uplinkMsMax = Math.max(this.uplinkMsMax, delayMs);
         this.#uplinkFreeAtMs = clock.nowMs() + delayMs;
         clock.setTimeout(() => inner.send(bytes, to), delayMs);
       },
