@@ -11,7 +11,7 @@ import { fileURLToPath } from "node:url";
 import { startNode } from "rookery";
 import { SqliteStore } from "rookery/durable";
 import { assign, createMachine, fromCallback } from "xstate";
-import { TIMESTAMP_MS } from "../../src/ports/folder_watch.ts";
+import { FolderWatch, TIMESTAMP_MS } from "../../src/ports/folder_watch.ts";
 import { eventually } from "../support/eventually.ts";
 import { needsLinux } from "../support/system.ts";
 import { RunningProcess } from "../support/netns_process.ts";
@@ -287,4 +287,10 @@ test("a node that has read a corrupt page isn't ready, although its lease is on 
   await eventually(async () =>
     assert.deepEqual(await node.health().blockers, ["durable/store"])
   );
+});
+
+Deno.test("SQLite: a folder isn't watched without the permission of Deno", {
+  permissions: "none",
+}, () => {
+  assert.equal(FolderWatch.around(import.meta.filename!), undefined);
 });

@@ -168,13 +168,12 @@ Deno.test("three processes that save boards in PostgreSQL", {
         paused.process.kill("SIGSTOP");
         await sleep(15_000);
         // On a busy machine, the others take longer.
-        await eventually(() =>
-          assert.ok(
-            all.flatMap(({ events }) => events).some(({ type, node }: any) =>
-              type === "lease_revoked" && node === paused.node
-            ),
-          )
-        );
+        await eventually(() => {
+          const isRevoked = all.flatMap(({ events }) => events).some((
+            it: any,
+          ) => it.type === "lease_revoked" && it.node === paused.node);
+          return Promise.resolve(assert.ok(isRevoked));
+        });
         // These calls wait in the paused process, and reach its old copies before it hears from anyone.
         const queued = keys.map((key) => writers.write(paused, key, 30_000));
         await sleep(300);
