@@ -16,7 +16,7 @@ import { Run } from "./run.ts";
 scenario(
   "each listener gets its events or a gap",
   (seed) => new Trial(simulation({ seed })).play(),
-  { count: isFullRun ? 200 : 24, known: [4223317258] },
+  { count: isFullRun ? 200 : 24, known: [4223317258, 733552728] },
 );
 
 const kinds: Record<string, object> = {

@@ -240,6 +240,20 @@ Deno.test("a killed client of another node leaves its events, and no gap", () =>
   assert.equal(next.on("b").read(), "inherited a");
 });
 
+Deno.test("a client that was killed several times leaves its events to its latest run", () => {
+  for (const [earlier, between] of [["*", "b"], ["b", "a"]] as const) {
+    const { start, publish } = publisher();
+    const node = start();
+    node.client(earlier);
+    const killed = node.client("a");
+    publish("a");
+    node.client(between);
+    const latest = node.client("a");
+    killed.off("a");
+    assert.equal(latest.read(), "inherited a");
+  }
+});
+
 Deno.test("after a kill, a wildcard inherits the types that it matches", () => {
   const { start, publish } = publisher();
   start("a.x", "a.y", "b");

@@ -92,9 +92,7 @@ export class Directory {
   /** Whether a later session gets this type, which a replaced one's wildcard must then not collect too. */
   isTakenOver(subscriber: Subscriber, type: string): boolean {
     if (subscriber.replacedAtMs === undefined) return false;
-    const sessions = [...this.#byIdentity.get(subscriber.identity)!];
-    return sessions.slice(sessions.indexOf(subscriber) + 1)
-      .some(({ types }) => wants(types, type));
+    return this.#successors(subscriber).some(({ types }) => wants(types, type));
   }
 
   /** All subscribers with at least one type. */
@@ -225,6 +223,12 @@ export class Directory {
     for (const link of this.#links.values()) {
       if (nowMs - link.heardAtMs >= this.keepMs(link)) this.#forget(link);
     }
+  }
+
+  /** The later sessions of the same member, newest first. */
+  #successors(subscriber: Subscriber): Subscriber[] {
+    const sessions = [...this.#byIdentity.get(subscriber.identity)!];
+    return sessions.slice(sessions.indexOf(subscriber) + 1).reverse();
   }
 
   #staleMs(): number {
@@ -370,8 +374,9 @@ export class Directory {
     reason: DropReason,
   ): void {
     if (types.size === 0) return;
-    for (const heir of this.#byIdentity.get(subscriber.identity)!) {
-      if (heir === subscriber || heir.link.hasEnded) continue;
+    // The link of a killed client on another host lives on, so only the order shows which session runs.
+    for (const heir of this.#successors(subscriber)) {
+      if (heir.link.hasEnded) continue;
       this.#bequeath(subscriber, heir, types, heir.types);
     }
     // Of the goodbye of a client on another host, only this shows.
