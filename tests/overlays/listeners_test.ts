@@ -14,6 +14,7 @@ import { FirstSeconds } from "../../src/overlays/first_seconds.ts";
 import { subscriptionOf } from "../../src/protocol/overlay/patterns.ts";
 import { eventIds, hear } from "../../src/statecharts/heard.ts";
 import { countedId, seriesOf } from "../../src/wire/gossiperl/batch.ts";
+import { Run } from "./listeners_trial/run.ts";
 import { key, multicast } from "./worlds.ts";
 
 const bus = defineOverlay("bus");
@@ -225,4 +226,26 @@ Deno.test("a restored position skips older events of the latest 256 publishers",
     true,
   ]);
   assert(takes(next, 0, 16));
+});
+
+Deno.test("a killed client on another host gets the waiting events of a narrower subscription", async () => {
+  const { sim, box, wait } = network();
+  const door = await box(1);
+  await box(2);
+  async function start(type: string) {
+    const run = new Run(sim, "10.0.0.2");
+    const settings = { port: 6667, symmetric_key: key, member_name: "panel" };
+    const client = await sim.settle(connectOverlay(settings, run.world));
+    const got = listen(client, type);
+    await wait(3_000);
+    return { run, got };
+  }
+  (await start("*")).run.kill();
+  publish(door, "a.x", "b", "a.y");
+  await wait();
+  const { got } = await start("a.*");
+  publish(door, "a.x");
+  // The wider subscription ends meanwhile.
+  await wait(25_000);
+  assert.deepEqual(got, ["a.x", "a.y", "a.x"]);
 });

@@ -356,6 +356,7 @@ export class Directory {
       if (!earlier.link.hasEnded) continue;
       this.#bequeath(earlier, subscriber, earlier.types, types);
     }
+    if (subscriber.client) this.#narrow(subscriber, types);
     for (const type of types) {
       const count = link.isLocal ? pages.size : subscriber.types.size;
       if (count >= subscriptions_max) {
@@ -365,6 +366,23 @@ export class Directory {
       subscriber.types.add(type);
       this.#byType.add(type, subscriber);
       if (link.isLocal) pages.add(type, stream.to, link.name);
+    }
+  }
+
+  /**
+   * Gives a restarted client on another host the waiting events of a wider subscription. Its node ends that one only
+   * later, when the client would take these events for duplicates.
+   */
+  #narrow(heir: Subscriber, types: ReadonlySet<string>): void {
+    const others = [...this.#byIdentity.get(heir.identity)!]
+      .filter((other) => other !== heir && other.link === heir.link);
+    // The node ends a renewed subscription at once, so `#unsubscribe` moves its events.
+    const added = [...types]
+      .filter((type) => others.every((other) => !other.types.has(type)));
+    for (const other of others) {
+      if (!added.some((type) => wants(other.types, type))) continue;
+      const kept = [...other.types].filter((type) => !wants(types, type));
+      this.#bequeath(other, heir, new Set(kept), types);
     }
   }
 
