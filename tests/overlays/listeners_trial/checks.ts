@@ -71,8 +71,9 @@ export class Listener {
   /** Listens with a function, or with a named machine. */
   start(
     run: Run,
-    { isMachine, getsBacklog, mayMiss }: {
+    { isMachine, isWide, getsBacklog, mayMiss }: {
       isMachine: boolean;
+      isWide: boolean;
       getsBacklog: boolean;
       mayMiss(): boolean;
     },
@@ -85,9 +86,10 @@ export class Listener {
     const onEvent = (event: object) =>
       this.#check(event as Numbered, run, getsBacklog);
     if (!isMachine) {
-      return void bus.via(run.node ?? run.client!).on(this.list, onEvent, {
-        onMissed,
-      });
+      const list = isWide ? ["*"] : this.list;
+      return void bus.via(run.node ?? run.client!).on(list, (event) => {
+        if (!isWide || this.#wanted.includes(event.type)) onEvent(event);
+      }, { onMissed });
     }
     const actors = { bus: fromOverlay(bus, [...this.list, "rookery.missed"]) };
     run.node!.spawn(

@@ -19,6 +19,12 @@ scenario(
   { count: isFullRun ? 200 : 24, known: [4223317258, 733552728] },
 );
 
+scenario(
+  "each listener gets its events or a gap, although its runs subscribe differently",
+  (seed) => new Trial(simulation({ seed }), true).play(),
+  { count: 24, known: [5] },
+);
+
 const kinds: Record<string, object> = {
   memory: { store: false },
   saved: { store: { everyMs: 500 } },
@@ -57,7 +63,8 @@ class Trial {
   #isBroken = false;
   #isCalm = true;
 
-  constructor(readonly sim: Simulation) {
+  /** @param varies Whether some runs of a listener subscribe to `*`, and filter the events themselves. */
+  constructor(readonly sim: Simulation, readonly varies = false) {
     this.#plan = sim.random.fork("plan");
     this.#traffic = sim.random.fork("traffic");
     this.#isMulticast = this.#below(4) > 0;
@@ -110,7 +117,9 @@ class Trial {
   }
 
   async #round() {
-    const program = this.#pick([...this.#programs, ...this.#boxes]);
+    const clients = this.#programs.filter(({ isClient }) => isClient);
+    const more = this.varies ? [...clients, ...clients] : this.#boxes;
+    const program = this.#pick([...this.#programs, ...more]);
     const other = this.#pick(this.#programs), key = this.#pick(this.#keys);
     const isDouble = this.#below(4) === 0 && other !== program;
     if (this.#below(3) === 0 && key && key.name !== "memory") {
@@ -205,9 +214,10 @@ class Trial {
       const getsBacklog = afterMs === 0 && !this.#expires;
       const mayMiss = () =>
         !this.#isCalm && (!getsBacklog || program.hasLeft || hasLateOnes);
+      const isWide = this.varies && !isMachine && this.#below(2) === 0;
       const start = () =>
         run.isStopping ||
-        listener.start(run, { isMachine, getsBacklog, mayMiss });
+        listener.start(run, { isMachine, isWide, getsBacklog, mayMiss });
       if (afterMs === 0) start();
       else run.world.clock.setTimeout(start, afterMs);
     }
