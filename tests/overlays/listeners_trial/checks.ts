@@ -2,7 +2,7 @@
  * The listeners of the trial, and the rules that they check:
  *
  * - twice: No state of a key takes an event twice, and no durable key acts on one twice. Nor does a listener that stays on
- *   its box, except for the last moments before a kill.
+ *   its box, except for the last moments before a kill, and a client's short run between two kills and two wildcards.
  * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type.
  * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
  * - stale: They get nothing that was published while the program was stopped.
@@ -37,6 +37,7 @@ export const bus = defineOverlay<Numbered>("bus");
 
 interface Trial {
   readonly isLossy: boolean;
+  readonly varies: boolean;
   now(): number;
   must(holds: unknown, text: string): void;
 }
@@ -170,7 +171,9 @@ export class Listener {
     if (earlier) {
       const wasRecent =
         earlier.run.endedAtMs - earlier.atMs < (isLossy ? 1_000 : 50);
-      must(wasRecent && (earlier.run.wasKilled || isLossy), `twice: ${text}`);
+      const mayRepeat = wasRecent && (earlier.run.wasKilled || isLossy) ||
+        this.trial.varies && isBetweenKills(earlier.run, run);
+      must(mayRepeat, `twice: ${text}`);
     } else this.#last.set(lane, { n, gaps: this.#gaps, run });
     if (last && n > last.n + 1) {
       must(this.#gaps > last.gaps, `silent: ${text}`);
@@ -199,6 +202,12 @@ export class Listener {
     must(follows || gaps > (known?.gaps ?? 0), `silent: ${text}`);
     this.#last.set(lane, { n, gaps: this.#gaps, run });
   }
+}
+
+/** Whether a client's wildcard from before its `short` run may still have collected events for the `next` one. */
+function isBetweenKills(short: Run, next: Run): boolean {
+  return next.client !== undefined && short.followsKill && short.wasKilled &&
+    next.startedAtMs - short.startedAtMs < 20_000;
 }
 
 function taken({ lanes, gaps }: KeyState, { lane, n }: Numbered): KeyState {

@@ -15,6 +15,7 @@ export class Run {
   readonly startedAtMs: number;
   endedAtMs = Infinity;
   wasKilled = false;
+  readonly followsKill: boolean;
   isStopping = false;
   /** Resolves when its cable is back. */
   cut: Promise<void> | undefined;
@@ -26,6 +27,7 @@ export class Run {
   constructor(readonly sim: Simulation, readonly ip: string, before?: Run) {
     const host = sim.host(ip), { clock } = host;
     this.startedAtMs = sim.clock.nowMs();
+    this.followsKill = before?.wasKilled ?? false;
     this.leftAtMs = before?.isStopping ? before.endedAtMs : Infinity;
     this.stops = before ? before.stops + Number(before.isStopping) : 0;
     this.world = {
