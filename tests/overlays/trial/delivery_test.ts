@@ -7,7 +7,7 @@ import { playDelivery } from "./rounds.ts";
 scenario(
   "subscribers get each event once and in order, or learn of its loss",
   (seed) => playDelivery(seed),
-  { count: 96, known: [23, 28, 42, 154, 483, 2399672705] },
+  { count: 96, known: [23, 28, 42, 154, 483, 2399672705, 493686641] },
 );
 
 const releases = [

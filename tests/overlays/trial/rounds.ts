@@ -88,10 +88,12 @@ export async function playDelivery(
   const sentBy = countPackets(bus);
   await bus.wait(4_000);
   for (const node of bus.nodes) {
+    // In both rounds, each other node may probe an unnamed node's killed run, which the running one answers.
+    const probes = bus.isMulticast || node.isNamed ? 0 : bus.nodes.length - 1;
     bus.budget(
       `idle packets of ${node.name}`,
       sentBy(node),
-      2 * bus.gossip(4_000),
+      2 * bus.gossip(4_000) + 2 * probes,
     );
   }
   const hadEnds = bus.sent.some(({ run }) => !run.isRunning);
