@@ -43,6 +43,11 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
     stderr: "piped",
   }).spawn();
   const socket = new WebSocket(`${await addressIn(process.stderr)}/session`);
+  // Firefox would block on a full pipe. Its child processes can keep the pipe open after it has ended.
+  const overdue = new AbortController();
+  const drained = process.stderr.pipeTo(new WritableStream(), {
+    signal: overdue.signal,
+  });
   await new Promise((resolve) => socket.onopen = resolve);
 
   const waiting = new Map<number, (answer: Answer) => void>();
@@ -98,28 +103,26 @@ export async function openFirefox(address: string): Promise<FirefoxPage> {
     },
     async [Symbol.asyncDispose]() {
       const closed = new Promise((resolve) => socket.onclose = resolve);
-      const limit = setTimeout(() => process.kill("SIGKILL"), answerMsMax);
+      const limit = setTimeout(() => {
+        overdue.abort(new Error("Firefox or one of its processes didn't end"));
+        process.kill("SIGKILL");
+      }, answerMsMax);
       await send("browser.close", {}).catch(() => {});
-      await Promise.all([closed, process.status]);
+      await Promise.all([closed, process.status, drained]);
       clearTimeout(limit);
       await Deno.remove(profile, { recursive: true });
     },
   };
 }
 
-/** The address that Firefox prints. Reads on afterwards, so that Firefox never waits. */
+/** The address that Firefox prints. Leaves the rest of the output unread. */
 async function addressIn(output: ReadableStream<Uint8Array>): Promise<string> {
-  const reader = output.pipeThrough(new TextDecoderStream()).getReader();
+  const decoder = new TextDecoder();
   let text = "";
-  for (;;) {
-    const { done, value } = await reader.read();
-    assert(!done, `Firefox ended: ${text}`);
-    text += value;
+  for await (const bytes of output.values({ preventCancel: true })) {
+    text += decoder.decode(bytes, { stream: true });
     const address = /ws:\/\/127\.0\.0\.1:\d+/.exec(text)?.[0];
-    if (!address) continue;
-    void (async () => {
-      while (!(await reader.read()).done);
-    })();
-    return address;
+    if (address) return address;
   }
+  assert.fail(`Firefox ended: ${text}`);
 }
