@@ -12,9 +12,7 @@ import {
   type StateValue,
   type Step,
 } from "../../watch/frame.ts";
-
-/** Steps within one millisecond get times of their own, this far apart in ms, so that the page can go to each. */
-const stepMs = 0.001;
+import { stepMs, withRestartsPlaced } from "./restart_times.ts";
 
 /** Entries of each list that are kept, so that reading 1,000 events per second stays fast. */
 export const entriesMax = 5_000;
@@ -79,7 +77,12 @@ export class HistoryReader {
     this.#append("steps", fresh);
     this.#append("crashes", this.#own(crashes));
     if (fresh.length > 0) this.#spreadTimes(isLater ? fresh.length : Infinity);
-    if (crashes.length > 0 || fresh.some(({ crash }) => crash !== undefined)) {
+    const times = this.#timesToOrder([...fresh, ...crashes, ...restarts]);
+    this.history = times.reduce(withRestartsPlaced, this.history);
+    if (
+      times.length > 0 || crashes.length > 0 ||
+      fresh.some(({ crash }) => crash !== undefined)
+    ) {
       this.#alignCrashes();
     }
   }
@@ -126,12 +129,23 @@ export class HistoryReader {
     this.history = { ...this.history, steps };
   }
 
+  /** The milliseconds of these entries in which the actor crashed or restarted. */
+  #timesToOrder(
+    entries: readonly (Step | CrashReport | Restart)[],
+  ): readonly number[] {
+    const { crashes, restarts } = this.history;
+    const all = new Set(
+      [...crashes, ...restarts].map(({ atMs }) => Math.floor(atMs)),
+    );
+    const times = new Set(entries.map(({ atMs }) => atMs));
+    return [...times].filter((ms) => all.has(ms));
+  }
+
   /** Gives crashes the times of their steps. */
   #alignCrashes(): void {
+    const steps = new Map(this.history.steps.map((step) => [step.crash, step]));
     const crashes = this.history.crashes.map((crash) => {
-      const step = this.history.steps.findLast((one) =>
-        one.crash === crash.sequence
-      );
+      const step = steps.get(crash.sequence);
       return step ? { ...crash, atMs: step.atMs } : crash;
     });
     this.history = { ...this.history, crashes };
