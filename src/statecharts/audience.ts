@@ -24,7 +24,7 @@ type Later = (effect: () => void) => void;
 
 export class Audience {
   /** By the number of an actor. Each set has one observer in the latest family. */
-  readonly #listeners = new Map<number, Set<Listener>>();
+  #listeners: Map<number, Set<Listener>> | undefined;
   #family: Family | undefined;
   #later!: Later;
 
@@ -39,6 +39,7 @@ export class Audience {
     }
     const system = former.members.get(0)?.system;
     if (system) system.get = (id) => this.#family!.root.system.get(id);
+    if (!this.#listeners) return;
     for (const number of this.#listeners.keys()) {
       const ref = family.members.get(number);
       if (ref) this.#observe(ref);
@@ -55,6 +56,7 @@ export class Audience {
   add(given: Ref, listener: Listener): Subscription | undefined {
     const ref = this.current(given), number = numberOf(ref);
     if (!isRunning(ref)) return undefined;
+    this.#listeners ??= new Map();
     if (!this.#listeners.has(number)) {
       this.#listeners.set(number, new Set());
       this.#observe(ref);
@@ -72,7 +74,7 @@ export class Audience {
     const later = this.#later;
     const end = (notify: (listener: Listener) => void): void => {
       this.#notify(ref, later, notify);
-      later(() => this.#listeners.delete(numberOf(ref)));
+      later(() => this.#listeners?.delete(numberOf(ref)));
     };
     const observer: Required<Observer<Snapshot>> = {
       next: (snapshot) => this.#notify(ref, later, (it) => it.next?.(snapshot)),
@@ -88,7 +90,7 @@ export class Audience {
   }
 
   #notify(ref: Ref, later: Later, notify: (listener: Listener) => void): void {
-    const listeners = this.#listeners.get(numberOf(ref));
+    const listeners = this.#listeners?.get(numberOf(ref));
     for (const listener of [...listeners ?? []]) {
       later(() => listeners!.has(listener) && notify(listener));
     }

@@ -5,29 +5,33 @@
  */
 import type { Letter } from "../../ports/coordination.ts";
 import { partsOf } from "../format/message.ts";
-import { addOutgoing, type Bookkeeping } from "../format/record.ts";
+import {
+  addOutgoing,
+  type Bookkeeping,
+  leaseSender,
+} from "../format/record.ts";
 import { encodeInboxEvent, type Origin } from "../format/inbox_event.ts";
 import { isChildId, rootAbove } from "../format/relatives.ts";
 
 /** Events for inboxes in one append, and their characters. They make one transaction. */
 const LETTERS_MAX = 100_000, LENGTH_MAX = 32_000_000;
 
+interface OutgoingsHost {
+  /** Whether the actors of a type are in the same store; undefined if that has no inboxes. */
+  readonly sharesStore?: ((type: string) => boolean) | undefined;
+  /** Part of the sender's name for other stores. */
+  lease?(): string;
+}
+
 export class Outgoings {
-  readonly #sharesStore: ((type: string) => boolean) | undefined;
-  readonly #name: () => string;
+  readonly #from: string;
+  readonly #host: OutgoingsHost;
   #letters: Letter[] | undefined;
   #length = 0;
 
-  /**
-   * @param sharesStore Whether the actors of a type are in the same store; undefined if that has no inboxes.
-   * @param name Returns the sender's name for other stores.
-   */
-  constructor(
-    sharesStore: ((type: string) => boolean) | undefined,
-    name: () => string,
-  ) {
-    this.#name = name;
-    this.#sharesStore = sharesStore;
+  constructor(from: string, host: OutgoingsHost) {
+    this.#from = from;
+    this.#host = host;
   }
 
   /**
@@ -47,11 +51,14 @@ export class Outgoings {
     const root = rootAbove(bookkeeping);
     const incarnation = root?.id === to ? root.incarnation : undefined;
     if (!this.#usesInbox(bookkeeping, partsOf(to)[0])) {
-      const isForeign = this.#sharesStore?.(partsOf(to)[0]) === false;
+      const isForeign = this.#host.sharesStore?.(partsOf(to)[0]) === false;
       const n = bookkeeping.lastSent + 1;
       return addOutgoing(bookkeeping, to, event, {
         ...(incarnation !== undefined && { incarnation }),
-        ...(isForeign && { sentAs: { from: this.#name(), n } }),
+        ...(isForeign &&
+          {
+            sentAs: { from: leaseSender(this.#from, this.#host.lease!()), n },
+          }),
       });
     }
     const body = encodeInboxEvent(origin, event, incarnation);
@@ -73,13 +80,13 @@ export class Outgoings {
 
   /** Decides whether events for the actors of a type go to their inboxes. */
   #usesInbox(bookkeeping: Bookkeeping, type: string): boolean {
-    if (!this.#sharesStore) return false;
+    if (!this.#host.sharesStore) return false;
     if (bookkeeping.inboxTypes?.includes(type)) return true;
     // Signals always go through the outbox, and are no reason for events to do without an inbox.
     const wouldOvertake = bookkeeping.outbox.some(({ to, signal }) =>
       !signal && to.startsWith(`${type}/`)
     );
-    if (wouldOvertake || !this.#sharesStore(type)) return false;
+    if (wouldOvertake || !this.#host.sharesStore(type)) return false;
     bookkeeping.inboxTypes = [...bookkeeping.inboxTypes ?? [], type];
     return true;
   }

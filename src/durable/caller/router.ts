@@ -7,8 +7,8 @@ import {
   type Batch,
   type Message,
   type Outcome,
-  partsOf,
   type Reply,
+  typeNameOf,
 } from "../format/message.ts";
 import { NO_SENDER } from "../format/codes.ts";
 import type { Lease } from "../cluster/lease.ts";
@@ -60,7 +60,7 @@ export class Router {
 
   /** Where messages for an actor go first; undefined if nothing hosts its type. That process knows of a holder. */
   entryOf(id: string): Address | undefined {
-    const [type] = partsOf(id);
+    const type = typeNameOf(id);
     const links = this.#links;
     return ownerOf(id, this.#onThisStore(type, links.takersOf(type))) ??
       this.#local()?.lease.ownerOf(id, type) ??
