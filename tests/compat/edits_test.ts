@@ -8,6 +8,7 @@ import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
 import { isFullRun } from "../support/sim_scenario.ts";
 import {
+  eighthRelease,
   needsRelease,
   released,
   seventhRelease,
@@ -20,7 +21,9 @@ const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
   "old",
 ], ["new", "batches", "old"]] as const;
 
-const cases = [sixthRelease, seventhRelease, released].flatMap((release) =>
+const cases = [sixthRelease, seventhRelease, eighthRelease, released].flatMap((
+  release,
+) =>
   mixes.slice(release !== sixthRelease && !isFullRun ? -1 : 0).map((mix) =>
     [release, ...mix] as const
   )

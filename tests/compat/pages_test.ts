@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
 import {
+  eighthRelease,
   fifthRelease,
   needsRelease,
   released,
@@ -22,7 +23,7 @@ import {
 } from "./pages.ts";
 
 const releases = await Promise.all(
-  [fifthRelease, sixthRelease, seventhRelease, released].map(
+  [fifthRelease, sixthRelease, seventhRelease, eighthRelease, released].map(
     async (release) => {
       const ignore = needsRelease(release);
       return {

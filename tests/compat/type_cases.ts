@@ -1,5 +1,5 @@
 /**
- * Programs that must pass the type check: the released examples, and assignments between the types of the three latest
+ * Programs that must pass the type check: the released examples, and assignments between the types of the four latest
  * releases and today's.
  *
  * @module
@@ -7,6 +7,7 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import {
   checkOutRelease,
+  eighthRelease,
   needsRelease,
   released,
   seventhRelease,
@@ -17,7 +18,9 @@ import { fileOf, writePrograms } from "./releases.ts";
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
-  for (const release of [sixthRelease, seventhRelease, released]) {
+  for (
+    const release of [sixthRelease, seventhRelease, eighthRelease, released]
+  ) {
     if (needsRelease(release)) continue;
     const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;
     checkOutRelease(root, release);
