@@ -377,3 +377,8 @@ Deno.test(
     await restaurant.waitFor(/^Printed tea for table 4$/);
   },
 );
+
+Deno.test("the town of ae44b8c5 works", { ignore }, async () => {
+  await using host = await loneHost();
+  await run(host, "ae44b8c5/examples/first/town.ts").waitFor(/^hello from /);
+});
