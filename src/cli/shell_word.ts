@@ -4,6 +4,7 @@
  * @module
  */
 import process from "node:process";
+import { posixWord } from "../protocol/posix_word.ts";
 import { printable } from "../protocol/reason.ts";
 
 /** One word that the shell reads as `text`. */
@@ -34,19 +35,4 @@ function cmdWord(text: string): string {
     // The program takes backslashes before a quote for escapes.
     return `"${part.replace(/\\+(?="|$)/g, "$&$&").replaceAll('"', '""')}"`;
   }).join("^%");
-}
-
-/** Control characters need `$'…'`, which bash and zsh have. */
-function posixWord(text: string): string {
-  if (/^[\w@%+:,./-]+$/.test(text)) return text;
-  if (printable(text) === text) return `'${text.replaceAll("'", "'\\''")}'`;
-  const escaped = Array.from(text, (char) => {
-    if (printable(char) === char && !"'\\!".includes(char)) return char;
-    // Bytes, since the meaning of \u depends on the locale.
-    return Array.from(
-      new TextEncoder().encode(char),
-      (byte) => `\\x${byte.toString(16).padStart(2, "0")}`,
-    ).join("");
-  });
-  return `$'${escaped.join("")}'`;
 }

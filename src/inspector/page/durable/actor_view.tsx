@@ -19,6 +19,7 @@ import { agoText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
 import { isTroubled, Key, WaitsFor } from "./durable_row.tsx";
 import { Pages } from "./pages.tsx";
+import { Refused } from "./refused.tsx";
 import { Relatives } from "./relatives.tsx";
 import { StepList } from "./step_list.tsx";
 import { storedActorOf } from "./stored_actor.ts";
@@ -97,6 +98,7 @@ export function ActorView({ id }: { readonly id: string }): JSX.Element {
           <WaitsFor actor={actor.value} />
         </p>
       )}
+      <Refused type={type} actor={id} />
       <Relatives {...actor.value} />
       {actor.value && hasSteps(actor.value) &&
         <StepList actor={actor.value} onChange={update} />}

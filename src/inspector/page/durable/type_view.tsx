@@ -14,6 +14,7 @@ import { idText } from "./ids.ts";
 import { TypeChart } from "./type_chart.tsx";
 import { durableTypes, loadTypes, totalsOf } from "./type_state.ts";
 import { pilesOf } from "./piles.ts";
+import { Refused } from "./refused.tsx";
 import { RetryAll } from "./retry_all.tsx";
 import { useUpdates } from "./updates.ts";
 import { Top } from "../keyed/top_keys.tsx";
@@ -130,6 +131,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
           }}
         />
       </header>
+      <Refused type={name} />
       <TypeChart
         type={type}
         oldest={oldest.value}
