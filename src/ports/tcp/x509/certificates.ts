@@ -1,0 +1,51 @@
+/**
+ * Reads certificates, and finds out which one has signed which.
+ *
+ * @module
+ */
+import { verify, X509Certificate } from "node:crypto";
+import { attempt, certificatesOf } from "../tls.ts";
+import { partsOf } from "./der.ts";
+import { verifyP521, verifyRsa } from "./large_keys.ts";
+
+const hashes: readonly string[] = [
+  "sha256",
+  "sha384",
+  "sha512",
+  "sha224",
+  "sha3-256",
+  "sha3-384",
+  "sha3-512",
+];
+
+/** Of the keys that sign certificates, only those of RSA are a sequence, which begins with this tag. */
+const sequenceTag = 0x30;
+
+/** Takes a text in PEM, or certificates in DER. Leaves out those that can't be read. */
+export function readCertificates(
+  given: string | readonly Uint8Array[],
+): readonly X509Certificate[] {
+  const all = typeof given === "string" ? certificatesOf(given) : given;
+  return all.flatMap((one) => attempt(() => new X509Certificate(one)) ?? []);
+}
+
+export function hasSigned(by: X509Certificate, one: X509Certificate): boolean {
+  if (attempt(() => by.subject) !== attempt(() => one.issuer)) return false;
+  // On Deno, `one.verify` knows only the commonest algorithms, and fails or throws for others.
+  return attempt(() => one.verify(by.publicKey)) || hasRareSignature(by, one);
+}
+
+function hasRareSignature(by: X509Certificate, one: X509Certificate): boolean {
+  const signed = partsOf(one.raw), { key: bytes } = partsOf(by.raw);
+  const key = attempt(() => by.publicKey);
+  const isRsa = key
+    ? key.asymmetricKeyType === "rsa"
+    : bytes[0] === sequenceTag;
+  if (isRsa && verifyRsa(bytes, signed)) return true;
+  if (!key) return false;
+  const isVerified = hashes.some((hash) =>
+    attempt(() => verify(hash, signed.body, key, signed.signature))
+  );
+  const isP521 = key.asymmetricKeyDetails?.namedCurve === "secp521r1";
+  return isVerified || isP521 && verifyP521(bytes, signed);
+}

@@ -1,0 +1,64 @@
+/**
+ * Reads the parts of a certificate that node:crypto doesn't show (RFC 5280, section 4.1).
+ *
+ * @module
+ */
+
+/** The tag of a certificate's version, which version 1 leaves out. */
+const versionTag = 0xa0;
+
+export interface CertificateParts {
+  readonly isVersion1: boolean;
+  /** The bytes that the issuer has signed. */
+  readonly body: Uint8Array;
+  readonly signature: Uint8Array;
+  /** The public key, without its algorithm. */
+  readonly key: Uint8Array;
+}
+
+/** Takes only a certificate that node:crypto has parsed. */
+export function partsOf(certificate: Uint8Array): CertificateParts {
+  const [body, _algorithm, signature] = elementsOf(certificate);
+  const fields = elementsOf(body!);
+  const isVersion1 = fields[0]![0] !== versionTag;
+  const [, key] = elementsOf(fields[isVersion1 ? 5 : 6]!);
+  // A bit string begins with the number of its unused bits.
+  return {
+    isVersion1,
+    body: body!,
+    signature: contentOf(signature!).subarray(1),
+    key: contentOf(key!).subarray(1),
+  };
+}
+
+/** The contents of the values in a sequence. */
+export function contentsOf(sequence: Uint8Array): readonly Uint8Array[] {
+  return elementsOf(sequence).map(contentOf);
+}
+
+function elementsOf(sequence: Uint8Array): readonly Uint8Array[] {
+  const elements: Uint8Array[] = [];
+  for (let rest = contentOf(sequence); rest.length > 0;) {
+    const { end } = spanOf(rest);
+    elements.push(rest.subarray(0, end));
+    rest = rest.subarray(end);
+  }
+  return elements;
+}
+
+function contentOf(value: Uint8Array): Uint8Array {
+  const { start, end } = spanOf(value);
+  return value.subarray(start, end);
+}
+
+/** Where the content of the first value is. */
+function spanOf(der: Uint8Array): { start: number; end: number } {
+  const first = der[1] ?? 0;
+  if (first < 0x80) return { start: 2, end: 2 + first };
+  const start = 2 + first - 0x80;
+  const length = der.subarray(2, start).reduce(
+    (sum, byte) => sum * 256 + byte,
+    0,
+  );
+  return { start, end: start + length };
+}

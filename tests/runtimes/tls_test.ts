@@ -1,0 +1,170 @@
+/**
+ * Each TLS client gets the same chains on each runtime. Only servers with a good one receive any data.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { once } from "node:events";
+import { type AddressInfo, createServer, type Socket } from "node:net";
+import { createServer as createTlsServer } from "node:tls";
+import { fileURLToPath } from "node:url";
+import { issue } from "../support/certificates.ts";
+import { needs, whereIs } from "../support/needs.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { bundle } from "./bundle.ts";
+import { chains, type Row } from "./tls_chains.ts";
+import type { Dial } from "./tls_clients.ts";
+
+const clients: readonly Dial["client"][] = [
+  "distribution",
+  "postgres",
+  "kubernetes",
+];
+
+/** To save time, these get only the chains that `forVariants` matches, except in a full run. */
+const variants: readonly Dial["client"][] = [
+  "postgres with any name",
+  "kubernetes without ca",
+  "command without ca",
+];
+
+const forVariants = /^(direct|other host|other authority)/;
+
+Deno.test({
+  name:
+    "TLS clients send data only to servers that a trusted authority has signed",
+  ignore: needs("openssl", "faketime", "node22", "bun"),
+}, async (t) => {
+  await using bundles = await bundle(["tests/runtimes/tls_clients.ts"]);
+  using servers = new DisposableStack();
+  const heard = new Set<string>(), dials: (Dial & { row: Row })[] = [];
+  for (const [at, row] of chains().entries()) {
+    const caFile = `${bundles.folder}/${at}.pem`;
+    await Deno.writeTextFile(caFile, row.ca);
+    const isForAll = isFullRun || forVariants.test(row.name);
+    for (const client of isForAll ? [...clients, ...variants] : clients) {
+      const name = `${client}: ${row.name}`;
+      const port = await listen(
+        servers,
+        serverFor(row, client, () => heard.add(name)),
+      );
+      dials.push({ name, client, port, caFile, row });
+    }
+  }
+  const file = `${bundles.folder}/dials.json`;
+  const epmdPort = await listen(servers, epmd);
+  await Deno.writeTextFile(
+    file,
+    JSON.stringify({ own: issue(), dials, epmdPort }),
+  );
+  const source = fileURLToPath(import.meta.resolve("./tls_clients.ts"));
+  const bundled = `${bundles.folder}/tests/runtimes/tls_clients.js`;
+  const commands = {
+    deno: [
+      Deno.execPath(),
+      "run",
+      "--no-check",
+      "--allow-net",
+      `--allow-read=${bundles.folder}`,
+      source,
+    ],
+    node22: [whereIs("node22")!, bundled],
+    bun: [whereIs("bun")!, "--no-install", bundled],
+  };
+  for (const [runtime, [program, ...args]] of Object.entries(commands)) {
+    await t.step(runtime, async () => {
+      heard.clear();
+      const { success, stdout, stderr } = await new Deno.Command(program!, {
+        args: [...args, file],
+      }).output();
+      assert(success, new TextDecoder().decode(stderr));
+      const wrong = dials.filter(({ name, row, client }) =>
+        !row.except?.includes(runtime) &&
+        heard.has(name) !== isTrusted(row, client)
+      );
+      assert.deepEqual(wrong.map(({ name }) => name), []);
+      const warned: Record<string, string[]> = JSON.parse(
+        new TextDecoder().decode(stdout),
+      );
+      // A node warns once for each host, and a store only when it opens.
+      const unverified = [
+        "distribution: version 1",
+        "kubernetes: version 1",
+        "kubernetes: version 1 behind an intermediate",
+      ];
+      assert.deepEqual(
+        Object.keys(warned),
+        runtime === "deno" ? unverified : [],
+      );
+      for (const warning of Object.values(warned).flat()) {
+        assert.match(warning, /version 1.*subjectAltName.*use Node/);
+      }
+    });
+  }
+});
+
+function isTrusted({ name, isGood }: Row, client: Dial["client"]): boolean {
+  if (client.endsWith("without ca")) return false;
+  return isGood || name === "other host" && client.endsWith("any name");
+}
+
+/** Handles connections with the row's chain, and closes them when data arrives. One client gets TLS 1.2. */
+function serverFor(
+  { server }: Row,
+  client: Dial["client"],
+  onData: () => void,
+): (socket: Socket) => void {
+  const maxVersion = client.endsWith("any name") ? "TLSv1.2" : "TLSv1.3";
+  const tls = createTlsServer({ ...server, maxVersion }, (socket) => {
+    socket.on("error", () => socket.destroy()).once("data", () => {
+      onData();
+      socket.destroy();
+    });
+  });
+  if (!client.startsWith("postgres")) {
+    return (socket) => tls.emit("connection", socket);
+  }
+  return (socket) =>
+    socket.once("data", () => {
+      socket.write("S");
+      tls.emit("connection", socket);
+    });
+}
+
+/** Accepts each registration. The port of any other node is its name. */
+function epmd(socket: Socket): void {
+  socket.once("data", (request: Uint8Array) => {
+    if (request[2] === 120) {
+      return socket.write(Uint8Array.of(118, 0, 0, 0, 0, 9));
+    }
+    const name = request.subarray(3), port = Number(String(name));
+    const versions = [77, 0, 0, 6, 0, 6];
+    socket.end(
+      Uint8Array.of(
+        119,
+        0,
+        port >> 8,
+        port,
+        ...versions,
+        0,
+        name.length,
+        ...name,
+        0,
+        0,
+      ),
+    );
+  });
+}
+
+async function listen(
+  servers: DisposableStack,
+  accept: (socket: Socket) => void,
+): Promise<number> {
+  const server = createServer(
+    { noDelay: true },
+    (socket) => accept(socket.on("error", () => socket.destroy())),
+  );
+  servers.defer(() => server.close());
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  return (server.address() as AddressInfo).port;
+}
