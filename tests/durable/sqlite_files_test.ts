@@ -203,10 +203,29 @@ test("two stores of a process fail until both have left the deleted log", async 
   scene.assertNothingLost();
 });
 
-test("a store whose files are deleted fails, and creates no empty ones", async (scene) => {
-  for (const suffix of ["", "-wal", "-shm"]) fs.rmSync(scene.file + suffix);
+for (const kept of [[], ["a.db-wal"], ["a.db-shm", "a.db-wal"]]) {
+  test(`a store whose files are deleted except [${kept}] fails, and creates no empty ones`, async (scene) => {
+    for (const name of fs.readdirSync(scene.folder)) {
+      if (!kept.includes(name)) fs.rmSync(`${scene.folder}/${name}`);
+    }
+    await assert.rejects(scene.write(), /deleted or replaced while in use/);
+    assert.deepEqual(fs.readdirSync(scene.folder).sort(), kept);
+  });
+}
+
+test("a store whose file is replaced fails, and leaves the new one alone", async (scene) => {
+  fs.writeFileSync(`${scene.folder}/backup`, "backup");
+  fs.renameSync(`${scene.folder}/backup`, scene.file);
   await assert.rejects(scene.write(), /deleted or replaced while in use/);
-  assert.deepEqual(fs.readdirSync(scene.folder), []);
+  await scene.store[Symbol.asyncDispose]();
+  assert.equal(fs.readFileSync(scene.file, "utf8"), "backup");
+});
+
+test("a store whose folder is renamed goes on", async (scene) => {
+  fs.renameSync(scene.folder, `${scene.folder}-old`);
+  await scene.write()
+    .finally(() => fs.renameSync(`${scene.folder}-old`, scene.folder));
+  scene.assertNothingLost();
 });
 
 test("a node whose files are deleted stops without waiting for its store", async ({ file, store }) => {
@@ -234,6 +253,26 @@ test("a node whose files are deleted stops without waiting for its store", async
   assert(performance.now() - sinceMs < drain_ms / 2);
   assert.match(`${lost}`, /^saved/);
 });
+
+for (const type of ["durable", "saved"]) {
+  test(`a node whose file is deleted reports an event for a ${type} actor as dropped, and stops without waiting for it`, async ({ file, store }) => {
+    const drops: string[] = [];
+    const node = await startNode(
+      { topologies: {}, drain_ms: 60_000, durable: { store } },
+      undefined,
+      (event) => event.type === "message_dropped" && drops.push(event.reason),
+    );
+    const room = createMachine({ on: { add: { actions: () => {} } } });
+    node.host("durable", room);
+    node.host("saved", room, { store: { everyMs: 60_000 } });
+    await node.actor(type, "1").ask({ type: "add" }, { timeoutMs: 60_000 });
+    fs.rmSync(file);
+    node.actor(type, "2").send({ type: "add" });
+    await node.stop();
+    // With a wait, the event's own time limit would come first.
+    assert.deepEqual(drops, ["closed"]);
+  });
+}
 
 test("a node warns when its store has reopened the file", async (scene) => {
   await using node = await startNode({

@@ -17,6 +17,8 @@ export class StoreHealth {
   readonly #listeners = new Set<() => void>();
   /** Whether anything has succeeded or failed yet. */
   isKnown = false;
+  /** Whether it will never work again. */
+  isGone = false;
 
   get isFailing(): boolean {
     return this.#errors.size > 0;
@@ -38,7 +40,9 @@ export class StoreHealth {
 
   failed(use: Use, error: unknown): void {
     this.#change(() => this.#errors.set(use, error));
-    if (Object(error).cause?.code === STORE_GONE) this.#gone.resolve();
+    if (Object(error).cause?.code !== STORE_GONE) return;
+    this.isGone = true;
+    this.#gone.resolve();
   }
 
   /** Waits for the last writes of a node, unless they can't succeed. Tests often delete the store before they stop it. */
