@@ -135,6 +135,29 @@ Deno.test("durable counts and history show what happened", async () => {
   ]);
 });
 
+Deno.test("durable why explains a pause after crashes, and retry ends it", async () => {
+  const world = new World();
+  await world.settle(
+    world.start("a", [order]).ask("order/1", { type: "NOTE" }),
+  );
+  const record = JSON.parse((await world.store.load("order/1"))!.state);
+  const dueAtMs = Date.now() + 300_000;
+  record.bookkeeping.recoveries = { count: 15, blame: 0, resumeAtMs: dueAtMs };
+  const paused = { state: JSON.stringify(record), dueAtMs };
+  await world.store.append(
+    ["order/2", "order/3", "cart/1"].map((id) => appendOf(id, paused)),
+  );
+  await using store = await fileOf(world);
+  const why = async () => (await store.run("why", "order/2")).out.join(" ");
+  assert.match(await why(), /Pauses its work .* died\s+15\s+times/);
+  assert.deepEqual((await store.run("retry", "order/2")).out, [
+    "1 of 1 actors",
+  ]);
+  assert.doesNotMatch(await why(), /Pauses/);
+  const all = await store.run("retry", "--all", "order", "--json");
+  assert.deepEqual([all.code, all.out], [0, ['["order/3"]']]);
+});
+
 Deno.test("durable retry lets parked actors continue, and delete deletes those that aren't too busy", async () => {
   await using store = await storeFile();
   const one = await store.run("retry", "order/10", "order/11");

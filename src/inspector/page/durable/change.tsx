@@ -23,6 +23,8 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   if (!about.value?.viewer.may.restart || link.value !== "live") return null;
   const { id, status, waiting } = actor;
   if (waiting?.for === "store") return null;
+  const canRetry = status === "parked" || waiting?.for === "retry" ||
+    waiting?.crashes !== undefined;
   const change = async (what: "retry" | "delete") => {
     isAsking.value = false;
     const done = await askForDurable(node.peek(), { what, id });
@@ -33,7 +35,7 @@ export function Changes({ actor, onChange }: ChangeProps): JSX.Element | null {
   };
   return (
     <>
-      {(status === "parked" || waiting?.for === "retry") && (
+      {canRetry && (
         <button
           type="button"
           aria-label={`Retry now: ${id}`}
