@@ -135,10 +135,15 @@ Deno.test("work that never ends is cut off after 5 s, or at once if nobody advan
 Deno.test("drain_ms sets the limit on the real clock", async () => {
   for (const [drain_ms, expected] of [[0, "failed"], [60_000, 7]] as const) {
     const node = await startNode({ topologies: {}, drain_ms });
-    const late = new Promise((resolve) => setTimeout(resolve, 100, 7));
-    const answer = node.spawn("slow", worker(() => late)).ask({ type: "work" })
+    const work = Promise.withResolvers<number>();
+    const answer = node.spawn("slow", worker(() => work.promise)).ask({
+      type: "work",
+    }, { timeoutMs: 60_000 })
       .catch(() => "failed");
-    await Promise.all([node.stop(), late]);
+    const stopped = node.stop();
+    if (drain_ms === 0) await stopped;
+    setTimeout(work.resolve, 100, 7);
+    await Promise.all([stopped, work.promise]);
     assert.equal(await answer, expected);
   }
 });

@@ -24,10 +24,13 @@ Deno.test("a request with a signal gets its reply, unless the signal aborts firs
   });
   const actor = node.spawn("counter", counter);
   const { signal } = new AbortController();
-  const options = { signal, timeoutMs: 1_000 };
+  const options = { signal, timeoutMs: 60_000 };
   assert.equal(await actor.ask({ type: "get" }, options), 0);
   const asking = node.actor("jobs")
-    .ask({ type: "square", n: 1 }, { signal: AbortSignal.timeout(1) });
+    .ask({ type: "square", n: 1 }, {
+      signal: AbortSignal.timeout(1),
+      timeoutMs: 60_000,
+    });
   await assert.rejects(asking, { name: "TimeoutError" });
 });
 

@@ -380,12 +380,14 @@ Deno.test("any number works as a delay, on the real clock too", async () => {
   const soon = [NaN, -1, -Infinity, 0.5],
     never = [2 ** 31, Number.MAX_SAFE_INTEGER, Infinity];
   for (const ms of [...soon, ...never]) {
+    // A busy host may fire two short timers in either order, so only one of them is short.
+    const other = soon.includes(ms) ? 60_000 : 20;
     const actor = node.spawn(
       "timer",
-      setup({ delays: { odd: () => ms } }).createMachine({
+      setup({ delays: { odd: () => ms, other } }).createMachine({
         initial: "a",
         states: {
-          a: { after: { odd: "fired", 20: "other" } },
+          a: { after: { odd: "fired", other: "other" } },
           fired: {},
           other: {},
         },
