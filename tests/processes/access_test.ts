@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { VirtualClock } from "rookery/sim";
 import { type AnyRef, startTree, supervisor } from "../../src/otp/mod.ts";
 import { processesPath, RunningActors } from "../../src/processes/actors.ts";
 import { unconnectedChild } from "../../src/processes/tree.ts";
@@ -14,6 +15,7 @@ function start() {
     creation: 4,
     nowMs: () => 0,
     wallMs: () => 0,
+    clock: new VirtualClock(),
     root,
     listenerFailed: () => {},
     dropped: () => {},
