@@ -46,8 +46,9 @@ Deno.test({
   {
     await using visit = await browser.visit(inspector);
     // Another profile, because a visit allows no requests to other sites.
-    const program = await visit.page.context().browser()!.newPage();
-    program.context().setDefaultTimeout(patienceMs);
+    const profile = await visit.page.context().browser()!.newContext();
+    const program = await profile.newPage();
+    profile.setDefaultTimeout(patienceMs);
     const fragment = encodeURIComponent(inspector);
     await program.goto(`http://127.0.0.1:${site.addr.port}/#${fragment}`);
     const opened = program.waitForEvent("popup");
@@ -57,7 +58,10 @@ Deno.test({
       await page.getByText("closed").first().waitFor();
       await page.getByText("shop").first().waitFor();
     }
-    await program.context().close();
+    await program.close();
+    await visit.page.getByText("disconnected", { exact: true }).first()
+      .waitFor();
+    await profile.close();
   }
   receiver.close();
   await site.shutdown();

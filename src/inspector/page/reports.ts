@@ -10,6 +10,11 @@ import { sendReports } from "./requests.ts";
 /** Time during which reports are collected for one request, in ms. */
 const collectedMs = 100;
 
+/** No event says that another window has closed. */
+const closedCheckMs = 1_000;
+
+const goodbye = { type: "@statelyai.disconnected" };
+
 /** Starts as soon as the server says that it wants reports. */
 export function passOnReports(): void {
   const stop = effect(() => {
@@ -25,14 +30,22 @@ function listen(): void {
     : globalThis.parent;
   if (!program) return;
   let reports: unknown[] = [];
-  addEventListener("message", ({ source, data }) => {
-    if (source !== program || typeof data?._version !== "string") return;
-    reports.push(data);
+  const passOn = (report: unknown): void => {
+    reports.push(report);
     if (reports.length > 1) return;
     setTimeout(() => {
       void sendReports(reports);
       reports = [];
     }, collectedMs);
+  };
+  addEventListener("message", ({ source, data }) => {
+    const isReport = typeof data?._version === "string" || data?.type === goodbye.type;
+    if (source === program && isReport) passOn(data);
   });
+  const watch = setInterval(() => {
+    if (!program.closed) return;
+    clearInterval(watch);
+    passOn(goodbye);
+  }, closedCheckMs);
   program.postMessage({ type: "@statelyai.connected" }, "*");
 }

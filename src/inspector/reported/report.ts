@@ -45,6 +45,13 @@ export interface ReportedState {
   readonly error?: unknown;
 }
 
+/** What a web page sends when its inspector stops. It also stands for a closed page or socket. */
+export const goodbye = { type: "@statelyai.disconnected" } as const;
+
+export function isGoodbye(given: unknown): boolean {
+  return recordOf(given)["type"] === goodbye.type;
+}
+
 /** Longest name or id. */
 const textCharsMax = 1_000;
 

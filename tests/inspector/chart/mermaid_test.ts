@@ -74,6 +74,18 @@ Deno.test("Mermaid's keywords can be names of states", () => {
   assert(arrows.some(({ label }) => label === `${shown} / ${shown}`));
 });
 
+Deno.test("no state gets the name that Mermaid gives an initial or a final dot", () => {
+  const states = { start: {}, end: { type: "final" } } as const;
+  const round = { initial: "start", states };
+  const { boxes } = drawn(createMachine({
+    id: "root",
+    initial: "start",
+    states: { "round end": {}, round, ...states },
+  }));
+  assert.equal(boxes.size, 6);
+  for (const name of boxes.keys()) assert.doesNotMatch(name, /_(start|end)$/);
+});
+
 Deno.test("machines with a parallel root or without states can be drawn", () => {
   const parallel = drawn(createMachine({
     id: "p",

@@ -10,7 +10,8 @@ import {
 } from "../../watch/frame.ts";
 
 /** For example `open.bound` or `left.on, right.off`; the status of an actor without states. */
-export function stateOf({ value, status }: ActorRow): string {
+export function stateOf({ value, status, isDisconnected }: ActorRow): string {
+  if (isDisconnected) return "disconnected";
   if (status === "error") return "crashed";
   if (value === undefined || status !== "active") return status;
   // A machine may have actions, but no states.
