@@ -1,0 +1,97 @@
+/**
+ * Simulated hosts whose overlay `town` has `seeds`.
+ *
+ * @module
+ */
+import {
+  defineOverlay,
+  type NodeSettings,
+  type OverlayClient,
+  type OverlaySettingsInput,
+  startNode,
+} from "../../mod.ts";
+import type { RunningNode } from "../../src/node.ts";
+import type { Dns, DnsAnswer, World } from "../../src/ports/world.ts";
+import { type Simulation, simulation } from "../../src/sim/mod.ts";
+
+export const symmetric_key = "32 random characters, not a word";
+export const town = defineOverlay<{ type: "tick"; n: number }>("town");
+
+export const ipOf = (host: number) => `10.1.${host}.7`;
+
+export class Cloud {
+  readonly sim: Simulation;
+  /** What all nodes have written to standard error. */
+  readonly warnings: string[] = [];
+
+  constructor(seed = 1) {
+    this.sim = simulation({ seed });
+  }
+
+  /** Sets the hosts that the name `web` lists. */
+  list(...hosts: number[]) {
+    this.sim.network.setName("web", hosts.map(ipOf));
+  }
+
+  async start(
+    host: number,
+    overlay: object = {},
+    world: Partial<World> = {},
+    settings: NodeSettings = { topologies: {} },
+  ) {
+    const ip = ipOf(host);
+    const town: OverlaySettingsInput = {
+      symmetric_key,
+      seeds: "web",
+      ...overlay,
+    };
+    const warn = (line: string) => void this.warnings.push(line);
+    return await this.sim.settle(startNode(
+      { name: `web@${ip}`, overlays: { town }, ...settings },
+      { ...this.sim.host(ip), ...world, warn },
+    )) as unknown as RunningNode;
+  }
+
+  stop(node: RunningNode) {
+    return this.sim.settle(node.stop());
+  }
+
+  wait(ms: number) {
+    return this.sim.advanceAsync(ms);
+  }
+
+  /** A resolver whose answers take `delayMs`. */
+  resolver(delayMs: number, answerOf: () => DnsAnswer): Dns {
+    const { clock } = this.sim;
+    const lookup: Dns["lookup"] = (_name, onAnswer) => {
+      const answer = answerOf();
+      const timer = clock.setTimeout(() => onAnswer(answer), delayMs);
+      return { [Symbol.dispose]: () => clock.clearTimeout(timer) };
+    };
+    return { lookup, hosts: lookup };
+  }
+}
+
+export function publish(node: RunningNode, n = 0) {
+  town.via(node).publish({ type: "tick", n });
+}
+
+/** A list that grows with each event. */
+export function listen(member: RunningNode | OverlayClient): number[] {
+  const got: number[] = [];
+  town.via(member).on("tick", ({ n }) => void got.push(n));
+  return got;
+}
+
+/** Starts nodes one after the other. Each publishes its number at once, and DNS lists it afterwards. */
+export async function scaleUp(cloud: Cloud, count: number) {
+  const heard: number[][] = [];
+  for (let host = 0; host < count; host++) {
+    const node = await cloud.start(host);
+    heard.push(listen(node));
+    publish(node, host);
+    cloud.list(...heard.keys());
+    await cloud.wait(100);
+  }
+  return heard;
+}
