@@ -116,6 +116,12 @@ const exceptions: readonly Exception[] = [
     because: "it calls V8's garbage collector",
   },
   {
+    place: "tests/ports/http/server_test.ts",
+    tests: /a body waits at its sender/,
+    runtime: "Bun",
+    because: "Bun takes the whole body meanwhile, also without TLS",
+  },
+  {
     place: "tests/ports/tcp/fairness_test.ts",
     tests: /its share of a turn/,
     runtime: "Bun",

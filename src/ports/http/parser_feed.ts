@@ -10,6 +10,7 @@
 
 import type { IncomingMessage, ServerResponse } from "node:http";
 import type { Socket } from "node:net";
+import { addBackPressure } from "../tcp/back_pressure.ts";
 
 /** Bytes parsed at once: 700 chunks of one byte, or a millisecond. */
 const sliceBytes = 4_096;
@@ -53,6 +54,7 @@ export class ParserFeed {
     this.#parse = parse as (bytes: Uint8Array) => void;
     socket.off("data", this.#parse);
     socket.on("data", (bytes) => this.#take(bytes));
+    addBackPressure(socket);
   }
 
   /**

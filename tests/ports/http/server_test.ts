@@ -12,6 +12,7 @@ import type {
   HttpCertificate,
   HttpHandlers,
 } from "../../../src/ports/world.ts";
+import { manyTurns } from "../../support/many_turns.ts";
 
 /** Limits that a test can wait for. */
 const quick: HttpLimits = {
@@ -53,6 +54,30 @@ for (const tls of [undefined, "self_signed"] as const) {
       halves.map((half) => server.request(half)),
     );
     for (const answer of answers) assert.doesNotMatch(answer, /HTTP\/1.1 2/);
+  });
+
+  Deno.test(`${scheme}: a body waits at its sender until the handler reads it`, async () => {
+    const wanted = Promise.withResolvers<void>(), length = 24_000_000;
+    const read = Promise.withResolvers<number>();
+    await using server = await serving({
+      tls,
+      async respond(request) {
+        await wanted.promise;
+        read.resolve((await request.arrayBuffer()).byteLength);
+        return new Response();
+      },
+    });
+    const socket = await server.open();
+    socket.write(
+      `POST / HTTP/1.1\r\nHost: a\r\nContent-Length: ${length}\r\n\r\n`,
+    );
+    socket.write(new Uint8Array(length));
+    await manyTurns();
+    const waitingBytes = socket.writableLength;
+    wanted.resolve();
+    assert.equal(await read.promise, length);
+    socket.destroy();
+    assert(waitingBytes > 0);
   });
 
   Deno.test(`${scheme}: an idle connection is closed`, async () => {

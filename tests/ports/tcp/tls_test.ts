@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { tcpNetwork } from "../../../src/ports/tcp/network.ts";
 import type { TlsOptions } from "../../../src/ports/world.ts";
 import { Secret } from "../../../src/wire/secret.ts";
+import { manyTurns } from "../../support/many_turns.ts";
 import { needs } from "../../support/needs.ts";
 import { bytes, isExactly, pattern, TcpBench, text } from "./recording.ts";
 
@@ -267,5 +268,64 @@ tlsTest(
     await bench.until(() => plain.listening.accepted.length > 0);
     plain.listening.accepted[0]!.socket.write(bytes("220 welcome\r\n"));
     await bench.waitFor(plain.client, "closed tls unknown");
+  },
+);
+
+for (const side of ["client", "server"]) {
+  tlsTest(
+    `a paused ${side} makes its sender wait, and then gets all bytes and the end`,
+    async (bench, { ca, server }) => {
+      const { listening, client } = await connectOverTls(bench, {
+        ...server,
+        verify: "peer",
+      }, { ca, verify: "peer" });
+      await bench.until(() => listening.accepted.length > 0);
+      const peer = listening.accepted[0]!;
+      const [reader, sender] = side === "client"
+        ? [client, peer]
+        : [peer, client];
+      reader.socket.pause();
+      // More than the system's buffers hold.
+      const all = pattern(24_000_000);
+      sender.socket.write(all.slice());
+      await manyTurns();
+      assert(
+        sender.socket.waitingBytes > 0,
+        "A paused socket read on. If Deno's private `_handle._nativeTcpHandle` has changed, adapt src/ports/tcp/back_pressure.ts",
+      );
+      reader.socket.resume();
+      await bench.until(() => reader.bytesReceived === all.length);
+      sender.socket.close();
+      await bench.waitFor(reader, "closed");
+      assert(isExactly(reader, all));
+    },
+  );
+}
+
+tlsTest(
+  "small writes don't wait for the peer's delayed acknowledgement",
+  async (bench, { ca, server }) => {
+    const { listening, client } = await connectOverTls(bench, {
+      ...server,
+      verify: "peer",
+    }, { ca, verify: "peer" });
+    await bench.until(() => listening.accepted.length > 0);
+    const peer = listening.accepted[0]!;
+    for (const [from, to] of [[client, peer], [peer, client]] as const) {
+      const timesMs: number[] = [];
+      for (let round = 0; round < 30; round++) {
+        const beganAtMs = performance.now();
+        const sent = to.bytesReceived, answered = from.bytesReceived;
+        from.socket.write(bytes("a"));
+        await bench.until(() => to.bytesReceived === sent + 1);
+        from.socket.write(bytes("b"));
+        await bench.until(() => to.bytesReceived === sent + 2);
+        to.socket.write(bytes("c"));
+        await bench.until(() => from.bytesReceived > answered);
+        timesMs.push(performance.now() - beganAtMs);
+      }
+      // Nagle's algorithm adds 40 ms to every round but the first few. Load slows only some.
+      assert(Math.min(...timesMs.slice(10)) < 38, `${timesMs}`);
+    }
   },
 );
