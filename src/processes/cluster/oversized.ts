@@ -1,5 +1,6 @@
 /**
- * Fails a message that exceeds this node's limits, and nothing else. Its beginning tells who waits for it, on either node.
+ * Fails a message that exceeds this node's limits or has a term of an unknown type, and nothing else. Its beginning tells
+ * who waits for it, on either node.
  *
  * The receiver does this, since Erlang's nodes know no limit and each Rookery node may have another.
  *
@@ -36,26 +37,32 @@ interface Receiver {
   readonly dropped: MessagingHost["dropped"];
 }
 
-/** Handles the beginning of a message from `node`. Returns the effects, or undefined if it is invalid. */
+/**
+ * Handles the beginning of a message from `node`. Returns the effects, or undefined if it is invalid.
+ *
+ * @param why The limit that it exceeds; undefined for an unknown term.
+ */
 export function failOversized(
   node: string,
   beginning: Uint8Array,
-  why: string,
+  why: string | undefined,
   receiver: Receiver,
 ): readonly Effect[] | undefined {
   const { registry, dropped } = receiver;
-  if (isActorMessages(beginning)) {
+  if (why && isActorMessages(beginning)) {
     return failActorMessage(node, beginning, why, receiver);
   }
   const message = decodeBeginning(beginning);
   if (!message) return undefined;
-  const text = tooLargeText("message", node, registry.node, why);
+  const text = why
+    ? tooLargeText("message", node, registry.node, why)
+    : `A message from ${node} has a term that ${registry.node} can't read, such as a native record. Send a map or a tuple instead`;
   const to = "to" in message ? message.to : registry.node;
   dropped(typeof to === "string" ? to : format(to), "message", "invalid", text);
   return failSignal(
     node,
     message,
-    toTerm(tuple(atom("too_large"), text)),
+    toTerm(tuple(atom(why ? "too_large" : "unknown_term"), text)),
     registry,
   );
 }

@@ -111,7 +111,8 @@ export class ProcessHandle implements RemoteActor {
     reason?: Term,
   ): ActorError {
     const who = nameOf(this.address);
-    const excess = isTagged(reason, "too_large", 2) &&
+    const excess = (isTagged(reason, "too_large", 2) ||
+      isTagged(reason, "unknown_term", 2)) &&
       text(reason.elements[1]!);
     const why = code === "exit" && reason !== undefined
       ? `it ended with ${format(reason)}`

@@ -56,6 +56,16 @@ export function epmdFinding(
 export function connectionFindings(
   { node, reason, aheadMs }: ConnectionCheck,
 ): readonly Finding[] {
+  if (reason === "tls_required") {
+    return [{
+      level: "error",
+      code: reason,
+      message:
+        `Cannot check the cookie of ${node}: it is reachable and uses TLS, which the doctor doesn't`,
+      advice:
+        "Check that all its peers use TLS too. Their logs say if they refuse a certificate",
+    }];
+  }
   if (reason !== undefined) {
     return [{
       level: "error",

@@ -1,0 +1,61 @@
+/**
+ * Finds certificates that expire soon, or have expired. Open connections outlive a certificate, so nothing else shows its
+ * end before the next deployment.
+ *
+ * @module
+ */
+import type { Finding } from "../api/problems.ts";
+
+const weekMs: number = 7 * 86_400_000;
+
+interface Lifetime {
+  /** The name of an authority; undefined for the node's own certificate. */
+  readonly authority: string | undefined;
+  readonly fromMs: number;
+  readonly toMs: number;
+}
+
+/** The chains of `distribution.tls` and `http.tls`. */
+export type Certificates = Readonly<
+  Record<"distribution" | "http", readonly Lifetime[]>
+>;
+
+type Expiry = Record<"expiring" | "expired", Omit<Finding, "kind">[]>;
+
+const uses = [
+  { part: "distribution", peers: "nodes", method: "reconfigureDistribution" },
+  { part: "http", peers: "clients", method: "reconfigureHttp" },
+] as const;
+
+export function expiryOf(
+  certificates: Certificates | undefined,
+  wallMs: number,
+  hasMetOthers: boolean,
+): Expiry {
+  const found: Expiry = { expiring: [], expired: [] };
+  for (const { part, peers, method } of uses) {
+    for (const { authority, fromMs, toMs } of certificates?.[part] ?? []) {
+      const isDue = toMs - wallMs < noticeMs(toMs - fromMs);
+      if (!isDue) continue;
+      const isOver = toMs <= wallMs, date = new Date(toMs).toISOString();
+      const state = isOver
+        ? `expired at ${date}, so ${peers} that verify it can't connect`
+        : `expires at ${date}`;
+      found[isOver ? "expired" : "expiring"].push({
+        subject: `certificate${
+          authority ? ` of ${authority}` : ""
+        } in ${part}.tls`,
+        text:
+          `${state}. Renew it, then call ${method} or send SIGHUP to the CLI`,
+        // A node that needs no other loses nothing. One that can't reach its seeds reports `alone`.
+        isIntended: part === "distribution" && !hasMetOthers,
+      });
+    }
+  }
+  return found;
+}
+
+/** A person needs a week. Programs renew short-lived certificates, some of them in the last hour. */
+function noticeMs(lifeMs: number): number {
+  return lifeMs > 10 * weekMs ? weekMs : lifeMs / 50;
+}
