@@ -69,6 +69,19 @@ export function anyFrame(session: fc.Arbitrary<number>): fc.Arbitrary<Frame> {
       isUrgent: flag,
     }),
     fc.record({
+      kind: fc.constant("flush" as const),
+      to: session,
+      number: revision,
+      after: fc.constantFrom("", "printer"),
+    }),
+    fc.record({
+      kind: fc.constant("silent" as const),
+      to: session,
+      number: revision,
+      names: fc.array(name, { maxLength: 3 }),
+      hasMore: flag,
+    }),
+    fc.record({
       kind: fc.constant("query" as const),
       known: fc.array(session),
     }),

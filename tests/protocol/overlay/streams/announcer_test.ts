@@ -124,7 +124,7 @@ Deno.test("a socket that opens sends ten queries, which list the known nodes", (
   node.node("a", 1);
   node.streams.opened(() => {});
   node.run();
-  assert.deepEqual(node.frames, [{ kind: "query", known: [1] }]);
+  assert.deepEqual(node.frames, [{ kind: "query", known: [1], isLate: true }]);
   assert.deepEqual(timesOf(node, "query to group", 1_000).length, 9);
 });
 

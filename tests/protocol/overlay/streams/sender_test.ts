@@ -49,6 +49,12 @@ Deno.test("a large event counts once in the backlog, and is handed over once", (
   assert.deepEqual([stream.backlog(), sender.take(stream).length], [1, 1]);
 });
 
+Deno.test("only the last segment of an occasional large event asks for an acknowledgement", () => {
+  const { add, run } = sending();
+  add(0, 2_500);
+  assert.deepEqual(run().map(({ wantsAck }) => wantsAck), [false, false, true]);
+});
+
 Deno.test("nothing is dropped while there is room", () => {
   const { sender, dropped, add, run } = sending();
   add();
