@@ -1,7 +1,7 @@
 /**
  * Overlays beside NATS and Mosquitto: the CPU time of all processes for a delivered event, including the broker, and the
  * delays under loss and on narrow links. Each system has its own LAN of network namespaces. In `bridges`, each program is a
- * client of a node on its host. `tcp` is `node.group(name).broadcast(event)`.
+ * client of a node on its host. `tcp` is `node.group(name).broadcast(event)`. `floor` is a bare program on `node:dgram`.
  *
  * Needs root, `ip`, `nft`, `tc`, `openssl` and the brokers, and installs their clients in `dist/overlays`. It takes about
  * five minutes.
@@ -64,7 +64,12 @@ export async function run(): Promise<readonly Row[]> {
   for (const load of chosen) {
     for (const system of systems) await stopFrom(system, load.subscribers + 1);
     await sleep(1_000);
-    const results = await compare(systems, load);
+    // The floor retransmits nothing.
+    const losesPackets = load.lossPercent || load.narrow;
+    const able = systems.filter(({ name }) =>
+      name !== "floor" || !losesPackets
+    );
+    const results = await compare(able, load);
     // A run is long, and a later load may fail.
     if (load !== chosen.at(-1)) console.error(table(results));
     rows.push(...results);

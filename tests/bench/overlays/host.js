@@ -8,14 +8,14 @@ import { createRequire } from "node:module";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { setTimeout as sleep } from "node:timers/promises";
+import { floorPublisher, floorSubscriber } from "./floor.js";
+import { samplesOf } from "./samples.js";
 
 /** `source` is the bundle of Rookery, or the address of the broker. */
-const [kind, role, source, address] = process.argv.slice(2);
+const [kind, role, source, address, publisher] = process.argv.slice(2);
 const require = createRequire(import.meta.url);
 const ca = readFileSync("cert.pem", "utf8");
 const symmetric_key = "32 random characters, not a word";
-const fieldsOf = (value) => [{ id: 1, type: "string", value }];
-const textOf = ({ fields }) => fields[0].value;
 
 // All processes share the wall clock. Many readings find its offset to a few µs.
 let originMs = -Infinity;
@@ -26,18 +26,27 @@ const nowMs = () => originMs + performance.now();
 
 let received = { load: -1, delaysMs: [], misplaced: 0 };
 
-function receive(text) {
-  const [load, number, atMs] = text.slice(0, 48).split(" ", 3).map(Number);
+function receive({ load, number, atMs }) {
   if (load !== received.load) return;
   if (number !== received.delaysMs.length) received.misplaced++;
   received.delaysMs.push(nowMs() - atMs);
 }
 
-async function consume(messages, read) {
-  for await (const message of messages) receive(read(message));
+async function consume(messages) {
+  for await (const message of messages) receive(message.json());
+}
+
+/** Returns the function that publishes. */
+function join(town) {
+  if (role === "subscriber") town.on("t", receive);
+  return town.publish;
 }
 
 const starts = {
+  floor: () =>
+    role === "subscriber"
+      ? floorSubscriber(publisher, receive)
+      : floorPublisher(),
   async nats(tls) {
     const { connect } = require("@nats-io/transport-node");
     const nats = await connect({
@@ -46,11 +55,11 @@ const starts = {
       tls,
     });
     if (role === "subscriber") {
-      consume(nats.subscribe("t"), (message) => message.string());
+      consume(nats.subscribe("t"));
       await nats.flush();
     }
     return {
-      send: (text) => nats.publish("t", text),
+      send: (event) => nats.publish("t", JSON.stringify(event)),
       stop: () => nats.close(),
     };
   },
@@ -61,10 +70,10 @@ const starts = {
     client.on("error", (error) => console.error(error.message));
     await new Promise((resolve) => client.once("connect", resolve));
     client.stream.setNoDelay(true).setMaxListeners(0);
-    client.on("message", (_, bytes) => receive(bytes.toString()));
+    client.on("message", (_, bytes) => receive(JSON.parse(bytes)));
     if (role === "subscriber") await client.subscribeAsync("t", { qos: 1 });
     return {
-      send: (text) => client.publish("t", text, { qos: 1 }),
+      send: (event) => client.publish("t", JSON.stringify(event), { qos: 1 }),
       stop: () => client.endAsync(true),
     };
   },
@@ -72,42 +81,32 @@ const starts = {
     const { startNode, fromTransition } = await import(source);
     const distribution = { cookie: symmetric_key };
     const node = await startNode({ name: `n@${address}`, distribution });
-    const logic = fromTransition((state, { text }) => {
-      if (text) receive(text);
+    const logic = fromTransition((state, event) => {
+      receive(event);
       return state;
     }, 0);
     if (role === "subscriber") node.spawn("t", logic, { groups: ["t"] });
     const group = node.group("t");
     return {
-      send: (text) => group.broadcast({ type: "t", text }),
+      send: (event) => group.broadcast(event),
       stop: () => node.stop(),
       subscribers: () => group.members.length,
     };
   },
   async node() {
-    const { startNode } = await import(source);
-    const o = { port: 6666, symmetric_key, multicast: { ip: "239.255.1.1" } };
-    const node = await startNode({ topologies: {}, overlays: { o } });
-    if (role === "subscriber") {
-      consume(node.overlays.subscribe("o", ["t"]), textOf);
-    }
+    const { defineOverlay, startNode } = await import(source);
+    const node = await startNode({ overlays: { town: { symmetric_key } } });
     return {
-      send: (text) => node.overlays.publish("o", "t", fieldsOf(text)),
+      send: join(defineOverlay("town").via(node)),
       stop: () => node.stop(),
-      subscribers: () => node.overlays.subscriptions("o").length,
+      subscribers: () => node.overlays.subscriptions("town").length,
     };
   },
   async client() {
-    const { connectOverlay } = await import(source);
-    const client = await connectOverlay({
-      port: 6667,
-      member_name: role,
-      secret: role,
-      symmetric_key,
-    });
-    if (role === "subscriber") consume(client.subscribe(["t"]), textOf);
+    const { connectOverlay, defineOverlay } = await import(source);
+    const client = await connectOverlay({ overlay: "town", symmetric_key });
     return {
-      send: (text) => client.publish("t", fieldsOf(text)),
+      send: join(defineOverlay("town").via(client)),
       stop: () => client.close(),
     };
   },
@@ -118,15 +117,17 @@ const commands = {
   async awaitSubscribers(count) {
     while (bus.subscribers?.() < count) await sleep(100);
   },
+  prepare: (size) => void samplesOf(size),
   expect: (load) => void (received = { load, delaysMs: [], misplaced: 0 }),
   /** Publishes `count` messages: `together` in one turn, at `rate` a second. */
   async send({ load, count, size, rate, together }) {
-    const beganAtMs = nowMs();
+    const samples = samplesOf(size), beganAtMs = nowMs();
     for (let n = 0; n < count; n++) {
       if (n > 0 && n % together === 0) {
         await sleep(Math.max(1, beganAtMs + n * 1_000 / rate - nowMs()));
       }
-      bus.send(`${load} ${n} ${nowMs().toFixed(3)} `.padEnd(size, "x"));
+      const sample = samples[n % samples.length];
+      bus.send({ type: "t", load, number: n, atMs: nowMs(), ...sample });
     }
   },
   count: () => received.delaysMs.length,

@@ -1,3 +1,3 @@
 /** What `host.js` needs of Rookery, for the bundler. */
-export { connectOverlay, startNode } from "../../../mod.ts";
+export { connectOverlay, defineOverlay, startNode } from "../../../mod.ts";
 export { fromTransition } from "xstate";

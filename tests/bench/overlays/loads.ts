@@ -8,7 +8,7 @@ export interface Load {
   readonly title: string;
   readonly subscribers: number;
   readonly count: number;
-  /** Of an event, in bytes. */
+  /** Of an event's records as JSON, in bytes. Its number and time add about 50. */
   readonly size: number;
   /** Events a second, and in one turn. */
   readonly rate: number;
@@ -56,6 +56,13 @@ export const loads: Readonly<Record<string, Load>> = {
     title: "events of 10 kB",
     count: 100,
     rate: 100,
+    size: 10_000,
+  },
+  sparse: {
+    ...steady,
+    title: "occasional events of 10 kB",
+    count: 20,
+    rate: 20,
     size: 10_000,
   },
   "1MB": {

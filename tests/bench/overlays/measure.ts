@@ -30,6 +30,7 @@ export async function measure(
     Promise.all(
       subscribers.map((each) => ask<Result>(each, command, argument)),
     );
+  await ask(publisher!, "prepare", given.size);
   await askAll("expect", load);
   if (given.lossPercent) await lose(lan, given.lossPercent);
   const limited = given.narrow

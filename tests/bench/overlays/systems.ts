@@ -22,6 +22,7 @@ export const kinds: Readonly<Record<string, Kind>> = {
   },
   nats: { program: "nats", broker: ["nats-server"] },
   mosquitto: { program: "mqtt", broker: ["mosquitto", "-c", "mosquitto.conf"] },
+  floor: { program: "floor" },
   nodes: { program: "node" },
   bridges: { program: "client" },
   tcp: { program: "group" },
@@ -52,7 +53,7 @@ keyfile key.pem
 
 /** Installs the clients of the brokers, and creates a certificate for the broker's address. */
 export async function install(address: string): Promise<void> {
-  for (const file of ["host.js", "package.json"]) {
+  for (const file of ["host.js", "floor.js", "samples.js", "package.json"]) {
     await cp(`${root}tests/bench/overlays/${file}`, `${cwd}/${file}`);
   }
   execFileSync("npm", ["install", "--silent", "--ignore-scripts"], { cwd });
@@ -83,7 +84,8 @@ export async function start(
       : [];
     const deno = [Deno.execPath(), "run", "-A", "--no-config", "--no-lock"];
     const source = broker ? server.address : bundled;
-    const script = ["host.js", kind, role, source, host.address];
+    const publisher = lan.host(0).address;
+    const script = ["host.js", kind, role, source, host.address, publisher];
     const process = host.spawn([...deno, ...flags, ...script], {
       input: true,
       cwd,
