@@ -6,6 +6,7 @@
  * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type.
  * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
  * - stale: They get nothing that was published while the program was stopped.
+ * - order: They get the events of a publisher in one order, across listeners and types. `scenes.ts` checks that for backlogs.
  * - alarm: They get no gap where they must lack nothing. Nor does any listener of a program's first run.
  * - foreign: Listeners get only the types that XState would match.
  * - deaf: In the end, each listener gets new events of all its types.
@@ -25,15 +26,17 @@ export const types = [
 ];
 export const patterns = ["*", "sensor.*", "sensor.door.*", "alarm.*"];
 
-/** A lane is a publisher and a type. `n` counts its events. */
+/** A lane is a publisher and a type. `n` counts its events, and `serial` those of all lanes. */
 export type Numbered = {
   type: string;
   lane: string;
   n: number;
+  by: number;
+  serial: number;
   atMs: number;
   previousAtMs: number;
 };
-export const bus = defineOverlay<Numbered>("bus");
+const bus = defineOverlay<Numbered>("bus");
 
 interface Trial {
   readonly isLossy: boolean;
@@ -178,6 +181,10 @@ export class Listener {
     if (last && n > last.n + 1) {
       must(this.#gaps > last.gaps, `silent: ${text}`);
       must(!getsBacklog || last.run.stops < run.stops, `lost: ${text}`);
+    }
+    if (getsBacklog && atMs > run.startedAtMs + 1_000) {
+      must(event.serial >= (run.serials[event.by] ?? 0), `order: ${text}`);
+      run.serials[event.by] = event.serial;
     }
     const wasStopped = atMs > run.leftAtMs + 100 && atMs < run.startedAtMs;
     must(isLossy || !wasStopped, `stale: ${text}`);

@@ -5,13 +5,14 @@
  */
 import type { Node, OverlayClient } from "rookery";
 import type { MemoryStore } from "rookery/durable";
-import type { UdpSocket, World } from "../../../src/ports/world.ts";
+import type { ExitingWorld } from "../../../src/overlays/exit.ts";
+import type { UdpHandlers, UdpSocket } from "../../../src/ports/world.ts";
 import type { Simulation } from "../../../src/sim/mod.ts";
 
 export class Run {
   node: Node | undefined;
   client: OverlayClient | undefined;
-  readonly world: World;
+  readonly world: ExitingWorld;
   readonly startedAtMs: number;
   endedAtMs = Infinity;
   wasKilled = false;
@@ -22,6 +23,13 @@ export class Run {
   /** When the run before said goodbye, if it did, and how many runs did. */
   readonly leftAtMs: number;
   readonly stops: number;
+  readonly warnings: string[] = [];
+  /** For each publisher, the serial number of the latest event that a listener got. */
+  readonly serials: number[] = [];
+  /** Limits what it receives. */
+  downlink: { bitsPerMs: number; queueMsMax: number } | undefined;
+  #downlinkFreeAtMs = 0;
+  readonly #exitSteps = new Set<() => void>();
   readonly #sockets: UdpSocket[] = [];
 
   constructor(readonly sim: Simulation, readonly ip: string, before?: Run) {
@@ -32,10 +40,16 @@ export class Run {
     this.stops = before ? before.stops + Number(before.isStopping) : 0;
     this.world = {
       ...host,
-      warn() {},
+      warn: (line) => void (this.hasEnded || this.warnings.push(line)),
+      atExit: (step) => {
+        this.#exitSteps.add(step);
+        return () => void this.#exitSteps.delete(step);
+      },
       udp: {
         open: (options, handlers) => {
-          this.#sockets.push(host.udp.open(options, handlers));
+          this.#sockets.push(
+            host.udp.open(options, this.#behindDownlink(handlers)),
+          );
           return this.#sockets.at(-1)!;
         },
       },
@@ -66,6 +80,26 @@ export class Run {
     if (this.node) this.sim.network.host(this.ip).kill();
     else this.#sockets.forEach((socket) => socket.close());
     this.endedAtMs = this.sim.clock.nowMs();
+  }
+
+  /** As `process.exit()`. */
+  exit() {
+    for (const step of this.#exitSteps) step();
+    for (const socket of this.#sockets) socket.close();
+    this.endedAtMs = this.sim.clock.nowMs();
+  }
+
+  #behindDownlink(handlers: UdpHandlers): UdpHandlers {
+    const { clock } = this.world;
+    const datagram: UdpHandlers["datagram"] = (bytes, from) => {
+      if (!this.downlink) return handlers.datagram(bytes, from);
+      const queueMs = Math.max(0, this.#downlinkFreeAtMs - clock.nowMs());
+      if (queueMs > this.downlink.queueMsMax) return;
+      const delayMs = queueMs + 8 * bytes.length / this.downlink.bitsPerMs;
+      this.#downlinkFreeAtMs = clock.nowMs() + delayMs;
+      clock.setTimeout(() => handlers.datagram(bytes, from), delayMs);
+    };
+    return { ...handlers, datagram };
   }
 
   /** The store as this run reaches it. A write takes 3 ms. */

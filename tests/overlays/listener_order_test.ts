@@ -1,0 +1,68 @@
+import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
+import { Lan, listen, range } from "./listeners_trial/lan.ts";
+
+async function loneNode() {
+  const lan = Object.assign(new Lan(1), { form: "name" as const }),
+    node = await lan.node(1);
+  await lan.wait(500);
+  const publish = (type: string, count: number) =>
+    range(count).forEach((n) => node.bus.publish({ type, n }));
+  return { ...node, wait: lan.wait, publish };
+}
+
+async function microtasks(count: number) {
+  while (count-- > 0) await undefined;
+}
+
+for (const before of [0, 1_100]) {
+  Deno.test(`code that awaits one event gets only that, after ${before} events of another listener`, async () => {
+    const node = await loneNode(), ticks = listen(node, "tick");
+    const first = Promise.withResolvers<number>(), ticksAtJobs: number[] = [];
+    const { unsubscribe } = node.bus.on(
+      "job",
+      () => first.resolve(ticksAtJobs.push(ticks.length)),
+    );
+    first.promise.then(unsubscribe);
+    node.publish("tick", before);
+    node.publish("job", 5);
+    await microtasks(3_000);
+    await node.wait(10);
+    assert.deepEqual(ticksAtJobs, [before]);
+  });
+}
+
+Deno.test("an overflow becomes one gap, and only for its listener", async () => {
+  const node = await loneNode(),
+    ticks = listen(node, "tick"),
+    jobs = listen(node, "job");
+  node.publish("job", 1);
+  node.publish("tick", 4_100);
+  await node.wait(100);
+  assert.deepEqual([ticks, jobs], [["gap", ...range(4_096, 4)], [0]]);
+});
+
+Deno.test("a pause begins the count of all listeners again, and a stop ends it", async () => {
+  const node = await loneNode(),
+    ticks = listen(node, "tick"),
+    jobs = listen(node, "job");
+  node.publish("job", 1_000);
+  node.publish("tick", 1_024);
+  await node.wait(10);
+  node.publish("job", 2_000);
+  await microtasks(3_000);
+  assert.deepEqual([ticks.length, jobs.length], [1_024, 1_000 + 1_023]);
+  await node.run.node!.stop();
+  assert.equal(jobs.length, 3_000);
+});
+
+Deno.test("each listener runs in the async context of its subscription", async () => {
+  const { bus, publish, wait } = await loneNode();
+  const storage = new AsyncLocalStorage<string>(), seen: unknown[] = [];
+  for (const name of ["a", "b"]) {
+    storage.run(name, () => bus.on("job", () => seen.push(storage.getStore())));
+  }
+  storage.run("publisher", () => publish("job", 1));
+  await wait(10);
+  assert.deepEqual(seen, ["a", "b"]);
+});
