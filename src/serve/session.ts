@@ -5,6 +5,7 @@
  * @module
  */
 import { type AsyncContext, currentContext } from "../ports/async_context.ts";
+import { AgeMap } from "../protocol/age_map.ts";
 import { KEEP_ALIVE_MS, SILENCE_MS } from "../protocol/served.ts";
 import { idOf, type Login, type Service } from "./access.ts";
 import { joinReauthorizations } from "./reauthorize.ts";
@@ -19,6 +20,9 @@ const DRAIN_MS = 5_000;
 
 /** The part of a period by which a session that has opened in an overload moves each time. More would renew the overload. */
 const PHASE_STEP = 0.04;
+
+/** For how long a call of `reauthorize` is remembered, in ms, and for how many users. A client notices a dead stream sooner, and then checks its logs anyway. */
+const rememberedMs = 30_000, rememberedUsersMax = 20_000;
 
 export type SessionState =
   | "greeting"
@@ -61,16 +65,26 @@ export class Sessions {
   #emptied: (() => void) | undefined;
   readonly #node: Service["node"] | undefined;
   #member: { stop(): void } | undefined;
+  readonly #clock: Service["clock"] | undefined;
+  /** When the program has reauthorized each user. */
+  readonly #reauthorizedAtMs = new AgeMap<number>(rememberedUsersMax);
 
-  /** It needs the node only if sessions have users. */
-  constructor(node?: Service["node"]) {
-    this.#node = node;
+  /** It needs the service only if sessions have users. */
+  constructor(service?: Pick<Service, "node" | "clock">) {
+    this.#node = service?.node;
+    this.#clock = service?.clock;
+  }
+
+  wasReauthorized(user: string): boolean {
+    const atMs = this.#reauthorizedAtMs.get(user);
+    return atMs !== undefined && this.#clock!.nowMs() - atMs < rememberedMs;
   }
 
   /** From the first call on, `reauthorize` reaches these sessions. */
   beReachable(): void {
     this.#member ??= this.#node &&
       joinReauthorizations(this.#node, async (user) => {
+        this.#reauthorizedAtMs.set(user, this.#clock!.nowMs());
         const runs = [...this.all].flatMap((session) =>
           session.doubt(user) ?? []
         );
@@ -175,6 +189,11 @@ export class Session {
       admission.authorize.isOverloaded;
     this.#reauthorizeLater(isOverloaded ? 0 : 1);
     this.#beatLater();
+  }
+
+  /** Whether its user was reauthorized lately. The client may have been between two streams then. */
+  get wasReauthorized(): boolean {
+    return this.#sessions.wasReauthorized(`${idOf(this.login.caller)}`);
   }
 
   /** Reauthorizes it now, if it is this user's. */

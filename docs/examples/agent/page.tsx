@@ -3,11 +3,16 @@
 /** @jsxImportSourceTypes @types/react */
 import { useSelector } from "@xstate/react";
 // @ts-types="@types/react"
-import { type ReactNode, useEffect, useState } from "react";
+import { type ReactNode, useEffect, useRef, useState } from "react";
 import { createRoot } from "react-dom/client";
-import { connect, type LogEntry } from "rookery/client";
+import { connect } from "rookery/client";
 import type { Api } from "./api.ts";
 import type { Call, Message } from "./model.ts";
+import {
+  type Following,
+  followTranscript,
+  type Transcript,
+} from "./transcript.ts";
 
 // This file is checked together with the server, without the types of the DOM.
 declare const document: { getElementById(id: string): Element };
@@ -19,11 +24,8 @@ history.replaceState(null, "", `?chat=${encodeURIComponent(key)}`);
 
 const client = connect<Api>("/api");
 const chat = client.actor("chat", key);
-const PAGE = 40;
-const messages = chat.log("messages", { last: PAGE });
 const answer = chat.log("answer");
 
-type Entries = readonly LogEntry<Message>[];
 type Send = (event: Parameters<typeof chat.send>[0]) => Promise<boolean>;
 
 const euros = new Intl.NumberFormat("en", {
@@ -41,7 +43,7 @@ function App(): ReactNode {
     return !failure;
   };
   const send: Send = (event) => attempt(chat.ask(event));
-  const { entries, loadEarlier } = useTranscript();
+  const { entries, hasEarlier, error, loadEarlier } = useTranscript();
   const state = snapshot?.value, call = snapshot?.call;
   // The step that stores a question, or the result of a tool, also asks for the answer.
   const last = entries.at(-1);
@@ -59,10 +61,10 @@ function App(): ReactNode {
       </header>
       <main tabIndex={0}>
         <div role="log" aria-label="Conversation">
-          {(entries[0]?.n ?? 1) > 1 && (
+          {hasEarlier && (
             <button
               type="button"
-              onClick={() => attempt(loadEarlier())}
+              onClick={loadEarlier}
             >
               Show earlier messages
             </button>
@@ -93,7 +95,7 @@ function App(): ReactNode {
         </div>
       </main>
       <footer>
-        {problem && <p role="alert">{problem}</p>}
+        {(problem || error) && <p role="alert">{problem || error?.message}</p>}
         <Composer
           send={send}
           canSay={state === "idle"}
@@ -104,23 +106,20 @@ function App(): ReactNode {
   );
 }
 
-/** The page follows only the newest messages. It keeps those that it has shown, and reads earlier ones on demand. */
-function useTranscript(): { entries: Entries; loadEarlier(): Promise<void> } {
-  const newest = useSelector(messages, (entries) => entries);
-  const [kept, setKept] = useState<Entries>([]);
-  useEffect(() => setKept((kept) => joined(kept, newest)), [newest]);
-  const entries = joined(kept, newest);
-  const loadEarlier = async (): Promise<void> => {
-    const earlier = await messages.read({ before: entries[0]!.n, limit: PAGE });
-    setKept((kept) => joined(earlier, kept));
-  };
-  return { entries, loadEarlier };
-}
-
-/** Drops the older entries if some are missing between the two, as after a long time offline. */
-function joined(older: Entries, newer: Entries): Entries {
-  const end = older.findIndex(({ n }) => n + 1 === newer[0]?.n) + 1;
-  return [...older.slice(0, end), ...newer];
+function useTranscript(): Transcript<Message> & { loadEarlier(): void } {
+  const [transcript, show] = useState<Transcript<Message>>({
+    entries: [],
+    hasEarlier: false,
+  });
+  const following = useRef<Following>(undefined);
+  useEffect(() => {
+    following.current = followTranscript(
+      (last) => chat.log("messages", { last }),
+      show,
+    );
+    return following.current.stop;
+  }, []);
+  return { ...transcript, loadEarlier: () => following.current?.loadEarlier() };
 }
 
 /** The answer while it is written. It stays until the transcript has the next message. */

@@ -1,0 +1,163 @@
+/**
+ * A client keeps only what its present user and role may see: 101 entries for the staff, and 100 for others.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import {
+  followTranscript,
+  type Transcript,
+} from "../../docs/examples/agent/transcript.ts";
+import { desk, sizeOf } from "./desk.ts";
+
+Deno.test("a long log that was closed at a change of role resumes in the new one", async () => {
+  await using world = await desk();
+  await world.write("message", 1_000);
+  await world.write("note");
+  await world.write("message", 20);
+  for (const isStaff of [true, false, true]) {
+    await world.setStaff(isStaff);
+    await world.pass(40_000);
+    const close = await world.open(world.log);
+    assert.equal(sizeOf(world.log), isStaff ? 1_122 : 1_120);
+    close();
+  }
+});
+
+Deno.test("a log that was offline at a change of role resumes in the new one", async () => {
+  await using world = await desk();
+  await world.open(world.log);
+  world.tab.network = "down";
+  await world.setStaff(false);
+  await world.pass(40_000);
+  world.tab.network = "up";
+  await world.pass(6_000);
+  assert.equal(sizeOf(world.log), 100);
+});
+
+Deno.test("a log learns of a new role whose notice was lost with a replaced stream", async () => {
+  await using world = await desk();
+  await world.open(world.log);
+  world.tab.network = "silent";
+  await world.setStaff(false);
+  world.tab.network = "up";
+  await world.open(world.other);
+  assert.equal(sizeOf(world.log), 100);
+});
+
+Deno.test("a change of subscriptions reads no log again, and a break reads it once without reloading it", async () => {
+  await using world = await desk();
+  const { log, counts } = world;
+  await world.setStaff(true);
+  let close = await world.open(log);
+  await world.pass(40_000);
+  const entries = log.getSnapshot(), marked = 16;
+  const viewedBy = async (work: () => Promise<unknown>): Promise<number> => {
+    counts.viewed = 0;
+    await work();
+    return counts.viewed;
+  };
+  const reopen = async () => close = await world.open(log);
+  assert.equal(await viewedBy(() => world.open(world.other)), marked);
+  close();
+  assert.equal(await viewedBy(reopen), marked);
+  close();
+  await world.pass();
+  assert.equal(await viewedBy(reopen), marked + 101);
+  world.tab.network = "down";
+  await world.open(world.ticket);
+  world.tab.network = "up";
+  assert.equal(await viewedBy(world.pass), marked + 101);
+  assert.equal(log.getSnapshot(), entries);
+});
+
+Deno.test("a window that has moved during a break keeps the entries that are still in it", async () => {
+  await using world = await desk();
+  const log = world.ticket.log("messages", { last: 40 });
+  (await world.open(log))();
+  const kept = log.getSnapshot()[5];
+  await world.write("message", 5);
+  await world.open(log);
+  assert.equal(log.getSnapshot()[0], kept);
+});
+
+Deno.test("a new role reaches all logs of a stream, and the view of a finished actor", async () => {
+  await using world = await desk();
+  const logs = [world.log, world.ticket.log("messages", { last: 200 })];
+  await world.sim.settle(
+    world.node.actor("ticket", "1").ask({ type: "close" }),
+  );
+  for (const source of [...logs, world.ticket]) await world.open(source);
+  await world.setStaff(false);
+  assert.deepEqual(logs.map(sizeOf), [100, 100]);
+  assert.equal(world.ticket.getSnapshot()?.isStaff, false);
+});
+
+for (const change of ["a new role", "a logout", "another user"]) {
+  Deno.test(`${change} clears logs and snapshots without subscribers`, async () => {
+    await using world = await desk();
+    await world.open(world.other);
+    for (const source of [world.log, world.ticket]) {
+      (await world.open(source))();
+    }
+    await world.pass();
+    assert.equal(sizeOf(world.log), 101);
+    if (change === "a new role") await world.setStaff(false);
+    else {
+      world.tab.user = change === "a logout" ? "" : "bob";
+      await world.open(world.client.actor("ticket", "3"));
+    }
+    assert.equal(sizeOf(world.log), 0);
+    assert.equal(world.ticket.getSnapshot(), undefined);
+  });
+}
+
+Deno.test("the next user's snapshot never stands beside the earlier user's entries", async () => {
+  await using world = await desk();
+  await world.write("note");
+  await world.write("last");
+  await world.open(world.log);
+  const loop = world.log.follow({ after: 100 });
+  await world.sim.settle(loop.next());
+  world.tab.user = "bob";
+  const size = world.ticket.snapshot().then(() => sizeOf(world.log));
+  assert.equal(await world.sim.settle(size), 0);
+  await world.pass();
+  assert.equal(sizeOf(world.log), 101);
+  assert.equal((await world.sim.settle(loop.next())).value?.value, "last");
+});
+
+Deno.test("the example's transcript scrolls back past hidden entries, keeps its rows, and follows the role", async () => {
+  await using world = await desk();
+  await world.setStaff(false);
+  await world.write("note", 200);
+  let shown!: Transcript<string>;
+  const transcript = followTranscript<string>(
+    (last) => world.ticket.log("messages", { last }),
+    (latest) => shown = latest,
+  );
+  const shows = async (rows: number, hasEarlier: boolean): Promise<void> => {
+    await world.pass();
+    assert.deepEqual([shown.entries.length, shown.hasEarlier, shown.error], [
+      rows,
+      hasEarlier,
+      undefined,
+    ]);
+  };
+  await shows(40, true);
+  for (let round = 1; round <= 10; round++) {
+    await world.write("message", 9);
+    await world.write("note");
+    await shows(40 + 9 * round, true);
+  }
+  transcript.loadEarlier();
+  await shows(170, true);
+  transcript.loadEarlier();
+  await shows(190, false);
+  await world.setStaff(true);
+  await shows(401, false);
+  await world.setStaff(false);
+  await shows(190, false);
+  transcript.stop();
+  assert.equal(world.client.connection.getSnapshot().status, "idle");
+});
