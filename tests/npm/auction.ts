@@ -199,6 +199,7 @@ async function deploy({ cwd }: Project): Promise<void> {
     await raise();
     await buyer.goto(`http://127.0.0.1:3000/#${lastLot}`);
     await buyer.getByText("You won. Payment is pending.").waitFor();
+    await visitor.getByText("This list may be out of date.").waitFor();
     await Promise.all(ports.map(ready));
     assert(!bank.lines.includes(charges.at(-1)!), "paid without the database");
   } finally {

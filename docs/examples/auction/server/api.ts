@@ -2,14 +2,15 @@
 import type { ByKey, Node } from "rookery";
 import { serve } from "rookery/serve";
 import * as v from "valibot";
-import { catalog } from "./catalog.ts";
+import { type Catalog, type Fields, index, readCatalog } from "./catalog.ts";
+import { liveList } from "./live_list.ts";
 import { lot } from "./lot.ts";
 import { payment } from "./payment.ts";
 import { userOf } from "./session.ts";
 
 export interface Actors {
-  lot: ByKey<typeof lot>;
-  catalog: ByKey<typeof catalog>;
+  lot: ByKey<typeof lot, Fields>;
+  catalog: ByKey<ReturnType<typeof liveList<Catalog>>>;
   payment: ByKey<typeof payment>;
 }
 
@@ -35,12 +36,19 @@ export function mount(node: Node<Actors>) {
   node.host("lot", lot, {
     store: { everyMs: 1000 },
     input: (key) => key,
+    index,
     idleMs: 60_000,
     forgetDeletedAfterMs: weekSeconds * 1000,
     replace: true,
   });
-  // Durable: each step is committed, so no crash loses a report or a charge.
-  node.host("catalog", catalog, { singleton: "main", replace: true });
+  // In memory: one actor reads the list for all visitors.
+  node.host("catalog", liveList(() => readCatalog(node)), {
+    store: false,
+    singleton: "main",
+    input: (key) => key,
+    replace: true,
+  });
+  // Durable: each step is committed, so no crash loses a charge.
   node.host("payment", payment, {
     work: { bank: { timeoutMs: 30_000 } },
     replace: true,
@@ -70,7 +78,11 @@ export function mount(node: Node<Actors>) {
     catalog: {
       events: [],
       authorize: ({ key }) => key === "main",
-      view: ({ context: { rows } }) => ({ rows }),
+      view: ({ context: { list, isStale } }) => ({
+        rows: list?.rows,
+        open: list?.open,
+        isStale,
+      }),
     },
     payment: {
       events: [],

@@ -2,7 +2,6 @@
 import { now, refTo } from "rookery/durable";
 import { assign, sendTo, setup } from "xstate";
 import { type Bid, type Bidding, objection, withBid } from "../shared/bids.ts";
-import type { catalog, Row } from "./catalog.ts";
 import type { payment } from "./payment.ts";
 
 interface Lot extends Bidding {
@@ -32,14 +31,6 @@ export const lot = setup({
   delays: { closing: ({ context }) => context.endsAtMs - now() },
   guards: { hasBids: ({ context }) => context.bids.length > 0 },
   actions: {
-    report: sendTo(
-      refTo<typeof catalog>("catalog", "main"),
-      ({ context }, state: Row["state"]) => {
-        const { key, title, endsAtMs, startCents, bids } = context;
-        const cents = bids[0]?.cents ?? startCents;
-        return { type: "report", row: { key, title, endsAtMs, cents, state } };
-      },
-    ),
     bill: sendTo(
       ({ context }) => refTo<typeof payment>("payment", context.key),
       ({ context }) => ({ type: "charge", bid: context.bids[0]! }),
@@ -72,25 +63,21 @@ export const lot = setup({
       },
     },
     open: {
-      entry: { type: "report", params: "open" },
       after: {
         closing: [{ guard: "hasBids", target: "sold" }, { target: "unsold" }],
       },
       on: {
         bid: {
-          actions: [
-            assign(({ context, event }) => {
-              const reason = objection(context, event);
-              if (reason) throw new Refusal(reason);
-              return { bids: withBid(context, event) };
-            }),
-            { type: "report", params: "open" },
-          ],
+          actions: assign(({ context, event }) => {
+            const reason = objection(context, event);
+            if (reason) throw new Refusal(reason);
+            return { bids: withBid(context, event) };
+          }),
         },
       },
     },
-    sold: { entry: ["bill", { type: "report", params: "sold" }] },
-    unsold: { entry: { type: "report", params: "unsold" } },
+    sold: { entry: "bill" },
+    unsold: {},
   },
   on: {
     bid: {

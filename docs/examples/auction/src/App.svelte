@@ -48,7 +48,8 @@
   {/if}
   <div>
     <nav aria-labelledby="lots">
-      <h2 id="lots">Lots</h2>
+      <h2 id="lots">Lots{$catalog?.open ? ` (${$catalog.open} open)` : ""}</h2>
+      {#if $catalog?.isStale}<p>This list may be out of date.</p>{/if}
       {#each $catalog?.rows ?? [] as row (row.key)}
         <a class="row" href="#{row.key}" aria-current={row.key === key}>
           <span>{row.title}</span>
@@ -56,7 +57,7 @@
           <TimeLeft phase={row.state} endsAtMs={row.endsAtMs} />
         </a>
       {:else}
-        <p>{$catalog ? "Nothing is for sale yet." : "Loading…"}</p>
+        <p>{$catalog?.rows ? "Nothing is for sale yet." : "Loading…"}</p>
       {/each}
     </nav>
     <Sell />

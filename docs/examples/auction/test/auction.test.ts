@@ -54,7 +54,7 @@ test("a bid is refused with its reason", async () => {
 
 test("a visitor can watch, but not bid", async () => {
   await expect(bid("", 1000)).rejects.toMatchObject({ code: "forbidden" });
-  await vi.advanceTimersByTimeAsync(121_000);
+  await vi.advanceTimersByTimeAsync(124_000);
   const { rows } = await as().actor("catalog", "main").snapshot();
   expect(rows).toMatchObject([{ title: "Vase", state: "unsold" }]);
   expect(bank).not.toHaveBeenCalled();
