@@ -35,6 +35,8 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
   'rooms.list("counter");': /wrap its type in ByKey": "counter"/,
   'rooms.host("counter", sized);': /wrap its type in ByKey": "counter"/,
   'rooms.host("room", sized, { store: false });': /Property 'input' is missing/,
+  'rooms.host("room", sized);': /needs the option requireCreate or input/,
+  'rooms.host("room", sized, { replace: true });': /requireCreate: true"/,
   "serve(rooms, { counter: { events: [], authorize: () => true, view: () => ({}) } });":
     /SpawnedUnlessDeclaredByKey/,
   'void ({ bye: "ann" } satisfies Partial<EventOf<typeof sized>>);':
