@@ -207,3 +207,53 @@ Deno.test(
     }
   },
 );
+
+for (const kind of ["SQLite", "PostgreSQL"]) {
+  const ignore = kind === "PostgreSQL" && lacksPostgres;
+  Deno.test(
+    `${kind}: a hole in a log is an error, and the other entries keep their numbers`,
+    { ignore },
+    async () => {
+      const store = kind === "SQLite"
+        ? `${folder}/holes.db`
+        : await server.newSchema();
+      const durable = { store, lease_ms: 60_000 };
+      await using node = await startNode<Actors>({ topologies: {}, durable });
+      node.host("chat", chat);
+      const numbers = [1, 2, 3, 4, 5];
+      // Large entries fill a page, so that its length doesn't show the hole.
+      for (const chars of [1, 100_000]) {
+        for (const hole of [1, 2, 5]) {
+          const key = `${chars}-${hole}`, actor = node.actor("chat", key);
+          for (const n of numbers) {
+            await actor.ask({ type: "say", text: `${n}`.padEnd(chars) }, {
+              timeoutMs,
+            });
+            await actor.waitFor(({ value }) => value === "idle", { timeoutMs });
+          }
+          await query(
+            store,
+            `DELETE FROM durable_entry WHERE id = 'chat/${key}' AND n = ${hole}`,
+          );
+          const log = actor.log("messages"), found: number[][] = [];
+          const error = new RegExp(
+            `"messages" of chat/${key} has a hole: entry ${hole} `,
+          );
+          await assert.rejects(log.read({ timeoutMs }), error);
+          await assert.rejects(async () => {
+            for await (const { n, value } of log.follow()) {
+              found.push([n, Number(value)]);
+            }
+          }, error);
+          for (
+            const { n, value } of await log.read({ after: hole, timeoutMs })
+          ) found.push([n, Number(value)]);
+          assert.deepEqual(
+            found,
+            numbers.filter((n) => n !== hole).map((n) => [n, n]),
+          );
+        }
+      }
+    },
+  );
+}

@@ -3,10 +3,12 @@
  *
  * @module
  */
+import { hostError } from "../../api/host_error.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import {
   charsOf,
   ENDLESS,
+  entriesDue,
   type ListedLog,
   type LogPage,
   type LogQuery,
@@ -80,6 +82,11 @@ export class LogAccess {
         page = await this.#runs.checked(query, page).catch(storeFailed);
       }
     } while (!page);
+    if (page.bodies.length === 0 && entriesDue(query, page) > 0) {
+      throw hostError(
+        `The log "${query.name}" of ${query.id} has a hole: entry ${page.from} is missing from the store. Restore its row, read after it, or delete the actor`,
+      );
+    }
     if (!store.unsealText || page.bodies.length === 0) return page;
     const log = `${query.id}\0${query.name}`, unreadable = this.#unreadable;
     try {

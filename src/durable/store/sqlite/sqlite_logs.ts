@@ -81,10 +81,15 @@ export function logsOf(run: Run, id: string): LogTables {
     },
     *bodies(name, from, to): Generator<string> {
       for (let n = from; n <= to; n += READ_AT_ONCE) {
-        yield* run(
-          `SELECT body FROM durable_entry WHERE ${log} AND n BETWEEN ? AND ? ORDER BY n`,
-          ...[id, name, n, Math.min(to, n + READ_AT_ONCE - 1)],
-        ).map(({ body }) => String(body));
+        const last = Math.min(to, n + READ_AT_ONCE - 1);
+        const rows = run(
+          `SELECT n, body FROM durable_entry WHERE ${log} AND n BETWEEN ? AND ? ORDER BY n`,
+          ...[id, name, n, last],
+        );
+        for (let at = 0; n + at <= last; at++) {
+          if (Number(rows[at]?.n) !== n + at) return;
+          yield String(rows[at]!.body);
+        }
       }
     },
   };
