@@ -50,8 +50,7 @@ export function Refused(
                 onClick={() => selectDurable(id)}
               >
                 {idText(id)}
-              </button>{" "}
-              {agoText(nowSlow.value - atMs)}:{" "}
+              </button>, {agoText(nowSlow.value - atMs)}:{" "}
               <span class="mono">{JSON.stringify(event)}</span>
             </p>
           ))}
