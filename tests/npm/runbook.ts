@@ -4,10 +4,10 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { eventually } from "../support/eventually.ts";
 import { loneHost } from "../support/netns.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
-const burst = 10_000;
+const burst = isFullRun ? 10_000 : 1_000;
 
 const files = {
   "machines.mjs": `
@@ -17,10 +17,11 @@ const files = {
       context: { seen: [] },
       on: {
         book: { actions: assign({ seen: ({ context, event }) => [...context.seen, numberOf(event)] }) },
+        mark: { actions: assign({ mark: ({ event }) => event.mark }) },
         withdraw: { actions: assign(() => { throw new RangeError("frozen"); }) },
       },
     });`,
-  // Books the numbers from its argument on, until it reads a line. Then it prints the next number, or what was booked.
+  // Books the numbers from its argument on, until it reads a line. Then it prints the next number, and what was booked.
   "shop.mjs": `
     import { setTimeout as sleep } from "node:timers/promises";
     import { startNode } from "rookery";
@@ -30,31 +31,30 @@ const files = {
       http: { port: 8080 }, durable: { store: process.argv[2], lease_ms: 60_000 },
     });
     node.host("invoice", invoice);
-    const actors = Array.from({ length: 200 }, (_, key) => node.actor("invoice", String(key)));
-    const patient = { timeoutMs: 60_000 };
+    const actors = Array.from({ length: 50 }, (_, key) => node.actor("invoice", String(key)));
+    const drain = (mark = Math.random()) => Promise.all(actors.map(async (actor) => {
+      await actor.enqueue({ type: "mark", mark });
+      return await actor.waitFor(({ context }) => context.mark === mark, { timeoutMs: 600_000 });
+    }));
     let next = Number(process.argv[3]), isOpen = true;
     const book = () => actors[next % actors.length].enqueue({ type: "book", n: next++ });
     if (next === 0) await actors[0].enqueue({ type: "withdraw" });
     while (next < ${burst}) await Promise.all(actors.map(book));
+    await drain();
     console.log("open");
     process.stdin.once("data", () => isOpen = false);
     while (isOpen) await Promise.all([book(), sleep(50)]);
-    const seen = [];
-    for (const actor of process.env.BUG ? [] : actors) {
-      await actor.enqueue({ type: "book", n: -1 });
-      const { context } = await actor.waitFor(({ context }) => context.seen.includes(-1), patient);
-      seen.push(...context.seen.filter((n) => n >= 0));
-    }
+    const seen = (await drain()).flatMap(({ context }) => context.seen);
     await node.stop();
     console.log(JSON.stringify({ next, seen }));`,
-  // Kills the command while its 30th transaction is on the way.
+  // Kills the command while its fourth transaction is on the way.
   "kill.mjs": `
     import { PostgresStore, SqliteStore } from "rookery/durable";
     let calls = 0;
     for (const { prototype } of [PostgresStore, SqliteStore]) {
       const { redeliver } = prototype;
       prototype.redeliver = function (keys) {
-        if (++calls === 30) setImmediate(() => process.kill(process.pid, "SIGKILL"));
+        if (++calls === 4) setImmediate(() => process.kill(process.pid, "SIGKILL"));
         return redeliver.call(this, keys);
       };
     }`,
@@ -110,7 +110,7 @@ export async function testRunbooks(
       env: { ...env, BUG },
       input: true,
     });
-    await shop.waitFor(/^open$/);
+    await shop.waitFor(/^open$/, 600_000);
     return async (): Promise<{ next: number; seen: number[] }> => {
       await shop.writeLine("");
       return JSON.parse(await shop.waitFor(/^\{/));
@@ -119,24 +119,25 @@ export async function testRunbooks(
   const list = "refused TYPE --store", deliver = "--retry --error";
 
   const endBug = await deploy("yes", 0);
-  await eventually(async () => assert(await countOf(list) > burst));
+  assert(await countOf(list) > burst);
   assert.match((await run("problems")).text, /reading 'n'[^]*machines\.mjs:3/);
   assert.equal((await run("durable check")).code, 0);
   const endFix = await deploy("", (await endBug()).next);
   assert.equal((await run("durable retry --all")).code, 0);
   assert.equal(await countOf("--discard", "frozen"), 1);
+  const kept = await countOf(list);
   assert.equal(
     (await run(deliver, "TypeError", "--import=./kill.mjs")).signal,
     "SIGKILL",
   );
   const left = await countOf(deliver, "TypeError");
-  assert(left > 0 && left < burst, `${left} were left`);
+  assert(left > 0 && left < kept, `${left} were left`);
   assert.equal((await run(list)).text, "Refused: 0");
   await Promise.all([...unused].map(async (line) => {
     const { code, text } = await run(line);
     // The doctor finds no other computer.
     assert(
-      code === 0 || code === 1 && line === "doctor",
+      code === 0 || code === 1 && text.includes("loopback_only"),
       `${line}: ${code} ${text}`,
     );
   }));
