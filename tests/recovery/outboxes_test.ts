@@ -7,6 +7,7 @@ import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import { fromDurable, MemoryStore, refTo } from "rookery/durable";
 import {
+  type AnyEventObject,
   type AnyStateMachine,
   createMachine,
   enqueueActions,
@@ -130,9 +131,19 @@ Deno.test("two actors that take turns stop at their limits while a third is away
           actions: [
             sendTo(
               refTo("cloud", "1"),
-              ({ event }) => ({ type: "item", n: event.n, text }),
+              ({ event }) => ({
+                type: "item",
+                n: (event as AnyEventObject).n,
+                text,
+              }),
             ),
-            sendTo(other, ({ event }) => ({ type: "turn", n: event.n + 1 })),
+            sendTo(
+              other,
+              ({ event }) => ({
+                type: "turn",
+                n: (event as AnyEventObject).n + 1,
+              }),
+            ),
           ],
         },
       },
@@ -220,7 +231,11 @@ Deno.test(
           order: {
             actions: sendTo(
               echo,
-              ({ event }) => ({ type: "item", n: event.n, text }),
+              ({ event }) => ({
+                type: "item",
+                n: (event as AnyEventObject).n,
+                text,
+              }),
             ),
           },
           item: {
