@@ -8,6 +8,8 @@ import type { DurableStore, Listed, ListQuery } from "../../ports/store.ts";
 import { failingTerms } from "../actor/terms.ts";
 import type { HostedType } from "../actor/hosted_type.ts";
 import { isLimited } from "../actor/policy.ts";
+import { parseRecord } from "../format/record.ts";
+import { storeReason } from "../store/health.ts";
 
 /** Actors that a search for the oldest reads at once, and at most. An index by time would slow every event down. */
 const PAGE = 2_000, SEARCHED_MAX = 200_000;
@@ -97,8 +99,24 @@ export async function takeCensus(
       type,
       waiting,
       parked,
+      ...parked > 0 && { parkedBy: await parkingError(store, type) },
       failing: await countFailing(store, type),
     });
   }
   return all;
+}
+
+/** The error that has parked the first such actor of a type. */
+async function parkingError(
+  store: DurableStore,
+  type: string,
+): Promise<string | undefined> {
+  try {
+    const [first] = await store.list({ type, status: "parked", limit: 1 });
+    const stored = first && await store.load(first.id);
+    return stored && parseRecord(stored.state).bookkeeping.failures?.reason;
+  } catch (error) {
+    // One unreadable state must not hide the counts of all types.
+    return `its state can't be read: ${storeReason(error)}`;
+  }
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { CurrentProblem } from "../../api/problems.ts";
+import { type CurrentProblem, groupsOf } from "../../api/problems.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemTable } from "../watch/problems.ts";
 
@@ -34,19 +34,16 @@ export function problemReader(
 
 /** Lists the first row of each lane before the second of any, so that noise of one kind hides no other. */
 function tableOf(all: readonly CurrentProblem[], wallMs: number): ProblemTable {
-  const lanes = Map.groupBy(
-    all,
-    ({ severity, kind, lane }) => `${severity} ${kind} ${lane}`,
-  );
-  const ranked = [...lanes.values()]
+  const ranked = groupsOf(all)
     .flatMap((alike, lane) =>
       alike.map((problem, rank) => ({ problem, lane, rank }))
     )
     .sort((a, b) => a.rank - b.rank);
   const rows = ranked.slice(0, rowsMax).map(({ problem, lane }) => {
-    const { kind, severity, subject, text, count, stack } = problem;
+    const { kind, severity, subject, text, count, stack, about } = problem;
     const ageMs = Math.round(wallMs - problem.sinceMs);
-    return { kind, severity, subject, text, ageMs, count, lane, stack };
+    const row = { kind, severity, subject, text, ageMs, count, lane, stack };
+    return about ? { ...row, about } : row;
   });
   return { rows, unlisted: all.length - rows.length };
 }

@@ -9,6 +9,8 @@ export interface ProblemRow {
   readonly kind: string;
   readonly severity: "critical" | "warning";
   readonly subject: string;
+  /** The type of actors that it affects, for some subjects. */
+  readonly about?: { readonly type: string };
   /** The cause, and what to do. */
   readonly text: string;
   /** Not a date, because the clocks of nodes differ. */

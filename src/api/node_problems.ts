@@ -1,0 +1,46 @@
+/**
+ * A node's problems as programs see them.
+ *
+ * @module
+ */
+
+/** Something that is wrong with a node. */
+export interface NodeProblem {
+  /** The same from its start to its end, and unique until the node stops. */
+  readonly id: number;
+  /** Such as `store_failed`. docs/reference/problems.md has a runbook for each, and later releases may add more. */
+  readonly kind: string;
+  readonly severity: "critical" | "warning";
+  /** What it affects, for people. */
+  readonly subject: string;
+  /** The cause, and what to do. Its wording may change. */
+  readonly text: string;
+  /** In ms since the Unix epoch. */
+  readonly sinceMs: number;
+  /** How often it has occurred. */
+  readonly count: number;
+  /** Where your code has thrown. Events leave it out, since holders of the read token can stream them. */
+  readonly stack?: readonly string[];
+}
+
+/** A problem has entered the node's table, has changed its severity, or has left the table. It may be critical from its start. */
+export interface ProblemNotification {
+  readonly type: "problem_started" | "problem_changed" | "problem_ended";
+  readonly problem: NodeProblem;
+}
+
+/**
+ * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count parked actors.
+ *
+ * @throws {TypeError} If `node` is not the result of `startNode`.
+ */
+export async function problemsOf(
+  node: { health(): unknown },
+): Promise<readonly NodeProblem[]> {
+  // Programs implement `Node`, so that type can't get the method.
+  const read: unknown = Reflect.get(Object(node), "problems");
+  if (typeof read === "function") return await read.call(node);
+  throw new TypeError(
+    "The argument of problemsOf must be the result of startNode()",
+  );
+}
