@@ -3,7 +3,8 @@ import { pathToFileURL } from "node:url";
 import type { Locator, Page } from "playwright-core";
 import { defineOverlay, publishTo } from "rookery";
 import * as v from "valibot";
-import { createMachine } from "xstate";
+import { MemoryStore } from "rookery/durable";
+import { createMachine, fromPromise, setup } from "xstate";
 import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
@@ -238,6 +239,44 @@ Deno.test({
       assert.equal(await overflowPx(page), 0);
       await phone.screenshot("problems-list-phone");
     });
+  },
+});
+
+Deno.test({
+  name: "the page opens on a critical problem, which links to its runbook",
+  ignore,
+  fn: async () => {
+    await using shown = await startInspectedNode({
+      durable: { store: new MemoryStore() },
+    });
+    const print = fromPromise(() => Promise.reject(new Error(markup)));
+    const job = setup({ actors: { print } }).createMachine({
+      initial: "printing",
+      states: { printing: { invoke: { src: "print" } } },
+    });
+    shown.node.spawn("printer", printer);
+    shown.node.host("job", job, { work: { print: { attempts: 1 } } });
+    await shown.node.actor("job", "1").create();
+    for await (const { type } of shown.node.events) {
+      if (type === "actor_crashed") break;
+    }
+    await using visit = await browser.visit(shown.loginAddress);
+    const { page } = visit;
+    const first = regionOf(page, "Problems").locator(".problem").first();
+    await first.getByText(`1 is parked after this error: ${markup}`).waitFor();
+    await visit.screenshot("problems-critical");
+
+    const link = first.getByRole("link", { name: "Runbook" });
+    const runbook = new URL((await link.getAttribute("href"))!, page.url());
+    await page.goto(runbook.href);
+    assert.equal(await page.locator(":target").innerText(), "actors_parked");
+    await visit.screenshot("problems-runbook");
+
+    // A link to another place still leads there.
+    await page.goto(`${shown.address}#path=actors/printer`);
+    await page.getByRole("button", { name: /^Problems.*critical/ }).waitFor();
+    await chartShown(page);
+    assert.equal(await regionOf(page, "Problems").count(), 0);
   },
 });
 

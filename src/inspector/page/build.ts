@@ -1,5 +1,5 @@
 /**
- * Bundles the page and ELK's worker as compressed texts in modules, which the server imports.
+ * Bundles the page, the runbooks and ELK's worker as compressed texts in modules, which the server imports.
  *
  *     deno task page            from the root: writes src/inspector/bundles
  *     deno run ... build.ts --print   prints what would be written, as JSON by file name
@@ -8,6 +8,7 @@
  */
 import * as esbuild from "esbuild";
 import { gzipSync } from "node:zlib";
+import { renderRunbooks } from "./build_runbooks.ts";
 
 const here = new URL("./", import.meta.url);
 const folder = new URL("../bundles/", here);
@@ -82,6 +83,13 @@ const modules: Readonly<Record<string, readonly Asset[]>> = {
       name: "fontMono",
       about: "Geist Mono, WOFF2.",
       bytes: font("geist-mono"),
+    },
+  ],
+  "runbooks.ts": [
+    {
+      name: "runbooksHtml",
+      about: "The runbooks of docs/reference/problems.md.",
+      bytes: new TextEncoder().encode(renderRunbooks()),
     },
   ],
   "elk.ts": [

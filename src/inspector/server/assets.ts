@@ -71,6 +71,10 @@ const assets = new Map<string, Asset>([
     type: "font/woff2",
     content: async () => (await import("../bundles/fonts.ts")).fontMono,
   }],
+  ["runbooks.html", {
+    type: html,
+    content: async () => (await import("../bundles/runbooks.ts")).runbooksHtml,
+  }],
   ["elk-worker.js", {
     type: script,
     // Ten times as large as all other files, and needed only for charts.

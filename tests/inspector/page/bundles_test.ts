@@ -3,6 +3,7 @@ import { gunzipSync } from "node:zlib";
 import * as elk from "../../../src/inspector/bundles/elk.ts";
 import * as fonts from "../../../src/inspector/bundles/fonts.ts";
 import * as page from "../../../src/inspector/bundles/page.ts";
+import * as runbooks from "../../../src/inspector/bundles/runbooks.ts";
 import { root } from "../../architecture/source.ts";
 
 /** Limit for everything that the first paint needs, compressed. */
@@ -13,7 +14,8 @@ const text = (bundle: string) => new TextDecoder().decode(plain(bundle));
 
 Deno.test("the bundles are up to date (deno task page)", async () => {
   const built = await builtBundles();
-  for (const [name, bundle] of Object.entries({ ...page, ...fonts, ...elk })) {
+  const all = { ...page, ...fonts, ...elk, ...runbooks };
+  for (const [name, bundle] of Object.entries(all)) {
     // Compressed bytes depend on the version of zlib.
     const isSame = plain(built[name]!).equals(plain(bundle));
     assert(isSame, `${name} is out of date: run "deno task page"`);

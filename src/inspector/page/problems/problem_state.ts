@@ -8,6 +8,7 @@ import type { NodeProblems } from "../../watch/problems.ts";
 import { useUpdates } from "../durable/updates.ts";
 import { about, link } from "../model.ts";
 import { askForProblems } from "../requests.ts";
+import { openFirst } from "../shell/fragment.ts";
 
 /** In ms. */
 const pauseMs = 3_000;
@@ -23,16 +24,22 @@ export const tables: ReadonlySignal<readonly NodeProblems[]> = computed(() =>
     : latest.value
 );
 
-/** Keeps them up to date. */
+/** Keeps them up to date. Only the first answer can open their list, so that the page doesn't jump while somebody reads it. */
 export function useProblems(): void {
   useUpdates(
     async () => {
       const answer = await askForProblems();
+      const isFirst = latest.peek().length === 0;
       latest.value = Array.isArray(answer) ? answer : outdated(answer.reason);
+      if (isFirst && latest.peek().some(hasCritical)) openFirst("problems");
     },
     about.value?.nodes.length,
     pauseMs,
   );
+}
+
+function hasCritical({ rows }: NodeProblems): boolean {
+  return rows.some(({ severity }) => severity === "critical");
 }
 
 /** The last rows stay, since they may say why the node is gone. */
