@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import { assign, createMachine } from "xstate";
 import "../../src/http/rest.ts";
 import type { HttpClient } from "../../src/ports/http/client.ts";
 import { users } from "../http/rest_world.ts";
-import { A, Scene } from "./scene.ts";
+import { A, durable, Scene } from "./scene.ts";
 import { ran, root } from "../cli/client_world.ts";
 import { freePort } from "../support/free_port.ts";
 
@@ -72,4 +72,57 @@ Deno.test("the doctor minds a silent node only if --url names it", async () => {
   const stale = await ran(doctor, silent, undefined, [{ url, token: "old" }]);
   assert.equal(stale.code, 0);
   assert.doesNotMatch(stale.out.join(), /problems_unknown/);
+});
+
+Deno.test("problems folds three bugs into a screen, and its JSON has every row", async () => {
+  const s = new Scene();
+  const http = { ...users, port: 8080, local_token: false };
+  const node = await s.start(A, { ...durable(), http });
+  const pay = assign(({ event }) => Object(event).card.number);
+  const ship = assign(({ event }) => Object(event).address.street);
+  const bill = assign(({ event }) => {
+    throw new Error(`No rate for customer ${Object(event).n}`);
+  });
+  for (const [type, actions] of Object.entries({ pay, ship, bill })) {
+    node.host(
+      type,
+      createMachine({ on: { run: { actions: actions as never } } }),
+    );
+    for (let n = 0; n < 30; n++) {
+      const asked = node.actor(type, `${n}`).ask({ type: "run", n });
+      await assert.rejects(s.sim.settle(asked));
+    }
+  }
+  const send: HttpClient = (request) =>
+    s.sim.settle(
+      node.http!.fetch(request, { address: "127.0.0.1", port: 50_000 }),
+    );
+  // As a node of 0.7.0 does.
+  const ignoresQuery: HttpClient = ({ url, headers }) =>
+    s.sim.settle(
+      node.http!.fetch(new Request(url.split("?")[0]!, { headers }), {
+        address: "127.0.0.1",
+        port: 50_000,
+      }),
+    );
+  for (
+    const [user, client] of [[root, send], [reader, send], [
+      root,
+      ignoresQuery,
+    ]] as const
+  ) {
+    const text = (await ran(["problems", ...user], client)).out.join("\n");
+    assert(text.split("\n").length <= 16, text);
+    assert.match(text, /^warning: actors.pay.0: .*'number'/m);
+    assert.match(text, /^warning: actors.ship.0: .*'street'/m);
+    assert.match(text, /and 29 more: actors.pay.1, .*--json.*\n +30 times/);
+    assert.match(text, /also actors.bill.2: .*customer 2\n +and 27 more/);
+  }
+  const { out } = await ran(["problems", "--json", ...reader], send);
+  const rows = JSON.parse(out.join(""));
+  assert.equal(rows.length, 90);
+  assert.equal(
+    Object.keys(rows[0]).join(),
+    "kind,severity,subject,text,since_ms,count",
+  );
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { A, B, C, joining, multicast, Scene } from "./scene.ts";
+import { A, B, C, fail, joining, multicast, Scene } from "./scene.ts";
+import { onAdd, site, Traffic } from "./traffic.ts";
 import { spawnSync } from "node:child_process";
 import { needs } from "../support/needs.ts";
 
@@ -61,26 +62,75 @@ Deno.test(
           : [],
       }],
     }));
-    await using stack = new AsyncDisposableStack();
-    const cwd = await Deno.makeTempDir();
-    stack.defer(() => Deno.remove(cwd, { recursive: true }));
-    const guide = await Deno.readTextFile(
-      new URL("../../docs/guides/observing.md", import.meta.url),
-    );
-    const groups = Array.from(
-      guide.matchAll(/```yaml\ngroups:(.*?)```/gs),
-      ([, group]) => group,
-    );
-    await Deno.writeTextFile(`${cwd}/rules.yml`, `groups:${groups.join("")}`);
-    await Deno.writeTextFile(
-      `${cwd}/test.yml`,
-      JSON.stringify({ rule_files: ["rules.yml"], tests }),
-    );
-    const { status, stdout, stderr } = spawnSync("promtool", [
-      "test",
-      "rules",
-      "test.yml",
-    ], { cwd, encoding: "utf8" });
-    assert.equal(status, 0, stdout + stderr);
+    await checkRules(tests);
   },
 );
+
+for (const isBroken of [true, false]) {
+  Deno.test(
+    `promtool fires ${
+      isBroken ? "both" : "neither"
+    } of the application's rules if view and stored events ${
+      isBroken ? "throw" : "work"
+    }`,
+    { ignore: needs("promtool") },
+    async () => {
+      const s = new Traffic();
+      await site(() => ({ view: () => isBroken ? fail("bug") : {} }))(s);
+      const { node } = s.members[0]!, series: Record<string, string[]> = {};
+      node.host("meter", onAdd(() => isBroken && s.round === 2 && fail("bug")));
+      for (; s.round < 10; s.round++) {
+        await s.sim.settle(node.actor("meter", "1").enqueue({ type: "add" }));
+        await s.sim.advanceAsync(60_000);
+        const samples = node.meter.text().matchAll(/^(rookery_.*) (\d+)$/gm);
+        for (const [, name, value] of samples) {
+          (series[name!] ??= []).push(value!);
+        }
+      }
+      const firing = [
+        '{alertname="RookeryOperationFailing",type="board",operation="serve view"}',
+        '{alertname="RookeryEventsRefused",type="meter"}',
+      ];
+      await checkRules([{
+        interval: "1m",
+        input_series: Object.entries(series).map(([series, values]) => ({
+          series,
+          values: values.join(" "),
+        })),
+        promql_expr_test: [{
+          expr:
+            'count by (alertname, type, operation) (ALERTS{alertstate="firing"})',
+          eval_time: "9m",
+          exp_samples: isBroken
+            ? firing.map((labels) => ({ labels, value: 1 }))
+            : [],
+        }],
+      }]);
+    },
+  );
+}
+
+/** Runs tests in promtool's format against all rules of the guide. */
+async function checkRules(tests: readonly object[]): Promise<void> {
+  await using stack = new AsyncDisposableStack();
+  const cwd = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(cwd, { recursive: true }));
+  const guide = await Deno.readTextFile(
+    new URL("../../docs/guides/observing.md", import.meta.url),
+  );
+  const groups = Array.from(
+    guide.matchAll(/```yaml\ngroups:(.*?)```/gs),
+    ([, group]) => group,
+  );
+  await Deno.writeTextFile(`${cwd}/rules.yml`, `groups:${groups.join("")}`);
+  await Deno.writeTextFile(
+    `${cwd}/test.yml`,
+    JSON.stringify({ rule_files: ["rules.yml"], tests }),
+  );
+  const { status, stdout, stderr } = spawnSync("promtool", [
+    "test",
+    "rules",
+    "test.yml",
+  ], { cwd, encoding: "utf8" });
+  assert.equal(status, 0, stdout + stderr);
+}

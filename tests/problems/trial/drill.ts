@@ -13,10 +13,11 @@ import assert from "node:assert/strict";
 import { inFullRun, isFullRun, seedOf } from "../../support/sim_scenario.ts";
 import { A, B, C, Scene } from "../scene.ts";
 
-const givenSeed = Deno.env.get("ROOKERY_SEED"), seed = Number(givenSeed ?? 1);
+const givenSeed = Deno.env.get("ROOKERY_SEED");
+export const seed: number = Number(givenSeed ?? 1);
 
 /** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others after each change. */
-function sometimes(name: string): ReturnType<typeof inFullRun> {
+export function sometimes(name: string): ReturnType<typeof inFullRun> {
   return inFullRun(
     name,
     isFullRun || givenSeed !== undefined || seedOf(name) % 4 === 0,
