@@ -7,22 +7,18 @@ import type { Clock } from "./world.ts";
 
 const { setTimeout, clearTimeout } = globalThis;
 
-/** Returns a function that cancels it. With a program's own clock it never fires, since that clock can't promise the above. */
+/** Returns a function that cancels it. It never fires on a clock whose timers lack `unref`, such as a browser's. */
 export function backgroundTimer(
   clock: Clock,
   fire: () => void,
   delayMs: number,
 ): () => void {
-  if (clock.isSystem) {
-    const timer = setTimeout(fire, delayMs);
-    // Some versions of Deno return a number.
-    const deno = Reflect.get(globalThis, "Deno");
-    if (typeof timer === "number") deno?.unrefTimer?.(timer);
-    else Object(timer).unref?.();
-    return () => clearTimeout(timer);
-  }
-  const isSimulated = clock.isAdvancing !== undefined;
-  if (!isSimulated) return () => {};
-  const timer = clock.setTimeout(fire, delayMs);
-  return () => clock.clearTimeout(timer);
+  const timer = clock.isSystem
+    ? setTimeout(fire, delayMs)
+    : clock.setTimeout(fire, delayMs);
+  const cancel = (): void =>
+    clock.isSystem ? clearTimeout(timer) : clock.clearTimeout(timer);
+  if (timer?.unref) timer.unref();
+  else cancel();
+  return cancel;
 }

@@ -15,20 +15,21 @@ export interface Deadline {
   place: number;
 }
 
-const arrivals = new WeakSet<() => void>();
+/** The callbacks that don't count as timers. */
+export const uncounted: WeakSet<() => void> = new WeakSet();
 
 /** Marks a callback as the arrival of a datagram. Nobody can cancel that, so it doesn't count as a timer. */
 export function arrival(fire: () => void): () => void {
-  arrivals.add(fire);
+  uncounted.add(fire);
   return fire;
 }
 
 export class Deadlines {
   readonly #heap: Deadline[] = [];
 
-  /** The number of deadlines, without arrivals. */
+  /** The number of deadlines, without uncounted ones. */
   get size(): number {
-    return this.#heap.filter(({ fire }) => !arrivals.has(fire)).length;
+    return this.#heap.filter(({ fire }) => !uncounted.has(fire)).length;
   }
 
   /** The earliest deadline. */

@@ -5,6 +5,7 @@
  */
 import type { Clock } from "../ports/world.ts";
 import type { VirtualClock } from "./clock.ts";
+import { uncounted } from "./deadlines.ts";
 
 /** Precision of a current date in a floating-point number: fractions of a millisecond. */
 const ticksPerMs = 4_096;
@@ -13,6 +14,12 @@ const ticksPerMs = 4_096;
 interface HostTimer {
   armed: object | undefined;
   readonly due: () => void;
+  unref(): void;
+}
+
+/** As in Node, the timer then holds nothing up: it fires, but isn't among `timersWaiting`. */
+function unref(this: HostTimer): void {
+  uncounted.add(this.due);
 }
 
 /** The clock of a host. `nowMs` starts at 0, which exposes programs that use it as a date. */
@@ -72,7 +79,7 @@ export class HostClock implements Clock {
       due,
       Math.ceil(delayMs * ticksPerMs) / ticksPerMs,
     );
-    const timer: HostTimer = { armed, due };
+    const timer: HostTimer = { armed, due, unref };
     return timer;
   }
 

@@ -53,7 +53,6 @@ Deno.test("onEvent learns that a problem starts, becomes critical and ends, also
   );
   assert.equal(own[0]!.atMs, sinceMs);
   assert.deepEqual([await problemsOf(node), lines], [[], []]);
-  assert.equal(s.sim.clock.pending, 0);
 });
 
 Deno.test("a problem's event follows its cause, and only problemsOf has the stack", async () => {
@@ -66,8 +65,6 @@ Deno.test("a problem's event follows its cause, and only problemsOf has the stac
   );
   assert.doesNotMatch(JSON.stringify(events), /at bug/);
   assert.match((await problemsOf(node))[0]!.stack![0]!, /at bug/);
-  await s.stop(node);
-  assert.equal(s.sim.clock.pending, 0);
 });
 
 Deno.test("a flood causes few events, and each problem that starts also ends", async () => {

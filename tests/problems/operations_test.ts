@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fromSteps } from "rookery/durable";
 import { Problems } from "../../src/api/problems.ts";
 import { type Ending, Operations } from "../../src/metrics/operations.ts";
-import { A, fail, hosting, room } from "./scene.ts";
+import { A, B, fail, hosting, joining, room } from "./scene.ts";
 import {
   add,
   bug,
@@ -10,6 +10,7 @@ import {
   carts,
   onAdd,
   shop,
+  site,
   Traffic,
   working,
 } from "./traffic.ts";
@@ -24,6 +25,43 @@ async function play(
   assert(s.visits > 10);
   return { log: s.log, critical: (await s.look()).critical };
 }
+
+Deno.test("healthy applications print nothing", async () => {
+  const policy = {
+    attempts: 5,
+    concurrency: 20,
+    rate: { count: 5, perMs: 1_000 },
+  };
+  const longWorkflow = working((s) =>
+    fromSteps(async ({ step }) => {
+      for (const name of ["book", "pay"]) {
+        await step(name, () => s.pause(200_000));
+      }
+    })
+  );
+  for (
+    const build of [
+      shop(3, () => "paid", policy),
+      site(() => ({}), 3),
+      longWorkflow,
+    ]
+  ) {
+    assert.deepEqual((await play(build)).log, []);
+  }
+});
+
+Deno.test("a caller warns if the host of unsaved keys dies, but not if it stops", async () => {
+  for (const dies of [true, false]) {
+    const s = new Traffic(), node = await s.start(A);
+    const host = await s.start(B, joining(node.name));
+    host.host("room", room, hosting.memory);
+    await s.sim.settle(node.actor("room", "1").ask(add));
+    if (dies) s.switchOff(B);
+    else await s.stop(host);
+    await s.pass(30);
+    assert.match(s.log.join(), dies ? /actors of room: their host/ : /^$/);
+  }
+});
 
 Deno.test("work that always goes to onError warns, but not for each of its messages", async () => {
   const { log, critical } = await play(shop(5, (_, n) => fail(`401 for ${n}`)));
@@ -81,8 +119,8 @@ for (const everyS of [10, 120]) {
     assert.deepEqual((await s.look()).critical, []);
     await s.pass(250);
     assert.deepEqual((await s.look()).critical, ["calls_unanswered"]);
-    node.host("room", room, hosting.memory);
-    await s.pass(310);
+    // No further key comes.
+    await s.sim.advanceAsync(310_000);
     assert.deepEqual((await s.look()).critical, []);
   });
 }

@@ -71,7 +71,7 @@ export function onAdd(
   return createMachine({
     on: {
       add: { actions: assign(({ event }) => ({ last: check(Object(event)) })) },
-      get: { actions: reply(() => 1) as never },
+      get: { actions: reply(() => 1 as never) as never },
     },
   });
 }

@@ -17,10 +17,13 @@ const givenSeed = Deno.env.get("ROOKERY_SEED");
 export const seed: number = Number(givenSeed ?? 1);
 
 /** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others after each change. */
-export function sometimes(name: string): ReturnType<typeof inFullRun> {
+export function sometimes(
+  name: string,
+  oneIn = 4,
+): ReturnType<typeof inFullRun> {
   return inFullRun(
     name,
-    isFullRun || givenSeed !== undefined || seedOf(name) % 4 === 0,
+    isFullRun || givenSeed !== undefined || seedOf(name) % oneIn === 0,
   );
 }
 

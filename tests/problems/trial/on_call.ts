@@ -29,11 +29,14 @@ interface Scrape extends Readonly<Record<Alarm, boolean>> {
   readonly rows: readonly string[];
 }
 
+/** A scene takes over two seconds, so an ordinary run plays few of them. */
+const oneIn = 8;
+
 const allAlarms = ["page", "rule"] as const;
 
 export function outages(all: Readonly<Record<string, Outage>>): void {
   for (const [name, outage] of Object.entries(all)) {
-    Deno.test(sometimes(`on call: ${name}`), () => rehearse(outage));
+    Deno.test(sometimes(`on call: ${name}`, oneIn), () => rehearse(outage));
   }
 }
 
@@ -43,11 +46,14 @@ export function neverRaise(
   all: Readonly<Record<string, Build>>,
 ): void {
   for (const [name, build] of Object.entries(all)) {
-    Deno.test(sometimes(`no ${alarms.join(" or ")}: ${name}`), async () => {
-      const s = new Traffic(seed), script = await build(s) ?? {};
-      const scrapes = await new Prometheus(s).watch(20, script);
-      for (const alarm of alarms) checkAlarm(scrapes, alarm, false);
-    });
+    Deno.test(
+      sometimes(`no ${alarms.join(" or ")}: ${name}`, oneIn),
+      async () => {
+        const s = new Traffic(seed), script = await build(s) ?? {};
+        const scrapes = await new Prometheus(s).watch(20, script);
+        for (const alarm of alarms) checkAlarm(scrapes, alarm, false);
+      },
+    );
   }
 }
 

@@ -245,8 +245,7 @@ outages({
       await s.stop(old);
       const node = await s.start(A, durable(store));
       node.host("cart", cart("2"), {
-        migrate: (stored: never) =>
-          s.isBroken ? fail("Unknown version") : stored,
+        migrate: (stored) => s.isBroken ? fail("Unknown version") : stored,
       });
       s.users(10, (n) => node.actor("cart", `${n}`).ask(add));
     },
@@ -344,7 +343,9 @@ outages({
       const get = (name: string): Promise<unknown> =>
         node.actor(name).ask({ type: "get" });
       const service = (answer: () => unknown): AnyStateMachine =>
-        createMachine({ on: { get: { actions: reply(answer) as never } } });
+        createMachine({
+          on: { get: { actions: reply(answer as never) as never } },
+        });
       node.spawn("stock", service(() => get("price")));
       node.spawn("price", service(() => s.hang()));
       s.users(10, () => get("stock"));
