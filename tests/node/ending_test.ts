@@ -146,7 +146,7 @@ Deno.test("listeners that throw stay, and their errors are reported once a secon
   sim.advance(1_000);
   await node.stop();
   assert.deepEqual(types, [
-    ...["socket_bound", "listener_failed", "node_started"],
+    ...["socket_bound", "listener_failed", "node_started", "problem_started"],
     ...["node_stopped", "listener_failed", "listener_failed"],
   ]);
   const reported = reports.map((event) =>
@@ -154,7 +154,7 @@ Deno.test("listeners that throw stay, and their errors are reported once a secon
   );
   assert.deepEqual(reported, [["not my day", 1], ["nor mine", 1], [
     "not my day",
-    3,
+    4,
   ]]);
 });
 
