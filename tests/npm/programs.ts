@@ -114,3 +114,23 @@ for (const options of [null, { store: false }, { store: { everyMs: 100 } }, {}])
   }
 }
 console.log("checked");`;
+
+/** Fails unless its crash, which is thrown within the runtime, is reported at its own first line. */
+export const mappedProgram = `function load() { readFileSync("missing.json"); }
+import assert from "node:assert/strict";
+import { readFileSync } from "node:fs";
+import { createMachine } from "xstate";
+
+const { prepareStackTrace } = Error, formatted = [];
+Error.prepareStackTrace = (_, frames) => String(formatted.push(String(frames[0])));
+const { startNode } = await import("rookery");
+const { simulation } = await import("rookery/sim");
+Error.prepareStackTrace = prepareStackTrace;
+assert.deepEqual(formatted.filter((frame) => frame.includes("node_modules/rookery")), []);
+
+const sim = simulation({ seed: 1 }), lines = [];
+const node = await sim.settle(startNode({ topologies: {} }, { ...sim.host("10.0.0.1"), warn: (line) => lines.push(line) }));
+node.spawn("loader", createMachine({ on: { load: { actions: load } } })).send({ type: "load" });
+await sim.advanceAsync(2_000);
+assert.match(lines.join("\\n"), /crashed.*\\s+at .*src.mapped.mjs:1:/);
+await sim.settle(node.stop());`;
