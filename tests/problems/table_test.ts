@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { ProblemChanges } from "../../src/api/problem_changes.ts";
 import {
   criticalAfterMs,
   type Finding,
@@ -139,4 +140,22 @@ Deno.test("each kind has a runbook, under the heading of its severity", async ()
     ).map(([kind]) => kind).sort()
   );
   assert.deepEqual(listed, expected);
+});
+
+Deno.test("a problem has no event during its grace, and a new id after it has faded", () => {
+  let nowMs = 0;
+  const events: string[] = [];
+  const changes = new ProblemChanges(({ type, problem }) =>
+    events.push(`${nowMs} ${type} ${problem.id}`)
+  );
+  const problems = new Problems(() => nowMs, undefined, changes);
+  for (nowMs of [0, 10, 20, 400_000, 400_010]) {
+    problems.raise({ kind: "alone", subject: "bus", text: "", graceMs: 10 });
+    problems.review();
+  }
+  assert.deepEqual(events, [
+    "10 problem_started 1",
+    "400000 problem_ended 1",
+    "400010 problem_started 2",
+  ]);
 });

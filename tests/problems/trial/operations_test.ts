@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { fromSteps } from "rookery/durable";
-import { Problems } from "../../src/api/problems.ts";
-import { type Ending, Operations } from "../../src/metrics/operations.ts";
-import { A, B, fail, hosting, joining, room } from "./scene.ts";
+import { Problems } from "../../../src/api/problems.ts";
+import { type Ending, Operations } from "../../../src/metrics/operations.ts";
+import { A, B, fail, hosting, joining, room } from "../scene.ts";
 import {
   add,
   bug,
@@ -13,7 +13,7 @@ import {
   site,
   Traffic,
   working,
-} from "./traffic.ts";
+} from "../traffic.ts";
 
 /** Returns the log, and the critical kinds, after eight minutes. */
 async function play(
