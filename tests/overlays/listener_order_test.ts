@@ -40,6 +40,9 @@ Deno.test("an overflow becomes one gap, and only for its listener", async () => 
   node.publish("tick", 4_100);
   await node.wait(100);
   assert.deepEqual([ticks, jobs], [["gap", ...range(4_096, 4)], [0]]);
+  const [warning, ...others] = node.run.warnings;
+  assert.match(warning!, /slow_subscriber/);
+  assert.deepEqual(others, []);
 });
 
 Deno.test("a pause begins the count of all listeners again, and a stop ends it", async () => {
