@@ -217,7 +217,7 @@ Deno.test({
 
   await terminal.run(one, block("$host:8080/overlays/office"));
   for (const node of nodes) await node.waitFor(/office {2}member_in /);
-  const subscriber = terminal.spawn(one, block(" subscribe "));
+  const subscriber = terminal.spawn(one, block(" subscribe office "));
   await arrives("office", subscriber, /^{"type":"chat","text":"hello"}$/m);
   await Deno.writeTextFile(
     `${terminal.cwd}/echo.py`,

@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { stepsOf } from "../../operations/procedure.ts";
 import { key } from "../worlds.ts";
 import {
   type Counted,
@@ -249,22 +250,16 @@ async function clientFlushes(lan: Lan) {
   }
 }
 
-/** The steps of docs/reference/security.md. */
+/** The manual's steps: who changes, and to which keys. */
 function rotation(from: string, to: string) {
-  const old = { id: "0", key: from }, fresh = { id: "1", key: to };
-  const keys = (symmetric_key: string, ...symmetric_keys: typeof old[]) => ({
-    symmetric_key,
-    symmetric_keys,
-  });
-  return [
-    ["nodes", keys(from, old, fresh)],
-    ["clients", keys(from, fresh, old)],
-    ["nodes", keys(from, fresh, old)],
-    ["nodes", keys(to, fresh)],
-    ["clients", keys(to, fresh)],
-    ["nodes", { symmetric_key: to }],
-    ["clients", { symmetric_key: to }],
-  ] as const;
+  const steps = stepsOf(
+    "Rotate an overlay's key",
+    (name) => name === "OLD" ? from : to,
+  );
+  return steps.flatMap(({ lead, settings }) =>
+    lead.toLowerCase().match(/nodes|clients/g)!
+      .map((who) => [who, { symmetric_key: from, ...settings }] as const)
+  );
 }
 
 async function twoRotations(lan: Lan) {
