@@ -190,6 +190,41 @@ Deno.test("events that wait for a stuck actor cost it few steps, and notice when
   }
 });
 
+Deno.test("a sender backs off from a stuck actor that takes other events", async () => {
+  await using all = new Sites();
+  const center = await all.start(), edge = await all.start();
+  const hub = center.actor("hub", "1");
+  let steps = 0;
+  center.host("hub", relay("cloud", () => steps++));
+  edge.host("device", relay("hub"));
+  await all.burst(1_000, () => hub.ask({ type: "item" }));
+  await all.sim.settle(edge.actor("device", "1").ask({ type: "item" }));
+  await all.sim.advanceAsync(20_000);
+  steps = 0;
+  for (const _ of range(10)) {
+    hub.send({ type: "other" });
+    await all.sim.advanceAsync(2_000);
+  }
+  assert.equal(steps, 2);
+});
+
+Deno.test("an inbox goes on each second beside an event that is stuck", async () => {
+  await using all = new Sites();
+  const node = await all.start(), arrived = hostCloud(await all.start());
+  node.host(
+    "hub",
+    createMachine({
+      entry: sendTo(refTo("printer", "1"), { type: "print" }),
+      on: {
+        item: { actions: sendTo(refTo("cloud", "1"), { type: "item", text }) },
+      },
+    }),
+  );
+  await all.burst(7, () => node.actor("hub", "1").enqueue({ type: "item" }));
+  await all.sim.advanceAsync(4_000);
+  assert.equal(arrived.length, 7);
+});
+
 Deno.test("senders don't back off from a full actor that drains", async () => {
   await using all = new Sites();
   const center = await all.start(), edge = await all.start();
