@@ -59,6 +59,7 @@ export function serveDesk(
   return {
     api,
     counts,
+    staff,
     write: (text: string, length = 1) =>
       Promise.all(
         Array.from({ length }, () =>
@@ -73,7 +74,7 @@ export function serveDesk(
 }
 
 /** Ann is on the staff. The ticket has a note, and then more messages than a mark covers. */
-export async function desk(server = today, page = today) {
+export async function desk(server = today, page = today, isBalanced = false) {
   const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
   const { clock, random } = sim.host("10.0.0.2");
   const durable = { store: new server.MemoryStore() };
@@ -81,18 +82,38 @@ export async function desk(server = today, page = today) {
     server.startNode<Actors>({ topologies: {}, durable }, host),
   );
   /** A `silent` network loses what streams bring, and one that is `down` also fails. */
-  const tab = { user: "ann", network: "up" as "up" | "silent" | "down" };
-  const { api, counts, write, setStaff } = serveDesk(node, {
+  const tab = {
+    user: "ann",
+    network: "up" as "up" | "silent" | "down",
+    sleptMs: 0,
+  };
+  const options = {
     clock: host.clock,
+    batches: isBalanced,
     identify: (request: Request) => request.headers.get("user"),
-  }, server);
+  };
+  const { api, counts, staff, write, setStaff } = serveDesk(
+    node,
+    options,
+    server,
+  );
+  /** Gets the answers to keep-alives, as another replica may. */
+  const second = isBalanced ? server.serve(node, {}, options) : undefined;
   const client = page.connect<typeof api>("http://localhost/api", {
-    clock,
+    clock: {
+      nowMs: () => clock.nowMs(),
+      wallMs: () => clock.wallMs() + tab.sleptMs,
+      setTimeout: clock.setTimeout.bind(clock),
+      clearTimeout: clock.clearTimeout.bind(clock),
+    },
     random,
     headers: () => ({ user: tab.user }),
     async fetch(url, init) {
       if (tab.network === "down") throw new TypeError("Offline");
-      const response = await api(new Request(url, init));
+      const handler = isBalanced && String(url).endsWith("/alive")
+        ? second!
+        : api;
+      const response = await handler(new Request(url, init));
       const link = new TransformStream({
         transform(chunk, controller) {
           if (tab.network === "up") controller.enqueue(chunk);
@@ -113,6 +134,7 @@ export async function desk(server = today, page = today) {
     tab,
     client,
     counts,
+    staff,
     ticket,
     pass,
     log: ticket.log("messages"),

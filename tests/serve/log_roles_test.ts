@@ -8,7 +8,7 @@ import {
   followTranscript,
   type Transcript,
 } from "../../docs/examples/agent/transcript.ts";
-import { desk, sizeOf } from "./desk.ts";
+import { desk, sizeOf, today } from "./desk.ts";
 
 Deno.test("a long log that was closed at a change of role resumes in the new one", async () => {
   await using world = await desk();
@@ -160,4 +160,71 @@ Deno.test("the example's transcript scrolls back past hidden entries, keeps its 
   await shows(190, false);
   transcript.stop();
   assert.equal(world.client.connection.getSnapshot().status, "idle");
+});
+
+Deno.test("the earlier user's stream ends when the answer to a call names another user", async () => {
+  await using world = await desk();
+  await world.open(world.ticket);
+  const next = world.log.follow({ after: 101 }).next();
+  await world.pass();
+  world.tab.user = "bob";
+  await world.sim.settle(world.other.snapshot());
+  await world.write("note");
+  await world.write("last");
+  assert.deepEqual(
+    [world.ticket.getSnapshot()?.isStaff, (await next).value?.value],
+    [false, "last"],
+  );
+});
+
+Deno.test("a client stays closed if a finished actor's subscriber closes it at a logout", async () => {
+  await using world = await desk();
+  const { client, ticket } = world;
+  await world.sim.settle(
+    world.node.actor("ticket", "1").ask({ type: "close" }),
+  );
+  ticket.subscribe(() => {
+    if (!ticket.getSnapshot()) client.close();
+  });
+  await world.pass();
+  world.tab.user = "";
+  await world.open(world.other);
+  assert.equal(client.connection.getSnapshot().status, "closed");
+});
+
+Deno.test("a logout refuses the connection, also beside a finished actor", async () => {
+  await using world = await desk();
+  await world.sim.settle(
+    world.node.actor("ticket", "1").ask({ type: "close" }),
+  );
+  await world.open(world.ticket);
+  world.tab.user = "";
+  await world.open(world.other);
+  assert.equal(world.client.connection.getSnapshot().status, "refused");
+  assert.equal(world.ticket.getSnapshot(), undefined);
+});
+
+Deno.test("a log is checked after its computer has slept, although no timer has noticed", async () => {
+  await using world = await desk();
+  await world.open(world.log);
+  // The server has forgotten the call of `reauthorize` by then.
+  world.staff.delete("ann");
+  world.tab.sleptMs = 3_600_000;
+  await world.open(world.other);
+  assert.equal(sizeOf(world.log), 100);
+});
+
+Deno.test("a visitor whose id changes with each request keeps a quiet log behind a balancer", async () => {
+  await using world = await desk(today, today, true);
+  let requests = 0;
+  // The limit ends a loop of requests in which no time passes.
+  const get = (): string => `visitor ${Math.min(++requests, 50)}`;
+  Object.defineProperty(world.tab, "user", { get });
+  await world.open(world.log);
+  await world.pass(10_000);
+  const entries = world.log.getSnapshot();
+  await world.pass(15_000);
+  assert.ok(requests < 20, `${requests} requests`);
+  assert.equal(entries.length, 100);
+  assert.ok(world.log.getSnapshot() === entries, "the log was reloaded");
 });
