@@ -159,3 +159,15 @@ Deno.test("a problem has no event during its grace, and a new id after it has fa
     "400010 problem_started 2",
   ]);
 });
+
+Deno.test("brief problems have their events, however many came before", () => {
+  let nowMs = 0, events = 0;
+  const changes = new ProblemChanges(() => events++);
+  const problems = new Problems(() => nowMs, undefined, changes);
+  for (let n = 0; n < 100; n++, nowMs += 3_600_000) {
+    problems.raise({ kind: "store_failed", subject: "store", text: "" });
+    problems.end("store_failed", () => true);
+    problems.review();
+  }
+  assert.equal(events, 200);
+});
