@@ -32,6 +32,8 @@ interface Listener extends Reader {
 }
 
 export class ListenerOrder {
+  /** True from the first to the last of consecutive rounds. */
+  isCalling = false;
   readonly #clock: Clock;
   /** An entry for each event in a listener's queue. Those before `#nextDue` are done. */
   readonly #due: Listener[] = [];
@@ -79,12 +81,14 @@ export class ListenerOrder {
   /** Schedules the next round last, so that it follows the microtasks of the listeners. */
   readonly #runRound = (): void => {
     this.#round++;
+    this.isCalling = true;
     try {
       if (this.#hasResumed()) this.#callHeld();
       else this.#callDue();
     } finally {
       this.#isScheduled = false;
-      if (this.#due.length > 0 || this.#hasResumed()) this.#schedule();
+      this.isCalling = this.#due.length > 0 || this.#hasResumed();
+      if (this.isCalling) this.#schedule();
     }
   };
 

@@ -69,3 +69,18 @@ Deno.test("each listener runs in the async context of its subscription", async (
   await wait(10);
   assert.deepEqual(seen, ["a", "b"]);
 });
+
+Deno.test("what a listener publishes during a burst has room to wait behind it", async () => {
+  const node = await loneNode(), items = listen(node, "item");
+  node.bus.on("order", async () => {
+    await microtasks(1);
+    node.publish("item", 5);
+  });
+  node.publish("order", 1_000);
+  await microtasks(3_000);
+  await node.wait(100);
+  assert.deepEqual([items.length, node.run.warnings], [5_000, []]);
+  node.publish("item", 4_100);
+  await node.wait(100);
+  assert.equal(items[5_000], "gap");
+});
