@@ -44,6 +44,21 @@ Deno.test("a client's flush doesn't need its node once all events have arrived",
   assert.deepEqual(await flush(), []);
 });
 
+for (const silent of [[], ["node2"]]) {
+  Deno.test(`a flush gives [${silent}] although its client closes meanwhile`, async () => {
+    const { lan, client, publish } = await clientAndValve();
+    lan.unplug(2);
+    publish();
+    await lan.wait(3_000);
+    if (silent.length === 0) lan.unplug();
+    await lan.wait(3_000);
+    publish();
+    const flushed = client.bus.flush();
+    await client.run.stop();
+    assert.deepEqual(await flushed, silent);
+  });
+}
+
 for (const end of ["a timeout", "close", "the next node"]) {
   Deno.test(`if its node dies with events for a silent member, ${end} ends a client's flush`, async () => {
     const { lan, node, client, publish, flush } = await clientAndValve();
