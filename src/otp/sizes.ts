@@ -18,35 +18,37 @@ type Counted = Pick<WeakSet<object>, "has" | "add">;
 
 /** Leaves out the objects in `counted`, and adds the others to it. */
 export function bytesOf(root: unknown, counted: Counted = new Set()): number {
-  // The weight says for how many values this one stands.
-  const sample = [{ value: root, weight: 1 }];
-  let bytes = 0;
-  for (const { value, weight } of sample) {
+  // The weight says for how many objects this one stands.
+  const sample = new Map<object, number>();
+  let bytes = 0, room = valuesMax;
+  const add = (value: unknown, weight: number): void => {
+    room--;
     if (typeof value === "string") bytes += weight * value.length;
-    if (typeof value !== "object" || !value || counted.has(value)) continue;
+    if (typeof value !== "object" || !value || counted.has(value)) return;
+    // An object that turns up twice is shared, and stands only for itself.
+    sample.set(value, sample.has(value) ? 1 : weight);
+  };
+  add(root, 1);
+  for (const [value, weight] of sample) {
     counted.add(value);
     try {
-      const binaryBytes = binaryBytesOf(value);
-      const parts = binaryBytes === undefined ? partsOf(value) : [];
-      bytes += weight * (binaryBytes ?? parts.length * entryBytes);
-      const count = Math.min(parts.length, partsMax, valuesMax - sample.length);
+      if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) {
+        bytes += weight * value.byteLength;
+        continue;
+      }
+      if (value instanceof Blob) bytes += weight * value.size;
+      const parts = partsOf(value);
+      bytes += weight * parts.length * entryBytes;
+      const count = Math.min(parts.length, partsMax, room);
       const stride = parts.length / count;
       for (let at = 0; at < count; at++) {
-        const part = parts[Math.floor(at * stride)];
-        sample.push({ value: part, weight: weight * stride });
+        add(parts[Math.floor(at * stride)], weight * stride);
       }
     } catch {
       // A proxy can throw on any access.
     }
   }
   return Math.round(bytes);
-}
-
-function binaryBytesOf(value: object): number | undefined {
-  if (ArrayBuffer.isView(value) || value instanceof ArrayBuffer) {
-    return value.byteLength;
-  }
-  return value instanceof Blob ? value.size : undefined;
 }
 
 function partsOf(value: object): readonly unknown[] {

@@ -5,10 +5,12 @@
  * @module
  */
 import { bytesOf } from "./sizes.ts";
-import { textIn, triggerOf } from "./triggers.ts";
+import { triggerOf } from "./triggers.ts";
 
 /** What a summary keeps: characters of each text, and causes. */
 const charsMax = 2_000, causesMax = 8;
+
+const fields = ["name", "message", "stack", "code", "status", "cause"];
 
 /** Reduces the frames of all errors in `thrown` to their text. Returns the size of what is left, in bytes. */
 export function releaseFrames(thrown: unknown): number {
@@ -36,16 +38,21 @@ function releaseOwnFrames(error: Error): void {
   Object.defineProperty(error, "stack", property);
 }
 
-/** An error with only the name, message, stack and causes of `thrown`. */
-export function summaryOf(thrown: unknown, causesLeft = causesMax): Error {
-  const text = typeof thrown === "string" ? thrown : textIn(thrown, "message");
-  const summary = new Error(shortened(text));
+/** An object becomes an error with only its `fields`. Text stays text. */
+export function summaryOf(thrown: unknown, depth = 0): unknown {
+  if (typeof thrown === "string") return shortened(thrown);
+  if (Object(thrown) !== thrown) return thrown;
+  const summary = new Error();
   releaseOwnFrames(summary);
-  summary.name = shortened(textIn(thrown, "name")) || "Error";
-  summary.stack = shortened(textIn(thrown, "stack"));
-  const cause = Object.getOwnPropertyDescriptor(Object(thrown), "cause")?.value;
-  if (cause !== undefined && causesLeft > 0) {
-    summary.cause = summaryOf(cause, causesLeft - 1);
+  summary.stack = "";
+  for (const key of fields) {
+    try {
+      const value = Object(thrown)[key];
+      if (value === undefined || depth > causesMax) continue;
+      Reflect.set(summary, key, summaryOf(value, depth + 1));
+    } catch {
+      // A getter can throw.
+    }
   }
   return summary;
 }

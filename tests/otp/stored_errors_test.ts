@@ -36,6 +36,7 @@ Deno.test("large errors beyond their budget become summaries, the oldest first",
   const large = () =>
     Object.assign(new RangeError("502", { cause: "x".repeat(3e6) }), {
       status: 502,
+      code: "BAD_GATEWAY",
     });
   const thrown = [new Error("small"), ...Array.from({ length: 5 }, large)];
   for (const [at, path] of [..."abcdec"].entries()) {
@@ -46,10 +47,11 @@ Deno.test("large errors beyond their budget become summaries, the oldest first",
     stored.map((error, at) => error === thrown[at]),
     [true, false, false, true, true, true],
   );
-  const { name, message, stack, cause } = stored[1] as Error;
+  const { name, message, stack, cause, code, status } = Object(stored[1]);
+  assert.deepEqual([code, status], ["BAD_GATEWAY", 502]);
   assert.deepEqual([name, message], ["RangeError", "502"]);
   assert.equal(stack?.slice(0, 500), thrown[1]!.stack?.slice(0, 500));
-  assert.match((cause as Error).message, /^x{1000}…x{1000}$/);
+  assert.match(cause, /^x{1000}…x{1000}$/);
   assert.equal(lifecycle.troubleOf("b").lastCrash?.error, stored[1]);
   assert.equal(lifecycle.troubleOf("c").lastCrash?.error, thrown[5]);
 });
@@ -74,6 +76,13 @@ Deno.test("a megabyte is recognised in any shape", () => {
     const bytes = bytesOf({ value });
     assert(bytes >= 1e6 && bytes < 2e6, `${name}: ${bytes}`);
   }
+});
+
+Deno.test("an object that many rows refer to counts once", () => {
+  const source = { text: "x".repeat(1e6) };
+  const rows = Array.from({ length: 5_000 }, (_, at) => ({ at, source }));
+  const bytes = bytesOf(rows);
+  assert(bytes >= 1e6 && bytes < 2e6, `${bytes}`);
 });
 
 Deno.test("an estimate calls no getter, and stops at cycles, actors and revoked proxies", () => {
