@@ -2,6 +2,7 @@
 
 import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
+import { hasSigned } from "../../../src/ports/tcp/x509/certificates.ts";
 import {
   type CertificateParts,
   partsOf,
@@ -49,6 +50,9 @@ for (const [name, kind, verify, signings] of kinds) {
       assert(!verify(key, { body: other.body, signature }), replay);
       const invalid = [
         signature.with(-1, signature.at(-1)! ^ 1),
+        signature.with(0, signature[0]! ^ 1),
+        Uint8Array.of(0, ...signature),
+        Uint8Array.of(...signature, 0),
         new Uint8Array(),
         new Uint8Array(signature.length).fill(0xff),
         Uint8Array.of(0x30, 6, 2, 1, 0, 2, 1, 0),
@@ -59,6 +63,20 @@ for (const [name, kind, verify, signings] of kinds) {
     }
   });
 }
+
+Deno.test({
+  name: "a signature with RSA-PSS may have a salt of any length",
+  ignore: needs("openssl"),
+}, () => {
+  const key = "rsa:1024", by = authority({ key }), other = authority({ key });
+  for (const salt of [0, 20, "digest", "max"]) {
+    const { cert } = issue({ by, signing: `${pss}:${salt}` });
+    const results = [by, other].map((it) =>
+      hasSigned(new X509Certificate(it.cert), new X509Certificate(cert))
+    );
+    assert.deepEqual(results, [true, false], by.cert + cert);
+  }
+});
 
 function parts({ cert }: Identity): CertificateParts {
   return partsOf(new Uint8Array(new X509Certificate(cert).raw));

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { verify, X509Certificate } from "node:crypto";
+import { constants, verify, X509Certificate } from "node:crypto";
 import { attempt, certificatesOf } from "../tls.ts";
 import { partsOf } from "./der.ts";
 import { verifyP521, verifyRsa } from "./large_keys.ts";
@@ -38,13 +38,12 @@ export function hasSigned(by: X509Certificate, one: X509Certificate): boolean {
 function hasRareSignature(by: X509Certificate, one: X509Certificate): boolean {
   const signed = partsOf(one.raw), { key: bytes } = partsOf(by.raw);
   const key = attempt(() => by.publicKey);
-  const isRsa = key
-    ? key.asymmetricKeyType === "rsa"
-    : bytes[0] === sequenceTag;
-  if (isRsa && verifyRsa(bytes, signed)) return true;
-  if (!key) return false;
+  if (!key) return bytes[0] === sequenceTag && verifyRsa(bytes, signed);
+  const { body, signature, saltLength } = signed;
+  const padding = constants.RSA_PKCS1_PSS_PADDING;
+  const how = saltLength === undefined ? key : { key, padding, saltLength };
   const isVerified = hashes.some((hash) =>
-    attempt(() => verify(hash, signed.body, key, signed.signature))
+    attempt(() => verify(hash, body, how, signature))
   );
   const isP521 = key.asymmetricKeyDetails?.namedCurve === "secp521r1";
   return isVerified || isP521 && verifyP521(bytes, signed);

@@ -3,22 +3,28 @@
  *
  * @module
  */
+import { hexOf } from "../../../wire/built_ins.ts";
 
 /** The tag of a certificate's version, which version 1 leaves out. */
 const versionTag = 0xa0;
+
+/** The identifier of RSA-PSS, the tag of its salt's length, and the default of that (RFC 4055, section 3.1). */
+const pss = "06092a864886f70d01010a", saltTag = 0xa2, saltLengthDefault = 20;
 
 export interface CertificateParts {
   readonly isVersion1: boolean;
   /** The bytes that the issuer has signed. */
   readonly body: Uint8Array;
   readonly signature: Uint8Array;
+  /** In bytes; undefined unless the signature has RSA-PSS. */
+  readonly saltLength: number | undefined;
   /** The public key, without its algorithm. */
   readonly key: Uint8Array;
 }
 
 /** Takes only a certificate that node:crypto has parsed. */
 export function partsOf(certificate: Uint8Array): CertificateParts {
-  const [body, _algorithm, signature] = elementsOf(certificate);
+  const [body, algorithm, signature] = elementsOf(certificate);
   const fields = elementsOf(body!);
   const isVersion1 = fields[0]![0] !== versionTag;
   const [, key] = elementsOf(fields[isVersion1 ? 5 : 6]!);
@@ -27,8 +33,16 @@ export function partsOf(certificate: Uint8Array): CertificateParts {
     isVersion1,
     body: body!,
     signature: contentOf(signature!).subarray(1),
+    saltLength: saltLengthOf(algorithm!),
     key: contentOf(key!).subarray(1),
   };
+}
+
+function saltLengthOf(algorithm: Uint8Array): number | undefined {
+  const [id, parameters] = elementsOf(algorithm);
+  if (!id || !parameters || hexOf(id) !== pss) return undefined;
+  const salt = elementsOf(parameters).find(([tag]) => tag === saltTag);
+  return salt ? numberOf(contentOf(contentOf(salt))) : saltLengthDefault;
 }
 
 /** The contents of the values in a sequence. */
@@ -56,9 +70,9 @@ function spanOf(der: Uint8Array): { start: number; end: number } {
   const first = der[1] ?? 0;
   if (first < 0x80) return { start: 2, end: 2 + first };
   const start = 2 + first - 0x80;
-  const length = der.subarray(2, start).reduce(
-    (sum, byte) => sum * 256 + byte,
-    0,
-  );
-  return { start, end: start + length };
+  return { start, end: start + numberOf(der.subarray(2, start)) };
+}
+
+function numberOf(bytes: Uint8Array): number {
+  return bytes.reduce((sum, byte) => sum * 256 + byte, 0);
 }

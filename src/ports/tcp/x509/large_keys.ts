@@ -1,6 +1,7 @@
 /**
- * Verifies signatures that the TLS of Deno 2.9.6 accepts, but its node:crypto doesn't: RSA above 4,096 bits or with some
- * forms of PSS, and P-521 with SHA-256. All inputs are public, so nothing has to take constant time.
+ * Verifies signatures that the TLS of Deno 2.9.6 accepts, but its node:crypto doesn't: RSA keys above 4,096 bits or
+ * only for PSS, and P-521 with SHA-256. Web Crypto has the same limit of size, and a handshake's check can't await it.
+ * All inputs are public, so nothing has to take constant time.
  *
  * @module
  */
@@ -26,11 +27,12 @@ export function verifyRsa(
   const [modulus, exponent] = contentsOf(key).map(integerOf);
   if (!modulus || !exponent || integerOf(signature) >= modulus) return false;
   const bits = modulus.toString(2).length;
+  if (signature.length !== Math.ceil(bits / 8)) return false;
   const message = power(integerOf(signature), exponent, modulus);
   return Object.entries(digestInfos).some(([hash, info]) => {
     const digest = digestOf(hash, body);
     const padded = `00${info}${hexOf(digest)}`.padStart(
-      2 * Math.ceil(bits / 8) - 4,
+      2 * signature.length - 4,
       "f",
     );
     return message === BigInt(`0x0001${padded}`) ||
@@ -83,6 +85,8 @@ export function verifyP521(
 ): boolean {
   const [r, s] = contentsOf(signature).map(integerOf);
   if (key[0] !== 4 || !r || !s || r >= order || s >= order) return false;
+  const canonical = derOf("30", derOfInteger(r) + derOfInteger(s));
+  if (hexOf(signature) !== canonical) return false;
   const point: Point = [
     integerOf(key.subarray(1, 67)),
     integerOf(key.subarray(67)),
@@ -100,6 +104,19 @@ export function verifyP521(
   // Infinity gives 0, which r is not.
   const x = sum[0] * power(sum[2], prime - 2n, prime) % prime;
   return (x + prime) % prime % order === r;
+}
+
+/** In hex, for up to 255 bytes. */
+function derOf(tag: string, content: string): string {
+  const length = content.length / 2;
+  const head = length < 0x80 ? [length] : [0x81, length];
+  return tag + hexOf(Uint8Array.from(head)) + content;
+}
+
+/** The first bit is the sign. */
+function derOfInteger(value: bigint): string {
+  const length = Math.ceil((value.toString(2).length + 1) / 8);
+  return derOf("02", value.toString(16).padStart(2 * length, "0"));
 }
 
 function add(one: Point, other: Point): Point {
