@@ -82,7 +82,13 @@ function shareTypes(root: string, release: string): void {
       '"stopped" | "unfit";',
       '"stopped" | "unfit" | "crashed";',
     );
-    writeFileSync(path, `// @ts-nocheck\n${grown}`);
+    // With `seeds`, which no released program has, an address needs no port.
+    const seeded = grown.replace(
+      "= OverlaySettings | ShortSettings;",
+      `= OverlaySettings | ShortSettings |
+        Omit<ShortSettings, "ip" | "iface" | "ip_hint"> & Partial<OverlaySettings> & { seeds: import("rookery").OverlaySettings["seeds"] };`,
+    );
+    writeFileSync(path, `// @ts-nocheck\n${seeded}`);
   }
 }
 

@@ -19,9 +19,8 @@ export function hostInvoices(node: Node, hasBug: () => boolean): void {
   const invoice = createMachine({
     types: {
       context: {} as { seen: number[] },
-      input: {} as { n: number } | undefined,
     },
-    context: ({ input }) => ({ seen: input ? [checked(input.n)] : [] }),
+    context: ({ input }) => ({ seen: input ? [checked(Object(input).n)] : [] }),
     initial: "open",
     states: {
       open: {
@@ -61,8 +60,8 @@ export function hostInvoices(node: Node, hasBug: () => boolean): void {
         actions: [
           assign({ passed: ({ event }) => event.event.n }),
           sendTo(
-            ({ event }) => refTo("invoice", event.key),
-            ({ event }) => event.event,
+            ({ event }) => refTo("invoice", Object(event).key),
+            ({ event }) => Object(event).event,
           ),
         ],
       },

@@ -106,7 +106,10 @@ Deno.test("another node gets the last event of a finished actor, and its output 
   await using world = await pair();
   const { a, b, pass, settle } = world;
   const refs: Parameters<typeof toPromise>[0][] = [], seen: string[] = [];
-  b.spawn("list", fromTransition((_, event) => refs.push(event.job), 0));
+  b.spawn(
+    "list",
+    fromTransition((_, event) => refs.push(Object(event).job), 0),
+  );
   await pass(100);
   for (const name of "abc") {
     const { ref } = a.spawn(name, job, { input: { file: padded() } });

@@ -43,6 +43,7 @@ Deno.test("a viewer gets the problems of a node, and their places only if it may
 Deno.test("noise in one lane hides no other, and viewers rarely make the node read its store", async () => {
   const sim = simulation({ seed: 1 });
   const problem = (lane: string): CurrentProblem => ({
+    serial: 1,
     kind: "code_failed",
     severity: "warning",
     subject: lane,

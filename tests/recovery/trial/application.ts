@@ -71,7 +71,10 @@ function relay(
             ? context.parent
             : refTo(type, key);
           for (const _ of range(copies)) {
-            enqueue.sendTo(to, { type: "hop", id, pad, route });
+            enqueue.sendTo(
+              to,
+              { type: "hop", id, pad, route } as AnyEventObject,
+            );
           }
         }),
       },
