@@ -384,3 +384,76 @@ Deno.test("errors fill at most twice the limit, and then their work is retried w
   await all.sim.advanceAsync(35_000);
   assert.deepEqual(arrived, [0, 0, 0, 1, 1, 1, 1]);
 });
+
+const upload = sendTo(refTo("cloud", "1"), { type: "item", n: 0, text });
+
+Deno.test("a full actor survives a deployment that adds a child", async () => {
+  await using all = new Sites();
+  const store = new MemoryStore(), before = await all.start(store);
+  const entry = [upload, upload, upload];
+  before.host("hub", createMachine({ entry }));
+  await all.sim.settle(before.actor("hub", "1").create());
+  await all.sim.settle(before.stop());
+  const node = await all.start(store);
+  let starts = 0;
+  node.host("child", createMachine({ entry: () => starts++ }));
+  node.host(
+    "hub",
+    createMachine({
+      entry,
+      invoke: { id: "child", src: "child", input: text },
+    }, { actors: { child: fromDurable("child") } }),
+  );
+  await all.sim.advanceAsync(2_000);
+  const arrived = hostCloud(node);
+  await all.sim.advanceAsync(3_000);
+  assert.deepEqual([arrived.length, starts], [3, 1]);
+});
+
+Deno.test("a deleted actor delivers its full outbox after a refused call", async () => {
+  await using all = new Sites();
+  const node = await all.start(), hub = node.actor("hub", "1");
+  node.host("hub", createMachine({ entry: [upload, upload, upload] }));
+  await all.sim.settle(hub.create());
+  await all.sim.settle(hub.delete());
+  await assert.rejects(
+    all.sim.settle(hub.ask({ type: "item" })),
+    /have not arrived yet/,
+  );
+  const arrived = hostCloud(await all.start());
+  await all.sim.advanceAsync(3_000);
+  assert.equal(arrived.length, 3);
+});
+
+Deno.test("a schedule outlasts a full outbox in a store without inboxes", async () => {
+  await using all = new Sites();
+  const node = await all.start(withoutCoordination(new MemoryStore()));
+  const hub = node.actor("hub", "1");
+  const actions = sendTo(refTo("cloud", "1"), { type: "item" });
+  const entry = range(1_000).map(() => actions);
+  node.host("hub", createMachine({ entry, on: { tick: { actions } } }));
+  await all.sim.settle(hub.create());
+  await all.sim.settle(
+    hub.schedule("tick", { cron: "* * * * *" }, { type: "tick" }),
+  );
+  await all.sim.advanceAsync(250_000);
+  const arrived = hostCloud(node);
+  await all.sim.advanceAsync(15_000);
+  // One occurrence has waited in the outbox, and one stands for those that were missed.
+  assert.equal(arrived.length, 1_002);
+});
+
+Deno.test("an idle actor stays loaded until its inbox goes on", async () => {
+  await using all = new Sites();
+  const center = await all.start(), edge = await all.start();
+  const hub = center.actor("hub", "1");
+  center.host("hub", createMachine({ on: { item: { actions: upload } } }));
+  edge.host("device", relay("hub"));
+  await all.burst(3, () => hub.ask({ type: "item" }));
+  await all.sim.settle(edge.actor("device", "1").ask({ type: "item" }));
+  await all.sim.settle(hub.enqueue({ type: "item" }));
+  await all.sim.advanceAsync(107_000);
+  const arrived = hostCloud(edge);
+  await all.sim.advanceAsync(12_000);
+  assert.equal(arrived.length, 5);
+});
