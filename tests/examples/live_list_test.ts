@@ -27,16 +27,17 @@ Deno.test("the list of 5,000 lots is right after a bid, deletions and the death 
   const addresses = ["10.0.0.1", "10.0.0.2"];
   let reader: string | undefined, killed: string | undefined = undefined;
   const nodes = await sim.settle(Promise.all(addresses.map(async (address) => {
+    const host = sim.host(address);
     const node = await startNode<Actors>({
       name: `web@${address}`,
       topologies: {},
       distribution: { cookie: "biscuit", connect: ["web@10.0.0.1"] },
       durable: { store: mortalStore(store, () => address !== killed) },
-    }, sim.host(address));
+    }, host);
     const input = (key: string) => key;
     const list = liveList(() => {
       reader = address;
-      return readCatalog(node);
+      return readCatalog(node, host.clock.wallMs());
     });
     node.host("lot", lot, { store: { everyMs: 1_000 }, input, index });
     node.host("catalog", list, { store: false, singleton: "main", input });
@@ -130,5 +131,37 @@ Deno.test("a live list is stale while reads fail or hang, and stops reading when
   reads = 0;
   await sim.advanceAsync(10_000);
   assert.equal(reads, 0);
+  await sim.settle(node.stop());
+});
+
+Deno.test("a long auction leads the closed lots when it closes, and an hour later", async () => {
+  const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
+  const durable = { store: new MemoryStore() };
+  const node = await sim.settle(
+    startNode<Actors>({ topologies: {}, durable }, host),
+  );
+  node.host("lot", lot, { input: (key) => key, index });
+  const offer = {
+    type: "offer",
+    by: "ann",
+    title: "Vase",
+    startCents: 1,
+  } as const;
+  await sim.settle(node.actor("lot", "long").ask({ ...offer, seconds: 60 }));
+  const keys = Array.from({ length: 25 }, (_, at) => `${at}`);
+  for (const key of keys) {
+    await sim.advanceAsync(1_000);
+    await sim.settle(node.actor("lot", key).ask({ ...offer, seconds: 1 }));
+  }
+  await sim.advanceAsync(40_000);
+  const keysAfter = async (hours: number): Promise<string[]> => {
+    const nowMs = host.clock.wallMs() + hours * 3_600_000;
+    const { rows } = await sim.settle(readCatalog(node, nowMs));
+    return rows.map(({ key }) => key);
+  };
+  keys.reverse();
+  assert.deepEqual(await keysAfter(0), ["long", ...keys.slice(0, 19)]);
+  assert.deepEqual(await keysAfter(1), await keysAfter(0));
+  assert.deepEqual(await keysAfter(2), keys.slice(0, 20));
   await sim.settle(node.stop());
 });

@@ -8,6 +8,7 @@ export interface Fields {
   endsAtMs: number;
   cents: number;
   isClosed: boolean;
+  endHour: number;
 }
 
 export interface Row extends Fields {
@@ -16,7 +17,7 @@ export interface Row extends Fields {
 }
 
 export interface Catalog {
-  /** The open lots that close next, then the newest closed ones. */
+  /** The open lots that close next, then those that have closed last. */
   rows: Row[];
   /** Counts all open lots. */
   open: number;
@@ -32,32 +33,55 @@ export const index = {
   endsAtMs: ({ context }: Lot) => context.endsAtMs,
   cents: ({ context }: Lot) => context.bids[0]?.cents ?? context.startCents,
   isClosed: ({ value }: Lot) => value === "sold" || value === "unsold",
+  endHour: ({ context }: Lot) => hourOf(context.endsAtMs),
 };
 
-export async function readCatalog(node: Lots): Promise<Catalog> {
-  // The store sorts only by key or time of creation, so this reads all open lots.
-  const open = new Map<string, Row>();
+/** The store sorts only by key or time of creation, so this reads more lots than it shows. */
+export async function readCatalog(
+  node: Lots,
+  nowMs: number = Date.now(),
+): Promise<Catalog> {
+  const hour = hourOf(nowMs), isClosed = true;
+  const found = [
+    ...await readAll(node, { state: "open" }),
+    ...await readAll(node, { where: { endHour: hour, isClosed } }),
+    ...await readAll(node, { where: { endHour: hour - 1, isClosed } }),
+    // These fill the list in quiet hours.
+    ...rowsOf(
+      await node.list("lot", {
+        where: { isClosed },
+        order: "newest",
+        limit: closedRowsMax,
+      }),
+    ),
+  ];
+  // A lot may have closed between the queries, so its last row counts.
+  const byKey = new Map(found.map((row) => [row.key, row]));
+  const all = [...byKey.values()].sort(byEnd);
+  const open = all.filter(({ state }) => state === "open");
+  const closed = all.filter(({ state }) => state !== "open").reverse();
+  return {
+    rows: [...open.slice(0, openRowsMax), ...closed.slice(0, closedRowsMax)],
+    open: open.length,
+  };
+}
+
+async function readAll(
+  node: Lots,
+  filter: { state?: "open"; where?: Partial<Fields> },
+): Promise<Row[]> {
+  const rows: Row[] = [];
   let after: string | undefined = "";
   while (after !== undefined) {
     const page: Page = await node.list("lot", {
-      state: "open",
+      ...filter,
       limit: 1000,
       after,
     });
-    for (const row of rowsOf(page)) open.set(row.key, row);
+    rows.push(...rowsOf(page));
     after = page.next;
   }
-  const closed = rowsOf(
-    await node.list("lot", {
-      where: { isClosed: true },
-      order: "newest",
-      limit: closedRowsMax,
-    }),
-  );
-  // A lot may have closed between the queries.
-  for (const { key } of closed) open.delete(key);
-  const next = [...open.values()].sort(byEnd).slice(0, openRowsMax);
-  return { rows: [...next, ...closed.sort(byEnd).reverse()], open: open.size };
+  return rows;
 }
 
 type Page = Awaited<ReturnType<Lots["list"]>>;
@@ -70,4 +94,8 @@ function rowsOf({ actors }: Page): Row[] {
 
 function byEnd(a: Row, b: Row): number {
   return a.endsAtMs - b.endsAtMs;
+}
+
+function hourOf(ms: number): number {
+  return Math.floor(ms / 3_600_000);
 }
