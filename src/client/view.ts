@@ -36,6 +36,10 @@ export class ConfirmedView implements Holder {
     this.#hasKey = hasKey;
   }
 
+  get isDurable(): boolean {
+    return this.version !== undefined && this.#isDurable(this.version);
+  }
+
   /** The version stays, so that no older view follows. */
   clear(): void {
     this.snapshot = undefined;

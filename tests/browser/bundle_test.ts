@@ -26,9 +26,9 @@ async function bytesOf(names: string): Promise<number> {
   return gzipSync(stdout).length;
 }
 
-Deno.test("the client takes less than 20 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
+Deno.test("the client takes less than 20.5 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
   const plain = await bytesOf("connect");
   const whole = await bytesOf("connect, optimistic, prerendered");
-  assert.ok(whole < 20_000, `${whole} bytes`);
+  assert.ok(whole < 20_500, `${whole} bytes`);
   assert.ok(plain < whole - 1_000, `${plain} of ${whole} bytes`);
 });

@@ -44,7 +44,7 @@ export function serveDesk(
   const api = version.serve(node, {
     ticket: {
       events: [],
-      authorize: () => true,
+      authorize: ({ key, caller }) => key !== "internal" || staff.has(caller),
       view: {
         snapshot: (_, { caller }) => ({ isStaff: staff.has(caller) }),
         logs: {

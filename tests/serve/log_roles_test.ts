@@ -228,3 +228,71 @@ Deno.test("a visitor whose id changes with each request keeps a quiet log behind
   assert.equal(entries.length, 100);
   assert.ok(world.log.getSnapshot() === entries, "the log was reloaded");
 });
+
+Deno.test("a visitor whose id changes with each request can call from a log's subscriber, and log in", async () => {
+  await using world = await desk();
+  let requests = 0, name: string | undefined = undefined;
+  // The limit ends a loop of requests in which no time passes.
+  const get = (): string => name ?? `visitor ${Math.min(++requests, 50)}`;
+  Object.defineProperty(world.tab, "user", { get });
+  world.log.subscribe(() => world.other.snapshot());
+  await world.pass();
+  assert.ok(requests < 10, `${requests} requests`);
+  const entries = world.log.getSnapshot(), before = requests;
+  await world.sim.settle(world.other.snapshot());
+  await world.pass();
+  assert.equal(requests, before + 1);
+  assert.ok(world.log.getSnapshot() === entries, "the log was reloaded");
+  name = "ann";
+  await world.sim.settle(world.other.snapshot());
+  await world.sim.settle(world.other.snapshot());
+  await world.pass();
+  assert.equal(sizeOf(world.log), 101);
+});
+
+Deno.test("two users who take turns with one call each never get the other's snapshot", async () => {
+  await using world = await desk();
+  const actors = [world.ticket, world.other];
+  for (const user of ["ann", "bob", "ann", "bob"]) {
+    world.tab.user = user;
+    const [own, others] = actors.reverse();
+    await world.sim.settle(own!.snapshot());
+    assert.equal(others!.getSnapshot(), undefined);
+  }
+});
+
+for (const gap of ["offline", "without a stream"]) {
+  Deno.test(`finished actors follow a role that changed while the client was ${gap}`, async () => {
+    await using world = await desk();
+    const internal = world.client.actor("ticket", "internal");
+    for (const key of ["1", "internal"]) {
+      await world.sim.settle(
+        world.node.actor("ticket", key).ask({ type: "close" }),
+      );
+      await world.open(world.client.actor("ticket", key));
+    }
+    if (gap === "offline") await world.open(world.other);
+    world.tab.network = "down";
+    await world.setStaff(false);
+    world.tab.network = "up";
+    await world.open(world.other);
+    await world.pass(6_000);
+    assert.equal(world.ticket.getSnapshot()?.isStaff, false);
+    assert.equal(internal.getSnapshot(), undefined);
+  });
+}
+
+Deno.test("a break doesn't disturb the subscriber of a finished actor, even of a deleted one", async () => {
+  await using world = await desk();
+  const ticket = world.node.actor("ticket", "1");
+  await world.sim.settle(ticket.ask({ type: "close" }));
+  let calls = 0;
+  world.ticket.subscribe(() => calls++);
+  await world.pass();
+  for (const isDeleted of [false, true]) {
+    if (isDeleted) await world.sim.settle(ticket.delete());
+    (await world.open(world.other))();
+    assert.deepEqual([calls, world.ticket.getSnapshot()?.status], [1, "done"]);
+    assert.equal(world.client.connection.getSnapshot().status, "idle");
+  }
+});
