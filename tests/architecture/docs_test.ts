@@ -71,7 +71,8 @@ Deno.test("every settings file in a document is valid", () => {
       language === "jsonc" || code.includes('"symmetric_key"')
     )
     .map(({ language, code, place }) => {
-      const [, json = code] = / -d '([^']*)'/.exec(code) ?? [];
+      const [, json = code] = / (?:-d '|--overlay '\w+=)([^']*)'/.exec(code) ??
+        [];
       const given = parse(json, [], { allowTrailingComma: true });
       const isFile = language === "jsonc";
       return { place, file: isFile ? given : { overlays: { office: given } } };
