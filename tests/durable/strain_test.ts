@@ -123,7 +123,8 @@ Deno.test("work that waits for its trial after crashes is not loaded again and a
     last = await fleet.start();
   }
   fleet.calls = {};
-  await fleet.until(() => fleet.runs.length === 1_000);
+  // These trials begin once the process is 30 s old.
+  await fleet.until(() => fleet.runs.length === 1_000, 90_000);
   assert.ok(fleet.calls.load! <= 600, `${fleet.calls.load} loads`);
 });
 
@@ -167,7 +168,8 @@ Deno.test("an assign that kills its process on the result of work is parked", as
   let last = await start();
   last.node.actor("parser", "1").send({ type: "go" });
   let deaths = 0;
-  for (let second = 0; second < 100; second++) {
+  // The last three trials each wait until their process is 30 s old.
+  for (let second = 0; second < 190; second++) {
     await fleet.pass(1_000);
     if (last.link.isUp) continue;
     deaths++;

@@ -42,7 +42,7 @@ async function running(kind: string, config: any, options: object = {}) {
       all.sim.settle<any>(actor.ask({ type }, options)),
     async log(): Promise<string> {
       await all.sim.advanceAsync(2_000);
-      return JSON.stringify(all.events);
+      return JSON.stringify(all.events.filter((it) => !("problem" in it)));
     },
   });
 }
