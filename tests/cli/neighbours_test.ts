@@ -24,6 +24,8 @@ async function printing(settings: NodeSettings) {
       world: sim.host("10.0.0.1"),
       onCreate: (node) => created = node,
       onEvent(event) {
+        // As in `up.ts`.
+        if ("problem" in event) return;
         events.push(event);
         printed.push(line(event, created));
         log.logEvent(event, false, created);

@@ -7,6 +7,7 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
 import {
@@ -307,8 +308,11 @@ Deno.test({
   node.forget();
   await lan.host(0).createInterface();
   await node.waitFor("socket_bound");
-  await peer.announce();
-  await node.waitFor("peer_alive", { node: "ex@10.77.0.2" });
+  // A new port of a bridge may not forward yet, and this node sends nothing that would show it.
+  await eventually(async () => {
+    await peer.announce();
+    await node.waitFor("peer_alive", { node: "ex@10.77.0.2" }, 1_000);
+  });
   assertNoCrash(node);
 });
 
