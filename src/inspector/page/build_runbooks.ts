@@ -10,8 +10,13 @@ const path = "docs/reference/problems.md";
 const markdown = new Marked({
   renderer: {
     heading({ depth, text, tokens }): string {
-      const id = text.toLowerCase().replace(/[^\w -]/g, "").replaceAll(" ", "-");
-      return `<h${depth} id="${id}">${this.parser.parseInline(tokens)}</h${depth}>`;
+      const id = text.toLowerCase().replace(/[^\w -]/g, "").replaceAll(
+        " ",
+        "-",
+      );
+      return `<h${depth} id="${id}">${
+        this.parser.parseInline(tokens)
+      }</h${depth}>`;
     },
     // The inspector has no other page of the manual, so it names the file.
     link({ href, tokens }): string | false {
@@ -24,7 +29,9 @@ const markdown = new Marked({
 });
 
 export function renderRunbooks(): string {
-  const text = Deno.readTextFileSync(new URL(`../../../${path}`, import.meta.url));
+  const text = Deno.readTextFileSync(
+    new URL(`../../../${path}`, import.meta.url),
+  );
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -39,7 +39,8 @@ function listen(): void {
     }, collectedMs);
   };
   addEventListener("message", ({ source, data }) => {
-    const isReport = typeof data?._version === "string" || data?.type === goodbye.type;
+    const isReport = typeof data?._version === "string" ||
+      data?.type === goodbye.type;
     if (source === program && isReport) passOn(data);
   });
   const watch = setInterval(() => {
