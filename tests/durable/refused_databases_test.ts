@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { copyFile } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { startNode } from "rookery";
@@ -21,8 +22,11 @@ const patient = { timeoutMs: patienceMs };
 /** The nodes live years before the command, as with an old backup. */
 const dateMs = Date.UTC(2020, 0, 1, 12);
 
-const folder = Deno.makeTempDirSync();
+let folder: string;
 let server: PostgresServer | undefined;
+Deno.test.beforeAll(async () => {
+  folder = await Deno.makeTempDir();
+});
 Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
   await Deno.remove(folder, { recursive: true });
@@ -311,7 +315,7 @@ Deno.test(
 
 Deno.test("a store from before receipts has no refused events", async () => {
   const place = `${folder}/first.db`;
-  await Deno.copyFile(
+  await copyFile(
     new URL("../compat/stored/64a7c458.sqlite", import.meta.url),
     place,
   );

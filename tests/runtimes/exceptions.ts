@@ -70,6 +70,8 @@ const exceptions: readonly Exception[] = [
     tests: /^durable check finds/,
     because: "it loads machines whose import of XState only Deno resolves",
   },
+  { place: "tests/overlays/exit_warning_test.ts", because: "they start Deno" },
+  { place: "tests/problems/exit_test.ts", because: "it starts Deno" },
   {
     place: "tests/cli/up_test.ts",
     because: "they capture what the command prints with Deno's API",

@@ -9,7 +9,8 @@ import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 
 setFlagsFromString("--expose-gc");
-const collect: () => void = runInNewContext("gc");
+// Bun has none, but loads the files that import this one.
+const collect: () => void = runInNewContext("globalThis.gc");
 
 /** The heap and its buffers after a full collection, in MB. */
 export async function liveMb(): Promise<number> {
