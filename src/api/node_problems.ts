@@ -23,7 +23,7 @@ export interface NodeProblem {
   readonly stack?: readonly string[];
 }
 
-/** A problem has entered the node's table, has changed its severity, or has left the table. It may be critical from its start. */
+/** @internal A problem has entered the node's table, has changed its severity, or has left the table. It may be critical from its start. */
 export interface ProblemNotification {
   readonly type: "problem_started" | "problem_changed" | "problem_ended";
   readonly problem: NodeProblem;

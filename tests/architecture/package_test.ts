@@ -32,7 +32,7 @@ Deno.test("the package has fast types, and every file that its README links to",
   assert(links.length > 0);
   const missing = links.filter((link) =>
     !files.some((file) =>
-      link.endsWith("/") ? file.startsWith(link) : file === link
+      link.endsWith("/") ? file.startsWith(link) : file === link.split("#")[0]
     )
   );
   assert.deepEqual(missing, []);

@@ -80,7 +80,10 @@ async function cycle(key: string): Promise<void> {
   const client = connect<typeof api>(`http://127.0.0.1:${server.addr.port}`);
   const actor = client.actor("keyed", `page-${key}`);
   const seen = Promise.withResolvers<unknown>();
-  const subscription = actor.subscribe(seen.resolve, seen.reject);
+  const subscription = actor.subscribe({
+    next: seen.resolve,
+    error: seen.reject,
+  });
   await seen.promise;
   await actor.ask({ type: "finish" });
   subscription.unsubscribe();

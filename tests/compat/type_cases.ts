@@ -86,7 +86,8 @@ function shareTypes(root: string, release: string): void {
     const seeded = grown.replace(
       "= OverlaySettings | ShortSettings;",
       `= OverlaySettings | ShortSettings |
-        Omit<ShortSettings, "ip" | "iface" | "ip_hint"> & Partial<OverlaySettings> & { seeds: import("rookery").OverlaySettings["seeds"] };`,
+        Omit<ShortSettings, "ip" | "iface" | "ip_hint"> & Pick<OverlaySettings, "ip" | "iface" | "ip_hint"> &
+        { seeds: import("rookery").OverlaySettings["seeds"] };`,
     );
     writeFileSync(path, `// @ts-nocheck\n${seeded}`);
   }
