@@ -46,7 +46,9 @@ testDatabases("stored/wakes", async (t, source) => {
 
     await t.step(`${type}: a request id keeps its event's type`, async () => {
       const reuses = () =>
-        events.filter((event) => /another type/.test(JSON.stringify(event)));
+        events.filter((event) =>
+          !("problem" in event) && /another type/.test(JSON.stringify(event))
+        );
       const retry = { id: "request", ...patient };
       for (const [before, name] of nearBoxes.entries()) {
         const box = node.actor(name, type);
