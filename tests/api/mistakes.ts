@@ -12,7 +12,7 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
   'counter.send({ type: "add", n: "1" });':
     "Type 'string' is not assignable to type 'number'.",
   'counter.ask({ type: "gte" });':
-    `Type '"gte"' is not assignable to type '"get" | "add"'.`,
+    /Type '"gte"' is not assignable to type '("get" \| "add"|"add" \| "get")'\./,
   'jobs.send({ type: "square", n: 1 });':
     "Type '\"square\"' is not assignable to type '\"every event of this actor has a `reply`: use `ask`\"'.",
   'node.actor("countr");':
