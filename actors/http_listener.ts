@@ -7,7 +7,7 @@ import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
 import { fromPort } from "../src/otp/mod.ts";
 import type { HttpListenerEvent } from "../src/ports/world.ts";
 import { type Ambient, nextRandom } from "../src/protocol/ambient.ts";
-import { backoffMs } from "../src/protocol/backoff.ts";
+import { backoffMs } from "../src/protocol/general/backoff.ts";
 
 interface HttpListenerInput {
   /** The first port to try, and the last one if those before it are in use. */

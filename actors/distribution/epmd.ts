@@ -10,7 +10,7 @@
 import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
 import { effect, fromPort } from "../../src/otp/mod.ts";
 import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
-import { backoffMs } from "../../src/protocol/backoff.ts";
+import { backoffMs } from "../../src/protocol/general/backoff.ts";
 import {
   distributionVersions,
   type EpmdAnswer,

@@ -8,7 +8,7 @@ import { type AnyActorLogic, assertEvent, assign, emit, setup } from "xstate";
 import { effect, fromPort } from "../../src/otp/mod.ts";
 import type { Endpoint } from "../../src/ports/world.ts";
 import { type Ambient, nextRandom } from "../../src/protocol/ambient.ts";
-import { backoffMs } from "../../src/protocol/backoff.ts";
+import { backoffMs } from "../../src/protocol/general/backoff.ts";
 
 interface ListenerInput {
   /** System id of the actor that receives `listener.listening` and `listener.lost`. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { reasonOf } from "../protocol/reason.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
 import type { NodeNotification } from "./events.ts";
 
 export type ListenerFailed = Extract<

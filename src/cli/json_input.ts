@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 import {
   type ConfigurationText,
   placesIn,

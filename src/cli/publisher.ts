@@ -6,7 +6,7 @@
 import { existsSync, statSync } from "node:fs";
 import * as v from "valibot";
 import { isPermitted } from "../ports/permissions.ts";
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 import { answerOf } from "./client/command.ts";
 import { clientCodes, ClientError, type RestClient } from "./client/rest.ts";
 import { jsonArgument, jsonLine } from "./json_input.ts";

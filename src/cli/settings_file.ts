@@ -12,7 +12,7 @@ import type { ChangeKind } from "../protocol/settings/changes.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { readConfiguration } from "../protocol/settings/read_configuration.ts";
 import type { Output } from "../ports/output.ts";
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 import type { NodeSettings } from "../protocol/settings/node.ts";
 import {
   Reconfiguration,

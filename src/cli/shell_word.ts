@@ -4,8 +4,8 @@
  * @module
  */
 import process from "node:process";
-import { posixWord } from "../protocol/posix_word.ts";
-import { printable } from "../protocol/reason.ts";
+import { posixWord } from "../protocol/general/posix_word.ts";
+import { printable } from "../protocol/general/reason.ts";
 
 /** One word that the shell reads as `text`. */
 export function shellWord(

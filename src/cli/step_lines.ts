@@ -9,7 +9,7 @@ import { progressOf } from "../durable/steps/statuses.ts";
 import { LogAccess } from "../durable/store/log_access.ts";
 import { hasLogs } from "../durable/store/log_store.ts";
 import type { DurableStore } from "../ports/store.ts";
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 import { timeText } from "./durable/text.ts";
 import { tableLines } from "./table.ts";
 

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 
 export type Cell = string | number | boolean | undefined;
 

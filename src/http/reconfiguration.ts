@@ -23,9 +23,9 @@ import {
 } from "../protocol/settings/read_configuration.ts";
 import type { DistributionSettings } from "../protocol/distribution/settings.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
-import { reasonOf } from "../protocol/reason.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
 import { SettingsError } from "../protocol/settings/checks.ts";
-import { Mutex } from "../protocol/mutex.ts";
+import { Mutex } from "../protocol/general/mutex.ts";
 
 export type ReconfigurationResult =
   /** Applied. `changes` says what each changed setting required, by its name. */

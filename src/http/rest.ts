@@ -8,7 +8,7 @@ import { Hono } from "hono";
 import * as v from "valibot";
 import type { HttpPeer } from "../ports/world.ts";
 import { problemsOf } from "../protocol/settings/checks.ts";
-import { reasonOf } from "../protocol/reason.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
 import { Access } from "./access/access.ts";
 import { readJson, smallBodyBytesMax } from "./bodies/body.ts";
 import { EnvelopeStreams } from "./streams/envelopes.ts";

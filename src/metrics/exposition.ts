@@ -7,7 +7,7 @@
  *
  * @module
  */
-import { printable } from "../protocol/reason.ts";
+import { printable } from "../protocol/general/reason.ts";
 import type { Family, Sample } from "./registry.ts";
 
 /** The content type for `exposition`. */

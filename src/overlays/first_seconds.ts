@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../ports/world.ts";
-import { AgeMap } from "../protocol/age_map.ts";
+import { AgeMap } from "../protocol/general/age_map.ts";
 import { subscriptionsFor } from "../protocol/overlay/patterns.ts";
 
 /** Entries in each collection. */

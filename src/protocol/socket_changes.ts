@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { Mutex } from "./mutex.ts";
+import { Mutex } from "./general/mutex.ts";
 
 /** A socket was bound, or refused if there is a reason. */
 export interface SocketReport {

@@ -8,7 +8,7 @@ import type { EventStream } from "../api/event_stream.ts";
 import type { NodeEvent } from "../api/events.ts";
 import { listenerErrors } from "../api/listener_failed.ts";
 import type { Clock } from "../ports/world.ts";
-import { framesOf } from "../protocol/reason.ts";
+import { framesOf } from "../protocol/general/reason.ts";
 import type { ServeOptions } from "./types.ts";
 import { whenClosed } from "./when_closed.ts";
 

@@ -5,7 +5,7 @@
  * @module
  */
 import { type AsyncContext, currentContext } from "../ports/async_context.ts";
-import { AgeMap } from "../protocol/age_map.ts";
+import { AgeMap } from "../protocol/general/age_map.ts";
 import { KEEP_ALIVE_MS, SILENCE_MS } from "../protocol/served.ts";
 import { idOf, type Login, type Service } from "./access.ts";
 import { joinReauthorizations } from "./reauthorize.ts";

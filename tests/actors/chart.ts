@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { type AnyStateMachine, initialTransition, transition } from "xstate";
 import { nextRandom } from "../../src/protocol/ambient.ts";
-import { backoffMs } from "../../src/protocol/backoff.ts";
+import { backoffMs } from "../../src/protocol/general/backoff.ts";
 
 /** The result of one step. */
 interface Step {

@@ -5,7 +5,7 @@ import {
   type HttpListenerNotification,
 } from "../../actors/http_listener.ts";
 import { type AnyRef, fromPort } from "../../src/otp/mod.ts";
-import { backoffMsMax } from "../../src/protocol/backoff.ts";
+import { backoffMsMax } from "../../src/protocol/general/backoff.ts";
 import { pauses } from "./chart.ts";
 
 Deno.test("a listener serves on its port and reports it", () => {

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Node, startNode } from "../../src/node.ts";
 import type { NodeEvent } from "../../src/api/events.ts";
 import type { World } from "../../src/ports/world.ts";
-import { reasonOf } from "../../src/protocol/reason.ts";
+import { reasonOf } from "../../src/protocol/general/reason.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { settled } from "../support/settled.ts";
 import { group, start, typesOf } from "./nodes.ts";

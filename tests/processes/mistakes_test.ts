@@ -16,7 +16,7 @@ import * as xstate from "xstate";
 import { warnings } from "../../src/api/warnings.ts";
 import { guardOf } from "../../src/inspector/chart/guard.ts";
 import { withLimit } from "../../src/otp/microsteps.ts";
-import { reasonOf } from "../../src/protocol/reason.ts";
+import { reasonOf } from "../../src/protocol/general/reason.ts";
 import { Replicas } from "../durable/replicas.ts";
 
 const kinds = {

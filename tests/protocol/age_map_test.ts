@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import fc from "fast-check";
-import { AgeMap } from "../../src/protocol/age_map.ts";
+import { AgeMap } from "../../src/protocol/general/age_map.ts";
 
 /** The size of the heap without garbage. */
 function bytesInUse(): number {

@@ -4,7 +4,7 @@ import {
   backoffMs,
   backoffMsMax,
   backoffMsMin,
-} from "../../src/protocol/backoff.ts";
+} from "../../src/protocol/general/backoff.ts";
 
 Deno.test("a pause is a whole number from 250 ms to 30 s for any attempt and random number", () => {
   assert.equal(backoffMsMin, 250);

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { BriefMap, BriefSet } from "../../src/protocol/brief_map.ts";
+import { BriefMap, BriefSet } from "../../src/protocol/general/brief_map.ts";
 
 Deno.test("a brief map has what a Map has, in the same order, whatever is set and deleted", () => {
   const steps = fc.array(fc.tuple(fc.boolean(), fc.nat(7)), {

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { FairShares } from "../../src/protocol/fair_shares.ts";
+import { FairShares } from "../../src/protocol/general/fair_shares.ts";
 
 Deno.test("busy users get equal shares, and leave as much for the next one", () => {
   const it = new FairShares(1_200);

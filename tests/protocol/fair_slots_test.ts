@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { FairSlots } from "../../src/protocol/fair_slots.ts";
+import { FairSlots } from "../../src/protocol/general/fair_slots.ts";
 
 Deno.test("a user has a limit, and freeing a slot twice counts once", () => {
   const slots = new FairSlots({ total: 4, perUser: 2 });

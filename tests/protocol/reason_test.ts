@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { printable, reasonOf } from "../../src/protocol/reason.ts";
+import { printable, reasonOf } from "../../src/protocol/general/reason.ts";
 
 Deno.test("a reason is the chain of causes on one line", () => {
   const inner = new Error("the cable is out");

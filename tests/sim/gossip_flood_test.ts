@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { heartbeatMsMax } from "../../actors/topology/beacon.ts";
-import { backoffMsMax } from "../../src/protocol/backoff.ts";
+import { backoffMsMax } from "../../src/protocol/general/backoff.ts";
 import type { Simulation } from "../../src/sim/mod.ts";
 import { encodeHeartbeat } from "../../src/wire/libcluster/heartbeat.ts";
 import {

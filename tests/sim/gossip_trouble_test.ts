@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { heartbeatMsMax } from "../../actors/topology/beacon.ts";
 import { probeMs, probesMax, quietMs } from "../../actors/socket.ts";
 import { intensityDefault } from "../../src/otp/mod.ts";
-import { backoffMsMax } from "../../src/protocol/backoff.ts";
+import { backoffMsMax } from "../../src/protocol/general/backoff.ts";
 import {
   type Cluster,
   cluster,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { NodeEvent, NodeNotification } from "../events.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 
 /** A peer was discovered, became silent, or was forgotten. */
 export interface PeerChanged

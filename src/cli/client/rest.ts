@@ -5,7 +5,7 @@
  */
 import type { HttpClient } from "../../ports/http/client.ts";
 import { problemType } from "../../protocol/problem_document.ts";
-import { printable, reasonOf } from "../../protocol/reason.ts";
+import { printable, reasonOf } from "../../protocol/general/reason.ts";
 import { readBytes } from "../../wire/bytes.ts";
 
 /** Exit codes if a request fails. */

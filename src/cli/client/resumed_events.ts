@@ -5,7 +5,7 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { eventsOf, type StreamEvent } from "../../wire/event_stream.ts";
 import { pause, unlessAborted } from "../interruption.ts";
 import { clientCodes, ClientError } from "./rest.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import * as v from "valibot";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import {
   addClientCommand,
   answerOf,

@@ -4,7 +4,7 @@
  * @module
  */
 import { Option } from "commander";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import { addClientCommand, type ClientSetting } from "../client/command.ts";
 import type { ClientOptions } from "../client/options.ts";
 import { printJson } from "../options/json.ts";

@@ -6,7 +6,7 @@
  * @module
  */
 import { readConfiguration } from "../../protocol/settings/read_configuration.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import { problemLine, readSettingsText } from "../json_input.ts";
 import { printJson } from "../options/json.ts";
 import { ignoredLine } from "../settings_file.ts";

@@ -12,7 +12,7 @@ import type { NodeEvent } from "../../api/events.ts";
 import { outputOf } from "../../ports/output.ts";
 import { realWorld } from "../../ports/real_world.ts";
 import { httpPorts } from "../../protocol/settings/http.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import { httpOf, type HttpOption } from "../options/http.ts";
 import { invocation } from "../invocation.ts";

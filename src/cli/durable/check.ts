@@ -11,7 +11,7 @@ import {
   type TypeReport,
   typesIn,
 } from "../../durable/operate/stored_check.ts";
-import { printable, reasonOf } from "../../protocol/reason.ts";
+import { printable, reasonOf } from "../../protocol/general/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";

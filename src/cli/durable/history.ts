@@ -4,7 +4,7 @@
  * @module
  */
 import { parkedReason } from "../../durable/operate/retry.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { tableLines } from "../table.ts";

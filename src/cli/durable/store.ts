@@ -12,8 +12,8 @@ import {
 } from "../../durable/store/open_store.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { isPermitted } from "../../ports/permissions.ts";
-import { withoutPassword } from "../../protocol/password.ts";
-import { printable } from "../../protocol/reason.ts";
+import { withoutPassword } from "../../protocol/general/password.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { readText, UsageError } from "../options/secret.ts";

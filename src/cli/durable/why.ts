@@ -9,7 +9,7 @@ import type { Hosting } from "../../durable/operate/waiting.ts";
 import type { About } from "../../durable/cluster/lease.ts";
 import type { DurableStore } from "../../ports/store.ts";
 import { partsOf } from "../../durable/format/message.ts";
-import { printable, reasonOf } from "../../protocol/reason.ts";
+import { printable, reasonOf } from "../../protocol/general/reason.ts";
 import type { StoreOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
 import { UsageError } from "../options/secret.ts";

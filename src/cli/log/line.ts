@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { oneLine, printable } from "../../protocol/reason.ts";
+import { oneLine, printable } from "../../protocol/general/reason.ts";
 import type { LogEntry } from "./entry.ts";
 
 interface LogMoment {

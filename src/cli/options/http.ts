@@ -8,7 +8,7 @@
  */
 import { statSync } from "node:fs";
 import type { Command } from "commander";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import type { HttpSettings, HttpUser } from "../../protocol/settings/http.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import { collectList } from "./values.ts";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 
 /** Prints a value as one line of JSON, with control characters escaped. */
 export function printJson(value: unknown): void {

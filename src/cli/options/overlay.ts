@@ -8,7 +8,7 @@ import {
   type OverlaySettings,
   resolveOverlaySettings,
 } from "../../protocol/overlay/settings.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import { ofOverlay, SettingsError } from "../../protocol/settings/checks.ts";
 import { jsonArgument } from "../json_input.ts";
 import { UsageError } from "./secret.ts";

@@ -6,7 +6,7 @@
 import { closeSync, openSync, readSync } from "node:fs";
 import process from "node:process";
 import { isPermitted } from "../../ports/permissions.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import { shellWord } from "../shell_word.ts";
 import { readBytes } from "../../wire/bytes.ts";
 

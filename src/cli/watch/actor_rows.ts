@@ -4,7 +4,7 @@
  * @module
  */
 import * as v from "valibot";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { answerOf } from "../client/command.ts";
 import type { RestClient } from "../client/rest.ts";
 import type { Cell } from "../table.ts";

@@ -11,7 +11,7 @@ import {
   treeRows,
   truncatedText,
 } from "./actor_rows.ts";
-import { printable } from "../../protocol/reason.ts";
+import { printable } from "../../protocol/general/reason.ts";
 import { printLine } from "../printing.ts";
 import { tableLines } from "../table.ts";
 import { outputTerminal } from "../terminal.ts";

@@ -15,7 +15,7 @@ import {
   runMessage,
   runProblem,
 } from "../../protocol/log_runs.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import {
   checkOptions,

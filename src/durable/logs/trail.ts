@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { hashOf } from "../../protocol/log_mark.ts";
+import { hashOf } from "../../protocol/stable_hash.ts";
 import {
   ENDLESS,
   type LogPage,

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { encodeEntry } from "../format/logs.ts";

@@ -10,7 +10,7 @@ import type {
 import type { StoredActor } from "../../ports/store.ts";
 import { waitUpTo } from "../../ports/wait_up_to.ts";
 import type { Clock } from "../../ports/world.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { restore } from "../../wire/values/decode.ts";
 import { shownName } from "../actor/notes.ts";
 import { DUE_NOW } from "../format/codes.ts";

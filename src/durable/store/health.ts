@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 
 /** What the node does with the store. Each is repeated until it succeeds. */
 export type Use = "lease" | "append" | "poller" | "scanner";

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { jsonFaultPlace } from "../../protocol/reason.ts";
+import { jsonFaultPlace } from "../../protocol/general/reason.ts";
 import { readBytes } from "../../wire/bytes.ts";
 import { Problem } from "./problem.ts";
 

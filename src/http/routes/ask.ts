@@ -11,7 +11,7 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../../protocol/messaging/directory.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { largeBodyBytesMax } from "../bodies/body.ts";
 import { Problem } from "../bodies/problem.ts";
 import { jsonOfValue } from "../bodies/value_json.ts";

@@ -8,7 +8,7 @@
  * @module
  */
 import type { Clock, Random } from "../../ports/world.ts";
-import { FairSlots } from "../../protocol/fair_slots.ts";
+import { FairSlots } from "../../protocol/general/fair_slots.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import type { Principal } from "../access/credentials.ts";
 import { Problem } from "../bodies/problem.ts";

@@ -18,7 +18,7 @@ import {
 import { restartByHand } from "../../otp/children.ts";
 import { stateText, type StateValue } from "../watch/frame.ts";
 import type { ActorView } from "../../api/node.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { currentPath } from "../../api/legacy/paths.ts";
 
 export class ActorTree {

@@ -6,7 +6,7 @@
 import { partsOf } from "../../durable/format/message.ts";
 import { savedEntry, typeOfEntry } from "../../protocol/keyed/entries.ts";
 import type { Directory } from "../../protocol/messaging/directory.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 import type {
   DurableAnswers,

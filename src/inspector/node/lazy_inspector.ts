@@ -15,7 +15,7 @@ import type { ProcessAccess } from "../../processes/access.ts";
 import { SpawnedActor } from "../../processes/erlang/local_actor.ts";
 import { reasonOfCrash } from "../../protocol/distribution/exit.ts";
 import { reason } from "../../protocol/distribution/route.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import { Crashes } from "../watch/crashes.ts";
 import { problemTables } from "../watch/problems.ts";

@@ -5,7 +5,7 @@
  */
 import { findRefused, readRefused } from "../../durable/operate/refused.ts";
 import type { DurableStore } from "../../ports/store.ts";
-import { posixWord } from "../../protocol/posix_word.ts";
+import { posixWord } from "../../protocol/general/posix_word.ts";
 import type { DurableRefusals } from "../watch/durable.ts";
 import { jsonOf } from "../watch/json_value.ts";
 

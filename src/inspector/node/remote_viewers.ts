@@ -6,8 +6,8 @@
  *
  * @module
  */
-import { FairSlots } from "../../protocol/fair_slots.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { FairSlots } from "../../protocol/general/fair_slots.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import type { Term } from "../../wire/etf/mod.ts";
 import {
   actionOf,

@@ -6,7 +6,7 @@
 import { parseRecord } from "../../durable/format/record.ts";
 import { delayNameOf } from "../../otp/timer_steps.ts";
 import type { StoredActor } from "../../ports/store.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { restore } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import type { Json, StateValue } from "../watch/frame.ts";

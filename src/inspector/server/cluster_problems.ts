@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import type { NodeProblems, ProblemTable } from "../watch/problems.ts";
 import type { Cluster } from "./overviews.ts";
 

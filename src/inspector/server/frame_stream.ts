@@ -4,8 +4,8 @@
  * @module
  */
 import type { Clock, Random } from "../../ports/world.ts";
-import { FairSlots } from "../../protocol/fair_slots.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { FairSlots } from "../../protocol/general/fair_slots.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import type { About } from "./about.ts";
 import type { ViewerOptions } from "../watch/frame.ts";

@@ -25,7 +25,7 @@ import type { About } from "./about.ts";
 import { problemsOf } from "./cluster_problems.ts";
 import { overviewsOf } from "./overviews.ts";
 import { objectOf, problem } from "./problem.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { isPagePath } from "./same_origin.ts";
 import type { InspectorSource } from "../watch/source.ts";
 import { scxmlOf } from "../legacy/scxml.ts";

@@ -16,7 +16,7 @@ import {
   sessionIdOf,
 } from "../../otp/mod.ts";
 import { restartByHand } from "../../otp/children.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import type {
   ActionOutcome,
   ActorAction,

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Lifecycle, LifecycleEvent } from "../../otp/mod.ts";
-import { causesOf } from "../../protocol/reason.ts";
+import { causesOf } from "../../protocol/general/reason.ts";
 import type { ActorRow, LifecycleEntry } from "./frame.ts";
 
 export function entryOf(event: LifecycleEvent): LifecycleEntry {

@@ -11,7 +11,7 @@ import {
 import { transitionsFor } from "../../otp/accessors.ts";
 import { previewReply } from "../../otp/effects.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { jsonOf } from "./json_value.ts";
 import type { ActionOutcome, SentEvent } from "./source.ts";
 

@@ -22,7 +22,7 @@ import { Relistening } from "./relistening.ts";
 import { validated } from "../../api/validated.ts";
 import { feeds, gapListeners, homeOf, stopsAfterStep } from "../../api/home.ts";
 import { jsonEventOf, jsonFields } from "../../api/json_events.ts";
-import { AgeMap } from "../../protocol/age_map.ts";
+import { AgeMap } from "../../protocol/general/age_map.ts";
 import { subscriptionOf } from "../../protocol/overlay/patterns.ts";
 import { eventIds, hear } from "../../statecharts/heard.ts";
 import { runs } from "../../statecharts/run.ts";

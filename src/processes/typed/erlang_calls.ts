@@ -12,7 +12,7 @@ import {
 } from "../../protocol/erlang/event_terms.ts";
 import { type AnyTermType, t } from "../../protocol/erlang/term_type.ts";
 import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
-import { reasonOf } from "../../protocol/reason.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ObservableHandle } from "./observable_handle.ts";
 

@@ -12,7 +12,7 @@ import {
   toTerm,
   Tuple,
 } from "../../wire/etf/mod.ts";
-import { printable } from "../reason.ts";
+import { printable } from "../general/reason.ts";
 
 /** Length limit for the text of an error in an exit reason. */
 const textCharsMax = 500;

@@ -5,7 +5,7 @@
  *
  * @module
  */
-import { hashOf } from "../log_mark.ts";
+import { hashOf } from "../stable_hash.ts";
 
 export class Placement {
   /** Sorted, and each once. */

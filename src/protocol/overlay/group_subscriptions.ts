@@ -4,7 +4,7 @@
  *
  * @module
  */
-import { AgeMap } from "../age_map.ts";
+import { AgeMap } from "../general/age_map.ts";
 import type { DigestSubscription } from "../../wire/gossiperl/digests.ts";
 import { keyOf } from "./remote_subscriptions.ts";
 

@@ -11,8 +11,8 @@ import {
   decodeEnvelope,
   type Envelope,
 } from "../../wire/gossiperl/envelope.ts";
-import { AgeMap } from "../age_map.ts";
-import { FairShares } from "../fair_shares.ts";
+import { AgeMap } from "../general/age_map.ts";
+import { FairShares } from "../general/fair_shares.ts";
 
 export interface RedeliverySettings {
   /** Time between two attempts, in ms. */

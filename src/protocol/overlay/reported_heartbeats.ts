@@ -9,7 +9,7 @@
  *
  * @module
  */
-import { AgeMap } from "../age_map.ts";
+import { AgeMap } from "../general/age_map.ts";
 
 /** A row about another member, with its reporter. */
 export interface HeartbeatReport {

@@ -9,8 +9,8 @@
  *
  * @module
  */
-import { AgeMap } from "../age_map.ts";
-import { FairShares } from "../fair_shares.ts";
+import { AgeMap } from "../general/age_map.ts";
+import { FairShares } from "../general/fair_shares.ts";
 
 export type Sighting =
   | "new"

@@ -6,8 +6,8 @@
  */
 import * as v from "valibot";
 import { Secret } from "../../wire/secret.ts";
-import { withoutPassword } from "../password.ts";
-import { printable } from "../reason.ts";
+import { withoutPassword } from "../general/password.ts";
+import { printable } from "../general/reason.ts";
 
 /** Settings whose values never appear in messages. */
 export const secretNames: ReadonlySet<string> = new Set([

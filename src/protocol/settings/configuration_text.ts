@@ -14,7 +14,7 @@ import {
   parseTree,
   printParseErrorCode,
 } from "jsonc-parser";
-import { printable } from "../reason.ts";
+import { printable } from "../general/reason.ts";
 
 /** A position in a text. Lines and columns start at 1; columns count UTF-16 units. */
 export interface Place {

@@ -4,7 +4,7 @@
  * @module
  */
 import { Secret } from "../../wire/secret.ts";
-import { printable } from "../reason.ts";
+import { printable } from "../general/reason.ts";
 import { type Finding, secretNames, SettingsError } from "./checks.ts";
 
 type Path = readonly string[];

@@ -10,7 +10,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { createActor, SimulatedClock } from "xstate";
-import { reasonOf } from "../../../src/protocol/reason.ts";
+import { reasonOf } from "../../../src/protocol/general/reason.ts";
 import { Replicas } from "../../durable/replicas.ts";
 import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 import { chainOf } from "./chains.ts";

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { backoffMsMax } from "../../../src/protocol/backoff.ts";
+import { backoffMsMax } from "../../../src/protocol/general/backoff.ts";
 import {
   dialsMax,
   foreignNames,

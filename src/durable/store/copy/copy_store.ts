@@ -8,7 +8,7 @@
  *
  * @module
  */
-import { withoutPassword } from "../../../protocol/password.ts";
+import { withoutPassword } from "../../../protocol/general/password.ts";
 import { CREATIONS } from "../../format/creations.ts";
 import { type Place, storeAt } from "../open_store.ts";
 import { migrations as postgresMigrations } from "../postgres/postgres_schema.ts";

@@ -6,7 +6,7 @@
  */
 import type { StreamEvent } from "../../../wire/gossiperl/batch.ts";
 import { encodeEnvelope } from "../../../wire/gossiperl/envelope.ts";
-import { AgeMap } from "../../age_map.ts";
+import { AgeMap } from "../../general/age_map.ts";
 import { Redelivery, type RedeliverySettings } from "../redelivery.ts";
 import type { TakenEvent } from "../streams/stream.ts";
 

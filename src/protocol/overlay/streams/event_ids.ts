@@ -12,7 +12,7 @@ import {
   seriesOf,
   type StreamEvent,
 } from "../../../wire/gossiperl/batch.ts";
-import { AgeMap } from "../../age_map.ts";
+import { AgeMap } from "../../general/age_map.ts";
 import type { Seen } from "../seen.ts";
 
 /** Pairs of series and type remembered. For one more, the least recent is forgotten. */

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { hexOf } from "../wire/built_ins.ts";
+import { hexOf } from "../../wire/built_ins.ts";
 
 /** Makes a UUID (RFC 9562, version 4) from 16 random bytes. Overwrites six bits of them. */
 export function uuidOf(bytes: Uint8Array): string {

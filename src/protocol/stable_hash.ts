@@ -1,0 +1,15 @@
+/**
+ * The hash that decides each overlay's default address, each key's host and the marks of logs. It must never change:
+ * nodes of different releases have to agree on it.
+ *
+ * @module
+ */
+
+/** FNV-1a over UTF-16 code units. */
+export function hashOf(text: string): number {
+  let hash = 0x811c9dc5 | 0;
+  for (let at = 0; at < text.length; at++) {
+    hash = Math.imul(hash ^ text.charCodeAt(at), 0x01000193);
+  }
+  return hash;
+}
