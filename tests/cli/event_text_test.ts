@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import fc from "fast-check";
 import { jsonLine, tidyLine, tidyLines } from "../../src/cli/event_text.ts";
 import type { NodeEvent, NodeNotification } from "../../src/api/events.ts";
-import { warnings } from "../../src/api/warnings.ts";
+import { warnings } from "../../src/problems/from_events.ts";
 import { entryOf } from "../../src/cli/log/entry.ts";
 import { textLogLine } from "../../src/cli/log/line.ts";
 

@@ -3,7 +3,7 @@
 import assert from "node:assert/strict";
 import { type Node, startNode } from "rookery";
 import { simulation } from "rookery/sim";
-import { expiryOf } from "../../src/metrics/expiry.ts";
+import { expiryOf } from "../../src/problems/detectors/expiry.ts";
 import { lifetimesOf } from "../../src/ports/tcp/x509/lifetimes.ts";
 import type { World } from "../../src/ports/world.ts";
 import { authority, chain, issue } from "../support/certificates.ts";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { linesPerMinuteMax, warnings } from "../../src/api/warnings.ts";
+import { linesPerMinuteMax, warnings } from "../../src/problems/from_events.ts";
 import { type NodeNotification, startNode } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
 

@@ -16,7 +16,7 @@ import {
   pay,
   Scene,
 } from "./scene.ts";
-import { UnansweredCalls } from "../../src/metrics/unanswered_calls.ts";
+import { UnansweredCalls } from "../../src/problems/detectors/unanswered_calls.ts";
 
 Deno.test("a blocked event loop is reported only with peers or a lease", async () => {
   for (const company of ["none", "peer", "lease"]) {

@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine, fromPromise } from "xstate";
 import { type NodeEvent, problemsOf, startNode } from "rookery";
-import { rowsMax } from "../../src/api/problems.ts";
+import { rowsMax } from "../../src/problems/table.ts";
 import type { RunningNode } from "../../src/node.ts";
 import { A, durable, hosting, order, pay, Scene } from "./scene.ts";
 import { add, bug, onAdd } from "./traffic.ts";

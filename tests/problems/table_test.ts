@@ -1,11 +1,11 @@
 import assert from "node:assert/strict";
-import { ProblemChanges } from "../../src/api/problem_changes.ts";
+import { ProblemChanges } from "../../src/problems/changes.ts";
 import {
   criticalAfterMs,
   type Finding,
   Problems,
   rowsMax,
-} from "../../src/api/problems.ts";
+} from "../../src/problems/table.ts";
 
 class Table {
   nowMs = 0;

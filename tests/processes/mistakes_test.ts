@@ -13,7 +13,7 @@ import { atom, tuple } from "rookery/etf";
 import { fromPort } from "rookery/otp";
 import { assign, createActor, createMachine, raise, transition } from "xstate";
 import * as xstate from "xstate";
-import { warnings } from "../../src/api/warnings.ts";
+import { warnings } from "../../src/problems/from_events.ts";
 import { guardOf } from "../../src/inspector/chart/guard.ts";
 import { withLimit } from "../../src/otp/microsteps.ts";
 import { reasonOf } from "../../src/protocol/general/reason.ts";

@@ -10,7 +10,7 @@ import {
 } from "xstate";
 import * as yup from "yup";
 import { z } from "zod";
-import { warnings } from "../../src/api/warnings.ts";
+import { warnings } from "../../src/problems/from_events.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { account, secret } from "../support/account.ts";
 import { deposit, follow, served } from "./world.ts";

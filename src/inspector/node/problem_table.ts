@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type CurrentProblem, groupsOf } from "../../api/problems.ts";
+import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemTable } from "../watch/problems.ts";
 

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { inspectSystem } from "rookery/inspector";
 import { simulation } from "rookery/sim";
 import { createActor, createMachine } from "xstate";
-import type { CurrentProblem } from "../../../src/api/problems.ts";
+import type { CurrentProblem } from "../../../src/problems/table.ts";
 import { problemReader } from "../../../src/inspector/node/problem_table.ts";
 import { problemsOf } from "../../../src/inspector/server/cluster_problems.ts";
 import type { AnyRef } from "../../../src/otp/mod.ts";

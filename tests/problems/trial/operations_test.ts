@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { fromSteps } from "rookery/durable";
-import { Problems } from "../../../src/api/problems.ts";
-import { type Ending, Operations } from "../../../src/metrics/operations.ts";
+import { Problems } from "../../../src/problems/table.ts";
+import {
+  type Ending,
+  Operations,
+} from "../../../src/problems/detectors/operations.ts";
 import { A, B, fail, hosting, joining, room } from "../scene.ts";
 import {
   add,

@@ -6,9 +6,14 @@
  */
 import { triggerOf } from "../otp/triggers.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
-import type { NodeEvent } from "./events.ts";
-import { type Failure, failures, placeOf, unusableStates } from "./failures.ts";
-import { type Finding, lastingMs, type Problems } from "./problems.ts";
+import type { NodeEvent } from "../api/events.ts";
+import {
+  type Failure,
+  failures,
+  placeOf,
+  unusableStates,
+} from "../api/failures.ts";
+import { type Finding, lastingMs, type Problems } from "./table.ts";
 
 type Crashed = Extract<NodeEvent, { type: "actor_crashed" }>;
 type Restarted = Extract<NodeEvent, { type: "actor_restarted" }>;

@@ -5,10 +5,10 @@
  *
  * @module
  */
-import { attemptsMin, loopMs, retriesId } from "../api/crash_problems.ts";
-import { lastingMs, type Problems } from "../api/problems.ts";
-import { reasonOf } from "../protocol/general/reason.ts";
-import type { Cell, Family } from "./registry.ts";
+import { attemptsMin, loopMs, retriesId } from "../crashes.ts";
+import { lastingMs, type Problems } from "../table.ts";
+import { reasonOf } from "../../protocol/general/reason.ts";
+import type { Cell, Family } from "../../metrics/registry.ts";
 
 /** Further names of a type count as `other`. With a wildcard, input can choose them. */
 const namesMax = 256;

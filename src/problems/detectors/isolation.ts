@@ -3,12 +3,12 @@
  *
  * @module
  */
-import type { NodeEvent } from "../api/events.ts";
-import type { Node } from "../api/node.ts";
-import type { Finding } from "../api/problems.ts";
-import { isAtItsPlace } from "../protocol/overlay/by_name.ts";
-import type { Isolation } from "../protocol/overlay/seed_addresses.ts";
-import { seedAdvice } from "../protocol/overlay/seed_advice.ts";
+import type { NodeEvent } from "../../api/events.ts";
+import type { Node } from "../../api/node.ts";
+import type { Finding } from "../table.ts";
+import { isAtItsPlace } from "../../protocol/overlay/by_name.ts";
+import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
+import { seedAdvice } from "../../protocol/overlay/seed_advice.ts";
 
 /** Time for which being alone is normal, in ms. */
 const graceMs = 30_000;

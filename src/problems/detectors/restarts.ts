@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { NodeEvent } from "../api/events.ts";
-import { AgeMap } from "../protocol/general/age_map.ts";
+import type { NodeEvent } from "../../api/events.ts";
+import { AgeMap } from "../../protocol/general/age_map.ts";
 
 /** Time for which a node may be absent after it has closed its connection, in ms. */
 const restartMs = 30_000;

@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Finding } from "../api/problems.ts";
+import type { Finding } from "../table.ts";
 
 const weekMs: number = 7 * 86_400_000;
 

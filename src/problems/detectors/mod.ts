@@ -4,12 +4,15 @@
  *
  * @module
  */
-import { noteAttempt } from "../api/crash_problems.ts";
-import type { NodeEvent } from "../api/events.ts";
-import { failures } from "../api/failures.ts";
-import type { Node } from "../api/node.ts";
-import type { NodeProblem, ProblemNotification } from "../api/node_problems.ts";
-import { ProblemChanges } from "../api/problem_changes.ts";
+import { noteAttempt } from "../crashes.ts";
+import type { NodeEvent } from "../../api/events.ts";
+import { failures } from "../../api/failures.ts";
+import type { Node } from "../../api/node.ts";
+import type {
+  NodeProblem,
+  ProblemNotification,
+} from "../../api/node_problems.ts";
+import { ProblemChanges } from "../changes.ts";
 import {
   criticalAfterMs,
   type CurrentProblem,
@@ -20,20 +23,20 @@ import {
   publicProblem,
   rowsMax,
   type WriteProblem,
-} from "../api/problems.ts";
-import { noteProblems, unreachable } from "../api/warnings.ts";
-import type { Clock } from "../ports/world.ts";
-import type { Isolation } from "../protocol/overlay/seed_addresses.ts";
-import { seedsOf } from "../protocol/overlay/settings.ts";
-import { type Cluster, Company } from "./company.ts";
-import type { DurableSource, Parked } from "./durable_counters.ts";
+} from "../table.ts";
+import { noteProblems, unreachable } from "../from_events.ts";
+import type { Clock } from "../../ports/world.ts";
+import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
+import { seedsOf } from "../../protocol/overlay/settings.ts";
+import { type Cluster, Company } from "./isolation.ts";
+import type { DurableSource, Parked } from "../../metrics/durable_counters.ts";
 import { type Certificates, expiryOf } from "./expiry.ts";
-import type { NodeCounters } from "./node_counters.ts";
-import { gauge } from "./node_samples.ts";
+import type { NodeCounters } from "../../metrics/node_counters.ts";
+import { gauge } from "../../metrics/node_samples.ts";
 import { Operations } from "./operations.ts";
-import type { Family } from "./registry.ts";
+import type { Family } from "../../metrics/registry.ts";
 import { Restarts } from "./restarts.ts";
-import { Spelling } from "./spelling.ts";
+import { Spelling } from "./typos.ts";
 import { UnansweredCalls } from "./unanswered_calls.ts";
 
 /** Least time between two looks, in ms. Those at stored actors are rarer, since they visit each saved key. */

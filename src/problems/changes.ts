@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { NodeProblem, ProblemNotification } from "./node_problems.ts";
+import type { NodeProblem, ProblemNotification } from "../api/node_problems.ts";
 
 export class ProblemChanges {
   /** By id, those that have started and not ended. */

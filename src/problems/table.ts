@@ -8,8 +8,8 @@
 import { AgeMap } from "../protocol/general/age_map.ts";
 import { oneLine, withoutMiddle } from "../protocol/general/reason.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
-import type { NodeProblem } from "./node_problems.ts";
-import type { ProblemChanges } from "./problem_changes.ts";
+import type { NodeProblem } from "../api/node_problems.ts";
+import type { ProblemChanges } from "./changes.ts";
 
 const minuteMs = 60_000;
 

@@ -3,8 +3,8 @@
  *
  * @module
  */
-import type { Finding } from "../api/problems.ts";
-import { AgeMap } from "../protocol/general/age_map.ts";
+import type { Finding } from "../table.ts";
+import { AgeMap } from "../../protocol/general/age_map.ts";
 
 /** A miss adds 4 to the score of a type, and an answer takes 1. So it takes ten misses, and over a fifth of the calls. */
 const missScore = 4, scoreMax = 40;

@@ -6,14 +6,14 @@
 import { adviceFor, dropCauseOf, messageOf } from "../protocol/advice.ts";
 import { AgeMap } from "../protocol/general/age_map.ts";
 import type { World } from "../ports/world.ts";
-import { lostLease, rewoundStore } from "./durable_events.ts";
-import type { NodeEvent } from "./events.ts";
-import { noteCrashes } from "./crash_problems.ts";
-import { failures, placeOf, unusableStates } from "./failures.ts";
-import type { ClientNotification } from "./overlay_client.ts";
-import { type Finding, type Kind, Problems } from "./problems.ts";
+import { lostLease, rewoundStore } from "../api/durable_events.ts";
+import type { NodeEvent } from "../api/events.ts";
+import { noteCrashes } from "./crashes.ts";
+import { failures, placeOf, unusableStates } from "../api/failures.ts";
+import type { ClientNotification } from "../api/overlay_client.ts";
+import { type Finding, type Kind, Problems } from "./table.ts";
 
-export { linesPerMinuteMax } from "./problems.ts";
+export { linesPerMinuteMax } from "./table.ts";
 
 /** Members of overlays that are remembered as absent. */
 const absentMax = 4_096;

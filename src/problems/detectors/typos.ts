@@ -3,9 +3,9 @@
  *
  * @module
  */
-import type { Node } from "../api/node.ts";
-import type { Finding } from "../api/problems.ts";
-import { patternPrefix, wants } from "../protocol/overlay/patterns.ts";
+import type { Node } from "../../api/node.ts";
+import type { Finding } from "../table.ts";
+import { patternPrefix, wants } from "../../protocol/overlay/patterns.ts";
 
 /** Most types that are kept between two looks. */
 const typesMax = 64;
