@@ -38,7 +38,7 @@ export function sendAtExit(
   return register?.((mayGoOn) => {
     if (mayGoOn) return send();
     output.isExiting = true;
-    // If the event that ends this run stays unacknowledged, it also ends the next.
+    // Acknowledge first, or an event whose listener exits is redelivered after the restart.
     receiver.acknowledgeAll(clock.nowMs() - absentAfterMs);
     sendNow();
   });

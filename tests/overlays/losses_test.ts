@@ -1,12 +1,12 @@
 /** What a member is told if its events can't arrive. */
 import assert from "node:assert/strict";
 import { startNode, type World } from "rookery";
-import { placeOf } from "../../src/protocol/overlay/by_name.ts";
+import { defaultAddress } from "../../src/protocol/overlay/by_name.ts";
 import type { Form } from "./listeners_trial/forms.ts";
 import { ipOf, Lan, listen, range } from "./listeners_trial/lan.ts";
 import { key } from "./worlds.ts";
 
-const { port } = placeOf("bus");
+const { port } = defaultAddress("bus");
 
 function lanOf(form: Form = "name"): Lan {
   return Object.assign(new Lan(1), { form });

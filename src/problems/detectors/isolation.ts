@@ -6,7 +6,7 @@
 import type { NodeEvent } from "../../api/events.ts";
 import type { Node } from "../../api/node.ts";
 import type { Finding } from "../table.ts";
-import { isAtItsPlace } from "../../protocol/overlay/by_name.ts";
+import { hasDefaultAddress } from "../../protocol/overlay/by_name.ts";
 import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
 import { seedAdvice } from "../../protocol/overlay/seed_advice.ts";
 
@@ -108,7 +108,7 @@ export class Company {
     for (const name of overlays.names()) {
       const dueAtMs = this.#dueAtMs.get(name) ?? nowMs + graceMs;
       const node = dueAtMs < Infinity &&
-        isAtItsPlace(overlays.settings(name)) && cluster?.distantNode?.();
+        hasDefaultAddress(overlays.settings(name)) && cluster?.distantNode?.();
       if (!node) continue;
       this.#dueAtMs.set(name, nowMs < dueAtMs ? dueAtMs : Infinity);
       if (nowMs < dueAtMs) continue;

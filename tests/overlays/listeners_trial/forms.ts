@@ -4,7 +4,7 @@
  * @module
  */
 import type * as rookery from "rookery";
-import { placeOf } from "../../../src/protocol/overlay/by_name.ts";
+import { defaultAddress } from "../../../src/protocol/overlay/by_name.ts";
 import { key } from "../worlds.ts";
 
 export type Code = Pick<
@@ -31,7 +31,11 @@ export function nodeSettings(
     name: {},
     // Release 0.7 has no `seeds`.
     seeds: isReleased
-      ? { port: placeOf("bus").port + 1, cipher: "aes-256-gcm", ...racks }
+      ? {
+        port: defaultAddress("bus").port + 1,
+        cipher: "aes-256-gcm",
+        ...racks,
+      }
       : { seeds: seedsName },
   };
   return { symmetric_key: key, ...places[form] } as rookery.OverlaySettings;

@@ -167,7 +167,7 @@ export class Transmitter {
     for (const stream of all) {
       if (stream.probeAtMs <= nowMs) {
         // The first probe follows the segments, so that it can't overtake them.
-        const path = stream.wasShared ? "shared" : "direct";
+        const path = stream.wasMulticast ? "shared" : "direct";
         getOrInsert(due, stream.isSilent ? "urgent" : path, () => [])
           .push(stream);
       }
