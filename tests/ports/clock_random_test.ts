@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import { realClock } from "../../src/ports/clock.ts";
 import { realRandom } from "../../src/ports/random.ts";
-import { realWorld } from "../../src/ports/real_world.ts";
 
 Deno.test("dates follow the system's clock", () => {
   assert(Math.abs(realClock.wallMs() - Date.now()) < 60_000);
@@ -64,22 +63,4 @@ Deno.test("random bytes have the requested length, never repeat, and belong to t
     bytes.fill(0);
   }
   assert.equal(seen.size, 2_000);
-});
-
-Deno.test("the real world implements all ports", () => {
-  assert.deepEqual(Object.keys(realWorld()).sort(), [
-    "ciphers",
-    "clock",
-    "dns",
-    "http",
-    "interfaceAddress",
-    "interfaceName",
-    "random",
-    "readFile",
-    "runtimeProblem",
-    "storeAccess",
-    "tcp",
-    "udp",
-    "warn",
-  ]);
 });

@@ -55,15 +55,3 @@ export function silenceMsMax(stage: Stage, thresholds: Thresholds): number {
       return Infinity;
   }
 }
-
-/**
- * The stage for a silence.
- *
- * A late sweep may find that a member should have skipped a stage. Its state machine still passes through each one,
- * since subscribers rely on every event.
- */
-export function stageOf(silenceMs: number, thresholds: Thresholds): Stage {
-  if (silenceMs < thresholds.quarantineMs) return "reachable";
-  if (silenceMs < thresholds.unreachableMs) return "quarantine";
-  return silenceMs < thresholds.dropMs ? "unreachable" : "dropped";
-}

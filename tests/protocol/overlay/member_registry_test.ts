@@ -4,11 +4,12 @@ import { AckRows, takeRows } from "../../../src/protocol/overlay/ack_rows.ts";
 import { reportersMax } from "../../../src/protocol/overlay/reported_heartbeats.ts";
 import { MemberRegistry } from "../../../src/protocol/overlay/member_registry.ts";
 import {
-  stageOf,
+  silenceMsMax,
   thresholdsOf,
 } from "../../../src/protocol/overlay/thresholds.ts";
 import type { DigestMember } from "../../../src/wire/gossiperl/digests.ts";
 import { Secret } from "../../../src/wire/secret.ts";
+import { stageOf } from "./stages.ts";
 
 const overlaySecret = new Secret("overlay");
 const clientSecret = new Secret("client");
@@ -126,7 +127,7 @@ Deno.test("with drop_unreachable_after: 0, unreachable members stay", () => {
     max_quarantined: 10,
     drop_unreachable_after: 0,
   });
-  assert.equal(stageOf(1e12, never), "unreachable");
+  assert.equal(silenceMsMax("unreachable", never), Infinity);
 });
 
 Deno.test("a check of ten thousand members returns at most a slice of the silent ones", () => {

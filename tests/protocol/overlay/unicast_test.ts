@@ -9,11 +9,9 @@ import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import { MemberRegistry } from "../../../src/protocol/overlay/member_registry.ts";
 import { gossipTargets } from "../../../src/protocol/overlay/seeds.ts";
 import { Seen } from "../../../src/protocol/overlay/seen.ts";
-import {
-  stageOf,
-  thresholdsOf,
-} from "../../../src/protocol/overlay/thresholds.ts";
+import { thresholdsOf } from "../../../src/protocol/overlay/thresholds.ts";
 import { Secret } from "../../../src/wire/secret.ts";
+import { stageOf } from "./stages.ts";
 
 const secret = new Secret("overlay");
 const roundMs = 2_000;
