@@ -38,6 +38,18 @@ const skipping = new WeakSet<object>();
 /**
  * Declares the events of the overlay with this name. It starts nothing and needs no node. Listeners get only events that
  * match `accepts`.
+ *
+ * @example Publish an event. Listeners get it on every node with this overlay and key.
+ * ```ts ignore
+ * import { defineOverlay, startNode } from "rookery";
+ *
+ * const town = defineOverlay<{ type: "hello"; from: string }>("town");
+ *
+ * const symmetric_key = "32 random characters, not a word";
+ * const node = await startNode({ overlays: { town: { symmetric_key } } });
+ * town.via(node).on("hello", ({ from }) => console.log(`hello from ${from}`));
+ * town.via(node).publish({ type: "hello", from: node.name });
+ * ```
  */
 export function defineOverlay<Event extends EventObject = AnyEventObject>(
   name: string,
