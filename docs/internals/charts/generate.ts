@@ -63,28 +63,45 @@ function drawnSupervisor(): Drawn {
   return { chart: chartOf(logic)!, source, about: aboutOf(source) };
 }
 
+/** The headings of the index, by the folder in actors/. */
+const parts: Readonly<Record<string, string>> = {
+  topology: "Discovery",
+  overlay: "Overlays",
+  distribution: "The distribution",
+  durable: "Durable actors",
+};
+
 function indexPage(drawn: readonly Drawn[]): string {
-  const isSmall = ({ chart }: Drawn) => statesOf(chart).length <= 2;
-  const linesOf = (machines: readonly Drawn[]) =>
-    machines.map(({ chart, about }) =>
-      `- [${chart.id}](${chart.id}.md): ${firstSentence(about)}`
-    ).join("\n");
+  const byPart = Map.groupBy(
+    drawn.filter((machine) => !isOnlyDrawn(machine)),
+    ({ source }) => parts[source.split("/")[1]!] ?? "Others",
+  );
+  const lines = [...Object.values(parts), "Others"]
+    .map((part) => `- **${part}:** ${linksTo(byPart.get(part)!)}`);
   return `${notice}# The machines
 
-A node runs its machines in a [supervision tree](../architecture.md#the-supervision-tree).
+A node runs these machines. Its [supervision tree](../architecture.md#the-supervision-tree) shows their places and jobs.
 
-These machines have several states:
+${lines.join("\n")}
 
-${linesOf(drawn.filter((machine) => !isSmall(machine)))}
-
-These mainly pass events on:
-
-${linesOf(drawn.filter(isSmall))}
+Nothing runs ${
+    linksTo(drawn.filter(isOnlyDrawn))
+  }. They draw the states of plain code, whose transitions the tests check
+against them.
 
 In the drawings, boxes are states, and arrows are labelled \`event [guard] / actions\`. \`after\` is the time spent in
 the state. \`always\` applies as soon as its guard holds. If an event has several arrows, the first one whose guard
-holds applies, in the order of the tables. Inner states come before outer ones.
+holds applies, in the order of the tables. An arrow without a guard comes last. Inner states come before outer ones.
 `;
+}
+
+/** The comment of such a machine says why nothing runs it. */
+function isOnlyDrawn({ about }: Drawn): boolean {
+  return /^No \w+ runs this machine/m.test(about);
+}
+
+function linksTo(machines: readonly Drawn[]): string {
+  return machines.map(({ chart: { id } }) => `[${id}](${id}.md)`).join(", ");
 }
 
 function machinePage({ chart, source, about }: Drawn): string {
@@ -103,7 +120,7 @@ ${statesOf(chart).map(stateRow).join("\n")}
 ${orderTable(chart)}`;
 }
 
-/** The drawing has every transition, but can't show which one is tried first. */
+/** The drawing has every transition, but can't show which of several guards is tried first. */
 function orderTable(chart: ChartNode): string {
   const rows = [chart, ...statesOf(chart)].flatMap(orderRows);
   if (rows.length === 0) return "";
@@ -127,7 +144,7 @@ function orderRows({ id, transitions }: ChartNode): string[] {
     ({ trigger }) => triggerText(trigger),
   );
   return [...byTrigger]
-    .filter(([, choices]) => choices.length > 1)
+    .filter(([, choices]) => choices.filter(({ guard }) => guard).length > 1)
     .map(([trigger, choices]) => {
       const guards = choices.map(({ guard }) =>
         guard ? guardText(guard) : "otherwise"
@@ -152,11 +169,6 @@ function aboutOf(source: string): string {
   const text = Deno.readTextFileSync(new URL(source, root));
   const comment = /^\/\*\*([^]*?)\*\//.exec(text)?.[1] ?? "";
   return comment.replace(/^ \* ?/gm, "").split(/^@/m)[0]!.trim();
-}
-
-function firstSentence(about: string): string {
-  const [paragraph = ""] = about.split("\n\n");
-  return paragraph.replaceAll("\n", " ").split(/(?<=\.) /)[0]!;
 }
 
 if (import.meta.main) {
