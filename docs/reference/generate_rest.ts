@@ -5,23 +5,40 @@
  */
 import type { Operation, ResponseObject } from "../../src/http/openapi.ts";
 import { openApi } from "../../src/http/routes/mod.ts";
+import { anchorOf } from "../site/anchor.ts";
 
 const page = new URL("rest.md", import.meta.url);
+
+interface Route {
+  readonly tag: string;
+  readonly title: string;
+  readonly text: string;
+  readonly rows: readonly Row[];
+}
+
+/** A parameter or a status, and its meaning. */
+type Row = readonly [name: string, meaning: string];
 
 /** Returns the text of the page. */
 export function restPage(): string {
   const { tags, paths } = openApi();
-  const operations = Object.entries(paths).flatMap(([path, methods]) =>
-    Object.entries(methods).map(([method, operation]) => ({
-      title: `${method.toUpperCase()} ${path}`,
-      operation,
-    }))
+  const routes = tags.flatMap(({ name }) =>
+    Object.entries(paths).flatMap(([path, methods]) =>
+      Object.entries(methods)
+        .filter(([, operation]) => operation.tags.includes(name))
+        .map(([method, operation]): Route => ({
+          tag: name,
+          title: `${method.toUpperCase()} ${path}`,
+          text: textOf(operation),
+          rows: rowsOf(operation),
+        }))
+    )
   );
   const parts = tags.map(({ name, description }) => {
-    const own = operations.filter(({ operation: { tags } }) =>
-      tags.includes(name)
+    const own = routes.flatMap((route, at) =>
+      route.tag === name ? part(route, routes.slice(0, at)) : []
     );
-    return `## ${name}\n\n${description}\n\n${own.map(part).join("\n")}`;
+    return `## ${name}\n\n${description}\n\n${own.join("\n")}`;
   });
   return `${introduction}\n${parts.join("\n")}`;
 }
@@ -31,10 +48,9 @@ const introduction =
 
 # REST
 
-A node that the command starts has a REST API, unless you pass \`--no-http\`. A program's node has one only with the
-setting \`http\`. The API includes gossiperl's REST API, with the same paths,
-bodies, status codes and headers, and a larger API under \`/v1\`. A running node serves this reference as a web page at
-\`/docs\`, and as an OpenAPI document at \`/openapi.json\`.
+The CLI's node serves this API unless you pass \`--no-http\`, and a program's node if it has the setting \`http\`. It
+includes gossiperl's API, with the same paths, bodies, status codes and headers. A running node serves this reference as a
+web page at \`/docs\`, and as an OpenAPI document at \`/openapi.json\`.
 
 ## Address and access
 
@@ -44,11 +60,11 @@ By default the server listens on \`127.0.0.1:8080\`, or on the next free port up
 
 | role | credentials | access |
 | --- | --- | --- |
-| superuser | user name and password (Basic) | everything |
+| superuser | user name and password (Basic) | every route, also those below that name other roles |
 | REST user | user name and password (Basic) | list and add overlays, and read |
 | overlay's token | \`x-session-token\`, \`Authorization: Bearer\`, or Basic with the overlay's name | everything in that overlay |
 | read token | \`Authorization: Bearer\` or \`x-session-token\` | read everything but tokens |
-| commands of the node's user on its host | a [stored token](../guides/operating.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
+| commands of the node's user on its host | a [stored token](operating.md#the-token-for-commands), as \`Authorization: Bearer\` | everything |
 
 There are no default passwords. If you set none, the node generates them and prints them once on standard error. To
 disable a user, set it to null. Routes that only this user may call then respond with 412.
@@ -62,23 +78,23 @@ attacker with many connections, so choose long random passwords.
 
 Every error is a problem document (RFC 9457, \`application/problem+json\`) with \`status\`, \`title\` and \`detail\`. For
 invalid settings, \`errors\` lists each \`setting\`, the value \`given\` and what is \`allowed\`. Keys, secrets and passwords
-are never repeated.
+are never repeated. The routes below list only the errors that need more explanation than this:
 
 | status | meaning |
 | --- | --- |
 | 400 | the body is not valid JSON; its content type doesn't matter |
 | 401 | credentials are missing or wrong, or don't allow the request |
 | 403 | under \`/v1\`: the user may not do this; anywhere: the request comes from a web page of another origin |
-| 404, 405 | the resource doesn't exist, or doesn't support the method |
+| 404, 405 | the overlay, topology or other resource doesn't exist, or doesn't support the method |
 | 409 | a setting is invalid or can't change, or an address is in use |
-| 412 | the user, rack or statistics window doesn't exist |
+| 412 | no configured user may do this, or the rack or statistics window doesn't exist |
 | 413 | the body is too large: the limit is 4 KiB for a login, 1 MiB for settings, digests and requests to actors, 16 KiB otherwise |
 | 421 | plain HTTP only: the host name in the request is neither an IP address, nor localhost, nor in \`hosts\` (\`--http-host\`) |
 | 422 | an event is invalid, or the actor replied with an error |
 | 429 | wrong credentials, after too many failed logins |
 
 The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. Connections
-count towards [\`connections_max\`](../guides/operating.md#security). Pages of other origins can read responses only if
+count towards [\`connections_max\`](operating.md#limits-for-clients). Pages of other origins can read responses only if
 \`origins\` lists them.
 
 At most 256 event streams can be open, 128 for each user or token, and 32 subscriptions to envelopes, 16 for each. When all
@@ -123,38 +139,75 @@ Send integers beyond 2^53 as strings: the node rounds them, and publishes \`serv
 A node can start from gossiperl's \`settings.json\` unchanged: \`--config settings.json\`.
 `;
 
-function part(
-  { title, operation }: {
-    readonly title: string;
-    readonly operation: Operation;
-  },
-): string {
-  const { summary, parameters = [], requestBody, responses } = operation;
-  const optional = parameters.filter((parameter) => parameter.in !== "path");
-  const rows = [
-    ...optional.map(({ name, in: place, description = "" }) =>
-      `| \`${place === "query" ? `?${name}=` : `${name}:`}\` | ${
-        cell(description)
-      } |`
-    ),
-    ...Object.entries(responses).filter(isOwn).map(answerRow),
-  ];
-  return `### ${title}
+/** Shared rows that are shorter in all are repeated, since a link would save no reading. */
+const repeatedCharsMax = 120;
 
-${summary}
-${requestBody ? `\nBody: ${withoutTags(bodyOf(requestBody))}\n` : ""}
-| | |
-| --- | --- |
-${rows.join("\n")}
-`;
+/** A route's section. It links to the most similar earlier route for the rows that both have. */
+function part(route: Route, earlier: readonly Route[]): string {
+  const [model] = earlier
+    .filter((other) => sharedChars(route, other) > repeatedCharsMax)
+    .sort((a, b) => sharedChars(route, b) - sharedChars(route, a));
+  if (!model) return section(route);
+
+  const link = `[${model.title}](#${anchorOf(model.title)})`;
+  const shared = sharedRows(route, model);
+  const own = route.rows.filter((row) => !shared.includes(row));
+  if (
+    own.length === 0 && shared.length === model.rows.length &&
+    route.text === model.text
+  ) {
+    return `### ${route.title}\n\nThe same as ${link}.\n`;
+  }
+  const names = shared.map(([name]) => name).join(", ");
+  return section({ ...route, rows: [...own, [names, `As for ${link}.`]] });
 }
 
-/** Excludes errors that all routes share, because the introduction lists them. */
+function sharedRows(route: Route, other: Route): readonly Row[] {
+  return route.rows.filter((row) =>
+    other.rows.some((its) => its.join() === row.join())
+  );
+}
+
+function sharedChars(route: Route, other: Route): number {
+  return sharedRows(route, other).join().length;
+}
+
+function section({ title, text, rows }: Route): string {
+  const lines = rows.map(([name, meaning]) => `| ${name} | ${cell(meaning)} |`);
+  return `### ${title}\n\n${text}\n\n| | |\n| --- | --- |\n${
+    lines.join("\n")
+  }\n`;
+}
+
+function textOf({ summary, requestBody }: Operation): string {
+  // The introduction says that the superuser may call every route.
+  const text = summary.replace(/the superuser, | and the superuser(?=\.$)/, "");
+  return requestBody
+    ? `${text}\n\nBody: ${withoutTags(bodyOf(requestBody))}`
+    : text;
+}
+
+function rowsOf({ parameters = [], responses }: Operation): readonly Row[] {
+  const optional = parameters.filter((parameter) => parameter.in !== "path");
+  return [
+    ...optional.map((
+      { name, in: place, description = "" },
+    ): Row => [
+      place === "query" ? `\`?${name}=\`` : `\`${name}:\``,
+      description,
+    ]),
+    ...Object.entries(responses).filter(isOwn).map(answerRow),
+  ];
+}
+
+/** Excludes errors that many routes share, because the introduction lists them. */
 function isOwn(
   [status, { description }]: [string, ResponseObject],
 ): boolean {
   const common = ["400", "401", "403", "413", "421", "429"];
-  return !common.includes(status) && !description.includes("The server failed");
+  const commonText =
+    /The server failed|No configured user|The (overlay|topology) doesn't exist\.$/;
+  return !common.includes(status) && !commonText.test(description);
 }
 
 /** Longer schemas are left to the page at `/docs`. */
@@ -162,7 +215,7 @@ const shapeCharsMax = 300;
 
 function answerRow(
   [status, { description, content = {} }]: [string, ResponseObject],
-): string {
+): Row {
   const [[type, { schema }] = ["", { schema: {} }]] = Object.entries(content);
   const isValue = type === "application/json";
   const what = isValue
@@ -170,7 +223,11 @@ function answerRow(
     : type === "application/problem+json" || type === ""
     ? ""
     : ` \`${type}\``;
-  return `| ${status} | ${cell(description)}${cell(what)} |`;
+  // An error's description begins with the name of its status, such as "Not Found."
+  const meaning = type === "application/problem+json"
+    ? description.replace(/^[\w ]+\. /, "")
+    : description;
+  return [status, meaning + what];
 }
 
 function bodyOf(body: object): string {
