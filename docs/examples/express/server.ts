@@ -7,7 +7,7 @@ import type { Actors } from "../counter/counter.ts";
 const node = await startNode<Actors>({
   name: "web@127.0.0.1",
   topologies: {}, // no discovery on the network
-  distribution: { cookie: "biscuit", connect: ["host@127.0.0.1"] },
+  distribution: { cookie: process.env.COOKIE!, connect: ["host@127.0.0.1"] },
 });
 const counter = node.actor("counter");
 const token = crypto.randomUUID();

@@ -9,10 +9,12 @@ const room = createMachine({
   },
 });
 
+const cookie = crypto.randomUUID(); // the nodes' shared secret
+
 async function start() {
   const node = await startNode<{ room: ByKey<typeof room> }>({
     topologies: { game: { multicast_if: "127.0.0.1" } }, // only this computer
-    distribution: { cookie: "biscuit" },
+    distribution: { cookie },
   });
   node.host("room", room, { store: false, idleMs: 60_000 });
   return node;

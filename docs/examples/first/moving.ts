@@ -1,10 +1,12 @@
 import { type ByKey, startNode } from "rookery";
 import { order } from "./order.ts";
 
+const cookie = crypto.randomUUID(); // the nodes' shared secret
+
 async function start() {
   const node = await startNode<{ order: ByKey<typeof order> }>({
     topologies: { gossip: { multicast_if: "127.0.0.1" } },
-    distribution: { cookie: "biscuit" },
+    distribution: { cookie },
   });
   node.host("order", order, { store: false });
   return node;

@@ -3,7 +3,7 @@ import { order } from "./order.ts";
 
 const settings = {
   topologies: { gossip: { multicast_if: "127.0.0.1" } }, // only this computer
-  distribution: { cookie: "biscuit" }, // the secret that the nodes share
+  distribution: { cookie: crypto.randomUUID() }, // the secret that the nodes share
 };
 const shop = await startNode<{ order: typeof order }>(settings);
 const till = await startNode<{ order: typeof order }>(settings);

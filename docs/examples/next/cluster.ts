@@ -1,3 +1,4 @@
+import process from "node:process";
 import { startNode } from "rookery";
 import { inspectSystem } from "rookery/inspector";
 import type { Actors } from "../counter/counter";
@@ -6,7 +7,7 @@ async function start() {
   const node = await startNode<Actors>({
     name: "web@127.0.0.1",
     topologies: {}, // no discovery on the network
-    distribution: { cookie: "biscuit", connect: ["host@127.0.0.1"] },
+    distribution: { cookie: process.env.COOKIE!, connect: ["host@127.0.0.1"] },
   });
   const token = crypto.randomUUID();
   console.log(`http://localhost:3000/inspector#token=${token}`);

@@ -24,7 +24,6 @@ export const searchOptions: SearchOptions = {
       ["authn", "authentication"],
       ["authz", "authorization"],
       ["dedupe", "deduplication"],
-      ["glossary", "terminology"],
       ["healthcheck", "health"],
       ["hmr", "reload"],
 
@@ -34,6 +33,7 @@ export const searchOptions: SearchOptions = {
       ["nextjs", "next"],
       ["quickstart", "tutorial"],
       ["ssl", "tls"],
+      ["terminology", "glossary"],
     ]);
     // As a prefix, the stem also finds the other forms of the word.
     return (synonyms.get(term) ?? term)
