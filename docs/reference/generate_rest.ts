@@ -78,7 +78,7 @@ attacker with many connections, so choose long random passwords.
 
 Every error is a problem document (RFC 9457, \`application/problem+json\`) with \`status\`, \`title\` and \`detail\`. For
 invalid settings, \`errors\` lists each \`setting\`, the value \`given\` and what is \`allowed\`. Keys, secrets and passwords
-are never repeated. The routes below list only the errors that need more explanation than this:
+are never repeated. Routes share these errors, and list their others below:
 
 | status | meaning |
 | --- | --- |
@@ -86,11 +86,9 @@ are never repeated. The routes below list only the errors that need more explana
 | 401 | credentials are missing or wrong, or don't allow the request |
 | 403 | under \`/v1\`: the user may not do this; anywhere: the request comes from a web page of another origin |
 | 404, 405 | the overlay, topology or other resource doesn't exist, or doesn't support the method |
-| 409 | a setting is invalid or can't change, or an address is in use |
-| 412 | no configured user may do this, or the rack or statistics window doesn't exist |
+| 412 | no configured user may do this |
 | 413 | the body is too large: the limit is 4 KiB for a login, 1 MiB for settings, digests and requests to actors, 16 KiB otherwise |
 | 421 | plain HTTP only: the host name in the request is neither an IP address, nor localhost, nor in \`hosts\` (\`--http-host\`) |
-| 422 | an event is invalid, or the actor replied with an error |
 | 429 | wrong credentials, after too many failed logins |
 
 The server closes the connection if a request's header takes longer than 10 s, or its body longer than 30 s. Connections
@@ -144,22 +142,28 @@ const repeatedCharsMax = 120;
 
 /** A route's section. It links to the most similar earlier route for the rows that both have. */
 function part(route: Route, earlier: readonly Route[]): string {
+  const original = earlier.find(({ text, rows }) =>
+    text === route.text && rows.join() === route.rows.join()
+  );
+  if (original) {
+    return `### ${route.title}\n\nThe same as ${linkTo(original)}.\n`;
+  }
+
   const [model] = earlier
     .filter((other) => sharedChars(route, other) > repeatedCharsMax)
     .sort((a, b) => sharedChars(route, b) - sharedChars(route, a));
   if (!model) return section(route);
-
-  const link = `[${model.title}](#${anchorOf(model.title)})`;
   const shared = sharedRows(route, model);
   const own = route.rows.filter((row) => !shared.includes(row));
-  if (
-    own.length === 0 && shared.length === model.rows.length &&
-    route.text === model.text
-  ) {
-    return `### ${route.title}\n\nThe same as ${link}.\n`;
-  }
   const names = shared.map(([name]) => name).join(", ");
-  return section({ ...route, rows: [...own, [names, `As for ${link}.`]] });
+  return section({
+    ...route,
+    rows: [...own, [names, `As for ${linkTo(model)}.`]],
+  });
+}
+
+function linkTo({ title }: Route): string {
+  return `[${title}](#${anchorOf(title)})`;
 }
 
 function sharedRows(route: Route, other: Route): readonly Row[] {
@@ -210,7 +214,7 @@ function isOwn(
   return !common.includes(status) && !commonText.test(description);
 }
 
-/** Longer schemas are left to the page at `/docs`. */
+/** Only settings have longer schemas, and those have their own page. */
 const shapeCharsMax = 300;
 
 function answerRow(
@@ -238,7 +242,7 @@ function bodyOf(body: object): string {
   const what = shape(schema);
   const { description = "" } = schema;
   if (what.length > shapeCharsMax) {
-    return `${description} See \`/docs\` on a node for the fields.`;
+    return `${description} See [Settings](settings.md).`;
   }
   const isDescribed = what === "…" || what === "{…}";
   return isDescribed ? description : `${description} \`${what}\``;
