@@ -7,13 +7,11 @@
 import { triggerOf } from "../otp/triggers.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
 import type { NodeEvent } from "../api/events.ts";
-import {
-  type Failure,
-  failures,
-  placeOf,
-  unusableStates,
-} from "../api/failures.ts";
-import { type Finding, lastingMs, type Problems } from "./table.ts";
+import { type Failure, failures } from "../api/failures.ts";
+import type { About, Cause, Finding } from "./finding.ts";
+import { lastingMs } from "./kinds.ts";
+import { originOf } from "./stacks.ts";
+import type { Problems } from "./table.ts";
 
 type Crashed = Extract<NodeEvent, { type: "actor_crashed" }>;
 type Restarted = Extract<NodeEvent, { type: "actor_restarted" }>;
@@ -29,26 +27,25 @@ export function noteCrashes(
   problems: Problems,
 ): (event: Crashed | Restarted | Suspended) => void {
   /** Waits for the restart of its spawned actor. A child whose error the machine handles has none. */
-  let pending: Finding | undefined;
+  let pending: { actor: string; loop: Finding } | undefined;
   return (event) => {
     if (event.type === "actor_suspended") return suspended(event, problems);
     if (event.type === "actor_restarted") {
-      if (pending?.subject !== event.actor) return;
-      problems.raise(pending);
+      if (pending?.actor !== event.actor) return;
+      problems.raise(pending.loop);
       pending = undefined;
       return;
     }
     const { actor, reason, keepsRunning } = event;
     const failure = failures.get(event), { type } = failure ?? {};
-    const what = keepsRunning ? "keeps running after an error" : "crashed";
     problems.raise({
       kind: "code_failed",
-      subject: actor,
-      text: `${what}: ${reason}`,
-      ...placeOf(failure),
+      about: { part: "actor", actor },
+      cause: { code: keepsRunning ? "survived" : "crashed", reason },
+      ...originOf(failure),
     });
     const loop = loopOf(event);
-    if (type === undefined) pending = loop;
+    if (type === undefined) pending = loop && { actor, loop };
     else if (fateOf(failure) === "unreadable") {
       problems.raise(unusableStates(type));
     } else if (loop) problems.raise(loop);
@@ -71,12 +68,13 @@ function loopOf(event: Crashed): Finding | undefined {
     return undefined;
   }
   const isStart = trigger === "xstate.init";
-  const what = isStart ? "the start" : "a timer or invoked work";
   return {
     kind: "work_failing",
-    subject: type === undefined ? event.actor : `work of ${type}`,
-    text: `${what} keeps failing. Fix the error, or handle it with onError`,
-    lane: "loops",
+    about: type === undefined
+      ? { part: "actor", actor: event.actor }
+      : { part: "work", type },
+    cause: { code: isStart ? "start_loop" : "work_loop" },
+    bucket: "loops",
     // A caller can choose keys that don't start.
     members: [isStart ? event.actor : ""],
     graceMs: loopMs,
@@ -86,20 +84,23 @@ function loopOf(event: Crashed): Finding | undefined {
 function suspended(event: Suspended, problems: Problems): void {
   const { actor, reason, restartInMs } = event, failure = failures.get(event);
   const { type, work, attempt = 0 } = failure ?? {};
-  const subject = `next attempt of ${actor}`;
-  const seconds = Math.round(restartInMs) / 1_000;
-  const text = `in ${seconds} s, after this failure: ${reason}`;
+  const about: About = { part: "next_attempt", actor };
+  const cause: Cause = {
+    code: "suspended",
+    reason,
+    restartInMs: Math.round(restartInMs),
+  };
   if (type === undefined) {
-    problems.raise({ kind: "actor_down", subject, text, holdsMs: restartInMs });
+    problems.raise({ kind: "actor_down", about, cause, holdsMs: restartInMs });
     return;
   }
-  problems.raise({ kind: "code_failed", subject, text, ...placeOf(failure) });
+  problems.raise({ kind: "code_failed", about, cause, ...originOf(failure) });
   if (attempt < attemptsMin) return;
   problems.raise({
     kind: "work_failing",
-    subject: `work of ${type}`,
-    text: `keeps failing: ${reason}`,
-    lane: `type ${type}`,
+    about: { part: "work", type },
+    cause: { code: "retrying", reason },
+    bucket: `type ${type}`,
     holdsMs: Math.min(restartInMs, lastingMs),
     continues: attempt > attemptsMin,
     ...work !== undefined && { id: retriesId(type, work), graceMs: loopMs },
@@ -108,7 +109,7 @@ function suspended(event: Suspended, problems: Problems): void {
 
 /** Successes of the same work end the problem with this id. */
 export function retriesId(type: string, work: string): string {
-  return `retries of ${type}/${work}`;
+  return `retries:${type}/${work}`;
 }
 
 /**
@@ -123,15 +124,15 @@ export function noteAttempt(
 ): void {
   const kind = "work_failing", id = `${type}/${name}`;
   if (!failure) {
-    return problems.end(kind, (_, __, it) => it === id, "works again");
+    return problems.endIf(kind, (it) => it.id === id, { code: "recovered" });
   }
   const { error } = failure;
   problems.raise({
     kind,
     id,
-    subject: `work of ${type}`,
-    text: `no attempt of ${name} succeeds: ${reasonOf(error)}`,
-    lane: `attempts ${type}`,
+    about: { part: "work", type },
+    cause: { code: "attempts_fail", work: name, reason: reasonOf(error) },
+    bucket: `attempts ${type}`,
     graceMs: loopMs,
     continues: error instanceof Error && error.name === "TimeoutError",
     isDetected: true,
@@ -142,9 +143,9 @@ export function noteAttempt(
 export function failedOccurrence(type: string, error: unknown): Finding {
   return {
     kind: "work_failing",
-    subject: `work of ${type}`,
-    text: `scheduled events keep failing: ${reasonOf(error)}`,
-    lane: "schedules",
+    about: { part: "work", type },
+    cause: { code: "schedule_fails", reason: reasonOf(error) },
+    bucket: "schedules",
     holdsMs: loopMs / 2,
     graceMs: loopMs,
     continues: true,
@@ -155,10 +156,29 @@ export function failedOccurrence(type: string, error: unknown): Finding {
 export function longWait(queue: string): Finding {
   return {
     kind: "queue_stalled",
-    subject: `queue ${queue}`,
-    text:
-      "work waits for over five minutes. If rookery_work_waiting grows, raise the limit or check what the work calls",
-    lane: "slow",
+    about: { part: "queue", name: queue },
+    cause: { code: "queue_slow" },
+    bucket: "slow",
     isIntended: true,
+  };
+}
+
+/** An error of the program for which no event is published, since its caller gets it. */
+export function refusedEvent(actor: string, failure: Failure): Finding {
+  return {
+    kind: "code_failed",
+    about: { part: "actor", actor },
+    cause: { code: "survived", reason: reasonOf(failure.error) },
+    ...originOf(failure),
+  };
+}
+
+/** The states of a type can't be read or written, although the store works. Its actors try again within a minute. */
+export function unusableStates(type: string): Finding {
+  return {
+    kind: "work_failing",
+    about: { part: "actors", type },
+    cause: { code: "unusable" },
+    holdsMs: 60_000,
   };
 }

@@ -10,87 +10,27 @@ import { oneLine, withoutMiddle } from "../protocol/general/reason.ts";
 import { getOrInsert } from "../wire/built_ins.ts";
 import type { NodeProblem } from "../api/node_problems.ts";
 import type { ProblemChanges } from "./changes.ts";
+import { type About, type Cause, type Finding, keyOf } from "./finding.ts";
+import { type Kind, kinds, lastingMs, minuteMs } from "./kinds.ts";
+import { charsMax, subjectOf, textOf } from "./wording.ts";
 
-const minuteMs = 60_000;
-
-/** Time without a repetition after which a problem is over, and for which most must last to be critical, in ms. */
-export const lastingMs = 5 * minuteMs;
-
-/** A longer pause between two signs starts those minutes again, in ms. */
+/** A longer pause between two occurrences restarts the time until a problem is critical, in ms. */
 const gapMsMax = 90_000;
 
-/** The kinds, and how long each must last to be critical. Refused input causes no critical one, unless it fills a host. */
-export const criticalAfterMs = {
-  store_rewound: 0,
-  actors_parked: 0,
-  store_failed: minuteMs,
-  network_refused: lastingMs,
-  alone: lastingMs,
-  node_blocked: lastingMs,
-  events_lost: lastingMs,
-  state_lost: lastingMs,
-  changes_unsaved: lastingMs,
-  actor_down: lastingMs,
-  calls_unanswered: lastingMs,
-  work_failing: lastingMs,
-  queue_stalled: lastingMs,
-  type_unhosted: lastingMs,
-  discovery_refused: Infinity,
-  node_unreachable: Infinity,
-  peer_refused: Infinity,
-  message_dropped: Infinity,
-  code_failed: Infinity,
-  advice: Infinity,
-} as const;
-
-export type Kind = keyof typeof criticalAfterMs;
-
-/** For all lanes together, though each may write its first three. Other hosts can announce any number of nodes that don't exist. */
+/** For all buckets together, though each may write its first three. Other hosts can announce any number of nodes that don't exist. */
 export const linesPerMinuteMax = 20;
 
-/** Rows of a lane. */
+/** Rows of a bucket. */
 export const rowsMax = 32;
 
-/** Strangers can choose parts of a subject or text. */
-const charsMax = 2_000;
-
-/** Members whose harm a row times. For one more, the least recent is forgotten. */
+/** Most members for which one problem tracks a duration. For one more, the least recent is forgotten. */
 const membersMax = 4_096;
 
-/** Further lanes of a kind share one. */
-const lanesMax = 16;
+/** Further buckets of a kind share one. */
+const bucketsMax = 16;
 
 /** Time until a problem that goes on is written again, in ms: at first, and later. */
 const repeatAfterMs = 10 * minuteMs, repeatAfterMsMax = 60 * minuteMs;
-
-/** One sign of a problem. */
-export interface Finding {
-  readonly kind: Kind;
-  readonly subject: string;
-  /** The cause, and what to do. */
-  readonly text: string;
-  /** The type of actors to which the inspector links. */
-  readonly about?: { readonly type: string };
-  /** Tells problems with the same subject apart. */
-  readonly id?: string;
-  /** A part of the kind that has limits of its own, such as a place in the code. Input must not choose it. */
-  readonly lane?: string;
-  /** Whom it harms. It is critical only if it lasts for one of them, so restarts of one after another aren't. */
-  readonly members?: readonly string[];
-  /** Its first line is written each time, and the others only now and then. */
-  readonly stack?: readonly string[];
-  readonly count?: number;
-  /** For how long it is known to go on: until the next attempt, or with Infinity until `end`. */
-  readonly holdsMs?: number;
-  /** For how long it is normal, and isn't shown. */
-  readonly graceMs?: number;
-  /** Whether it has gone on since its previous sign, even after a long pause. */
-  readonly continues?: boolean;
-  /** Whether somebody may have wanted it, so that it never becomes critical. */
-  readonly isIntended?: boolean;
-  /** Whether only the events of problems report it. */
-  readonly isDetected?: boolean;
-}
 
 /** Gets each line of the log, and the problem if the line describes one. */
 export type WriteProblem = (line: string, finding?: Finding) => void;
@@ -98,6 +38,8 @@ export type WriteProblem = (line: string, finding?: Finding) => void;
 export interface CurrentProblem extends Finding {
   /** Its public `id`. */
   readonly serial: number;
+  readonly subject: string;
+  readonly text: string;
   readonly severity: "critical" | "warning";
   readonly sinceMs: number;
   readonly count: number;
@@ -111,14 +53,14 @@ interface Row {
   untilMs: number;
   /** The end of the latest long pause. */
   resumedAtMs?: number;
-  /** For each member, its latest signs without such a pause. */
-  spells?: AgeMap<{ readonly fromMs: number; readonly untilMs: number }>;
+  /** For each member, its latest occurrences without such a pause. */
+  streaks?: AgeMap<{ readonly fromMs: number; readonly untilMs: number }>;
   count: number;
-  written?: { readonly text: string; readonly atMs: number };
+  written?: { readonly cause: Cause; readonly atMs: number };
 }
 
-class Lane {
-  /** The latest is the last. Those that have faded stay, so that their end can still be written. */
+class Bucket {
+  /** The latest is the last. Those that have expired stay, so that their end can still be written. */
   readonly rows = new Map<string, Row>();
   minuteAtMs = -Infinity;
   lines = 0;
@@ -140,7 +82,7 @@ class Lane {
 }
 
 export class Problems {
-  readonly #kinds = new Map<Kind, Map<string, Lane>>();
+  readonly #kinds = new Map<Kind, Map<string, Bucket>>();
   readonly #nowMs: () => number;
   readonly #write: WriteProblem | undefined;
   readonly #changes: ProblemChanges | undefined;
@@ -164,43 +106,49 @@ export class Problems {
   }
 
   raise(given: Finding): void {
-    const subject = withoutMiddle(given.subject, charsMax);
-    const id = withoutMiddle(given.id ?? subject, charsMax);
-    const text = withoutMiddle(given.text, charsMax);
-    const finding = { ...given, subject, id, text }, nowMs = this.#nowMs();
-    const lane = this.#laneOf(finding, nowMs);
-    const row = withSign(lane.rows.get(id), finding, nowMs);
+    const about = shortened(given.about), cause = shortened(given.cause);
+    const id = withoutMiddle(given.id ?? "", charsMax), key = keyOf(about) + id;
+    const finding = { ...given, about, cause, id }, nowMs = this.#nowMs();
+    const bucket = this.#bucketOf(finding, nowMs);
+    const row = withOccurrence(bucket.rows.get(key), finding, nowMs);
     row.serial ||= ++this.#serial;
-    lane.put(id, row, nowMs);
-    this.#tell(lane, row);
+    bucket.put(key, row, nowMs);
+    this.#log(bucket, row);
     if (this.#changes?.has(row.serial) || !isShown(row, nowMs)) return;
     // The rest of a flood waits for the review, or it would push other events out of their queues.
-    if (++lane.starts > rowsMax) return;
+    if (++bucket.starts > rowsMax) return;
     this.#changes?.set(publicProblem(problemOf(row, nowMs)));
   }
 
-  /** Ends the problems of a kind whose subjects match. Writes `text` for those that were written. */
-  end(
+  /** Ends the problems whose `about` has these fields, such as those of all sockets of an overlay. */
+  end(kind: Kind, about: About, cause?: Cause): void {
+    this.endIf(kind, (it) => hasFields(it.about, about), cause);
+  }
+
+  /** Logs `cause` for those of the ended problems that were logged. */
+  endIf(
     kind: Kind,
-    matches: (subject: string, lane: string, id: string) => boolean,
-    text?: string,
+    isOver: (finding: Finding, bucket: string) => boolean,
+    cause?: Cause,
   ): void {
-    for (const [name, lane] of this.#kinds.get(kind) ?? []) {
-      for (const [id, { finding, written, serial }] of lane.rows) {
-        if (!matches(finding.subject, name, id)) continue;
-        lane.rows.delete(id);
+    for (const [name, bucket] of this.#kinds.get(kind) ?? []) {
+      for (const [id, { finding, written, serial }] of bucket.rows) {
+        if (!isOver(finding, name)) continue;
+        bucket.rows.delete(id);
         this.#changes?.end(serial);
-        if (written && text && this.#mayWrite(lane)) this.#line(finding, text);
+        if (written && cause && this.#mayWrite(bucket)) {
+          this.#line(finding, textOf(cause));
+        }
       }
     }
   }
 
   /** Writes what a limit has held back, reminds of what goes on, and reports what time has changed. */
   review(): void {
-    for (const lanes of this.#kinds.values()) {
-      for (const lane of lanes.values()) lane.starts = 0;
+    for (const buckets of this.#kinds.values()) {
+      for (const bucket of buckets.values()) bucket.starts = 0;
     }
-    for (const [lane, row] of this.#current()) this.#tell(lane, row);
+    for (const [bucket, row] of this.#current()) this.#log(bucket, row);
     this.#changes?.replaceAll(this.list().map(publicProblem));
   }
 
@@ -213,50 +161,54 @@ export class Problems {
     );
   }
 
-  #laneOf({ kind, lane: name = "" }: Finding, nowMs: number): Lane {
-    const lanes = getOrInsert(this.#kinds, kind, () => new Map<string, Lane>());
-    const fits = (): boolean => lanes.has(name) || lanes.size < lanesMax;
-    for (const [other, { rows }] of lanes) {
+  #bucketOf({ kind, bucket: name = "" }: Finding, nowMs: number): Bucket {
+    const buckets = getOrInsert(
+      this.#kinds,
+      kind,
+      () => new Map<string, Bucket>(),
+    );
+    const fits = (): boolean => buckets.has(name) || buckets.size < bucketsMax;
+    for (const [other, { rows }] of buckets) {
       if (fits()) break;
       if (!rows.values().some((it) => isCurrent(it, nowMs))) {
-        lanes.delete(other);
+        buckets.delete(other);
       }
     }
-    return getOrInsert(lanes, fits() ? name : "", () => new Lane());
+    return getOrInsert(buckets, fits() ? name : "", () => new Bucket());
   }
 
-  #current(): readonly (readonly [Lane, Row])[] {
+  #current(): readonly (readonly [Bucket, Row])[] {
     const nowMs = this.#nowMs();
-    return [...this.#kinds.values()].flatMap((lanes) => [...lanes.values()])
-      .flatMap((lane) =>
-        [...lane.rows.values()].map((row) => [lane, row] as const)
+    return [...this.#kinds.values()].flatMap((buckets) => [...buckets.values()])
+      .flatMap((bucket) =>
+        [...bucket.rows.values()].map((row) => [bucket, row] as const)
       )
       .filter(([, row]) => isCurrent(row, nowMs));
   }
 
-  #tell(lane: Lane, row: Row): void {
+  #log(bucket: Bucket, row: Row): void {
     const { finding, written, sinceMs, count } = row, nowMs = this.#nowMs();
-    const { text, stack = [] } = finding;
-    const untilMs = lastMs(row, nowMs), isKnown = written?.text === text;
+    const { cause, stack = [] } = finding, untilMs = lastMs(row, nowMs);
     if (!this.#write || !isShown(row, nowMs)) return;
+    const isKnown = written && hasFields(written.cause, cause);
     if (isKnown) {
       const isOld = written.atMs - sinceMs >= repeatAfterMs;
       const pauseMs = isOld ? repeatAfterMsMax : repeatAfterMs;
       if (untilMs - written.atMs < pauseMs) return;
     }
-    if (!this.#mayWrite(lane)) return;
-    row.written = { text, atMs: nowMs };
+    if (!this.#mayWrite(bucket)) return;
+    row.written = { cause, atMs: nowMs };
     const minutes = Math.round((nowMs - sinceMs) / minuteMs);
     const age = ` (${count > 1 ? `${count} times in` : "for"} ${minutes} min)`;
-    this.#line(finding, isKnown && minutes > 0 ? text + age : text);
-    const isWhole = nowMs - lane.stackAtMs >= repeatAfterMs;
-    if (isWhole && stack.length > 0) lane.stackAtMs = nowMs;
+    this.#line(finding, textOf(cause) + (isKnown && minutes > 0 ? age : ""));
+    const isWhole = nowMs - bucket.stackAtMs >= repeatAfterMs;
+    if (isWhole && stack.length > 0) bucket.stackAtMs = nowMs;
     for (const frame of isWhole ? stack : stack.slice(0, 1)) {
       this.#write(`    ${frame}`);
     }
   }
 
-  #mayWrite(lane: Lane): boolean {
+  #mayWrite(bucket: Bucket): boolean {
     const nowMs = this.#nowMs();
     if (Math.abs(nowMs - this.#minuteAtMs) >= minuteMs) {
       this.#minuteAtMs = nowMs;
@@ -265,13 +217,14 @@ export class Problems {
     if (++this.#lines === linesPerMinuteMax) {
       this.#write?.("rookery: too many warnings; node.events has the rest");
     }
-    if (lane.minuteAtMs !== this.#minuteAtMs) lane.lines = 0;
-    lane.minuteAtMs = this.#minuteAtMs;
-    return ++lane.lines <= 3 || this.#lines < linesPerMinuteMax;
+    if (bucket.minuteAtMs !== this.#minuteAtMs) bucket.lines = 0;
+    bucket.minuteAtMs = this.#minuteAtMs;
+    return ++bucket.lines <= 3 || this.#lines < linesPerMinuteMax;
   }
 
   #line(finding: Finding, text: string): void {
-    this.#write?.(oneLine(`rookery: ${finding.subject}: ${text}`), finding);
+    const subject = subjectOf(finding.about);
+    this.#write?.(oneLine(`rookery: ${subject}: ${text}`), finding);
   }
 }
 
@@ -287,9 +240,22 @@ export function groupsOf(
 ): readonly (readonly CurrentProblem[])[] {
   const groups = Map.groupBy(
     all,
-    ({ severity, kind, lane }) => `${severity} ${kind} ${lane}`,
+    ({ severity, kind, bucket }) => `${severity} ${kind} ${bucket}`,
   );
   return [...groups.values()];
+}
+
+function shortened<Fields extends About | Cause>(fields: Fields): Fields {
+  for (const [name, value] of Object.entries(fields)) {
+    if (typeof value !== "string" || value.length <= charsMax) continue;
+    fields = { ...fields, [name]: withoutMiddle(value, charsMax) };
+  }
+  return fields;
+}
+
+function hasFields(whole: object, fields: object): boolean {
+  return Object.entries(fields)
+    .every(([name, value]) => Reflect.get(whole, name) === value);
 }
 
 function isShown(row: Row, nowMs: number): boolean {
@@ -297,11 +263,12 @@ function isShown(row: Row, nowMs: number): boolean {
 }
 
 function problemOf(row: Row, nowMs: number): CurrentProblem {
-  const { finding, serial, sinceMs, count } = row;
+  const { finding, serial, sinceMs, count } = row, { about, cause } = finding;
   const isCritical = !finding.isIntended &&
-    steadyMs(row, nowMs) >= criticalAfterMs[finding.kind];
+    steadyMs(row, nowMs) >= kinds[finding.kind].criticalAfterMs;
   const severity = isCritical ? "critical" : "warning";
-  return { ...finding, serial, severity, sinceMs, count: count || 1 };
+  const words = { subject: subjectOf(about), text: textOf(cause) };
+  return { ...finding, ...words, serial, severity, sinceMs, count: count || 1 };
 }
 
 /** The latest time at which the problem is known to have existed. */
@@ -309,13 +276,14 @@ function lastMs({ untilMs }: Row, nowMs: number): number {
   return Math.min(nowMs, untilMs);
 }
 
-/** Adds a sign to its row, or begins the row anew if that has faded. */
-function withSign(
+/** Adds an occurrence to its row, or begins the row anew if that has expired. */
+function withOccurrence(
   known: Row | undefined,
   finding: Finding,
   nowMs: number,
 ): Row {
-  const { count = 1, holdsMs = 0, members, continues, isIntended } = finding;
+  const { count = 1, members, continues, isIntended } = finding;
+  const holdsMs = finding.holdsMs ?? kinds[finding.kind].holdsMs ?? 0;
   const row = known && isCurrent(known, nowMs) ? known : {
     ...known,
     serial: 0,
@@ -329,17 +297,21 @@ function withSign(
   row.finding = finding;
   row.count += count;
   row.untilMs = Math.max(row.untilMs, nowMs + holdsMs);
-  if (members) noteHarm(row, members, nowMs);
+  if (members) extendStreaks(row, members, nowMs);
   return row;
 }
 
-function noteHarm(row: Row, members: readonly string[], nowMs: number): void {
-  const spells = row.spells ??= new AgeMap(membersMax);
+function extendStreaks(
+  row: Row,
+  members: readonly string[],
+  nowMs: number,
+): void {
+  const streaks = row.streaks ??= new AgeMap(membersMax);
   for (const member of members) {
-    const spell = spells.get(member);
-    const goesOn = spell && nowMs - spell.untilMs <= gapMsMax;
-    spells.set(member, {
-      fromMs: goesOn ? spell.fromMs : nowMs,
+    const streak = streaks.get(member);
+    const goesOn = streak && nowMs - streak.untilMs <= gapMsMax;
+    streaks.set(member, {
+      fromMs: goesOn ? streak.fromMs : nowMs,
       untilMs: nowMs,
     });
   }
@@ -347,15 +319,14 @@ function noteHarm(row: Row, members: readonly string[], nowMs: number): void {
 
 /** For how long the problem has gone on without a long pause; if it has members, for the worst off. */
 function steadyMs(row: Row, nowMs: number): number {
-  const { spells, sinceMs, resumedAtMs = sinceMs } = row;
-  if (!spells) return lastMs(row, nowMs) - Math.max(sinceMs, resumedAtMs);
-  const current = [...spells.values()]
+  const { streaks, sinceMs, resumedAtMs = sinceMs } = row;
+  if (!streaks) return lastMs(row, nowMs) - Math.max(sinceMs, resumedAtMs);
+  const current = [...streaks.values()]
     .filter(({ untilMs }) => nowMs - untilMs < lastingMs);
   return Math.max(0, ...current.map(({ fromMs, untilMs }) => untilMs - fromMs));
 }
 
 function isCurrent(row: Row, nowMs: number): boolean {
-  // An actor that has run for a while is up. Otherwise a few bursts of bad input would be critical.
-  const quietMs = row.finding.kind === "actor_down" ? minuteMs / 2 : lastingMs;
-  return nowMs - lastMs(row, nowMs) < quietMs;
+  const { expiresAfterMs = lastingMs } = kinds[row.finding.kind];
+  return nowMs - lastMs(row, nowMs) < expiresAfterMs;
 }

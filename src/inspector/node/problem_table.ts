@@ -3,9 +3,11 @@
  *
  * @module
  */
+import { match, P } from "ts-pattern";
+import type { About } from "../../problems/finding.ts";
 import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
-import type { ProblemTable } from "../watch/problems.ts";
+import type { ProblemLink, ProblemTable } from "../watch/problems.ts";
 
 /** Most rows of a node. Each viewer asks for them every few seconds. */
 const rowsMax = 100;
@@ -32,7 +34,7 @@ export function problemReader(
   };
 }
 
-/** Lists the first row of each lane before the second of any, so that noise of one kind hides no other. */
+/** Lists the first row of each group before the second of any, so that noise of one kind hides no other. */
 function tableOf(all: readonly CurrentProblem[], wallMs: number): ProblemTable {
   const ranked = groupsOf(all)
     .flatMap((alike, lane) =>
@@ -43,7 +45,33 @@ function tableOf(all: readonly CurrentProblem[], wallMs: number): ProblemTable {
     const { kind, severity, subject, text, count, stack, about } = problem;
     const ageMs = Math.round(wallMs - problem.sinceMs);
     const row = { kind, severity, subject, text, ageMs, count, lane, stack };
-    return about ? { ...row, about } : row;
+    return { ...row, link: linkOf(about) };
   });
   return { rows, unlisted: all.length - rows.length };
+}
+
+export function linkOf(about: About): ProblemLink {
+  return match(about).returnType<ProblemLink>()
+    .with({ part: P.union("overlay", "topology") }, ({ part, name }) => ({
+      tab: `${part} ${name}`,
+    }))
+    .with({ part: P.union("store", "database", "durable") }, () => ({
+      path: "durable/store",
+    }))
+    .with({ part: "lease" }, () => ({ path: "durable/lease" }))
+    .with({ part: P.union("distribution", "connections") }, {
+      actor: "distribution",
+    }, () => ({ path: "distribution/listener" }))
+    .with({ part: P.union("epmd", "address", "discovery") }, ({ part }) => ({
+      path: `distribution/${part}`,
+    }))
+    .with({ part: "global_name" }, () => ({ path: "distribution/global" }))
+    .with({ part: "http" }, { actor: "http" }, () => ({ path: "http" }))
+    .with({ part: "queue" }, ({ name }) => ({ actor: name.split("/")[0]! }))
+    .with({ actor: P.string }, ({ actor }) => ({ actor }))
+    .with({ type: P.string }, ({ type }) => ({ actor: type }))
+    .with({ part: P.union("cluster", "node", "setup", "certificate") }, {
+      part: P.union("event_loop", "listener", "serve"),
+    }, () => ({}))
+    .exhaustive();
 }

@@ -5,12 +5,22 @@
  */
 import type { AnyRef } from "../../otp/mod.ts";
 
+/** What shows the subject of a problem. Without any field, the view of the cluster does. */
+export interface ProblemLink {
+  /** A tab of that view. */
+  readonly tab?: string;
+  /** One of the node's own actors. */
+  readonly path?: string;
+  /** The name, path or type of any actor, which the page looks up. */
+  readonly actor?: string;
+}
+
 export interface ProblemRow {
   readonly kind: string;
   readonly severity: "critical" | "warning";
   readonly subject: string;
-  /** The type of actors that it affects, for some subjects. */
-  readonly about?: { readonly type: string };
+  /** A node of 0.7 sends none. */
+  readonly link?: ProblemLink;
   /** The cause, and what to do. */
   readonly text: string;
   /** Not a date, because the clocks of nodes differ. */

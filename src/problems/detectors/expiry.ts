@@ -4,7 +4,7 @@
  *
  * @module
  */
-import type { Finding } from "../table.ts";
+import type { Finding } from "../finding.ts";
 
 const weekMs: number = 7 * 86_400_000;
 
@@ -22,31 +22,21 @@ export type Certificates = Readonly<
 
 type Expiry = Record<"expiring" | "expired", Omit<Finding, "kind">[]>;
 
-const uses = [
-  { part: "distribution", peers: "nodes", method: "reconfigureDistribution" },
-  { part: "http", peers: "clients", method: "reconfigureHttp" },
-] as const;
-
 export function expiryOf(
   certificates: Certificates | undefined,
   wallMs: number,
   hasMetOthers: boolean,
 ): Expiry {
   const found: Expiry = { expiring: [], expired: [] };
-  for (const { part, peers, method } of uses) {
+  for (const part of ["distribution", "http"] as const) {
     for (const { authority, fromMs, toMs } of certificates?.[part] ?? []) {
       const isDue = toMs - wallMs < noticeMs(toMs - fromMs);
       if (!isDue) continue;
-      const isOver = toMs <= wallMs, date = new Date(toMs).toISOString();
-      const state = isOver
-        ? `expired at ${date}, so ${peers} that verify it can't connect`
-        : `expires at ${date}`;
+      const isOver = toMs <= wallMs;
+      const code = isOver ? "tls_expired" : "tls_expiring";
       found[isOver ? "expired" : "expiring"].push({
-        subject: `certificate${
-          authority ? ` of ${authority}` : ""
-        } in ${part}.tls`,
-        text:
-          `${state}. Renew it, then call ${method} or send SIGHUP to the CLI`,
+        about: { part: "certificate", of: part, authority },
+        cause: { code, of: part, atMs: toMs },
         // A node that needs no other loses nothing. One that can't reach its seeds reports `alone`.
         isIntended: part === "distribution" && !hasMetOthers,
       });

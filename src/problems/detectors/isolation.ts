@@ -5,7 +5,7 @@
  */
 import type { NodeEvent } from "../../api/events.ts";
 import type { Node } from "../../api/node.ts";
-import type { Finding } from "../table.ts";
+import type { Finding } from "../finding.ts";
 import { hasDefaultAddress } from "../../protocol/overlay/by_name.ts";
 import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
 import { seedAdvice } from "../../protocol/overlay/seed_advice.ts";
@@ -27,10 +27,12 @@ export interface Cluster {
   distantNode?(): string | undefined;
 }
 
-export class Company {
+export class IsolationDetector {
   /** Whether another node or member has ever been there. */
   hasMetOthers = false;
-  /** The subjects whose latest departure was orderly: the other node was stopped, and not cut off. */
+  /** Whether the latest departure from the cluster was orderly: the other node was stopped, and not cut off. */
+  #hasNodeLeft = false;
+  /** The overlays for which the same holds. */
   readonly #left = new Set<string>();
   /** `member_out` also follows when a silent member is dropped. */
   #dropped: string | undefined;
@@ -48,9 +50,10 @@ export class Company {
         }
         return;
       case "node_down":
-        return this.#departed("cluster", event.reason === "connection_closed");
+        this.#hasNodeLeft = event.reason === "connection_closed";
+        return;
       case "connect_node_error":
-        if (event.detail === "wrong_cookie") this.#left.delete("cluster");
+        if (event.detail === "wrong_cookie") this.#hasNodeLeft = false;
         return;
       case "member_drop":
         this.#dropped = event.member;
@@ -61,12 +64,12 @@ export class Company {
         const isOrderly = event.type === "member_out" &&
           event.member !== this.#dropped;
         this.#dropped = undefined;
-        if (!event.local) this.#departed(`overlay ${event.overlay}`, isOrderly);
+        if (!event.local) this.#departed(event.overlay, isOrderly);
         return;
       }
       case "overlay_stopped":
         this.#dueAtMs.delete(event.overlay);
-        this.#left.delete(`overlay ${event.overlay}`);
+        this.#left.delete(event.overlay);
     }
   }
 
@@ -79,20 +82,22 @@ export class Company {
     const expected = [...nodes, ...failing];
     if (expected.length > 0 && cluster?.isAlone(expected)) {
       const names = expected.sort().slice(0, namesMax).join(", ");
-      const text =
-        `this node is alone, and can't reach ${names}. Check the network and distribution.connect`;
-      const isIntended = this.#left.has("cluster") && failing.length === 0;
-      yield { subject: "cluster", text, graceMs, isIntended };
+      const isIntended = this.#hasNodeLeft && failing.length === 0;
+      yield {
+        about: { part: "cluster" },
+        cause: { code: "nodes_silent", names },
+        graceMs,
+        isIntended,
+      };
     }
     for (const name of overlays.names()) {
-      const subject = `overlay ${name}`, why = isolation?.(name);
+      const why = isolation?.(name);
       const advice = why?.text ?? silentSeeds(overlays, name);
       if (!advice) continue;
-      const text = `no other node answers, so events reach none. ${advice}`;
-      const isIntended = why?.isIntended || this.#left.has(subject);
+      const isIntended = why?.isIntended || this.#left.has(name);
       yield {
-        subject,
-        text,
+        about: { part: "overlay", name },
+        cause: { code: "seeds_silent", advice },
         graceMs: why ? seedsGraceMs : graceMs,
         isIntended,
       };
@@ -112,15 +117,18 @@ export class Company {
       if (!node) continue;
       this.#dueAtMs.set(name, nowMs < dueAtMs ? dueAtMs : Infinity);
       if (nowMs < dueAtMs) continue;
-      const text =
-        `multicast has found no other node, although ${node} is connected. If that one has this overlay too, set seeds: most clouds have no multicast`;
-      yield { kind: "advice", subject: `overlay ${name}`, text, lane: "seeds" };
+      yield {
+        kind: "advice",
+        about: { part: "overlay", name },
+        cause: { code: "multicast_silent", node },
+        bucket: "seeds",
+      };
     }
   }
 
-  #departed(subject: string, isOrderly: boolean): void {
-    if (isOrderly) this.#left.add(subject);
-    else this.#left.delete(subject);
+  #departed(overlay: string, isOrderly: boolean): void {
+    if (isOrderly) this.#left.add(overlay);
+    else this.#left.delete(overlay);
   }
 }
 

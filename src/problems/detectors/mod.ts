@@ -6,19 +6,17 @@
  */
 import { noteAttempt } from "../crashes.ts";
 import type { NodeEvent } from "../../api/events.ts";
-import { failures } from "../../api/failures.ts";
+import { type Failure, failures } from "../../api/failures.ts";
 import type { Node } from "../../api/node.ts";
 import type {
   NodeProblem,
   ProblemNotification,
 } from "../../api/node_problems.ts";
 import { ProblemChanges } from "../changes.ts";
+import { type Finding, keyOf } from "../finding.ts";
+import { type Kind, lastingMs } from "../kinds.ts";
 import {
-  criticalAfterMs,
   type CurrentProblem,
-  type Finding,
-  type Kind,
-  lastingMs,
   Problems,
   publicProblem,
   rowsMax,
@@ -28,15 +26,12 @@ import { noteProblems, unreachable } from "../from_events.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
 import { seedsOf } from "../../protocol/overlay/settings.ts";
-import { type Cluster, Company } from "./isolation.ts";
-import type { DurableSource, Parked } from "../../metrics/durable_counters.ts";
+import { type Cluster, IsolationDetector } from "./isolation.ts";
+import type { DurableState, Parked, Sources } from "./sources.ts";
 import { type Certificates, expiryOf } from "./expiry.ts";
-import type { NodeCounters } from "../../metrics/node_counters.ts";
-import { gauge } from "../../metrics/node_samples.ts";
 import { Operations } from "./operations.ts";
-import type { Family } from "../../metrics/registry.ts";
 import { Restarts } from "./restarts.ts";
-import { Spelling } from "./typos.ts";
+import { TypoDetector } from "./typos.ts";
 import { UnansweredCalls } from "./unanswered_calls.ts";
 
 /** Least time between two looks, in ms. Those at stored actors are rarer, since they visit each saved key. */
@@ -74,12 +69,12 @@ export class Detectors {
   readonly operations: Operations;
   readonly #problems: Problems;
   readonly #clock: Clock;
-  readonly #counters: NodeCounters;
+  readonly #sources: Sources;
   readonly #calls: UnansweredCalls;
-  readonly #company = new Company();
+  readonly #isolation = new IsolationDetector();
   readonly #restarts = new Restarts();
-  readonly #spelling = new Spelling();
-  /** The subjects of expected nodes that couldn't be reached. */
+  readonly #typos = new TypoDetector();
+  /** The expected nodes that couldn't be reached. */
   readonly #missing = new Set<string>();
   /** Set between the node's start and its stop. */
   #watched: Watched | undefined;
@@ -90,34 +85,13 @@ export class Detectors {
   #storeDueAtMs = -Infinity;
   #wokeAtMs = -Infinity;
 
-  constructor(clock: Clock, counters: NodeCounters, write?: WriteProblem) {
+  constructor(clock: Clock, sources: Sources, write?: WriteProblem) {
     const changes = new ProblemChanges((event) => this.#changed(event));
     this.#problems = new Problems(() => clock.nowMs(), write, changes);
     this.#calls = new UnansweredCalls(() => clock.nowMs());
     this.#clock = clock;
-    this.#counters = counters;
-    const { durable, keyed } = counters;
-    durable.onProblem = keyed.onProblem = (finding) => this.#raise(finding);
+    this.#sources = sources;
     this.operations = new Operations(this.#problems, () => clock.nowMs());
-    durable.endingsOf = keyed.endingsOf = this.operations.of;
-    durable.onRetry = this.operations.retried;
-    durable.onAsk = (type, failure) =>
-      this.asked(failure === undefined ? type : `${type}/`, failure);
-    durable.onAttempt = (type, name, failure) =>
-      noteAttempt(this.#problems, type, name, failure);
-    durable.onCensus = (census) => {
-      const parked = census.filter((it) => it.parked > 0).map((it) => ({
-        ...parkedActors(
-          it.type,
-          it,
-          "Fix it, and then use rookery durable retry",
-        ),
-        // The next count may fail.
-        holdsMs: 0,
-      }));
-      this.#hasParked = parked.length > 0;
-      this.#set("actors_parked", parked);
-    };
   }
 
   /** Returns the listener for the node's events. */
@@ -138,9 +112,9 @@ export class Detectors {
       if (type === "node_draining" || type === "node_stopped") this.stop();
       if (failures.get(event)?.fate === "parked") this.#hasParked = true;
       if (type === "digest_dropped" && event.reason === "no_subscriber") {
-        this.#spelling.unwanted(event.overlay, event.digest);
+        this.#typos.unwanted(event.overlay, event.digest);
       }
-      this.#company.note(event);
+      this.#isolation.note(event);
       this.#restarts.note(event);
       if (
         type !== "connect_node_error" ||
@@ -149,8 +123,12 @@ export class Detectors {
       // Announcements of strangers must not crowd this out. The event isn't repeated.
       const graceMs = this.#restarts.graceMs(event);
       const finding = { ...unreachable(event), graceMs };
-      this.#missing.add(finding.subject);
-      this.#problems.raise({ ...finding, lane: "expected", holdsMs: Infinity });
+      this.#missing.add(event.node);
+      this.#problems.raise({
+        ...finding,
+        bucket: "expected",
+        holdsMs: Infinity,
+      });
     };
   }
 
@@ -178,8 +156,25 @@ export class Detectors {
   /** An `ask` has ended. */
   readonly asked = (name: string, failure: string | undefined): void => {
     const finding = this.#watched && this.#calls.note(name, failure);
-    if (finding) this.#raise(finding);
+    if (finding) this.raise(finding);
   };
+
+  /** An attempt of work or of a step has ended. */
+  readonly attempted = (type: string, name: string, failure?: Failure): void =>
+    noteAttempt(this.#problems, type, name, failure);
+
+  /** The store has counted its parked actors. */
+  readonly counted = (census: readonly (Parked & { type: string })[]): void => {
+    const parked = census.filter((it) => it.parked > 0)
+      // The next count may fail.
+      .map((it) => ({ ...parkedActors(it.type, it, "durable"), holdsMs: 0 }));
+    this.#hasParked = parked.length > 0;
+    this.#set("actors_parked", parked);
+  };
+
+  /** Raises a problem that no event reports. */
+  readonly raise = (finding: Finding): void =>
+    this.#problems.raise({ ...finding, isDetected: true });
 
   /** `sinceMs` is a date. */
   list(): readonly CurrentProblem[] {
@@ -191,26 +186,11 @@ export class Detectors {
   }
 
   async read(): Promise<readonly NodeProblem[]> {
-    if (this.#watched) await this.#counters.durable.refresh();
+    if (this.#watched) await this.#sources.durable.refresh();
     return this.list().map((problem) => ({
       ...publicProblem(problem),
       ...problem.stack?.length ? { stack: [...problem.stack] } : {},
     }));
-  }
-
-  /** Each series always exists, so that it falls to 0. */
-  family(): Family {
-    const found = Map.groupBy(this.list(), (it) => it.kind + it.severity);
-    const samples = Object.entries(criticalAfterMs).flatMap(([kind, ms]) =>
-      (ms < Infinity ? ["warning", "critical"] : ["warning"]).map((
-        severity,
-      ) => ({
-        labels: [kind, severity],
-        value: found.get(kind + severity)?.length ?? 0,
-      }))
-    );
-    const help = "Current problems, which GET /v1/problems explains.";
-    return gauge("rookery_problems", help, ["kind", "severity"], samples);
   }
 
   #changed({ type, problem }: ProblemNotification): void {
@@ -237,27 +217,28 @@ export class Detectors {
     this.#wokeAtMs = this.#clock.nowMs();
     if (lagMs < (distribution()?.downAfterMs ?? blockedMsDefault)) return;
     // Nobody waits for a lone script without a lease.
-    if (!this.#company.hasMetOthers && !this.#counters.durable.source) return;
-    const seconds = Math.round(lagMs / 1_000);
-    const text =
-      `blocked or paused for ${seconds} s, so others may have taken this node for dead. Look for long synchronous code, or a lack of CPU`;
-    this.#raise({ kind: "node_blocked", subject: "event loop", text });
+    if (!this.#isolation.hasMetOthers && !this.#sources.durable.source) return;
+    this.raise({
+      kind: "node_blocked",
+      about: { part: "event_loop" },
+      cause: { code: "blocked", seconds: Math.round(lagMs / 1_000) },
+    });
   }
 
   #look(): void {
     if (!this.#watched) return;
     const nowMs = this.#lookedAtMs = this.#clock.nowMs();
     const { overlays } = this.#watched.node,
-      { source } = this.#counters.durable;
+      { source } = this.#sources.durable;
     const cluster = this.#watched.distribution();
     this.#endUnexpected(cluster);
     this.#lookAtCertificates();
     const { isolation } = this.#watched;
     this.#set("alone", [
-      ...this.#company.missing(overlays, cluster, isolation),
+      ...this.#isolation.missing(overlays, cluster, isolation),
     ]);
-    for (const finding of this.#company.unheard(overlays, cluster, nowMs)) {
-      this.#raise(finding);
+    for (const finding of this.#isolation.unheard(overlays, cluster, nowMs)) {
+      this.raise(finding);
     }
     // A store that is down explains the rest.
     if (source?.isStoreUp() && nowMs >= this.#storeDueAtMs) {
@@ -265,10 +246,10 @@ export class Detectors {
       this.#lookAtDurable(source);
       this.#lookAtSaved();
       if (this.#hasParked) {
-        this.#counters.durable.refresh().catch(this.#watched.failed);
+        this.#sources.durable.refresh().catch(this.#watched.failed);
       }
     }
-    for (const finding of this.#spelling.take(overlays)) this.#raise(finding);
+    for (const finding of this.#typos.take(overlays)) this.raise(finding);
     this.#calls.prune();
     this.#problems.review();
   }
@@ -276,30 +257,27 @@ export class Detectors {
   /** Ends the problems with nodes and lookups that the settings no longer lead to. */
   #endUnexpected(cluster: Cluster | undefined): void {
     const { failing = [], nodes = [] } = cluster?.expected() ?? {};
-    this.#problems.end(
+    this.#problems.endIf(
       "discovery_refused",
-      (subject) => !failing.some((it) => subject === `discovery in ${it}`),
+      ({ about }) =>
+        about.part === "discovery" && !failing.includes(about.name),
     );
-    const expected = new Set(nodes.map((node) => `node ${node}`));
-    for (const subject of this.#missing.difference(expected)) {
-      this.#missing.delete(subject);
-      this.#problems.end("node_unreachable", (it) => it === subject);
+    for (const name of this.#missing.difference(new Set(nodes))) {
+      this.#missing.delete(name);
+      this.#problems.end("node_unreachable", { part: "node", name });
     }
   }
 
-  #lookAtDurable(source: DurableSource): void {
-    const hanging = source.hanging().map(({ type, work }) => ({
-      subject: `a run of ${work} of ${type}`,
-      about: { type },
-      text:
-        "has lasted for over five minutes, and may hang. Give it a timeoutMs, also if it is meant to take so long",
+  #lookAtDurable(source: DurableState): void {
+    const hanging = source.hanging().map(({ type, work }): Found => ({
+      about: { part: "run", type, name: work },
+      cause: { code: "hanging" },
       isIntended: true,
     }));
     this.#set("work_failing", hanging, "hanging");
-    const blocked = [...source.blocked()].map(([type, id]) => ({
-      subject: `steps of ${type}`,
-      text:
-        `the store fails or hangs for ${id}. Look for a lock or a constraint in the database`,
+    const blocked = [...source.blocked()].map(([type, actor]): Found => ({
+      about: { part: "steps", type },
+      cause: { code: "store_blocked", actor },
       // An event has reported the beginning, and an outage of the whole store doesn't count.
       graceMs: lastingMs,
       holdsMs: 0,
@@ -309,20 +287,19 @@ export class Detectors {
     this.#set(
       "queue_stalled",
       stalled.map(([queue]) => ({
-        subject: `queue ${queue}`,
-        text:
-          "work waits, and none has started for minutes. The running work may hang: give it a timeoutMs, also if it is meant to take so long",
+        about: { part: "queue", name: queue },
+        cause: { code: "queue_stuck" },
       })),
     );
-    const text =
-      "they are overdue, and no node hosts their type. Host it, or delete them";
-    // An event has reported the beginning.
-    const graceMs = lastingMs;
-    this.#set("type_unhosted", ofTypes(source.unhosted(), { text, graceMs }));
-    const awaited = source.awaited().map((type) => ({
-      subject: `events for ${type}`,
-      text:
-        `they wait at their senders. Check the spelling, that a node hosts ${type}, and that its actors answer`,
+    const unhosted = ofTypes(source.unhosted(), {
+      cause: { code: "overdue" },
+      // An event has reported the beginning.
+      graceMs: lastingMs,
+    });
+    this.#set("type_unhosted", unhosted);
+    const awaited = source.awaited().map((type): Found => ({
+      about: { part: "sent_events", type },
+      cause: { code: "awaited", type },
       graceMs: awaitedMsMax,
       // The host may be a switched-off device.
       isIntended: true,
@@ -334,45 +311,38 @@ export class Detectors {
     const { expiring, expired } = expiryOf(
       this.#watched?.certificates?.(),
       this.#clock.wallMs(this.#lookedAtMs),
-      this.#company.hasMetOthers,
+      this.#isolation.hasMetOthers,
     );
     // The log must not say that the problem is over when the certificate expires.
-    this.#problems.end(
-      "advice",
-      (it) => expired.some(({ subject }) => subject === it),
-    );
+    for (const { about } of expired) this.#problems.end("advice", about);
     this.#set("advice", expiring, "certificate");
     this.#set("network_refused", expired, "certificate");
   }
 
   #lookAtSaved(): void {
-    const { saving, parked } = this.#counters.keyed;
+    const { saving, parked } = this.#sources.keyed;
     const overdue = [...saving.keys()].filter((type) => {
       const { unsavedMs, everyMs } = saving.get(type)!();
       return unsavedMs > everyMs + unsavedMsMax;
     });
-    const unsaved =
-      "changes are overdue to be saved, and a crash would lose them. An earlier warning may have the cause";
-    this.#set("changes_unsaved", ofTypes(overdue, { text: unsaved }));
+    const unsaved = ofTypes(overdue, { cause: { code: "unsaved" } });
+    this.#set("changes_unsaved", unsaved);
     const resting = [...parked].flatMap(([type, count]) => {
-      const found = count(), advice = "An event starts new attempts";
-      return found.parked > 0 ? [parkedActors(type, found, advice)] : [];
+      const found = count();
+      return found.parked > 0 ? [parkedActors(type, found, "saved")] : [];
     });
     this.#set("actors_parked", resting, "saved");
   }
 
-  /** Makes these the only problems in a lane of their kind. */
-  #set(kind: Kind, all: readonly Found[], lane = ""): void {
-    const isOver = (subject: string, other: string): boolean =>
-      other === lane && all.every((it) => it.subject !== subject);
-    this.#problems.end(kind, isOver, "the problem is over");
+  /** Makes these the only problems in a bucket of their kind. */
+  #set(kind: Kind, all: readonly Found[], bucket = ""): void {
+    const current = new Set(all.map(({ about }) => keyOf(about)));
+    const isOver = ({ about }: Finding, other: string): boolean =>
+      other === bucket && !current.has(keyOf(about));
+    this.#problems.endIf(kind, isOver, { code: "over" });
     for (const found of all.slice(0, rowsMax)) {
-      this.#raise({ kind, lane, count: 0, holdsMs: Infinity, ...found });
+      this.raise({ kind, bucket, count: 0, holdsMs: Infinity, ...found });
     }
-  }
-
-  #raise(finding: Finding): void {
-    this.#problems.raise({ ...finding, isDetected: true });
   }
 }
 
@@ -383,19 +353,18 @@ function hasSeeds(overlays: Node["overlays"]): boolean {
 
 function parkedActors(
   type: string,
-  { parked, parkedBy = "unknown" }: Parked,
-  advice: string,
+  { parked: count, parkedBy: reason = "unknown" }: Parked,
+  storage: "durable" | "saved",
 ): Found {
-  const many = parked === 1 ? "1 is parked" : `${parked} are parked, one`;
   return {
-    subject: `actors of ${type}`,
-    text: `${many} after this error: ${parkedBy}. ${advice}`,
+    about: { part: "actors", type },
+    cause: { code: "parked", count, reason, isSaved: storage === "saved" },
   };
 }
 
 function ofTypes(
   types: readonly string[],
-  found: Omit<Found, "subject">,
+  found: Omit<Found, "about">,
 ): readonly Found[] {
-  return types.map((type) => ({ subject: `actors of ${type}`, ...found }));
+  return types.map((type) => ({ about: { part: "actors", type }, ...found }));
 }

@@ -6,9 +6,10 @@
  * @module
  */
 import { attemptsMin, loopMs, retriesId } from "../crashes.ts";
-import { lastingMs, type Problems } from "../table.ts";
+import type { About } from "../finding.ts";
+import { lastingMs } from "../kinds.ts";
+import type { Problems } from "../table.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
-import type { Cell, Family } from "../../metrics/registry.ts";
 
 /** Further names of a type count as `other`. With a wildcard, input can choose them. */
 const namesMax = 256;
@@ -47,11 +48,16 @@ interface Streak {
   example?: { readonly reason: string; readonly atMs: number };
 }
 
+interface Count {
+  readonly labels: readonly [type: string, operation: string, outcome: string];
+  value: number;
+}
+
 interface Operation {
   readonly type: string;
-  readonly subject: string;
-  readonly ok: Cell;
-  readonly failed: Cell;
+  readonly about: About;
+  readonly ok: Count;
+  readonly failed: Count;
   /** Actors that have reached `attemptsMin`, less the successes since. */
   retrying: number;
   streak?: Streak | undefined;
@@ -66,7 +72,7 @@ interface ActorType {
 
 export class Operations {
   /** A `Counter` has one limit for all types, beyond which it would mix their failures and successes. */
-  readonly #cells: Cell[] = [];
+  readonly counts: Count[] = [];
   readonly #problems: Problems;
   readonly #nowMs: () => number;
   readonly #byType: Map<string, ActorType> = new Map();
@@ -93,22 +99,12 @@ export class Operations {
     operation.retrying = Math.min(retrying || 1, retryingMax);
   };
 
-  family(): Family {
-    return {
-      name: "rookery_operations_total",
-      help: "Events and work of stored actors, and functions of serve.",
-      type: "counter",
-      labels: ["type", "operation", "outcome"],
-      samples: this.#cells,
-    };
-  }
-
   #succeeded(operation: Operation, name: string): void {
     operation.ok.value++;
     if (operation.retrying > 0 && --operation.retrying === 0) {
-      this.#end(retriesId(operation.type, name));
+      this.#endRetries(retriesId(operation.type, name));
     }
-    if (operation.streak) this.#end(operation.subject);
+    if (operation.streak) this.#endStreak(operation);
     operation.streak = undefined;
   }
 
@@ -130,22 +126,26 @@ export class Operations {
       streak.example = { reason: reasonOf(error), atMs: nowMs };
     }
     const isLoss = isUnseenBug && streak.hasSpread;
+    const reason = isLoss ? reasonOf(error) : streak.example.reason;
     this.#problems.raise({
       kind: "work_failing",
-      subject: operation.subject,
-      about: { type: operation.type },
-      text: `fails each time: ${
-        isLoss ? reasonOf(error) : streak.example.reason
-      }`,
-      lane: isLoss ? "losses" : "operations",
+      about: operation.about,
+      cause: { code: "always_fails", reason },
+      bucket: isLoss ? "losses" : "operations",
       isIntended: !isLoss,
       continues: true,
       isDetected: true,
     });
   }
 
-  #end(id: string): void {
-    this.#problems.end("work_failing", (_, __, it) => it === id, "works again");
+  #endRetries(id: string): void {
+    this.#problems.endIf("work_failing", (it) => it.id === id, {
+      code: "recovered",
+    });
+  }
+
+  #endStreak({ about }: Operation): void {
+    this.#problems.end("work_failing", about, { code: "recovered" });
   }
 
   #typeNamed(typeName: string): ActorType {
@@ -173,12 +173,12 @@ export class Operations {
     const label = `${kind} ${name}`;
     const operation: Operation = {
       type,
-      subject: `${label} of ${type}`,
+      about: { part: "operation", type, name: label },
       ok: { labels: [type, label, "ok"], value: 0 },
       failed: { labels: [type, label, "failed"], value: 0 },
       retrying: 0,
     };
-    this.#cells.push(operation.ok, operation.failed);
+    this.counts.push(operation.ok, operation.failed);
     named.set(name, operation);
     return operation;
   }

@@ -4,13 +4,13 @@
  * @module
  */
 import type { Node } from "../../api/node.ts";
-import type { Finding } from "../table.ts";
+import type { Finding } from "../finding.ts";
 import { patternPrefix, wants } from "../../protocol/overlay/patterns.ts";
 
 /** Most types that are kept between two looks. */
 const typesMax = 64;
 
-export class Spelling {
+export class TypoDetector {
   /** By type, the overlay. */
   readonly #unwanted = new Map<string, string>();
 
@@ -40,9 +40,9 @@ export class Spelling {
         }
         yield {
           kind: "message_dropped",
-          subject: `overlay ${name}, ${type}`,
-          text: `nobody subscribes to this type; did you mean ${near}?`,
-          lane: "spelling",
+          about: { part: "overlay", name, detail: type },
+          cause: { code: "typo", suggestion: near },
+          bucket: "spelling",
         };
       }
     }

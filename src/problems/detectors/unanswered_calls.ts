@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Finding } from "../table.ts";
+import type { Finding } from "../finding.ts";
 import { AgeMap } from "../../protocol/general/age_map.ts";
 
 /** A miss adds 4 to the score of a type, and an answer takes 1. So it takes ten misses, and over a fifth of the calls. */
@@ -50,9 +50,8 @@ export class UnansweredCalls {
     tally.score = Math.min(tally.score, 2 * scoreMax);
     return {
       kind: "calls_unanswered",
-      subject: `calls to ${type}`,
-      text:
-        `more than a fifth get no answer (${failure}). Check its hosts, and what its replies wait for`,
+      about: { part: "calls", type },
+      cause: { code: "unanswered", reason: failure },
     };
   }
 

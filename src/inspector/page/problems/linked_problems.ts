@@ -30,12 +30,7 @@ export const problems: ReadonlySignal<readonly Problem[]> = computed(() => {
     return rows.map((row) => ({
       ...row,
       node,
-      place: {
-        ...other,
-        ...row.about && types.includes(row.about.type)
-          ? { durable: row.about.type }
-          : placeOf(row.subject, types, spawned),
-      },
+      place: { ...other, ...placeOf(row, types, spawned) },
     }));
   }).sort((a, b) => a.severity.localeCompare(b.severity));
 });

@@ -1,0 +1,29 @@
+/**
+ * The metrics of problems, and of the operations in which the detectors look for them.
+ *
+ * @module
+ */
+import type { Detectors } from "../problems/detectors/mod.ts";
+import { kinds } from "../problems/kinds.ts";
+import { gauge } from "./node_samples.ts";
+import type { Family } from "./registry.ts";
+
+export function problemFamilies(detectors: Detectors): readonly Family[] {
+  const found = Map.groupBy(detectors.list(), (it) => it.kind + it.severity);
+  // Each series always exists, so that it falls to 0.
+  const samples = Object.entries(kinds).flatMap(([kind, rules]) => {
+    const canPage = rules.criticalAfterMs < Infinity;
+    return (canPage ? ["warning", "critical"] : ["warning"]).map((level) => ({
+      labels: [kind, level],
+      value: found.get(kind + level)?.length ?? 0,
+    }));
+  });
+  const help = "Current problems, which GET /v1/problems explains.";
+  return [{
+    name: "rookery_operations_total",
+    help: "Events and work of stored actors, and functions of serve.",
+    type: "counter",
+    labels: ["type", "operation", "outcome"],
+    samples: detectors.operations.counts,
+  }, gauge("rookery_problems", help, ["kind", "severity"], samples)];
+}

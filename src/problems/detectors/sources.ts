@@ -1,0 +1,39 @@
+/**
+ * What the detectors read of durable and saved actors.
+ *
+ * @module
+ */
+
+export interface Sources {
+  readonly durable: {
+    readonly source: DurableState | undefined;
+    /** Counts the parked actors in the store, and passes the result to `Detectors.counted`. */
+    refresh(): Promise<void>;
+  };
+  readonly keyed: {
+    readonly saving: ByType<{ everyMs: number; unsavedMs: number }>;
+    readonly parked: ByType<Parked>;
+  };
+}
+
+type ByType<Value> = ReadonlyMap<string, () => Value>;
+
+export interface DurableState {
+  isStoreUp(): boolean;
+  /** For each type, an actor for which alone the store fails or hangs. */
+  blocked(): ReadonlyMap<string, string>;
+  /** The work that may hang. */
+  hanging(): readonly { type: string; work: string }[];
+  /** For how long each queue has stood still, in ms. */
+  standing(): readonly (readonly [string, number])[];
+  /** The types whose actors are overdue, and that no process hosts. */
+  unhosted(): readonly string[];
+  /** The types for which events are stuck in outboxes. */
+  awaited(): readonly string[];
+}
+
+export interface Parked {
+  readonly parked: number;
+  /** The last error of one of these actors. */
+  readonly parkedBy?: string | undefined;
+}
