@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { match, P } from "ts-pattern";
+import { P } from "ts-pattern";
 import { messageOf } from "../protocol/advice.ts";
 import { AgeMap } from "../protocol/general/age_map.ts";
 import type { World } from "../ports/world.ts";
@@ -21,6 +21,7 @@ import {
 import type { Kind } from "./kinds.ts";
 import { originOf } from "./stacks.ts";
 import { Problems } from "./table.ts";
+import { match } from "./match.ts";
 
 /** Members of overlays that are remembered as absent. */
 const absentMax = 4_096;
@@ -96,7 +97,7 @@ export function noteProblems(problems: Problems): (event: NodeEvent) => void {
     if (event.type === "digest_dropped") {
       return inOverlay("events_lost", event.overlay, event.reason, event.to);
     }
-    match(event).returnType<void>()
+    match<typeof event, void>(event)
       .with({ type: "socket_refused" }, (it) => refused(topologyOf(it), it))
       .with({ type: "socket_bound" }, (it) => recovered(topologyOf(it)))
       .with({ type: "topology_stopped" }, (it) => {

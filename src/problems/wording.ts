@@ -3,17 +3,18 @@
  *
  * @module
  */
-import { match, P } from "ts-pattern";
+import { P } from "ts-pattern";
 import { lostLease, rewoundStore } from "../api/durable_events.ts";
 import { adviceFor, dropCauseOf } from "../protocol/advice.ts";
 import { withoutMiddle } from "../protocol/general/reason.ts";
 import type { About, Cause } from "./finding.ts";
+import { match } from "./match.ts";
 
 /** Longest subject, text or field. Strangers can choose parts of them. */
 export const charsMax = 2_000;
 
 export function subjectOf(about: About): string {
-  const subject = match(about)
+  const subject = match<About, string>(about)
     .with({ part: P.union("store", "database", "lease") }, (it) => it.part)
     .with({ part: P.union("cluster", "distribution") }, (it) => it.part)
     .with({ part: P.union("address", "serve") }, (it) => it.part)
@@ -59,7 +60,7 @@ export function subjectOf(about: About): string {
 /** Says what has happened, and what to do. */
 export function textOf(cause: Cause): string {
   // deno-fmt-ignore
-  const text = match(cause)
+  const text = match<Cause, string>(cause)
     .with({ code: "recovered" }, () => "works again")
     .with({ code: "connected" }, () => "connected")
     .with({ code: "over" }, () => "the problem is over")

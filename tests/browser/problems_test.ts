@@ -26,6 +26,7 @@ import {
   selectActor,
 } from "../support/browser/page.ts";
 import { freePort } from "../support/free_port.ts";
+import { textOf } from "../../src/problems/wording.ts";
 
 const browser = openBrowser();
 
@@ -131,7 +132,8 @@ Deno.test({
     await test.step("a misspelt type", async () => {
       await serving.ask({ type: "order" }, patiently);
       const top = await follow(page, "overlay town, ticket");
-      await top.getByText("did you mean tickets?").waitFor();
+      await top.getByText(textOf({ code: "typo", suggestion: "tickets" }))
+        .waitFor();
       for (const name of ["ticket 1 1 no subscriber 0 0 0", "paid 1 0 0 0 1"]) {
         await regionOf(page, "Events by type").getByRole("row", { name })
           .waitFor();
@@ -145,7 +147,7 @@ Deno.test({
       });
       await page.goto(shop.address);
       const top = await follow(page, "overlay town, wrong_key");
-      await top.getByText("the same symmetric_key").waitFor();
+      await top.getByText(textOf({ code: "wrong_key" })).waitFor();
       await visit.screenshot("problems-overlay");
     });
 
@@ -263,7 +265,9 @@ Deno.test({
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
     const first = regionOf(page, "Problems").locator(".problem").first();
-    await first.getByText(`1 is parked after this error: ${markup}`).waitFor();
+    await first.getByText(
+      textOf({ code: "parked", count: 1, reason: markup, isSaved: false }),
+    ).waitFor();
     await visit.screenshot("problems-critical");
 
     const link = first.getByRole("link", { name: "Runbook" });

@@ -286,8 +286,5 @@ Deno.test("the output, the log and warnings join the lines of a message", () => 
     textLogLine(entryOf(event), { atMs, repeats: 0 }),
   ];
   warnings({ warn: (line) => lines.push(line) })(event);
-  assert.deepEqual(
-    lines.map((line) => line.slice(-7)),
-    Array(3).fill("a: b; c"),
-  );
+  assert.equal(lines.filter((line) => line.includes("a: b; c")).length, 3);
 });

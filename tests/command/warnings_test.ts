@@ -26,7 +26,7 @@ Deno.test("warnings go to standard error, unless the program listens to events",
     assert.equal((await child.status).code, 0, lines.join("\n"));
     assert.equal(lines.length, onEvent === "undefined" ? 1 : 0);
     if (lines.length > 0) {
-      assert.match(lines[0]!, /^rookery: node b@127.0.0.1: Cannot connect: /);
+      assert.match(lines[0]!, /^rookery: node b@127.0.0.1: /);
     }
   }
 });

@@ -16,7 +16,7 @@ Deno.test(
       ]);
     const plain = start("a"),
       json = start("b", "--log", "warning", "--log-json");
-    await plain.waitFor(/^rookery: cluster: this node is alone/, 120_000);
+    await plain.waitFor(/^rookery: cluster: /, 120_000);
     await json.waitFor(/^\{"event":"problem","kind":"alone"/, 120_000);
     assert.doesNotMatch(
       plain.lines.join(),

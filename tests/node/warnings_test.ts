@@ -1,7 +1,11 @@
 import assert from "node:assert/strict";
-import { linesPerMinuteMax, warnings } from "../../src/problems/from_events.ts";
+import { warnings } from "../../src/problems/from_events.ts";
 import { type NodeNotification, startNode } from "../../mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
+import type { Cause } from "../../src/problems/finding.ts";
+import { linesPerMinuteMax } from "../../src/problems/table.ts";
+import { textOf } from "../../src/problems/wording.ts";
+import { adviceFor } from "../../src/protocol/advice.ts";
 
 const refused: NodeNotification = {
   type: "http_refused",
@@ -16,8 +20,15 @@ const listening: NodeNotification = {
   address: "127.0.0.1",
   port: 80,
 };
-const inUse =
-  "rookery: HTTP server: Cannot listen on 127.0.0.1:80: stop the other program";
+const inUse = lineOf("HTTP server", {
+  code: "refused",
+  message: "Cannot listen on 127.0.0.1:80",
+  advice: "stop the other program",
+});
+
+function lineOf(subject: string, cause: Cause): string {
+  return `rookery: ${subject}: ${textOf(cause)}`;
+}
 
 function unreachable(node: string): NodeNotification {
   return {
@@ -44,8 +55,12 @@ Deno.test("a problem is reported once, again when it changes, and when it is ove
   const other = { ...refused, advice: "run as root" };
   assert.deepEqual(written([refused, other, listening, listening, refused]), [
     inUse,
-    "rookery: HTTP server: Cannot listen on 127.0.0.1:80: run as root",
-    "rookery: HTTP server: works again",
+    lineOf("HTTP server", {
+      code: "refused",
+      message: "Cannot listen on 127.0.0.1:80",
+      advice: "run as root",
+    }),
+    lineOf("HTTP server", { code: "recovered" }),
     inUse,
   ]);
 });
@@ -66,15 +81,23 @@ Deno.test("a failed lookup in DNS is a warning until the name leads to nodes", (
     nodes: [],
   };
   assert.deepEqual(written([found, failed, found]), [
-    "rookery: discovery in web.svc: Cannot look up web.svc: check the DNS server",
-    "rookery: discovery in web.svc: works again",
+    lineOf("discovery in web.svc", {
+      code: "refused",
+      message: "Cannot look up web.svc",
+      advice: "check the DNS server",
+    }),
+    lineOf("discovery in web.svc", { code: "recovered" }),
   ]);
 });
 
 Deno.test("a warning has the system's message if there is no advice for the reason", () => {
   const odd = { ...refused, reason: "unknown", message: "Cannot listen: EODD" };
   assert.deepEqual(written([odd]), [
-    "rookery: HTTP server: Cannot listen: EODD: stop the other program",
+    lineOf("HTTP server", {
+      code: "refused",
+      message: "Cannot listen: EODD",
+      advice: "stop the other program",
+    }),
   ]);
 });
 
@@ -94,7 +117,10 @@ Deno.test("a bound socket doesn't end the warning that a node can't announce its
     port: 1,
   };
   assert.deepEqual(written([unannounced, bound]), [
-    "rookery: topology gossip, announcements: other nodes can't discover this one: give the node a name",
+    lineOf("topology gossip, announcements", {
+      code: "unannounced",
+      advice: "give the node a name",
+    }),
   ]);
 });
 
@@ -138,14 +164,13 @@ Deno.test("a program without event listeners sees why nodes can't connect", asyn
     await using _a = await started("a@10.0.0.1", "monster", []);
     await using _b = await started("b@10.0.0.2", "other", ["a@10.0.0.1"]);
     await sim.advanceAsync(60_000);
-    const texts = lines.map((line) => line.split(" (")[0]).sort();
-    const why = "the cookies differ. Start both nodes with the same one";
+    const reason = "wrong_cookie", advice = adviceFor(reason);
     assert.deepEqual(
-      texts,
+      lines.sort(),
       isSilent ? [] : [
-        "rookery: cluster: this node is alone, and can't reach a@10.0.0.1. Check the network and distribution.connect",
-        `rookery: node a@10.0.0.1: Cannot connect: ${why}`,
-        `rookery: refused a connection: ${why}`,
+        lineOf("cluster", { code: "nodes_silent", names: "a@10.0.0.1" }),
+        lineOf("node a@10.0.0.1", { code: "unreachable", advice }),
+        lineOf("refused a connection", { code: "handshake_failed", reason }),
       ],
     );
   }
@@ -165,7 +190,7 @@ Deno.test("the end of EPMD is a warning only if no other takes over", () => {
     [],
   );
   assert.deepEqual(written([registered, closed, closed, serving]), [
-    "rookery: EPMD: other nodes can't find this one: check its port",
-    "rookery: EPMD: works again",
+    lineOf("EPMD", { code: "unregistered", advice: "check its port" }),
+    lineOf("EPMD", { code: "recovered" }),
   ]);
 });

@@ -79,7 +79,7 @@ Deno.test("an exit in a node's first moment warns, although its own listener wan
   listen(node, "price");
   node.bus.publish({ type: "price", n: 1 });
   node.run.exit();
-  assert.match(node.run.warnings.join(), /lost events.*flush/);
+  assert.match(node.run.warnings.join(), /overlay .*, stopped: /);
 });
 
 Deno.test("an exit reports one unsent event, also if a later exit listener publishes it", async () => {

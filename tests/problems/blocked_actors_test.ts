@@ -33,7 +33,7 @@ for (const [what, [afterMs, error]] of Object.entries(troubles)) {
     await scene.pass(720);
     const { critical, rows } = await scene.look();
     assert.deepEqual(critical, ["work_failing"]);
-    assert.match(rows.join(), /fails or hangs for desk\/1/);
+    assert.match(rows.join(), /store_blocked desk\/1/);
     scene.isBroken = false;
     await scene.pass(90);
     assert.deepEqual((await scene.look()).critical, []);

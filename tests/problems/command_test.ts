@@ -42,7 +42,7 @@ Deno.test("problems and the doctor show the table, and fail for a critical probl
   assert.equal(early.code, 0);
   assert.match(
     early.out.join("\n"),
-    /^warning: actors\/scale: crashed: unplugged\\u001b\n.*command_test.*xstate.after.100.*\n.* times since .*#code_failed$/m,
+    /^warning: actors\/scale: .*unplugged\\u001b.*\n.*command_test.*xstate.after.100.*\n.* times since .*#code_failed$/m,
   );
 
   await all.sim.advanceAsync(330_000);
@@ -116,7 +116,7 @@ Deno.test("problems folds three bugs into a screen, and its JSON has every row",
     assert.match(text, /^warning: actors.pay.0: .*'number'/m);
     assert.match(text, /^warning: actors.ship.0: .*'street'/m);
     assert.match(text, /and 29 more: actors.pay.1, .*--json.*\n +30 times/);
-    assert.match(text, /also actors.bill.2: .*customer 2\n +and 27 more/);
+    assert.match(text, /also actors.bill.2: .*customer 2.*\n +and 27 more/);
   }
   const { out } = await ran(["problems", "--json", ...reader], send);
   const rows = JSON.parse(out.join(""));

@@ -26,14 +26,14 @@ Deno.test("a blocked event loop is reported only with peers or a lease", async (
     const { clock } = s.sim.host(A);
     for (const ms of [2_000, 60_000]) {
       await s.pass(10);
-      assert.doesNotMatch(s.log.join(), /event loop/);
+      assert.doesNotMatch(s.log.join(), /event_loop/);
       a.spawn(`egg${ms}`, createMachine({ after: { 10: {} } }));
       clock.sleep();
       await s.sim.advanceAsync(ms);
       clock.wake();
     }
     await s.pass(10);
-    const lines = s.log.filter((it) => it.includes("event loop: blocked"));
+    const lines = s.log.filter((it) => it.includes("event_loop: blocked"));
     assert.equal(lines.length, company === "none" ? 0 : 1, company);
     assert(a.health().isReady);
   }
@@ -49,7 +49,7 @@ Deno.test("a type that nearly matches a wildcard gets advice, unless it has a su
   }
   events.on("door.*", ignore);
   await s.pass(30);
-  assert.match(s.log.join("\n"), /^.*sensr\.heat.* sensor\.\*\?$/);
+  assert.match(s.log.join("\n"), /^.*sensr\.heat.* sensor\.\*$/);
 });
 
 Deno.test("actors count as failing from the failure of a step until its success, also after a restart", async () => {

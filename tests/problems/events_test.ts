@@ -100,7 +100,7 @@ for (const kind of ["durable", "saved"] as const) {
     );
     pay(node, 3);
     await s.sim.advanceAsync(1_500_000);
-    assert.match(s.log.join("\n"), /actors of order: 3 are parked, .*no bank/);
+    assert.match(s.log.join("\n"), /actors order: parked 3 .*no bank/);
     assert.deepEqual(changesIn(events, "actors_parked"), [
       "problem_started critical",
     ]);

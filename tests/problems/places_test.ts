@@ -33,7 +33,7 @@ async function lateBug(): Promise<never> {
 
 function assertPlace({ log }: Scene, subject: string, event: string): void {
   const place =
-    `^rookery: .*${subject}.*\\n +at \\S*bug .*places_test\\.ts:\\d+:\\d+\\)${event}`;
+    `^\\w+: .*${subject}.*\\n +at \\S*bug .*places_test\\.ts:\\d+:\\d+\\)${event}`;
   assert.match(log.join("\n"), new RegExp(place, "m"));
   assert.doesNotMatch(log.join(), /xstate\/|src\/(otp|statecharts)/);
 }
@@ -106,7 +106,7 @@ for (const owner of ["node", "client"]) {
     const s = new Scene(), node = await s.start(A, multicast(A));
     const world = {
       ...s.sim.host(A),
-      warn: (line: string) => void s.members[0]!.lines.push(line),
+      warn: (line: string) => void s.members[0]!.logged.push(line),
     };
     const client = await s.sim.settle(
       connectOverlay({ port: 7007, symmetric_key }, world),
@@ -151,7 +151,7 @@ Deno.test("control characters in an error, a key or an event stay text", async (
   node.actor("desk", "\x1b[2J").send({ type: odd });
   await s.pass(10);
   const { lines } = s.members[0]!;
-  assert.match(lines[0]!, /desk\/\\u001b.*crashed: \\u001b/);
+  assert.match(lines[0]!, /desk\/\\u001b.*: .*\\u001b/);
   assert.match(lines[1]!, /^ +at fail .* on "\\u001b/);
   assert.doesNotMatch(lines.join(""), /[\p{Cc}\u202e]/u);
 });
@@ -177,7 +177,7 @@ Deno.test("odd errors are logged, leave no timer, and add nothing to events", as
     await s.pass(20);
     assert.match(
       s.log.join("\n"),
-      new RegExp(`crashed: ${text}\n.*on "print"`),
+      new RegExp(`crashed ${text}\n.*on "print"`),
     );
   }
   assert.equal(s.sim.clock.timersWaiting, 0);

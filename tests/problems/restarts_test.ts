@@ -25,6 +25,6 @@ Deno.test("a rolling restart logs nothing, but a node that stays away is reporte
   assert.equal(lines.join("\n"), "");
   await sim.settle(nodes[0]!.stop());
   await sim.advanceAsync(50_000);
-  assert.match(lines.join("\n"), /web@10.0.0.1: Cannot connect/);
+  assert.match(lines.join("\n"), /^rookery: node web@10.0.0.1: /m);
   await sim.settle(nodes[1]!.stop());
 });

@@ -16,6 +16,7 @@ import { type RunningNode, runNode } from "../../src/node.ts";
 import type { NodeSettingsInput as Settings } from "../../src/protocol/settings/node.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
+import type { Finding } from "../../src/problems/finding.ts";
 
 export const A = "10.0.0.1", B = "10.0.0.2", C = "10.0.0.3";
 
@@ -116,6 +117,14 @@ export interface Member {
   readonly node: RunningNode;
   /** Its standard error. */
   readonly lines: string[];
+  /** The same, with `fieldsOf` each problem in place of its words. */
+  readonly logged: string[];
+}
+
+/** Such as `work_failing: work order: retrying 503`. Tests match this, so that only one depends on the wording. */
+export function fieldsOf({ kind, about, cause }: Finding): string {
+  const values = [about, cause].map((it) => Object.values(it).join(" "));
+  return [kind, ...values].join(": ").replaceAll("\n", " ");
 }
 
 interface Look {
@@ -141,15 +150,15 @@ export class Scene {
 
   /** The first node's log. An entry includes its stack. */
   get log(): readonly string[] {
-    return this.members[0]!.lines.join("\n").split(/\n(?!\s)/).filter(Boolean);
+    return this.members[0]!.logged.join("\n").split(/\n(?!\s)/).filter(Boolean);
   }
 
   async start(ip: string, settings: Settings = {}): Promise<RunningNode> {
-    const lines: string[] = [];
-    const world = {
-      ...this.sim.host(ip),
-      http: new HttpPorts(),
-      warn: (line: string) => void lines.push(line),
+    const lines: string[] = [], logged: string[] = [];
+    const world = { ...this.sim.host(ip), http: new HttpPorts() };
+    const onProblem = (line: string, finding?: Finding): void => {
+      lines.push(line);
+      logged.push(finding ? fieldsOf(finding) : line);
     };
     const all = {
       name: `web@${ip}`,
@@ -157,8 +166,8 @@ export class Scene {
       ...joining(),
       ...settings,
     };
-    const node = await this.sim.settle(runNode(all, { world, warns: true }));
-    this.members.push({ node, lines });
+    const node = await this.sim.settle(runNode(all, { world, onProblem }));
+    this.members.push({ node, lines, logged });
     return node;
   }
 
@@ -240,7 +249,7 @@ export class Scene {
     return {
       kinds: raised.map((it) => it[1]!),
       critical: raised.filter((it) => it[2] === "critical").map((it) => it[1]!),
-      rows: meter.detectors.list().map((it) => `${it.subject}: ${it.text}`),
+      rows: meter.detectors.list().map(fieldsOf),
     };
   }
 

@@ -18,6 +18,7 @@ import { guardOf } from "../../src/inspector/chart/guard.ts";
 import { withLimit } from "../../src/otp/microsteps.ts";
 import { reasonOf } from "../../src/protocol/general/reason.ts";
 import { Replicas } from "../durable/replicas.ts";
+import { textOf } from "../../src/problems/wording.ts";
 
 const kinds = {
   spawned: undefined,
@@ -250,9 +251,9 @@ Deno.test("a guard that rejects outside a step is reported, once for each promis
 });
 
 for (
-  const [kind, message, line] of [
-    ["saved", /refused "go"/, /keeps running after an error: .*too low/],
-    ["keyed", /crashed while handling "go"/, /crashed: .*too low/],
+  const [kind, message, code] of [
+    ["saved", /refused "go"/, "survived"],
+    ["keyed", /crashed while handling "go"/, "crashed"],
   ] as const
 ) {
   Deno.test(`${kind}: the reports of a throw say whether the actor has survived`, async () => {
@@ -261,7 +262,7 @@ for (
     it.node.events.subscribe(warnings({ warn: (text) => lines.push(text) }));
     await assert.rejects(it.ask("go"), { code: "exit", message });
     assert.match(await it.log(), /actor_crashed/);
-    assert.match(lines.join(), line);
+    assert(lines[0]!.endsWith(textOf({ code, reason: "too low" })), lines[0]);
   });
 }
 

@@ -132,9 +132,9 @@ Deno.test("without onError, or if it throws, the node's log names the operation,
     await world.pass(100);
     const lines: string[] = [];
     world.all.events.forEach(warnings({ warn: (line) => lines.push(line) }));
-    assert.equal(
-      lines[0],
-      "rookery: serve: failed: stream account/1: no view at forged: no disk",
+    assert.match(
+      lines[0]!,
+      /^rookery: serve: .*stream account\/1: no view at forged: no disk/,
     );
     assert.match(lines[1]!, /^ {4}at .*brokenView/);
     assert.equal(lines.join().includes("onError: no log"), Boolean(onError));

@@ -3,11 +3,12 @@
  *
  * @module
  */
-import { match, P } from "ts-pattern";
+import { P } from "ts-pattern";
 import type { About } from "../../problems/finding.ts";
 import { type CurrentProblem, groupsOf } from "../../problems/table.ts";
 import type { Clock } from "../../ports/world.ts";
 import type { ProblemLink, ProblemTable } from "../watch/problems.ts";
+import { match } from "../../problems/match.ts";
 
 /** Most rows of a node. Each viewer asks for them every few seconds. */
 const rowsMax = 100;
@@ -51,7 +52,9 @@ function tableOf(all: readonly CurrentProblem[], wallMs: number): ProblemTable {
 }
 
 export function linkOf(about: About): ProblemLink {
-  return match(about).returnType<ProblemLink>()
+  const listener = { path: "distribution/listener" };
+  const ofType = ({ type }: { type: string }): ProblemLink => ({ actor: type });
+  return match<About, ProblemLink>(about)
     .with({ part: P.union("overlay", "topology") }, ({ part, name }) => ({
       tab: `${part} ${name}`,
     }))
@@ -59,19 +62,25 @@ export function linkOf(about: About): ProblemLink {
       path: "durable/store",
     }))
     .with({ part: "lease" }, () => ({ path: "durable/lease" }))
-    .with({ part: P.union("distribution", "connections") }, {
-      actor: "distribution",
-    }, () => ({ path: "distribution/listener" }))
+    .with({ part: P.union("distribution", "connections") }, () => listener)
     .with({ part: P.union("epmd", "address", "discovery") }, ({ part }) => ({
       path: `distribution/${part}`,
     }))
     .with({ part: "global_name" }, () => ({ path: "distribution/global" }))
-    .with({ part: "http" }, { actor: "http" }, () => ({ path: "http" }))
+    .with({ part: "http" }, () => ({ path: "http" }))
     .with({ part: "queue" }, ({ name }) => ({ actor: name.split("/")[0]! }))
-    .with({ actor: P.string }, ({ actor }) => ({ actor }))
-    .with({ type: P.string }, ({ type }) => ({ actor: type }))
-    .with({ part: P.union("cluster", "node", "setup", "certificate") }, {
-      part: P.union("event_loop", "listener", "serve"),
-    }, () => ({}))
+    .with({ part: "actor" }, ({ actor }) => {
+      if (actor === "distribution") return listener;
+      return actor === "http" ? { path: actor } : { actor };
+    })
+    .with({ part: P.union("next_attempt", "state", "message") }, (it) => ({
+      actor: it.actor,
+    }))
+    .with({ part: P.union("actors", "work", "steps", "run") }, ofType)
+    .with({ part: P.union("calls", "new_keys", "operation") }, ofType)
+    .with({ part: P.union("sent_events", "stored_events") }, ofType)
+    .with({ part: P.union("cluster", "node", "certificate") }, () => ({}))
+    .with({ part: P.union("setup", "event_loop") }, () => ({}))
+    .with({ part: P.union("listener", "serve") }, () => ({}))
     .exhaustive();
 }

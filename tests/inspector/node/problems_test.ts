@@ -40,17 +40,19 @@ Deno.test("a viewer gets the problems of a node, and their places only if it may
   assert.deepEqual(await shownBy(createActor(printer).start(), true), []);
 });
 
-Deno.test("noise in one lane hides no other, and viewers rarely make the node read its store", async () => {
+Deno.test("noise in one bucket hides no other, and viewers rarely make the node read its store", async () => {
   const sim = simulation({ seed: 1 });
-  const problem = (lane: string): CurrentProblem => ({
+  const problem = (bucket: string): CurrentProblem => ({
     serial: 1,
     kind: "code_failed",
     severity: "warning",
-    subject: lane,
+    subject: bucket,
     text: "",
+    about: { part: "actor", actor: bucket },
+    cause: { code: "crashed", reason: "" },
     sinceMs: 0,
     count: 1,
-    lane,
+    bucket,
   });
   let reads = 0;
   const read = problemReader({

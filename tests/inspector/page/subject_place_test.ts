@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { placeOf } from "../../../src/inspector/page/problems/subject_place.ts";
 import { fragmentOf } from "../../../src/inspector/page/shell/fragment_text.ts";
 
-Deno.test("each form of subject leads to its view", () => {
+Deno.test("each form of subject in 0.7 leads to its view", () => {
   const spawned = new Map([["till", { node: "b", path: "actors/desk/till" }]]);
   for (
     const [subject, fragment] of Object.entries({
@@ -23,7 +23,7 @@ Deno.test("each form of subject leads to its view", () => {
     })
   ) {
     assert.equal(
-      fragmentOf(placeOf(subject, ["order", "room"], spawned)),
+      fragmentOf(placeOf({ subject }, ["order", "room"], spawned)),
       `#${fragment}`,
       subject,
     );

@@ -140,7 +140,7 @@ async function publisherExits(lan: Lan) {
   await wait(meetMs);
   assert.deepEqual(got, range(got.length));
   assert.deepEqual(
-    run.warnings.map((line) => /lost events.*flush/.test(line)),
+    run.warnings.map((line) => /overlay .*, stopped: /.test(line)),
     got.length < count ? [true] : [],
   );
   if (ageMs === meetMs && count * bytes <= 2_000) {

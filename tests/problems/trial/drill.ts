@@ -34,7 +34,7 @@ interface Fault {
 }
 
 export interface Incident {
-  /** All must match one line. */
+  /** All must match the `fieldsOf` one problem. */
   readonly says: readonly RegExp[];
   readonly hasPlace?: boolean;
   readonly withinS: number;
@@ -92,7 +92,7 @@ async function rehearse(
     [what, ...s.log.filter((it) => !/game|guest/.test(it))].join("\n");
   if (isNoisy) await s.noise();
   await s.pass(30);
-  s.members[0]!.lines.length = 0;
+  s.members[0]!.logged.length = 0;
   s.isBroken = true;
   await fault?.begin?.();
   await s.pass(withinS);

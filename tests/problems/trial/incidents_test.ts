@@ -84,7 +84,7 @@ incidents({
     },
   },
   "process: the event loop blocks for 8 s of each minute": {
-    says: [/event loop/i, /\d/],
+    says: [/event_loop/, /\d/],
     withinS: 80,
     pages: "node_blocked",
     async build(s) {
@@ -344,7 +344,7 @@ incidents({
     },
   },
   "durable: calls hang and fill the limit": {
-    says: [/order/, /charge/, /wait|stuck|stand/],
+    says: [/order/, /charge/, /queue_stuck/],
     withinS: 360,
     pages: "queue_stalled",
     async build(s) {
@@ -391,7 +391,7 @@ incidents({
     },
   },
   "overlay: with multicast, the only subscriber is cut off": {
-    says: [/office/, /lost|answer|reach/],
+    says: [/office/, /events_lost|alone/],
     withinS: 240,
     pages: false,
     async build(s) {
@@ -510,7 +510,7 @@ incidents({
     },
   },
   "durable: each attempt hangs for its two minutes": {
-    says: [/work of order/],
+    says: [/: work order/],
     withinS: 660,
     pages: "work_failing",
     async build(s) {
@@ -527,7 +527,7 @@ incidents({
     },
   },
   "durable: the only host of a type is gone, and calls fail": {
-    says: [/calls to room/],
+    says: [/: calls room/],
     withinS: 120,
     pages: "calls_unanswered",
     async build(s) {
@@ -542,7 +542,7 @@ incidents({
     },
   },
   "durable: an outbox's recipient has no host": {
-    says: [/events for room/, /no node hosts room/],
+    says: [/sent_events room/, /no node hosts room/],
     withinS: 120,
     pages: false,
     async build(s) {
@@ -562,7 +562,7 @@ incidents({
     },
   },
   "durable: events wait behind a full outbox": {
-    says: [/outbox is full/, /room\/1/],
+    says: [/outbox_full/, /room\/1/],
     withinS: 120,
     pages: "work_failing",
     async build(s) {

@@ -98,7 +98,7 @@ for (const kind of kinds) {
   if (kind !== "durable") {
     incidents({
       [`${kind}: the calls to a single actor hang`]: {
-        says: [/calls to desk/],
+        says: [/: calls desk/],
         withinS: 150,
         pages: "calls_unanswered",
         build: used((s) =>
@@ -158,7 +158,7 @@ for (const kind of kinds) {
   if (kind === "memory") continue;
   incidents({
     [`${kind}: no node hosts the recipient of sendTo`]: {
-      says: [/events for mail/, /hosts mail/],
+      says: [/sent_events mail/, /(hosts|awaited) mail/],
       withinS: 120,
       pages: false,
       async build(s) {
@@ -170,7 +170,7 @@ for (const kind of kinds) {
       },
     },
     [`${kind}: the host for sendTo stops`]: {
-      says: [/events for mail/],
+      says: [/sent_events mail/],
       withinS: 180,
       pages: false,
       async build(s) {
@@ -215,7 +215,7 @@ for (const kind of kinds) {
       },
     },
     [`${kind}: a stored state no longer fits`]: {
-      says: [/actors of desk/],
+      says: [/: actors desk/],
       withinS: 30,
       pages,
       async build(s) {

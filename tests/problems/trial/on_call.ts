@@ -11,14 +11,14 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { problemsOf } from "rookery";
 import { type Build, type Script, Traffic } from "../traffic.ts";
 import { seed, sometimes } from "./drill.ts";
+import { fieldsOf } from "../scene.ts";
 
 type Alarm = "page" | "rule";
 
 interface Outage {
-  /** Must match one line. */
+  /** Must match the `fieldsOf` one problem. */
   readonly says: RegExp;
   /** With `either`, there are too few failures to be sure. */
   readonly alarms: readonly Alarm[] | "either";
@@ -26,7 +26,7 @@ interface Outage {
 }
 
 interface Scrape extends Readonly<Record<Alarm, boolean>> {
-  readonly rows: readonly string[];
+  readonly rows: readonly { readonly id: string; readonly fields: string }[];
 }
 
 /** A scene takes over two seconds, so an ordinary run plays few of them. */
@@ -59,21 +59,23 @@ export function neverRaise(
 
 async function rehearse({ says, alarms, build }: Outage): Promise<void> {
   const s = new Traffic(seed), script = await build(s) ?? {};
-  const prometheus = new Prometheus(s), events: string[] = [];
+  const prometheus = new Prometheus(s), started = new Set<string>();
   await prometheus.watch(3);
-  for (const { node, lines } of s.members) {
-    lines.length = 0;
+  for (const { node, logged } of s.members) {
+    logged.length = 0;
     node.events.listen((event) => {
       if (event.type !== "problem_started") return;
-      events.push(`${event.problem.subject}: ${event.problem.text}`);
+      started.add(`${node.name} ${event.problem.id}`);
     });
   }
   s.isBroken = true;
   await script.begin?.();
   const scrapes = await prometheus.watch(20, script);
-  assert.match(s.members.flatMap(({ lines }) => lines).join("\n"), says);
-  assert.match(scrapes.flatMap(({ rows }) => rows).join("\n"), says);
-  assert.match(events.join("\n"), says);
+  assert.match(s.members.flatMap(({ logged }) => logged).join("\n"), says);
+  const reported = scrapes.flatMap(({ rows }) => rows).filter(({ id }) =>
+    started.has(id)
+  );
+  assert.match(reported.map(({ fields }) => fields).join("\n"), says);
   for (const alarm of alarms === "either" ? [] : allAlarms) {
     checkAlarm(scrapes, alarm, alarms.includes(alarm));
   }
@@ -94,7 +96,9 @@ function checkAlarm(
   const isSteady = first >= 0 && first < 30 &&
     count >= 0.8 * (scrapes.length - first);
   const timeline = scrapes.map((it) => it[alarm] ? "!" : ".").join("");
-  const rows = scrapes.at(first)!.rows.slice(0, 5).join("\n");
+  const rows = scrapes.at(first)!.rows.slice(0, 5).map((it) => it.fields).join(
+    "\n",
+  );
   assert(isWanted ? isSteady : count === 0, `${alarm}: ${timeline}\n${rows}`);
 }
 
@@ -114,12 +118,19 @@ class Prometheus {
     for (let n = 0; n < minutes * 2; n++) {
       await each?.(n);
       await s.sim.advanceAsync(30_000);
-      const tables = Promise.all(s.members.map(({ node }) => problemsOf(node)));
+      const tables = Promise.all(s.members.map(async ({ node }) => {
+        await node.meter.refresh();
+        return node.meter.detectors.list().map((it) => ({
+          id: `${node.name} ${it.serial}`,
+          severity: it.severity,
+          fields: fieldsOf(it),
+        }));
+      }));
       const problems = (await s.sim.settle(tables)).flat();
       scrapes.push({
         page: problems.some(({ severity }) => severity === "critical"),
         rule: this.#fires(this.#counters()),
-        rows: problems.map(({ subject, text }) => `${subject}: ${text}`),
+        rows: problems,
       });
     }
     return scrapes;

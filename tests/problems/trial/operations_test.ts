@@ -62,13 +62,13 @@ Deno.test("a caller warns if the host of unsaved keys dies, but not if it stops"
     if (dies) s.switchOff(B);
     else await s.stop(host);
     await s.pass(30);
-    assert.match(s.log.join(), dies ? /actors of room: their host/ : /^$/);
+    assert.match(s.log.join(), dies ? /actors room: host_gone/ : /^$/);
   }
 });
 
 Deno.test("work that always goes to onError warns, but not for each of its messages", async () => {
   const { log, critical } = await play(shop(5, (_, n) => fail(`401 for ${n}`)));
-  assert.match(log[0]!, /work charge of order: fails each time: 401/);
+  assert.match(log[0]!, /order work charge: always_fails 401/);
   assert.deepEqual([log.length, critical], [2, []]);
 });
 
@@ -118,7 +118,7 @@ for (const everyS of [10, 120]) {
       round * 10 % everyS === 0 && node.actor("room", `${round}`).ask(add)
     );
     await s.pass(240);
-    assert.match(s.log.join(), /new keys of room: .*full at 1 keys/);
+    assert.match(s.log.join(), /new_keys room: host_full 1 /);
     assert.deepEqual((await s.look()).critical, []);
     await s.pass(250);
     assert.deepEqual((await s.look()).critical, ["calls_unanswered"]);
@@ -177,7 +177,7 @@ Deno.test("names that input chooses are bounded, and crowd out no other type", (
     }
   }
   const series = Array.from(
-    operations.family().samples,
+    operations.counts,
     ({ labels, value }) => `${labels} ${value}`,
   );
   assert.equal(series.length, 5 * 257 * 2);

@@ -92,7 +92,7 @@ outages({
     build: shop(10, hangs, { attempts: 3, timeoutMs: 30_000 }),
   },
   "the provider slows down, and the queue grows": {
-    says: /queue order.*waits/,
+    says: /queue order.*queue_slow/,
     alarms: [],
     build: shop(20, (s) => s.pause(s.isBroken ? 60_000 : 300), {
       concurrency: 2,
@@ -146,7 +146,7 @@ outages({
 // Bad deployments.
 outages({
   "a scheduled run hangs, so all later ones are skipped": {
-    says: /run of bill of billing/,
+    says: /run billing bill: hanging/,
     alarms: [],
     build: everyTwoMinutes((s) =>
       setup({ actors: { bill: fromPromise(() => s.hang()) } }).createMachine({
@@ -251,7 +251,7 @@ outages({
     },
   },
   "the workers are scaled to zero": {
-    says: /mail.*host/,
+    says: /type_unhosted.*mail|mail.*host/,
     alarms: ["page"],
     async build(s) {
       const settings = durable(), node = await s.start(A, settings);
@@ -352,7 +352,7 @@ outages({
     },
   },
   "the only host of rooms dies every three minutes": {
-    says: /room.*lost/,
+    says: /state_lost.*room/,
     alarms: [],
     async build(s) {
       const node = await s.start(A);

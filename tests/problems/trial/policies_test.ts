@@ -43,13 +43,13 @@ async function shop(
 for (const [shape, workOf] of Object.entries(shapes)) {
   incidents({
     [`each ${shape} uses up its few attempts`]: {
-      says: [/work of order/, /charge/, /401/],
+      says: [/: work order/, /charge/, /401/],
       withinS: 90,
       pages: "work_failing",
       build: (s) => shop(s, workOf(() => s.call("401")), { attempts: 3 }),
     },
     [`each ${shape} times out, behind a growing queue`]: {
-      says: [/work of order/, /charge/, /100000 ms/],
+      says: [/: work order/, /charge/, /100000 ms/],
       withinS: 240,
       pages: "work_failing",
       build: (s) =>
@@ -80,7 +80,7 @@ for (const [shape, workOf] of Object.entries(shapes)) {
 for (const minutes of [1, 5]) {
   incidents({
     [`the event of a schedule throws every ${minutes} min`]: {
-      says: [/work of desk/, /scheduled/, /bug/],
+      says: [/: work desk/, /schedule_fails/, /bug/],
       withinS: minutes * 120 + 30,
       pages: "work_failing",
       async build(s) {
