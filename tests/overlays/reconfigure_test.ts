@@ -83,7 +83,7 @@ Deno.test("a new key applies to the next datagram, with the same socket and memb
   const sockets = world.sim.network.openSockets();
   const next = { id: "2", key: "the next key" };
   const old = { id: "1", key };
-  // The three passes of docs/internals/decisions/0008.
+  // Three passes: add the new key, move it to the first place, and remove the old one.
   for (const symmetric_keys of [[old, next], [next, old], [next]]) {
     for (const place of [one, other]) {
       await reconfigured(world, place, { symmetric_keys });
