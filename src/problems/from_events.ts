@@ -89,11 +89,9 @@ export function noteProblems(problems: Problems): (event: NodeEvent) => void {
   const noteCrash = noteCrashes(problems);
   let isRegistered = false;
   return (event) => {
-    // These come with each packet, for which `match` is too slow.
-    if (
-      event.type === "digest_forwarded" || event.type === "heartbeat_sent" ||
-      event.type === "heartbeat_received"
-    ) return;
+    if (!isRelevant(event)) return;
+    // These two can come with each packet or call, for which `match` is too slow.
+    if (event.type === "actor_crashed") return noteCrash(event);
     if (event.type === "digest_dropped") {
       return inOverlay("events_lost", event.overlay, event.reason, event.to);
     }
@@ -211,7 +209,6 @@ export function noteProblems(problems: Problems): (event: NodeEvent) => void {
         const about: About = { part: "http", route };
         raise("code_failed", about, { code: "failed", reason });
       })
-      .with({ type: "actor_crashed" }, noteCrash)
       .with({ type: P.union("actor_restarted", "actor_suspended") }, noteCrash)
       .with({ type: "supervisor_gave_up" }, ({ actor, reason: message }) => {
         raise("actor_down", { part: "actor", actor }, reported({ message }));
@@ -235,27 +232,50 @@ export function noteProblems(problems: Problems): (event: NodeEvent) => void {
         const more = { id: reason, count, ...origin };
         raise("code_failed", { part }, { code: "failed", reason }, more);
       })
-      .with({ type: harmless }, () => {})
       .exhaustive();
   };
 }
 
 /** A new event doesn't compile until it has a case above, or is listed here. */
-const harmless = P.union(
+const harmless = [
   // Normal life. If it has bad consequences, those have events of their own.
-  P.union("node_started", "node_draining", "node_stopped", "node_down"),
-  P.union("topology_started", "topology_reconfigured"),
-  P.union("overlay_started", "overlay_reconfigured", "member_quarantine"),
-  P.union("peer_alive", "peer_silent", "peer_forgotten", "connect_node_ok"),
-  P.union("store_opening", "lease_revoked"),
-  P.union("heartbeat_sent", "heartbeat_received"),
+  "node_started",
+  "node_draining",
+  "node_stopped",
+  "node_down",
+  "topology_started",
+  "topology_reconfigured",
+  "overlay_started",
+  "overlay_reconfigured",
+  "member_quarantine",
+  "peer_alive",
+  "peer_silent",
+  "peer_forgotten",
+  "connect_node_ok",
+  "store_opening",
+  "lease_revoked",
+  "digest_forwarded",
+  "heartbeat_sent",
+  "heartbeat_received",
   // The table's own events.
-  P.union("problem_started", "problem_changed", "problem_ended"),
+  "problem_started",
+  "problem_changed",
+  "problem_ended",
   // Members of a group often share a name. A caller who uses it gets an error.
   "name_ambiguous",
   // Strangers, and other clusters on the network.
-  P.union("datagrams_refused", "sender_limited", "logins_refused"),
-);
+  "datagrams_refused",
+  "sender_limited",
+  "logins_refused",
+] as const;
+
+const harmlessTypes: ReadonlySet<string> = new Set(harmless);
+
+type Relevant = Exclude<NodeEvent["type"], typeof harmless[number]>;
+
+function isRelevant(event: NodeEvent): event is NodeEvent & { type: Relevant } {
+  return !harmlessTypes.has(event.type);
+}
 
 export function unreachable(
   { node, advice }: { node: string; advice: string },

@@ -56,6 +56,8 @@ interface Row {
   /** For each member, its latest occurrences without such a pause. */
   streaks?: AgeMap<{ readonly fromMs: number; readonly untilMs: number }>;
   count: number;
+  /** Made at the first reading after an occurrence. */
+  words?: Pick<CurrentProblem, "subject" | "text"> | undefined;
   written?: { readonly cause: Cause; readonly atMs: number };
 }
 
@@ -267,8 +269,17 @@ function problemOf(row: Row, nowMs: number): CurrentProblem {
   const isCritical = !finding.isIntended &&
     steadyMs(row, nowMs) >= kinds[finding.kind].criticalAfterMs;
   const severity = isCritical ? "critical" : "warning";
-  const words = { subject: subjectOf(about), text: textOf(cause) };
-  return { ...finding, ...words, serial, severity, sinceMs, count: count || 1 };
+  row.words ??= { subject: subjectOf(about), text: textOf(cause) };
+  const { subject, text } = row.words;
+  return {
+    ...finding,
+    subject,
+    text,
+    serial,
+    severity,
+    sinceMs,
+    count: count || 1,
+  };
 }
 
 /** The latest time at which the problem is known to have existed. */
@@ -295,6 +306,7 @@ function withOccurrence(
   const hasPaused = !continues && nowMs - lastMs(row, nowMs) > gapMsMax;
   if (hasPaused || isIntended) row.resumedAtMs = nowMs;
   row.finding = finding;
+  row.words = undefined;
   row.count += count;
   row.untilMs = Math.max(row.untilMs, nowMs + holdsMs);
   if (members) extendStreaks(row, members, nowMs);
