@@ -154,9 +154,31 @@ Deno.test("durable why explains a pause after crashes, and retry ends it", async
     "1 of 1 actors",
   ]);
   assert.doesNotMatch(await why(), /Pauses/);
+  for (const option of ["--step", "--accept"]) {
+    const named = await store.run("retry", "--all", "order", option, "pay");
+    assert.deepEqual([named.code, named.out], [0, ["0 of 0 actors"]]);
+  }
   const all = await store.run("retry", "--all", "order", "--json");
   assert.deepEqual([all.code, all.out], [0, ['["order/3"]']]);
 });
+
+for (const status of ["active", "parked"] as const) {
+  Deno.test(`durable retry --all goes on after unreadable states of ${status} actors`, async () => {
+    await using store = await storeFile();
+    await using writer = new SqliteStore(store.file);
+    await writer.open();
+    const isParked = status === "parked", dueAtMs = isParked ? null : 1;
+    await writer.append(
+      ["c2VhbGVk", '{"sealed":"c2VhbGVk"}', "null"].map((state, n) =>
+        appendOf(`order/0${n}`, { state, status, dueAtMs })
+      ),
+    );
+    const { code, out, err } = await store.run("retry", "--all", "order");
+    const expected = isParked ? [1, "2 of 5 actors"] : [0, "2 of 2 actors"];
+    assert.deepEqual([code, ...out], expected);
+    assert.equal(err.match(/order\/0\d can't be read/g)?.length, 3);
+  });
+}
 
 Deno.test("durable retry lets parked actors continue, and delete deletes those that aren't too busy", async () => {
   await using store = await storeFile();

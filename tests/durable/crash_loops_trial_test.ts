@@ -197,7 +197,12 @@ Deno.test("suspects that queue for their trials are reported, and a retry of all
     /rookery_problems{kind="work_failing",severity="warning"} 1/,
   );
   await loop.retryInStore(
-    await findHeldBack(store, "feed", sim.clock.wallMs()),
+    await findHeldBack(
+      store,
+      "feed",
+      sim.clock.wallMs(),
+      (id) => assert.fail(id),
+    ),
   );
   assert.equal(loop.running.size, keys.length);
 });

@@ -45,6 +45,7 @@ export async function findHeldBack(
   store: DurableStore,
   type: string,
   wallMs: number,
+  unreadable: (id: string, error: unknown) => void,
 ): Promise<readonly string[]> {
   const untilMs = Math.ceil(wallMs + crashPauseMs), found: string[] = [];
   const query = { types: [type], untilMs, limit: pageSize };
@@ -54,8 +55,13 @@ export async function findHeldBack(
     const rows = await Promise.all(page.map(({ id }) => store.load(id)));
     rows.forEach((stored, at) => {
       if (!stored) return;
-      const { bookkeeping } = JSON.parse(stored.state) as Parsed;
-      if (heldBackBy(stored, bookkeeping, wallMs)) found.push(page[at]!.id);
+      const { id } = page[at]!;
+      try {
+        const { bookkeeping } = JSON.parse(stored.state) as Parsed;
+        if (heldBackBy(stored, bookkeeping, wallMs)) found.push(id);
+      } catch (error) {
+        unreadable(id, error);
+      }
     });
     after = page[pageSize - 1];
   } while (after);
