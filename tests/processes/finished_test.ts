@@ -37,7 +37,8 @@ async function lone() {
     sim,
     node,
     named,
-    isWhole: async (name: string) => (await named(name)).context !== undefined,
+    isWhole: async (name: string) =>
+      "file" in Object((await named(name)).context),
     async run(name: string, input: Job = { file: padded() }) {
       const handle = node.spawn(name, job, { input });
       await sim.advanceAsync(500);
@@ -47,22 +48,22 @@ async function lone() {
   };
 }
 
-Deno.test("after ten minutes, large finished actors beyond the budget give only their state and a small output", async () => {
+Deno.test("after ten minutes, large finished actors beyond the budget lose only the large fields of their context", async () => {
   await using world = await lone();
   const { sim, run, named, isWhole } = world;
-  await run("small", {});
-  await run("report", { result: padded() });
+  await run("small", { file: "x" });
+  await run("report", { file: "x".repeat(1e5), result: padded() });
   const handle = await run("a");
   for (const name of "bc") await run(name);
   await sim.advanceAsync(590_000);
   assert(await isWhole("report"));
   await sim.advanceAsync(20_000);
-  for (const [name, expected] of [["a", 7], ["report", undefined]] as const) {
+  for (const [name, expected] of [["a", 7], ["report", {}]] as const) {
     const { status, value, context, output } = await named(name);
     assert.deepEqual([status, value, context, output], [
       "done",
       "clean",
-      undefined,
+      {},
       expected,
     ]);
   }
@@ -70,6 +71,26 @@ Deno.test("after ten minutes, large finished actors beyond the budget give only 
   for (const name of ["small", "b", "c"]) assert(await isWhole(name), name);
   assert.deepEqual((await sim.settle(handle.snapshot())).context, { file: {} });
 });
+
+for (const ageMs of [0, 86_400_000]) {
+  Deno.test(`a large output stays until stop() after ${ageMs} ms, and small fields outlast that`, async () => {
+    await using world = await lone();
+    const { sim, run, named } = world;
+    const small = { head: "h".repeat(40_000), foot: "f".repeat(40_000) };
+    const result = { ...small, table: padded() };
+    const report = await run("report", { file: "a.csv", result });
+    const list = await run("list", { result: [padded()] });
+    await run("a");
+    const latest = await run("latest", { result: [padded()] });
+    await sim.advanceAsync(ageMs);
+    assert.deepEqual((await named("report")).output, result);
+    for (const handle of [report, list, latest]) handle.stop();
+    const { context, output } = await named("report");
+    assert.deepEqual([context, output], [{ file: "a.csv" }, small]);
+    assert.equal((await named("list")).output, undefined);
+    assert.deepEqual((await named("latest")).output, [{}]);
+  });
+}
 
 Deno.test("stop() frees a large finished actor at once, but not a later one with its name", async () => {
   await using world = await lone();
