@@ -403,7 +403,7 @@ incidents({
     },
   },
   "keys: the only host of a type is gone, and calls fail": {
-    says: [/room/, /host|running|time/],
+    says: [/calls room: unanswered/],
     withinS: 120,
     pages: "calls_unanswered",
     async build(s) {
