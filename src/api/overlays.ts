@@ -4,6 +4,7 @@
  * @module
  */
 import type {
+  OverlayArgument,
   OverlaySettings,
   OverlaySettingsInput,
   ResolvedOverlay,
@@ -23,18 +24,30 @@ export interface Overlays {
    * @throws {SettingsError} Names every setting that is unknown or invalid.
    * @throws {OverlayError} If the name exists already or an address is taken. Nothing of the overlay remains.
    */
-  add(name: string, settings: OverlaySettingsInput): Promise<void>;
+  add<Input extends OverlaySettingsInput = OverlayArgument>(
+    name: string,
+    settings: NoInfer<Input>,
+  ): Promise<void>;
   /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
-  add(name: string, settings: OverlaySettings): Promise<void>;
+  add<_Input extends OverlaySettingsInput = OverlayArgument>(
+    name: string,
+    settings: OverlaySettings,
+  ): Promise<void>;
   /**
    * Changes the settings of a running overlay. Keeps its members, and opens new sockets only if necessary.
    *
    * @throws {SettingsError} Names every setting that is unknown, invalid or can't change.
    * @throws {OverlayError} If there is no such overlay or a new address is taken. The old settings stay in effect.
    */
-  reconfigure(name: string, settings: OverlaySettingsInput): Promise<void>;
+  reconfigure<Input extends OverlaySettingsInput = OverlayArgument>(
+    name: string,
+    settings: NoInfer<Input>,
+  ): Promise<void>;
   /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
-  reconfigure(name: string, settings: OverlaySettings): Promise<void>;
+  reconfigure<_Input extends OverlaySettingsInput = OverlayArgument>(
+    name: string,
+    settings: OverlaySettings,
+  ): Promise<void>;
   /** Waits up to two seconds for published events, then leaves and stops an overlay. Returns false if there was none. */
   remove(name: string): Promise<boolean>;
   /**

@@ -82,14 +82,7 @@ function shareTypes(root: string, release: string): void {
       '"stopped" | "unfit";',
       '"stopped" | "unfit" | "crashed";',
     );
-    // With `seeds`, which no released program has, an address needs no port.
-    const seeded = grown.replace(
-      "= OverlaySettings | ShortSettings;",
-      `= OverlaySettings | ShortSettings |
-        Omit<ShortSettings, "ip" | "iface" | "ip_hint"> & Pick<OverlaySettings, "ip" | "iface" | "ip_hint"> &
-        { seeds: import("rookery").OverlaySettings["seeds"] };`,
-    );
-    writeFileSync(path, `// @ts-nocheck\n${seeded}`);
+    writeFileSync(path, `// @ts-nocheck\n${grown}`);
   }
 }
 
