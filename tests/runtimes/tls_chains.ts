@@ -84,6 +84,12 @@ function ofEachShape(): readonly Row[] {
     bad("expired, version 1", issue({ by: root, ageDays: 100, ...v1 })),
     bad("not yet valid", issue({ by: root, ageDays: -2, ...v1 })),
     bad("expired intermediate", behind(outdated, [])),
+    ...damaged(other).map((cert, at) =>
+      bad(
+        `damaged issuer ${at}`,
+        chain(issue({ by: other, ...v1 }), { ...other, cert }),
+      )
+    ),
     bad("wrong key", { ...direct, key: own.key }),
     ...damaged(direct).map((cert, at) =>
       bad(`damaged ${at}`, { cert, key: own.key })
@@ -124,6 +130,7 @@ function damaged({ cert }: Identity): readonly string[] {
   return [
     longer,
     Buffer.from([...raw, 0]),
+    Buffer.from([0x3f, 0x10, ...raw.subarray(1)]),
     Buffer.from([0x30, 0x83, 0, ...raw.subarray(2)]),
   ].map((der) =>
     `-----BEGIN CERTIFICATE-----\n${

@@ -26,7 +26,8 @@ export function readCertificates(
   given: string | readonly Uint8Array[],
 ): readonly X509Certificate[] {
   const all = typeof given === "string" ? certificatesOf(given) : given;
-  return all.flatMap((one) => attempt(() => new X509Certificate(one)) ?? []);
+  return all.flatMap((one) => attempt(() => new X509Certificate(one)) ?? [])
+    .filter((one) => attempt(() => partsOf(one.raw)));
 }
 
 export function hasSigned(by: X509Certificate, one: X509Certificate): boolean {

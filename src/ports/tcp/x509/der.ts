@@ -22,7 +22,11 @@ export interface CertificateParts {
   readonly key: Uint8Array;
 }
 
-/** Takes only a certificate that node:crypto has parsed. */
+/**
+ * Takes only a certificate that node:crypto has parsed.
+ *
+ * @throws {TypeError} If it has tags or lengths that this reader can't follow, which Deno tolerates.
+ */
 export function partsOf(certificate: Uint8Array): CertificateParts {
   const [body, algorithm, signature] = elementsOf(certificate);
   const fields = elementsOf(body!);
@@ -50,14 +54,23 @@ export function contentsOf(sequence: Uint8Array): readonly Uint8Array[] {
   return elementsOf(sequence).map(contentOf);
 }
 
+/** None if the sequence is malformed. */
 function elementsOf(sequence: Uint8Array): readonly Uint8Array[] {
+  if (!isReadable(sequence)) return [];
   const elements: Uint8Array[] = [];
   for (let rest = contentOf(sequence); rest.length > 0;) {
+    if (!isReadable(rest)) return [];
     const { end } = spanOf(rest);
     elements.push(rest.subarray(0, end));
     rest = rest.subarray(end);
   }
   return elements;
+}
+
+/** Whether the first value has a tag of one byte, and a definite length that fits. */
+function isReadable(der: Uint8Array): boolean {
+  return (der[0]! & 0x1f) !== 0x1f && der[1] !== 0x80 &&
+    spanOf(der).end <= der.length;
 }
 
 function contentOf(value: Uint8Array): Uint8Array {
