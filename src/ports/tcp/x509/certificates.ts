@@ -4,19 +4,21 @@
  * @module
  */
 import { constants, verify, X509Certificate } from "node:crypto";
+import { hexOf } from "../../../wire/built_ins.ts";
 import { attempt, certificatesOf } from "../tls.ts";
 import { partsOf } from "./der.ts";
 import { verifyP521, verifyRsa } from "./large_keys.ts";
 
-const hashes: readonly string[] = [
-  "sha256",
-  "sha384",
-  "sha512",
-  "sha224",
-  "sha3-256",
-  "sha3-384",
-  "sha3-512",
-];
+/** Each hash, by the identifier of ECDSA with it. */
+const hashes: Readonly<Record<string, string>> = {
+  "2a8648ce3d040302": "sha256",
+  "2a8648ce3d040303": "sha384",
+  "2a8648ce3d040304": "sha512",
+  "2a8648ce3d040301": "sha224",
+  "60864801650304030a": "sha3-256",
+  "60864801650304030b": "sha3-384",
+  "60864801650304030c": "sha3-512",
+};
 
 /** Of the keys that sign certificates, only those of RSA are a sequence, which begins with this tag. */
 const sequenceTag = 0x30;
@@ -28,6 +30,11 @@ export function readCertificates(
   const all = typeof given === "string" ? certificatesOf(given) : given;
   return all.flatMap((one) => attempt(() => new X509Certificate(one)) ?? [])
     .filter((one) => attempt(() => partsOf(one.raw)));
+}
+
+/** Certificates with the same result have signed the same others. */
+export function signerIdOf(one: X509Certificate): string {
+  return `${hexOf(partsOf(one.raw).key)} ${attempt(() => one.subject)}`;
 }
 
 export function hasSigned(by: X509Certificate, one: X509Certificate): boolean {
@@ -43,7 +50,9 @@ function hasRareSignature(by: X509Certificate, one: X509Certificate): boolean {
   const { body, signature, saltLength } = signed;
   const padding = constants.RSA_PKCS1_PSS_PADDING;
   const how = saltLength === undefined ? key : { key, padding, saltLength };
-  const isVerified = hashes.some((hash) =>
+  // Curves are too slow to try each hash.
+  const isVerified = Object.entries(hashes).some(([id, hash]) =>
+    (key.asymmetricKeyType !== "ec" || id === signed.algorithm) &&
     attempt(() => verify(hash, body, how, signature))
   );
   const isP521 = key.asymmetricKeyDetails?.namedCurve === "secp521r1";

@@ -16,6 +16,8 @@ export interface CertificateParts {
   /** The bytes that the issuer has signed. */
   readonly body: Uint8Array;
   readonly signature: Uint8Array;
+  /** The identifier of the signature's algorithm, in hex. */
+  readonly algorithm: string;
   /** In bytes; undefined unless the signature has RSA-PSS. */
   readonly saltLength: number | undefined;
   /** The public key, without its algorithm. */
@@ -37,6 +39,7 @@ export function partsOf(certificate: Uint8Array): CertificateParts {
     isVersion1,
     body: body!,
     signature: contentOf(signature!).subarray(1),
+    algorithm: hexOf(contentsOf(algorithm!)[0]!),
     saltLength: saltLengthOf(algorithm!),
     key: contentOf(key!).subarray(1),
   };
