@@ -34,6 +34,8 @@ interface Listener extends Reader {
 export class ListenerOrder {
   /** True from the first to the last of consecutive rounds. */
   isCalling = false;
+  /** How many have joined and not left. */
+  listeners = 0;
   readonly #clock: Clock;
   /** An entry for each event in a listener's queue. Those before `#nextDue` are done. */
   readonly #due: Listener[] = [];
@@ -54,10 +56,15 @@ export class ListenerOrder {
   /** Returns the function to call for each event that the reader can take. */
   join({ take, pass }: Reader): () => void {
     const listener = { take, pass, round: 0, calls: 0, pauses: 0 };
+    this.listeners++;
     return () => {
       this.#due.push(listener);
       this.#schedule();
     };
+  }
+
+  leave(): void {
+    this.listeners--;
   }
 
   /** Pauses no more, since the clock may stop. */

@@ -39,7 +39,7 @@ Deno.test("an overflow becomes one gap, and only for its listener", async () => 
   node.publish("job", 1);
   node.publish("tick", 4_100);
   await node.wait(100);
-  assert.deepEqual([ticks, jobs], [["gap", ...range(4_096, 4)], [0]]);
+  assert.deepEqual([ticks, jobs], [["gap", ...range(4_097, 3)], [0]]);
   const [warning, ...others] = node.run.warnings;
   assert.match(warning!, /slow_subscriber/);
   assert.deepEqual(others, []);
@@ -83,4 +83,27 @@ Deno.test("what a listener publishes during a burst has room to wait behind it",
   node.publish("item", 4_100);
   await node.wait(100);
   assert.equal(items[5_000], "gap");
+});
+
+Deno.test("what several listeners relay during a burst reaches a listener and a loop", async () => {
+  const node = await loneNode(), items = listen(node, "item");
+  const loop = node.run.node!.overlays.subscribe("bus", ["item"]);
+  const looped = Array.fromAsync(loop);
+  range(3).forEach(() => node.bus.on("order", () => node.publish("item", 1)));
+  node.publish("order", 4_000);
+  for (const _turn of range(3)) {
+    await microtasks(15_000);
+    await node.wait(10);
+  }
+  loop.close();
+  assert.deepEqual([items.length, (await looped).length], [12_000, 12_000]);
+});
+
+Deno.test("large events that a listener publishes during a burst have more room too", async () => {
+  const node = await loneNode(), files = listen(node, "file");
+  const file = { type: "file", n: 0, text: "x".repeat(1_000_000) };
+  node.bus.on("order", () => void node.bus.publish(file));
+  node.publish("order", 55);
+  await microtasks(200);
+  assert.deepEqual(files, Array(55).fill(0));
 });
