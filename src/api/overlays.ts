@@ -4,10 +4,11 @@
  * @module
  */
 import type {
-  OverlayArgument,
   OverlaySettings,
   OverlaySettingsInput,
   ResolvedOverlay,
+  SeededForm,
+  ShortForm,
 } from "../protocol/overlay/settings.ts";
 import type { HeardAtMs } from "./legacy/methods.ts";
 import type { Endpoint } from "../ports/world.ts";
@@ -24,12 +25,12 @@ export interface Overlays {
    * @throws {SettingsError} Names every setting that is unknown or invalid.
    * @throws {OverlayError} If the name exists already or an address is taken. Nothing of the overlay remains.
    */
-  add<Input extends OverlaySettingsInput = OverlayArgument>(
+  add<Form extends ShortForm = SeededForm>(
     name: string,
-    settings: NoInfer<Input>,
+    settings: OverlaySettingsInput | Form["settings"],
   ): Promise<void>;
   /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
-  add<_Input extends OverlaySettingsInput = OverlayArgument>(
+  add<_Form extends ShortForm = SeededForm>(
     name: string,
     settings: OverlaySettings,
   ): Promise<void>;
@@ -39,12 +40,12 @@ export interface Overlays {
    * @throws {SettingsError} Names every setting that is unknown, invalid or can't change.
    * @throws {OverlayError} If there is no such overlay or a new address is taken. The old settings stay in effect.
    */
-  reconfigure<Input extends OverlaySettingsInput = OverlayArgument>(
+  reconfigure<Form extends ShortForm = SeededForm>(
     name: string,
-    settings: NoInfer<Input>,
+    settings: OverlaySettingsInput | Form["settings"],
   ): Promise<void>;
   /** The same, with a port. It comes last, so that `Parameters` gives these settings. */
-  reconfigure<_Input extends OverlaySettingsInput = OverlayArgument>(
+  reconfigure<_Form extends ShortForm = SeededForm>(
     name: string,
     settings: OverlaySettings,
   ): Promise<void>;

@@ -18,6 +18,11 @@ export const adders = (overlays: Overlays): Overlays["add"][] => [
       ...settings,
       secret: "s",
     }),
+  (name, { secret: _, ...rest }) => overlays.add(name, rest),
+  (name, settings) => {
+    if (!settings.port) settings = { symmetric_key: "key" };
+    return overlays.add(name, settings);
+  },
   (name: string, settings: OverlaySettingsInput) =>
     overlays.add(name, settings),
   (...args: Parameters<Overlays["add"]>) => overlays.add(...args),
