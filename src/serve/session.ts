@@ -260,10 +260,14 @@ export class Session {
 
   #checkRoom(): void {
     const { isClosed, admitted } = this.#sessions;
-    if (
-      isClosed || this.state === "closed" ||
-      admitted.total >= this.service.limits.streams
-    ) {
+    const { streams } = this.service.limits, isFull = admitted.total >= streams;
+    if (isFull) {
+      this.service.warn(
+        "streams",
+        `This server has ${streams} streams, so further clients get no updates. Raise limits.streams, or add a server`,
+      );
+    }
+    if (isClosed || this.state === "closed" || isFull) {
       throw new Refusal("unavailable", "This server takes no more streams");
     }
   }

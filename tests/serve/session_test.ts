@@ -279,3 +279,15 @@ Deno.test("the server warns once of a user at streamsPerCaller, and of a reserve
     /room returns a field named matches.*limits.streamsPerCaller/,
   );
 });
+
+Deno.test("the server warns once that it refuses streams", async () => {
+  for (const [streams, expected] of [[2, 1], [4, 0]] as const) {
+    await using world = await room({ identify, limits: { streams } });
+    const warnings = warningsOf(world);
+    for (const _ of numbers(4)) {
+      await world.sim.settle(post(world, "ann", "stream", stream));
+    }
+    assert.equal(warnings.length, expected);
+    if (expected) assert.match(warnings.join(), /2 streams.*limits.streams/);
+  }
+});
