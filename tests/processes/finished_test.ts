@@ -92,6 +92,23 @@ for (const ageMs of [0, 86_400_000]) {
   });
 }
 
+Deno.test("stop() frees a long table without measuring each row", async () => {
+  await using world = await lone();
+  let reads = 0;
+  const row = new Proxy({}, {
+    ownKeys() {
+      reads++;
+      return [];
+    },
+  });
+  const rows = Array.from({ length: 5_000 }, (_, n) => [n, row]);
+  const table = await world.run("table", { result: Object.fromEntries(rows) });
+  for (const name of "ab") await world.run(name);
+  table.stop();
+  assert(reads < 100, `${reads} reads`);
+  assert.equal((await world.named("table")).output, undefined);
+});
+
 Deno.test("stop() frees a large finished actor at once, but not a later one with its name", async () => {
   await using world = await lone();
   const { sim, node, run, isWhole } = world;
