@@ -161,3 +161,13 @@ Deno.test("another node gets the last event of a finished actor, and its output 
   assert.deepEqual(seen, ["scanned"]);
   assert.equal(await settle(toPromise(refs[0]!)), 7);
 });
+
+Deno.test("a table of many small rows is freed like one large field", async () => {
+  await using world = await lone();
+  const rows = Array.from({ length: 1_000 }, (_, n) => [n, "x".repeat(1_000)]);
+  await world.run("table", Object.fromEntries(rows));
+  for (const name of "ab") await world.run(name);
+  await world.sim.advanceAsync(610_000);
+  const { context, output } = await world.named("table");
+  assert.deepEqual([typeof context, output], ["undefined", 7]);
+});
