@@ -93,6 +93,7 @@ export type Cause = Readonly<
   | { code: "host_full"; keysMax: number; canEvict: boolean }
   | { code: "store_failed" | "undelivered"; reason: string }
   | { code: "rewound" | "unusable" | "unsaved" | "overdue" }
+  | { code: "unsavable"; count: number; names: string; reason: string }
   | { code: "lease_lost"; leaseMs: number }
   | { code: "store_blocked" | "outbox_full"; actor: string }
   | { code: "awaited" | "kept" | "throttled"; type: string }

@@ -134,6 +134,8 @@ export function textOf(cause: Cause): string {
       "their stored states can't be used. Other warnings say why")
     .with({ code: "unsaved" }, () =>
       "changes are overdue to be saved, and a crash would lose them. An earlier warning may have the cause")
+    .with({ code: "unsavable" }, (it) =>
+      `${it.count} can't be saved (${it.names}), so even a graceful restart loses changes. ${it.reason}`)
     .with({ code: "overdue" }, () =>
       "they are overdue, and no node hosts their type. Host it, or delete them")
     .with({ code: "lease_lost" }, lostLease)

@@ -139,6 +139,8 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   unusable: "their stored states can't be used. Other warnings say why",
   unsaved:
     "changes are overdue to be saved, and a crash would lose them. An earlier warning may have the cause",
+  unsavable:
+    "3 can't be saved (a@host, b@host), so even a graceful restart loses changes. REASON",
   overdue:
     "they are overdue, and no node hosts their type. Host it, or delete them",
   lease_lost:

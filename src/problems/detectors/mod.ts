@@ -13,7 +13,7 @@ import type {
   ProblemNotification,
 } from "../../api/node_problems.ts";
 import { ProblemChanges } from "../changes.ts";
-import { type Finding, keyOf } from "../finding.ts";
+import { type Cause, type Finding, keyOf } from "../finding.ts";
 import { type Kind, lastingMs } from "../kinds.ts";
 import {
   type CurrentProblem,
@@ -27,7 +27,7 @@ import type { Clock } from "../../ports/world.ts";
 import type { Isolation } from "../../protocol/overlay/seed_addresses.ts";
 import { seedsOf } from "../../protocol/overlay/settings.ts";
 import { type Cluster, IsolationDetector } from "./isolation.ts";
-import type { DurableState, Parked, Sources } from "./sources.ts";
+import type { DurableState, Parked, Sources, Unsavable } from "./sources.ts";
 import { type Certificates, expiryOf } from "./expiry.ts";
 import { Operations } from "./operations.ts";
 import { Restarts } from "./restarts.ts";
@@ -42,6 +42,9 @@ const idleLookMs = 30_000;
 
 /** Time by which a save may be late, in ms. */
 const unsavedMsMax = 60_000;
+
+/** Most actors that one problem names. */
+const namesMax = 10;
 
 /** Time for which events may wait for a host, as in a deployment, in ms. */
 const awaitedMsMax = 60_000;
@@ -321,11 +324,11 @@ export class Detectors {
 
   #lookAtSaved(): void {
     const { saving, parked } = this.#sources.keyed;
-    const overdue = [...saving.keys()].filter((type) => {
-      const { unsavedMs, everyMs } = saving.get(type)!();
-      return unsavedMs > everyMs + unsavedMsMax;
+    const unsaved = [...saving].flatMap(([type, read]) => {
+      const { unsavedMs, everyMs, unsavable } = read();
+      if (unsavedMs <= everyMs + unsavedMsMax) return [];
+      return ofTypes([type], { cause: whyUnsaved(unsavable()) });
     });
-    const unsaved = ofTypes(overdue, { cause: { code: "unsaved" } });
     this.#set("changes_unsaved", unsaved);
     const resting = [...parked].flatMap(([type, count]) => {
       const found = count();
@@ -349,6 +352,15 @@ export class Detectors {
 /** Whether the program expects a network without multicast. */
 function hasSeeds(overlays: Node["overlays"]): boolean {
   return overlays.names().some((name) => seedsOf(overlays.settings(name)));
+}
+
+/** The warning about such states names only one actor, and expires before the problem is critical. */
+function whyUnsaved(all: readonly Unsavable[]): Cause {
+  const [first] = all, count = all.length;
+  if (!first) return { code: "unsaved" };
+  const named = all.slice(0, namesMax).map(({ actor }) => actor);
+  const names = named.join(", ") + (count > namesMax ? ", …" : "");
+  return { code: "unsavable", count, names, reason: first.reason };
 }
 
 function parkedActors(

@@ -11,7 +11,7 @@ export interface Sources {
     refresh(): Promise<void>;
   };
   readonly keyed: {
-    readonly saving: ByType<{ everyMs: number; unsavedMs: number }>;
+    readonly saving: ByType<SavingState>;
     readonly parked: ByType<Parked>;
   };
 }
@@ -30,6 +30,19 @@ export interface DurableState {
   unhosted(): readonly string[];
   /** The types for which events are stuck in outboxes. */
   awaited(): readonly string[];
+}
+
+export interface SavingState {
+  readonly everyMs: number;
+  /** The age of the oldest change that the store lacks. */
+  readonly unsavedMs: number;
+  unsavable(): readonly Unsavable[];
+}
+
+/** A saved actor whose state isn't serializable, or is too large. */
+export interface Unsavable {
+  readonly actor: string;
+  readonly reason: string;
 }
 
 export interface Parked {

@@ -3,6 +3,7 @@
  *
  * 1. The log names subject and cause in time, although nobody reads the table.
  * 2. The table names them too, without secret or payload. Six minutes later, a problem is critical exactly if it should page.
+ *    Whoever is paged still finds them there.
  * 3. At most 11 minutes after the repair, the problem is gone.
  *
  * A healthy scene never has a critical problem. `ROOKERY_SEED=1` plays all scenes.
@@ -107,8 +108,11 @@ async function rehearse(
     assert.doesNotMatch(rows.join(), /HUSH|\.ts:\d/);
     if (!pages) assert.deepEqual(critical, [], told(`${critical} pages`));
   }
-  const { critical } = await s.look();
-  if (pages) assert(critical.includes(pages), told(`Critical: ${critical}`));
+  if (pages) {
+    const { critical, rows } = await s.look();
+    assert(critical.includes(pages), told(`Critical: ${critical}`));
+    assert(rows.some(matches), told("The table lacks it when it pages"));
+  }
   s.isBroken = false;
   await fault?.repair?.();
   for (const seconds of [60, 260, 100, 240]) {

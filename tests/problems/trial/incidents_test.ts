@@ -288,7 +288,7 @@ incidents({
     },
   },
   "keys: a state can't be saved": {
-    says: [/draft/, /save/],
+    says: [/draft\/1/, /draft\/2/, /context\.undo/],
     withinS: 90,
     pages: "changes_unsaved",
     async build(s) {
@@ -297,7 +297,9 @@ incidents({
       a.host("draft", createMachine({ on: { edit: { actions: edit } } }), {
         store: { everyMs: 1_000 },
       });
-      s.often(() => a.actor("draft", "1").ask({ type: "edit" }));
+      for (const key of "12") {
+        s.often(() => a.actor("draft", key).ask({ type: "edit" }));
+      }
     },
   },
   "durable: the database is down": {
