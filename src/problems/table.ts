@@ -240,11 +240,14 @@ export function publicProblem(problem: CurrentProblem): NodeProblem {
 export function groupsOf(
   all: readonly CurrentProblem[],
 ): readonly (readonly CurrentProblem[])[] {
-  const groups = Map.groupBy(
-    all,
-    ({ severity, kind, bucket }) => `${severity} ${kind} ${bucket}`,
-  );
-  return [...groups.values()];
+  return [...Map.groupBy(all, groupKeyOf).values()];
+}
+
+/** The errors of single actors vary with their input. Those of whole types or operations are separate bugs. */
+function groupKeyOf(problem: CurrentProblem): string {
+  const { severity, kind, bucket, about, cause } = problem;
+  const reason = "type" in about && "reason" in cause ? cause.reason : "";
+  return `${severity} ${kind} ${bucket} ${reason}`;
 }
 
 function shortened<Fields extends About | Cause>(fields: Fields): Fields {

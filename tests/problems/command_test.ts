@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { assign, createMachine } from "xstate";
+import { assign, createMachine, fromPromise } from "xstate";
 import "../../src/http/rest.ts";
 import type { HttpClient } from "../../src/ports/http/client.ts";
 import { users } from "../http/rest_world.ts";
@@ -117,6 +117,7 @@ Deno.test("problems folds three bugs into a screen, and its JSON has every row",
     assert.match(text, /^warning: actors.ship.0: .*'street'/m);
     assert.match(text, /and 29 more: actors.pay.1, .*--json.*\n +30 times/);
     assert.match(text, /also actors.bill.2: .*customer 2.*\n +and 27 more/);
+    assert.match(text, /and 27 more, 27 with other causes: actors.bill.3/);
   }
   const { out } = await ran(["problems", "--json", ...reader], send);
   const rows = JSON.parse(out.join(""));
@@ -125,4 +126,35 @@ Deno.test("problems folds three bugs into a screen, and its JSON has every row",
     Object.keys(rows[0]).join(),
     "kind,severity,subject,text,since_ms,count",
   );
+});
+
+Deno.test("problems doesn't fold operations that fail for different reasons", async () => {
+  const s = new Scene();
+  const http = { ...users, port: 8080, local_token: false };
+  const node = await s.start(A, { ...durable(), http });
+  const services = { a: "bank", b: "mail", c: "maps", d: "fax", e: "bank" };
+  for (const [type, service] of Object.entries(services)) {
+    const src = fromPromise(() => Promise.reject(new Error(`No ${service}`)));
+    node.host(
+      type,
+      createMachine({
+        initial: "resting",
+        on: { wake: ".calling" },
+        states: {
+          resting: { after: { 20_000: "calling" } },
+          calling: { invoke: { src, onError: "resting" } },
+        },
+      }),
+    );
+    await s.sim.settle(node.actor(type, "1").ask({ type: "wake" }));
+  }
+  await s.sim.advanceAsync(450_000);
+  const send: HttpClient = (request) =>
+    s.sim.settle(
+      node.http!.fetch(request, { address: "127.0.0.1", port: 50_000 }),
+    );
+  const text = (await ran(["problems", ...reader], send)).out.join("\n");
+  const headings = [...text.matchAll(/^warning: .*No (\w+)/gm)];
+  const shown = headings.map(([, service]) => service).sort();
+  assert.deepEqual(shown, ["bank", "fax", "mail", "maps"], text);
 });
