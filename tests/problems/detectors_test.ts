@@ -12,6 +12,7 @@ import {
   ignore,
   joining,
   multicast,
+  office,
   order,
   pay,
   Scene,
@@ -171,4 +172,14 @@ Deno.test("only the latest 64 names with unanswered calls are remembered", () =>
     nowMs = 10_000;
     assert.equal(calls.note("desk", "timeout") !== undefined, others === 63);
   }
+});
+
+Deno.test("a member is alone until a seed of its rack answers", async () => {
+  const s = new Scene();
+  await s.start(A, office(A, [A, B]));
+  await s.pass(150);
+  assert.deepEqual((await s.look()).kinds, ["alone"]);
+  await s.start(B, office(B, [A, B]));
+  await s.pass(60);
+  assert.deepEqual((await s.look()).kinds, []);
 });

@@ -1,6 +1,8 @@
 import assert from "node:assert/strict";
+import { withFailure } from "../../src/api/failures.ts";
 import { ProblemChanges } from "../../src/problems/changes.ts";
 import type { About, Finding } from "../../src/problems/finding.ts";
+import { noteProblems } from "../../src/problems/from_events.ts";
 import { kinds } from "../../src/problems/kinds.ts";
 import { Problems, rowsMax } from "../../src/problems/table.ts";
 
@@ -189,4 +191,15 @@ Deno.test("the end of a part ends its details, but no part with a similar subjec
   assert.deepEqual(problems.list().map(({ count }) => count), [2, 1, 1]);
   problems.end(lost.kind, { part: "overlay", name: "a" });
   assert.deepEqual(problems.list().map(({ about }) => about), others);
+});
+
+Deno.test("a store's warning counts as failing work only if the store has failed for an actor", () => {
+  const { problems } = new Table(), note = noteProblems(problems);
+  const listed = (): string[] => problems.list().map(({ kind }) => kind);
+  const warning = { type: "store_warning", message: "no", atMs: 0 } as const;
+  note(warning);
+  assert.deepEqual(listed(), ["advice"]);
+  const error = new Error("no");
+  note(withFailure(warning, { error, type: "order", fate: "store" }));
+  assert.deepEqual(listed(), ["advice", "work_failing"]);
 });
