@@ -2,6 +2,8 @@
  * Makes room for a key at `keysMax`: the idle key whose last call is oldest stops, as it would after `idleMs`. It no longer
  * counts while its last save is under way. A new key waits while keys wait for the store, and fails only if all are in use.
  *
+ * A sender can't stop until its recipient has started. So if senders fill the host, recipients may start up to twice the limit.
+ *
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
@@ -28,6 +30,8 @@ export class Evictions {
   readonly #byUse = new Set<Copy>();
   readonly #leaving = new Set<Copy>();
   #failure: { readonly room: Room; readonly untilMs: number } | undefined;
+  /** Whether the latest search has met a key with unconfirmed events. */
+  #hasSenders = false;
 
   constructor(parts: EvictionsParts) {
     this.#parts = parts;
@@ -43,7 +47,7 @@ export class Evictions {
     this.#leaving.delete(copy);
   }
 
-  makeRoom(): Room {
+  makeRoom(isFromOutbox: boolean): Room {
     const { copies } = this.#parts, leaving = this.#leaving;
     // After a change of hosts, one may run again because its move has failed.
     for (const copy of leaving) if (!copy.save?.leaving) leaving.delete(copy);
@@ -52,6 +56,9 @@ export class Evictions {
     if (!isFull()) return "free";
     if (leaving.size >= LEAVING_MAX) return "soon";
     const room = this.#evict();
+    if (room === "none" && isFromOutbox && this.#hasSenders) {
+      return copies.size < 2 * copies.type.keysMax ? "free" : "none";
+    }
     // After a handover the host may be above its limit. This brings it back.
     if (room === "free" && isFull()) this.#evict();
     return room;
@@ -63,10 +70,12 @@ export class Evictions {
       return this.#failure.room;
     }
     let room: Room = "none";
+    this.#hasSenders = false;
     for (const copy of this.#byUse.values().take(this.#byUse.size)) {
       // A key that can't stop is in use, so the next search needn't look at it first.
       this.used(copy);
       if (copies.isSingleton(copy.id)) continue;
+      this.#hasSenders ||= copy.outbox?.isEmpty === false;
       if (copy.isPacked || !copy.save?.mayStep || waits.has(copy.id)) {
         room = "soon";
       } else if (copy.isIdle) {

@@ -344,3 +344,25 @@ Deno.test("a stop reports each unconfirmed event once, and only if its key has n
   for (const { done } of [...kept.sent, ...lost.sent]) done("closed");
   assert.deepEqual([kept.dropped, lost.dropped], [[], ["0", "1", "2"]]);
 });
+
+Deno.test("a host that is full of senders takes recipients up to twice keysMax, but no callers", async () => {
+  await using all = new SavingNodes();
+  const node = await all.withStore();
+  let steps = 0;
+  const actions = enqueueActions(({ enqueue }: any) => {
+    enqueue.sendTo(refTo("absent", "1"), { type: "pass" });
+    if (++steps < 20) {
+      enqueue.sendTo(refTo("room", `${steps}`), { type: "pass" });
+    }
+  }) as any;
+  node.host("room", createMachine({ on: { pass: { actions } } }), {
+    ...saved,
+    keysMax: 3,
+  });
+  await all.ask(node, "0", { type: "pass" });
+  await all.pass(10_000);
+  assert.equal(steps, 6);
+  await assert.rejects(all.ask(node, "other", { type: "pass" }), {
+    code: "busy",
+  });
+});

@@ -148,3 +148,72 @@ scenario("events between keys arrive once and in order", async (seed) => {
   }
   assert.deepEqual([all.losses, all.seen("message_dropped")], [[], []]);
 }, { count: 32 });
+
+scenario(
+  "overdue senders that fill their hosts reach their recipients",
+  async (seed) => {
+    await using all = new SavingNodes(seed);
+    const { pick } = new Dice(`crowd ${seed}`);
+    const keysMax = pick([2, 5]), keys = keysUpTo(5 * keysMax);
+    const types = pick([["room"], ["room", "hall"]]), sums = pick([1, 10]);
+    const sent: string[] = [], noted: string[] = [];
+    const machine = createMachine({
+      context: { to: "", key: "", name: "" },
+      initial: "open",
+      on: { note: { actions: ({ event }) => noted.push(event.name) } },
+      states: {
+        open: {
+          on: {
+            plan: {
+              target: "waiting",
+              actions: assign(({ event }) => event.plan),
+            },
+          },
+        },
+        waiting: { after: { 60_000: "sent" } },
+        sent: {
+          entry: enqueueActions((
+            { context: { to, key, name }, enqueue }: any,
+          ) => enqueue.sendTo(refTo(to, key), { type: "note", name })),
+        },
+      },
+    });
+    const host = (node: any): void => {
+      for (const type of types) {
+        node.host(type, machine, {
+          store: { everyMs: 50 },
+          keysMax,
+        });
+      }
+    };
+    const first = await all.withStore();
+    host(first);
+    for (const [at, type] of types.entries()) {
+      for (const key of keys) {
+        const name = `${type}/${key}`;
+        const plan = {
+          to: types.at(at - 1),
+          key: `sum${sent.push(name) % sums}`,
+          name,
+        };
+        await all.settle(first.actor(type, key).ask({ type: "plan", plan }));
+      }
+    }
+    await all.settle(first.stop());
+    await all.pass(60_000);
+    const nodes = [];
+    for (let left = pick([1, 2]); left > 0; left--) {
+      nodes.push(
+        await all.withStore(),
+      );
+    }
+    nodes.forEach(host);
+    for (
+      let left = 60;
+      left > 0 && noted.length < sent.length;
+      left--
+    ) await all.pass(10_000);
+    assert.deepEqual(noted.sort(), sent.sort());
+  },
+  { count: 6 },
+);
