@@ -3,6 +3,7 @@
  * counts while its last save is under way. A new key waits while keys wait for the store, and fails only if all are in use.
  *
  * A sender can't stop until its recipient has started. So if senders fill the host, recipients may start up to twice the limit.
+ * They wait while a key has work: its end can make room, and programs rely on the limit to bound their work.
  *
  * @module
  */
@@ -32,6 +33,8 @@ export class Evictions {
   #failure: { readonly room: Room; readonly untilMs: number } | undefined;
   /** Whether the latest search has met a key with unconfirmed events. */
   #hasSenders = false;
+  /** Whether it has met a key with work. */
+  #hasWork = false;
 
   constructor(parts: EvictionsParts) {
     this.#parts = parts;
@@ -56,7 +59,7 @@ export class Evictions {
     if (!isFull()) return "free";
     if (leaving.size >= LEAVING_MAX) return "soon";
     const room = this.#evict();
-    if (room === "none" && isFromOutbox && this.#hasSenders) {
+    if (room === "none" && isFromOutbox && this.#hasSenders && !this.#hasWork) {
       return copies.size < 2 * copies.type.keysMax ? "free" : "none";
     }
     // After a handover the host may be above its limit. This brings it back.
@@ -71,11 +74,13 @@ export class Evictions {
     }
     let room: Room = "none";
     this.#hasSenders = false;
+    this.#hasWork = false;
     for (const copy of this.#byUse.values().take(this.#byUse.size)) {
       // A key that can't stop is in use, so the next search needn't look at it first.
       this.used(copy);
       if (copies.isSingleton(copy.id)) continue;
       this.#hasSenders ||= copy.outbox?.isEmpty === false;
+      this.#hasWork ||= copy.isWorking;
       if (copy.isPacked || !copy.save?.mayStep || waits.has(copy.id)) {
         room = "soon";
       } else if (copy.isIdle) {

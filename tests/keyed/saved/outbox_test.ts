@@ -7,7 +7,7 @@
 import assert from "node:assert/strict";
 import { refTo } from "rookery/durable";
 import { simulation } from "rookery/sim";
-import { assign, createMachine, enqueueActions } from "xstate";
+import { assign, createMachine, enqueueActions, fromPromise } from "xstate";
 import { deletionOf } from "../../../src/durable/format/deletion.ts";
 import { moveOut } from "../../../src/durable/format/receipts.ts";
 import {
@@ -365,4 +365,34 @@ Deno.test("a host that is full of senders takes recipients up to twice keysMax, 
   await assert.rejects(all.ask(node, "other", { type: "pass" }), {
     code: "busy",
   });
+});
+
+Deno.test("recipients wait at keysMax while work runs that will make room", async () => {
+  await using all = new SavingNodes();
+  const node = await all.withStore();
+  const work = Promise.withResolvers<void>();
+  let started = 0;
+  const src = fromPromise(() => {
+    started++;
+    return work.promise;
+  });
+  const actions = enqueueActions(({ enqueue }: any) => {
+    for (const key of "abcdef") {
+      enqueue.sendTo(refTo("room", key), { type: "run" });
+    }
+  }) as any;
+  const machine = createMachine({
+    initial: "resting",
+    states: {
+      resting: { on: { spread: { actions }, run: "working" } },
+      working: { invoke: { src, onDone: "resting" } },
+    },
+  });
+  node.host("room", machine, { ...saved, keysMax: 3 });
+  await all.ask(node, "hub", { type: "spread" });
+  await all.pass(10_000);
+  assert.equal(started, 2);
+  work.resolve();
+  await all.pass(30_000);
+  assert.equal(started, 6);
 });
