@@ -137,7 +137,8 @@ scenario("events between keys arrive once and in order", async (seed) => {
       );
     }
   }
-  // A row whose events have all arrived may wait for the next scan.
+  // A row whose events have all arrived may wait for the next scan, which skips a key that a read has loaded.
+  await all.sim.advanceAsync(options.idleMs);
   await all.pass(30_000);
   await stop(hosts.length);
   for (const key of KEYS) {
@@ -147,7 +148,7 @@ scenario("events between keys arrive once and in order", async (seed) => {
     );
   }
   assert.deepEqual([all.losses, all.seen("message_dropped")], [[], []]);
-}, { count: 32 });
+}, { count: 32, known: [2357797425] });
 
 scenario(
   "overdue senders that fill their hosts reach their recipients",
