@@ -24,7 +24,7 @@ const releases = [
     version: "0.5",
     release: "6d8e0c79",
     hasStreams: false,
-    known: [57, 149779976, 1025330607],
+    known: [57, 149779976, 1025330607, 887423985],
   },
   { version: "0.6", release: "0723c01b", hasStreams: true, known: [] },
   { version: "0.7", release: "ae44b8c5", hasStreams: true, known: [] },
