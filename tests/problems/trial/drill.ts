@@ -3,7 +3,7 @@
  *
  * 1. The log names subject and cause in time, although nobody reads the table.
  * 2. The table names them too, without secret or payload. Six minutes later, a problem is critical exactly if it should page.
- *    Whoever is paged still finds them there.
+ *    A problem that pages must still have its subject and cause in the table.
  * 3. At most 11 minutes after the repair, the problem is gone.
  *
  * A healthy scene never has a critical problem. `ROOKERY_SEED=1` plays all scenes.
