@@ -107,3 +107,12 @@ Deno.test("large events that a listener publishes during a burst have more room 
   await microtasks(200);
   assert.deepEqual(files, Array(55).fill(0));
 });
+
+Deno.test("a listener that has unsubscribed adds no room to the queues of others", async () => {
+  const node = await loneNode(), items = listen(node, "item");
+  node.bus.on("order", () => node.publish("item", 13_000));
+  node.bus.on("order", () => {}).unsubscribe();
+  node.publish("order", 1);
+  await node.wait(100);
+  assert.equal(items[0], "gap");
+});

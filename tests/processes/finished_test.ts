@@ -171,3 +171,12 @@ Deno.test("a table of many small rows is freed like one large field", async () =
   const { context, output } = await world.named("table");
   assert.deepEqual([typeof context, output], ["undefined", 7]);
 });
+
+Deno.test("a small output that isn't a plain object outlasts stop()", async () => {
+  await using world = await lone();
+  const handle = await world.run("list", { file: padded(), result: [1, 2] });
+  for (const name of "ab") await world.run(name);
+  handle.stop();
+  assert(!await world.isWhole("list"));
+  assert.deepEqual((await world.named("list")).output, [1, 2]);
+});

@@ -4,6 +4,7 @@ import assert from "node:assert/strict";
 import { X509Certificate } from "node:crypto";
 import type { ConnectionOptions, PeerCertificate } from "node:tls";
 import { requireSigned } from "../../../src/ports/tcp/deno_tls.ts";
+import { contentsOf } from "../../../src/ports/tcp/x509/der.ts";
 import { authority, type Identity, issue } from "../../support/certificates.ts";
 import { needs } from "../../support/needs.ts";
 
@@ -66,4 +67,11 @@ Deno.test({
     prototype.verify = verify;
   }
   assert.equal(checks, sent.filter((it) => it !== root).length);
+});
+
+Deno.test("a sequence has no contents if it or an element is truncated", () => {
+  const read = (...bytes: number[]) => contentsOf(Uint8Array.from(bytes));
+  assert.deepEqual(read(0x30, 3, 2, 1, 7), [Uint8Array.of(7)]);
+  assert.deepEqual(read(0x30, 4, 2, 1, 7), []);
+  assert.deepEqual(read(0x30, 3, 2, 2, 7), []);
 });
