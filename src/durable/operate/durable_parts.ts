@@ -19,7 +19,7 @@ const durableParts = {
   failures: "failed work",
 } as const;
 
-/** Is appended to the stamp of a save by a write that leaves its state alone, such as one that changes when it is due. */
+/** Is appended to the stamp of a save by a write that a copy may overwrite, such as one that changes when it is due. */
 export const TIDIED = "+";
 
 /** Whether a host that saves has left this stamp in a row, and not a durable one. Commands leave no stamp of their own. */

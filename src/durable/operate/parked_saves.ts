@@ -1,0 +1,97 @@
+/**
+ * Finds and retries saved actors whose timers or work have used up their attempts. They still take events, so their rows
+ * have the status `active`, and only their states say that they are parked.
+ *
+ * @module
+ */
+import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
+import { type FailuresByKey, TRYING } from "../../statecharts/failures.ts";
+import { stateText } from "../../statecharts/machine_nodes.ts";
+import { isParked, retried } from "../format/codes.ts";
+import { isSavedStamp, TIDIED } from "./durable_parts.ts";
+
+/** Actors that a search reads at once. */
+const pageSize = 100;
+
+interface Parsed {
+  readonly machine?: {
+    readonly snapshot: { readonly value: string };
+    readonly failures?: FailuresByKey;
+  };
+}
+
+/** Only the host that holds a row may change it. */
+export class HeldByHost extends Error {
+  constructor(id: string) {
+    super(`${id} is parked in a host's memory. Send it an event`);
+  }
+}
+
+export function isSave(stored: StoredActor | undefined): boolean {
+  return isSavedStamp(stored?.head?.stamp ?? "");
+}
+
+/**
+ * Reads all active actors of a saved type. A type counts as durable if its first page has no save.
+ *
+ * @param skipped Gets those that are unreadable, or parked and {@link HeldByHost}.
+ */
+export async function findParkedSaves(
+  store: DurableStore,
+  type: string,
+  skipped: (id: string, error: unknown) => void,
+): Promise<readonly string[]> {
+  const query = { type, status: "active", limit: pageSize } as const;
+  const found: string[] = [];
+  let after: string | undefined;
+  do {
+    const page = await store.list({ ...query, ...after && { after } });
+    const rows = await Promise.all(page.map(({ id }) => store.load(id)));
+    if (after === undefined && !rows.some(isSave)) break;
+    for (const [at, { id }] of page.entries()) {
+      const row = rows[at];
+      try {
+        if (row && isSave(row) && savedRetryOf(id, row, 0)) found.push(id);
+      } catch (error) {
+        skipped(id, error);
+      }
+    }
+    after = page[pageSize - 1]?.id;
+  } while (after);
+  return found;
+}
+
+/**
+ * Returns what gives a save new attempts at once; undefined unless it is parked.
+ *
+ * @throws {HeldByHost}
+ */
+export function savedRetryOf(
+  id: string,
+  { seq, state, writer, head }: StoredActor,
+  wallMs: number,
+): Append | undefined {
+  const record: Parsed = JSON.parse(state), { machine } = record;
+  const before = Object.entries(machine?.failures ?? {});
+  if (!machine || !before.some(([, own]) => isParked(own))) return undefined;
+  const { holder, stamp: basis } = head!;
+  if (holder !== null) throw new HeldByHost(id);
+  const failures = Object.fromEntries(
+    before.map(([key, own]) => [
+      key,
+      retried(own, own.retryAtMs === TRYING ? TRYING : wallMs),
+    ]),
+  );
+  return {
+    id,
+    seq,
+    writer,
+    state: JSON.stringify({ ...record, machine: { ...machine, failures } }),
+    status: "active",
+    value: stateText(machine.snapshot.value),
+    dueAtMs: wallMs,
+    steps: [],
+    // A copy that is just starting or moving may still write the row. That loses the retry, and none of its events.
+    commit: { lease: "", stamp: basis + TIDIED, basis, claims: false },
+  };
+}
