@@ -276,7 +276,7 @@ Deno.test({
   node.forget();
 
   await lan.host(0).interfaceDown();
-  const refused = await node.waitFor("socket_refused");
+  const refused = await node.waitUntilOffline();
   assert.equal(refused.reason, "no_route");
 
   node.forget();
@@ -303,7 +303,7 @@ Deno.test({
   ]);
   await node.waitFor("node_started");
   await lan.host(0).deleteInterface();
-  await node.waitFor("socket_refused", {}, isolatedMsMax + patienceMs);
+  await node.waitUntilOffline(isolatedMsMax + patienceMs);
 
   node.forget();
   await lan.host(0).createInterface();

@@ -80,7 +80,7 @@ Deno.test({
   const node = NodeProcess.start(lan.host(0), ["--no-http"]);
   await node.waitFor("node_started");
   await lan.host(0).deleteInterface();
-  await node.waitFor("socket_refused");
+  await node.waitUntilOffline();
   node.forget();
   await lan.host(0).createInterface();
   await node.waitFor("socket_bound");

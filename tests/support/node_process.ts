@@ -116,6 +116,13 @@ export class NodeProcess implements AsyncDisposable {
     return parsed(line);
   }
 
+  /** Waits for two refusals. A probe that was under way when the network went can still end the first one. */
+  async waitUntilOffline(timeoutMs = patienceMs): Promise<LoggedEvent> {
+    const first = await this.waitFor("socket_refused", {}, timeoutMs);
+    await this.waitFor("socket_refused", {}, timeoutMs);
+    return first;
+  }
+
   /** Excludes earlier events from later waits. */
   forget(): void {
     this.#transcript.forget();
