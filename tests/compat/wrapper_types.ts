@@ -23,6 +23,12 @@ export const adders = (overlays: Overlays): Overlays["add"][] => [
     if (!settings.port) settings = { symmetric_key: "key" };
     return overlays.add(name, settings);
   },
+  (name, settings) => {
+    const copy = { ...settings };
+    copy.secret = "s";
+    delete copy.member_name;
+    return overlays.add(name, copy);
+  },
   (name: string, settings: OverlaySettingsInput) =>
     overlays.add(name, settings),
   (...args: Parameters<Overlays["add"]>) => overlays.add(...args),
