@@ -7,7 +7,7 @@
 import type { Append, DurableStore, StoredActor } from "../../ports/store.ts";
 import { type FailuresByKey, TRYING } from "../../statecharts/failures.ts";
 import { stateText } from "../../statecharts/machine_nodes.ts";
-import { isParked, retried } from "../format/codes.ts";
+import { isParked, isRetried, retried } from "../format/codes.ts";
 import { isSavedStamp, TIDIED } from "./durable_parts.ts";
 
 /** Actors that a search reads at once. */
@@ -32,7 +32,7 @@ export function isSave(stored: StoredActor | undefined): boolean {
 }
 
 /**
- * Reads all active actors of a saved type. A type counts as durable if its first page has no save.
+ * Reads all active actors of a saved type. A type counts as durable or encrypted if its first page has no readable save.
  *
  * @param skipped Gets those that are unreadable, or parked and {@link HeldByHost}.
  */
@@ -43,21 +43,23 @@ export async function findParkedSaves(
 ): Promise<readonly string[]> {
   const query = { type, status: "active", limit: pageSize } as const;
   const found: string[] = [];
-  let after: string | undefined;
+  let after: string | undefined, hasSaves = false;
   do {
     const page = await store.list({ ...query, ...after && { after } });
     const rows = await Promise.all(page.map(({ id }) => store.load(id)));
-    if (after === undefined && !rows.some(isSave)) break;
     for (const [at, { id }] of page.entries()) {
       const row = rows[at];
+      if (!row || !isSave(row)) continue;
       try {
-        if (row && isSave(row) && savedRetryOf(id, row, 0)) found.push(id);
+        if (savedRetryOf(id, row, 0)) found.push(id);
+        hasSaves = true;
       } catch (error) {
+        hasSaves ||= error instanceof HeldByHost;
         skipped(id, error);
       }
     }
     after = page[pageSize - 1]?.id;
-  } while (after);
+  } while (after && hasSaves);
   return found;
 }
 
@@ -68,12 +70,17 @@ export async function findParkedSaves(
  */
 export function savedRetryOf(
   id: string,
-  { seq, state, writer, head }: StoredActor,
+  { seq, state, writer, head, dueAtMs }: StoredActor,
   wallMs: number,
 ): Append | undefined {
   const record: Parsed = JSON.parse(state), { machine } = record;
   const before = Object.entries(machine?.failures ?? {});
-  if (!machine || !before.some(([, own]) => isParked(own))) return undefined;
+  const isStuck = before.some(([, own]) =>
+    isParked(own) ||
+    // A copy that has missed a retry leaves it in the state, but the row not due.
+    dueAtMs === null && isRetried(own) && own.retryAtMs !== TRYING
+  );
+  if (!machine || !isStuck) return undefined;
   const { holder, stamp: basis } = head!;
   if (holder !== null) throw new HeldByHost(id);
   const failures = Object.fromEntries(
