@@ -67,8 +67,11 @@ async function retryIn(place: string, store: any): Promise<void> {
     assert.match(all.err, /warning: room\/b is parked in a host's memory/);
     assert.equal(await node.count("room", { where: { n: 1 } }), 3);
   }
-  await using _next = await start(place, (key) => closed.push(key));
-  await eventually(() => assert.deepEqual(closed.toSorted(), ["a", "c"]));
+  await using next = await start(place, (key) => closed.push(key));
+  await eventually(async () =>
+    assert.equal(await next.count("room", { state: "closed" }), 2)
+  );
+  assert.deepEqual(closed.toSorted(), ["a", "c"]);
 }
 
 Deno.test("the command retries parked saved actors in SQLite", async () => {
