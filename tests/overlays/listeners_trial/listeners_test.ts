@@ -15,7 +15,7 @@ scenario(
 scenario(
   "each listener gets its events or a gap, although its runs subscribe differently",
   (seed) => new Trial(simulation({ seed }), { varies: true }).play(),
-  { count: 24, known: [5] },
+  { count: 24, known: [5, 4116745270] },
 );
 
 for (const form of ["name", "seeds"] as const) {

@@ -31,8 +31,9 @@ interface Program {
     isMachine: boolean;
   }[];
   run?: Run;
-  /** Whether the gap of a stop may still come. */
-  hasLeft?: boolean;
+  /** The subscriptions of its present run, and those for which the gap of a stop may still come. */
+  subscribed: Set<string>;
+  stopped: Set<string>;
 }
 
 interface Options {
@@ -163,10 +164,12 @@ export class Trial {
       run.cut = repair.promise;
     }
     if (fault === "deployment") {
-      program.hasLeft = true;
+      program.stopped = program.stopped.union(program.subscribed);
       await run.stop();
     } else if (fault !== "pulled cable") {
-      if (this.now() - run.startedAtMs > 3_000) program.hasLeft = false;
+      if (this.now() - run.startedAtMs > 3_000) {
+        program.stopped = program.stopped.difference(program.subscribed);
+      }
       run.kill();
     }
     await sim.advanceAsync(
@@ -217,11 +220,14 @@ export class Trial {
     // A gap concerns all listeners of a member, so that of a key or a later listener may reach the first ones.
     const hasLateOnes = keys.length > 0 ||
       program.listeners.some(({ afterMs }) => afterMs > 0);
+    program.subscribed.clear();
     for (const { listener, afterMs, isMachine } of program.listeners) {
       const getsBacklog = afterMs === 0 && !this.#expires;
       const mayMiss = () =>
-        !this.#isCalm && (!getsBacklog || program.hasLeft || hasLateOnes);
+        !this.#isCalm &&
+        (!getsBacklog || program.stopped.size > 0 || hasLateOnes);
       const isWide = this.varies && !isMachine && this.#below(2) === 0;
+      program.subscribed.add(`${listener.name} ${isWide ? "*" : "list"}`);
       const start = () =>
         run.isStopping ||
         listener.start(run, { isMachine, isWide, getsBacklog, mayMiss });
@@ -284,7 +290,14 @@ export class Trial {
         afterMs,
         isMachine: this.#below(2) > 0 && !isClient,
       }));
-    return { name, ip, isClient, listeners };
+    return {
+      name,
+      ip,
+      isClient,
+      listeners,
+      subscribed: new Set(),
+      stopped: new Set(),
+    };
   }
 
   #listener(name: string): Listener {
