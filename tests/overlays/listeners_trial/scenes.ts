@@ -204,7 +204,8 @@ async function slowDevice(lan: Lan) {
   await wait(meetMs);
   tablet.run.downlink = {
     bitsPerMs: 200 + below(600),
-    queueMsMax: 50 + below(300),
+    // Behind a shorter queue, it can answer within 30 ms, and the others then wait for it.
+    queueMsMax: 70 + below(280),
   };
   for (const n of range(4)) {
     sentAtMs.push(now());
