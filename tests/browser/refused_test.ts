@@ -28,7 +28,7 @@ Deno.test({
   }
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit, refused = page.locator(".durable-refused");
-  await page.getByRole("button", { name: /^invoice/ }).click();
+  await page.getByRole("button", { name: /^invoice \d/ }).click();
   await refused.getByText("30 refused events").click();
   await shown.node.actor("invoice", key).enqueue({ type: "withdraw", text });
   await refused.getByText("31 refused events").waitFor();
