@@ -122,7 +122,7 @@ test(
     await a.pay("kept");
     const standby = stack.use(await server.standby());
     const promoted = withPort(url, standby.port);
-    await sql(promoted, "SELECT pg_promote()");
+    await standby.promote();
     await a.pay("lost");
     link.target = standby.port;
     link.reset();
@@ -219,7 +219,7 @@ test(
       await eventually(() => assert.rejects(read, /read-only/));
     }
     assert.equal((await (await open(stack, follower)).load("a/1"))?.seq, 1);
-    await sql(follower, "SELECT pg_promote()");
+    await standby.promote();
     for (const read of reads) await read();
     assert.deepEqual(lives, [false, false]);
   },
