@@ -52,7 +52,7 @@ class Deployment implements AsyncDisposable {
 
   async kill(site: number): Promise<void> {
     this.processes[site]!.kill("SIGKILL");
-    await this.processes[site]!.status;
+    await this.processes[site]![Symbol.asyncDispose]();
   }
 
   /** Overfills the outboxes of the flows that begin at these sites. */
@@ -95,7 +95,7 @@ class Deployment implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const process of this.processes) await process.stop();
+    for (const process of this.processes) await process[Symbol.asyncDispose]();
   }
 }
 
