@@ -43,3 +43,19 @@ Deno.test("the search for parked saves gives up on an encrypted type", async () 
   await findParkedSaves(store, "room", () => warnings++);
   assert.equal(warnings, 100);
 });
+
+Deno.test("the search for parked saves reads one page of a durable type", async () => {
+  await using store = new MemoryStore();
+  await store.append(Array.from({ length: 250 }, (_, at) => ({
+    ...save(`${at}`, retriedAt(5_000), null),
+    commit: { lease: "", stamp: "durable", claims: false },
+  })));
+  const load = store.load.bind(store);
+  let loads = 0;
+  store.load = (id) => {
+    loads++;
+    return load(id);
+  };
+  const found = await findParkedSaves(store, "room", (id) => assert.fail(id));
+  assert.deepEqual([found, loads], [[], 100]);
+});
