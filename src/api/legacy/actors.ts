@@ -6,12 +6,12 @@
  */
 import type { EventObject, Observer, Subscription } from "xstate";
 import type * as handles from "../actors.ts";
-import type { DurableActor as DurableHandle } from "../durable.ts";
+import type { DurableHandle } from "../durable.ts";
 
 /** An actor, wherever it runs, or a test double of one. `ActorHandle` also has `on`, `getSnapshot` and `can`. */
 export interface Actor<Event extends EventObject, State = unknown> extends
   Pick<
-    handles.Actor<Event, State>,
+    handles.ActorHandle<Event, State>,
     "name" | "send" | "ask" | "snapshot" | "ref"
   > {
   /** Calls the observer with the snapshot now and after each change. A slow observer gets only the latest one. */
@@ -29,16 +29,20 @@ export interface Actor<Event extends EventObject, State = unknown> extends
 export interface SpawnedActor<Event extends EventObject, State = unknown>
   extends
     Actor<Event, State>,
-    Pick<handles.SpawnedActor<Event, State>, "stop"> {}
+    Pick<handles.SpawnedHandle<Event, State>, "stop"> {}
 
 /** An {@linkcode Actor} in a group. `MemberHandle` has more members. */
 export interface Member<Event extends EventObject, State = unknown>
-  extends Actor<Event, State>, Pick<handles.Member<Event, State>, "node"> {}
+  extends
+    Actor<Event, State>,
+    Pick<handles.MemberHandle<Event, State>, "node"> {}
 
 /** Actors that share work, or that all get the same events. The members of a `GroupHandle` have more methods. */
-export interface Group<Event extends EventObject, State = unknown>
-  extends
-    Pick<handles.Group<Event, State>, "name" | "send" | "ask" | "broadcast"> {
+export interface Group<Event extends EventObject, State = unknown> extends
+  Pick<
+    handles.GroupHandle<Event, State>,
+    "name" | "send" | "ask" | "broadcast"
+  > {
   /** The members at this moment. */
   readonly members: readonly Member<Event, State>[];
   /** Yields the members now and after each change, until the node stops. */

@@ -4,18 +4,18 @@
  * @module
  */
 import type { EventObject } from "xstate";
-import type { Actor } from "../../api/actors.ts";
+import type { ActorHandle } from "../../api/actors.ts";
 import { Attached } from "../../otp/attached.ts";
 
-const handles = new Attached<Actor<EventObject>>("handle");
+const handles = new Attached<ActorHandle<EventObject>>("handle");
 
 /** Stores the handle of a started actor. */
-export function remember(self: object, handle: Actor<EventObject>): void {
+export function remember(self: object, handle: ActorHandle<EventObject>): void {
   handles.set(self, handle);
 }
 
 /** The stored handle, if `self` has one. */
-export function remembered(self: object): Actor<EventObject> | undefined {
+export function remembered(self: object): ActorHandle<EventObject> | undefined {
   return handles.get(self);
 }
 
@@ -26,8 +26,8 @@ export function remembered(self: object): Actor<EventObject> | undefined {
  */
 export function actorOf<Event extends EventObject, State = unknown>(
   self: object,
-): Actor<Event, State> {
+): ActorHandle<Event, State> {
   const handle = handles.get(self);
-  if (handle) return handle as unknown as Actor<Event, State>;
+  if (handle) return handle as unknown as ActorHandle<Event, State>;
   throw new TypeError("No node started this actor: it is a child of another");
 }
