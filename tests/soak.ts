@@ -1,12 +1,15 @@
 /**
- * Kills nodes of durable actors for a minute, and runs the bank of tests/chaos under faults for about seven. Then it runs the
- * simulations under new random seeds until their time is up or one fails:
+ * Kills nodes of durable actors for a minute, and runs the bank of tests/chaos under faults for about seven. Then it runs all
+ * trials, simulations and properties under new random seeds until their time is up or one fails:
  * `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
  * program. At the end, the oracle compares 100,000 machines, or `--machines N`, however long that takes.
  *
  * @module
  */
 import { parseArgs } from "node:util";
+import { explore, seededJobs } from "./runner/explore.ts";
+import { testFiles } from "./runner/files.ts";
+import { runJob } from "./runner/jobs.ts";
 
 const { values } = parseArgs({
   args: Deno.args,
@@ -61,24 +64,14 @@ const watching = test({ ROOKERY_LOAD_SECONDS: `${seconds}` }, [
   "tests/browser/load_test.ts",
 ]).status;
 
-for (let round = 1; Date.now() < endsAtMs; round++) {
-  const from = crypto.randomUUID();
-  const running = test({ ROOKERY_SEEDS: "all", ROOKERY_SEEDS_FROM: from }, [
-    "tests/durable/model_test.ts",
-    "tests/sim/",
-    "tests/programs/",
-  ]);
-  const timer = setTimeout(() => running.kill(), endsAtMs - Date.now());
-  const { success } = await running.status;
-  clearTimeout(timer);
-  if (Date.now() >= endsAtMs) break;
-  if (!success) {
-    console.error(
-      `Round ${round} failed: ROOKERY_SEEDS=all ROOKERY_SEEDS_FROM=${from}`,
-    );
-    Deno.exit(1);
-  }
-  console.log(`Round ${round} passed`);
+const failure = await explore(
+  seededJobs(testFiles()),
+  (job, env) => runJob(job, ["--filter", values.filter], false, env),
+  () => Date.now() < endsAtMs,
+);
+if (failure !== undefined) {
+  console.error(failure);
+  Deno.exit(1);
 }
 
 if (!(await watching).success) Deno.exit(1);

@@ -5,12 +5,13 @@ import { simulation } from "rookery/sim";
 import { fromCallback, setup } from "xstate";
 import { findHeldBack, retryOf } from "../../src/durable/operate/retry.ts";
 import { type RunningNode, runNode } from "../../src/node.ts";
+import { sceneSeed } from "../support/sim_scenario.ts";
 import { counter, keysUpTo } from "./fleet.ts";
 import { mortalStore } from "./world.ts";
 
 /** One process after the other on a store, with feeds whose work never ends. */
 class CrashLoop {
-  readonly sim = simulation({ seed: 1 });
+  readonly sim = simulation({ seed: sceneSeed });
   readonly store = new MemoryStore();
   /** The time after which a feed kills its process, by key. */
   readonly poisonMs = new Map<string, number>();

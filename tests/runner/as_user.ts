@@ -8,9 +8,7 @@
  */
 import { execFileSync } from "node:child_process";
 import { existsSync } from "node:fs";
-import { root } from "../architecture/source.ts";
 import { loneHost } from "../support/netns.ts";
-import { sourceHashes } from "../support/sim_scenario.ts";
 import { copyProject } from "./checkout.ts";
 
 const nobody = 65534;
@@ -56,11 +54,8 @@ function environment(): readonly string[] {
   const inherited = Object.entries(Deno.env.toObject()).filter(([name]) =>
     /^(CI|NO_COLOR|NPM_CONFIG_REGISTRY|ROOKERY_SEED\w*)$/.test(name)
   );
-  const isFromSource = Deno.env.get("ROOKERY_SEEDS_FROM") === "source";
   return Object.entries({
     ...Object.fromEntries(inherited),
-    // The copy has no commit to derive them from.
-    ...(isFromSource && { ROOKERY_SEEDS_FROM: sourceHashes(root) }),
     HOME: home,
     PATH: `${home}:/usr/bin:/bin`,
     DENO_DIR: `${home}/cache`,

@@ -21,10 +21,7 @@ const portable = ["git", "openssl", "promtool"];
  * @throws {Error} If a program is missing and the environment has `ROOKERY_REQUIRE=all`.
  */
 export function needs(...programs: string[]): boolean {
-  const missing = programs.filter((program) =>
-    !whereIs(program) ||
-    (["ip", "unshare"].includes(program) && !mayCreateNamespaces())
-  );
+  const missing = missingOf(programs);
   if (missing.length > 0 && Deno.env.get("ROOKERY_REQUIRE") === "all") {
     throw new Error(
       `Cannot run this test: ${
@@ -36,6 +33,14 @@ export function needs(...programs: string[]): boolean {
     lacks(whereIs(program) ? "root" : program, false);
   }
   return missing.length > 0;
+}
+
+/** The programs that are not on PATH, or that this user can't use. */
+export function missingOf(programs: readonly string[]): readonly string[] {
+  return programs.filter((program) =>
+    !whereIs(program) ||
+    (["ip", "unshare"].includes(program) && !mayCreateNamespaces())
+  );
 }
 
 /** Path of a program, the first one on PATH; undefined if it is not installed. */

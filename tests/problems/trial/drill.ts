@@ -11,13 +11,18 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { inFullRun, isFullRun, seedOf } from "../../support/sim_scenario.ts";
+import {
+  inFullRun,
+  isFullRun,
+  sceneSeed,
+  seedOf,
+} from "../../support/sim_scenario.ts";
 import { A, B, C, Scene } from "../scene.ts";
 
 const givenSeed = Deno.env.get("ROOKERY_SEED");
-export const seed: number = Number(givenSeed ?? 1);
+export const seed: number = sceneSeed;
 
-/** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others after each change. */
+/** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others for each version. */
 export function sometimes(
   name: string,
   oneIn = 4,
