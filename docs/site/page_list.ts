@@ -3,7 +3,8 @@
  *
  * @module
  */
-import { readdirSync, readFileSync } from "node:fs";
+import { readdirSync } from "node:fs";
+import { readForSite } from "./notes.ts";
 
 interface Section {
   readonly title: string;
@@ -16,7 +17,7 @@ interface Section {
 }
 
 export function sections(): readonly Section[] {
-  const text = readFileSync(new URL("../README.md", import.meta.url), "utf8");
+  const text = readForSite("docs/README.md");
   const [, ...parts] = text.split(/^## /m);
   return parts.map((part) => ({
     title: part.split("\n")[0]!,

@@ -3,14 +3,14 @@
  *
  * @module
  */
-import { readFileSync } from "node:fs";
 import { fileURLToPath } from "node:url";
 import { createMarkdownRenderer, disposeMdItInstance } from "vitepress";
 import { renderAsInRepository } from "./.vitepress/markdown.ts";
+import { readForSite } from "./notes.ts";
 
 /** The README as HTML, without its list of pages: the front page has the whole list. */
 export async function readme(): Promise<string> {
-  const text = readFileSync(new URL("../../README.md", import.meta.url), "utf8")
+  const text = readForSite("README.md")
     .replace(/^# (.+)/, "## $1")
     .replace(/^## Documentation$[^]*/m, "")
     .replaceAll("](docs/", "](");

@@ -14,8 +14,31 @@ export const moved: Readonly<Record<string, string>> = {
   "internals/decisions/0034-elixir-cluster":
     "internals/decisions/0023-elixir-cluster",
   "internals/decisions/0035-tour": "internals/decisions/0024-tour",
+  "internals/keys_and_pages": "internals/keyed",
+  "internals/protocols": "internals/wire",
   "reference/streams": "reference/logs",
   "reference/typed_events": "reference/overlays",
+  "reference/upgrading_from_0_1": "upgrading/from_0_1",
+};
+
+/** For a page that was split, the sections that didn't go to the page in `moved`, or that have another name there. */
+export const movedSections: Readonly<
+  Record<string, Readonly<Record<string, string>>>
+> = {
+  "internals/keys_and_pages": {
+    "#the-way-of-one-event": "internals/serve#the-way-of-one-event",
+    "#the-connection": "internals/serve#the-connection",
+    "#the-way-of-an-edit": "internals/serve#the-way-of-an-edit",
+  },
+  "internals/protocols": {
+    "#keyed-actors": "internals/keyed#messages-between-nodes",
+    "#durable-actors": "internals/durable#messages-between-nodes",
+    "#the-stored-format": "internals/durable#the-stored-format",
+    "#clients-and-servers": "internals/serve#revisions-of-the-protocol",
+    "#libclusters-gossip": "reference/erlang#libclusters-gossip",
+    "#refused": "reference/erlang#refused",
+    "#gossiperl": "reference/erlang#gossiperl",
+  },
 };
 
 /** The HTML of each redirect, by its path in the site. */
@@ -23,19 +46,35 @@ export function redirects(): ReadonlyMap<string, string> {
   return new Map(
     Object.entries(moved).map(([from, to]) => [
       `${from}.html`,
-      redirectTo(posix.relative(posix.dirname(`/${from}`), `/${to}.html`)),
+      redirect(from, to),
     ]),
   );
 }
 
+/** The relative address of a page, or of one of its sections. */
+function addressOf(target: string, from: string): string {
+  return posix.relative(posix.dirname(`/${from}`), `/${target}`).replace(
+    /(?=#)|$/,
+    ".html",
+  );
+}
+
 /** The script keeps the section, which a refresh would drop. */
-function redirectTo(address: string): string {
+function redirect(from: string, to: string): string {
+  const address = addressOf(to, from);
+  const sections = JSON.stringify(
+    Object.fromEntries(
+      Object.entries(movedSections[from] ?? {}).map((
+        [hash, target],
+      ) => [hash, addressOf(target, from)]),
+    ),
+  );
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <title>Moved</title>
 <link rel="canonical" href="${address}">
-<script>location.replace("${address}" + location.hash)</script>
+<script>location.replace(${sections}[location.hash] ?? "${address}" + location.hash)</script>
 <noscript><meta http-equiv="refresh" content="0; url=${address}"></noscript>
 <a href="${address}">This page has moved.</a>
 </html>

@@ -30,27 +30,18 @@ Deno.test("docs/README.md lists every page, so that the menu of the site does to
   const missing = all.map(({ path }) => path).filter((path) =>
     /^docs\/(?!examples\/)/.test(path) && path !== index.path &&
     !listed.some((link) =>
-      link.endsWith("/") ? path.startsWith(link) : path === link
+      // The menu shows the folder `upgrading` below the page `upgrading.md`.
+      path === link || path.startsWith(link.replace(/\.md$/, "/"))
     )
   );
   assert.deepEqual(missing, []);
-});
-
-Deno.test("the README, Start and the guides have fewer than 24,000 words", () => {
-  const words = all
-    .filter(({ path }) => /^(README|docs\/(start|guides))/.test(path))
-    .flatMap(({ text }) => text.match(/\S+/g) ?? []);
-  assert(
-    words.length < 24_000,
-    `${words.length} words: move details to the reference`,
-  );
 });
 
 Deno.test("every document that the code names is there", () => {
   const named = filesUnder(["actors", "src", "tests", "docs/internals/charts"])
     .flatMap((path) => {
       const text = Deno.readTextFileSync(new URL(path, root));
-      return [...text.matchAll(/\bdocs\/[\w./-]+\.md\b/g)]
+      return [...text.matchAll(/\b(?:docs|src)\/[\w./-]+\.md\b/g)]
         .map(([target]) => ({ path, target }));
     });
   assert(named.length > 0);

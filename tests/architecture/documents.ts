@@ -23,7 +23,16 @@ interface Example {
 
 export function documents(): Document[] {
   return filesUnder(
-    ["README.md", "CONTRIBUTING.md", "CHANGELOG.md", ".github", "docs"],
+    [
+      "README.md",
+      "CONTRIBUTING.md",
+      "CHANGELOG.md",
+      ".github",
+      "docs",
+      "actors",
+      "src",
+      "tests/bench",
+    ],
     ".md",
   )
     .map((path) => ({

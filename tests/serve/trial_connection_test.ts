@@ -1,5 +1,5 @@
 /**
- * The seven rules of the connection, which docs/internals/keys_and_pages.md lists. Rule 0 stands for the correctness of
+ * The seven rules of the connection, which src/serve/README.md lists. Rule 0 stands for the correctness of
  * views and calls. The trial counts bytes, calls and outcomes, and reads no message. A seed also picks the transport.
  *
  * `TRIAL_SEEDS=101-200` runs this range of seeds, and `TRIAL_TRACE=1` prints each figure with its bound.

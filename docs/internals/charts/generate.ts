@@ -1,17 +1,17 @@
 /**
- * Draws every machine in actors/, and the supervisor's, as one page each, and an index
+ * Draws every machine in actors/, and the supervisor's, as a page beside its source file, and writes an index
  * of them: `deno task charts`.
  *
  * @module
  */
+import { posix } from "node:path";
 import { type ChartNode, chartOf } from "../../../src/inspector/chart/chart.ts";
 import { guardText } from "../../../src/inspector/chart/guard.ts";
 import { triggerText } from "../../../src/inspector/chart/trigger.ts";
 import { mermaidOf } from "../../../src/inspector/chart/mermaid.ts";
 import { type Logic, supervisor } from "../../../src/otp/mod.ts";
 
-const here = new URL(".", import.meta.url);
-const root = new URL("../../../", here);
+const root = new URL("../../../", import.meta.url);
 
 /** A machine and what its file says of it. */
 interface Drawn {
@@ -22,21 +22,26 @@ interface Drawn {
   readonly about: string;
 }
 
-/** All pages as they should be, by file name. */
+/** All pages as they should be, by their paths from the root of the project. */
 export async function drawings(): Promise<ReadonlyMap<string, string>> {
   const drawn = [...await drawnActors(), drawnSupervisor()];
   return new Map([
-    ["README.md", indexPage(drawn)],
+    ["actors/README.md", indexPage(drawn)],
     ...drawn.map((machine): [string, string] => [
-      `${machine.chart.id}.md`,
+      pageOf(machine),
       machinePage(machine),
     ]),
   ]);
 }
 
+function pageOf({ source }: Drawn): string {
+  return source.replace(/\.ts$/, ".md");
+}
+
 async function drawnActors(): Promise<Drawn[]> {
   const drawn: Drawn[] = [];
   for (const source of filesIn("actors")) {
+    if (!source.endsWith(".ts")) continue;
     const exports: Record<string, unknown> = await import(
       new URL(source, root).href
     );
@@ -80,7 +85,7 @@ function indexPage(drawn: readonly Drawn[]): string {
     .map((part) => `- **${part}:** ${linksTo(byPart.get(part)!)}`);
   return `${notice}# The machines
 
-A node runs these machines. Its [supervision tree](../architecture.md#the-supervision-tree) shows their places and jobs.
+A node runs these machines. Its [supervision tree](../docs/internals/architecture.md#the-supervision-tree) shows their places and jobs.
 
 ${lines.join("\n")}
 
@@ -101,7 +106,10 @@ function isOnlyDrawn({ about }: Drawn): boolean {
 }
 
 function linksTo(machines: readonly Drawn[]): string {
-  return machines.map(({ chart: { id } }) => `[${id}](${id}.md)`).join(", ");
+  return machines.map((machine) => {
+    const link = posix.relative("/actors", `/${pageOf(machine)}`);
+    return `[${machine.chart.id}](${link})`;
+  }).join(", ");
 }
 
 function machinePage({ chart, source, about }: Drawn): string {
@@ -109,7 +117,7 @@ function machinePage({ chart, source, about }: Drawn): string {
 
 ${about}
 
-Source: [${source}](../../../${source})
+Source: [${source}](${posix.basename(source)})
 
 \`\`\`mermaid
 ${mermaidOf(chart)}\`\`\`
@@ -173,12 +181,12 @@ function aboutOf(source: string): string {
 
 if (import.meta.main) {
   const pages = await drawings();
-  for (const { name } of Deno.readDirSync(here)) {
+  for (const name of filesIn("actors")) {
     if (name.endsWith(".md") && !pages.has(name)) {
-      Deno.removeSync(new URL(name, here));
+      Deno.removeSync(new URL(name, root));
     }
   }
   for (const [name, text] of pages) {
-    Deno.writeTextFileSync(new URL(name, here), text);
+    Deno.writeTextFileSync(new URL(name, root), text);
   }
 }

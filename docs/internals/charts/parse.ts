@@ -1,11 +1,13 @@
 /**
- * Parses every diagram in this folder with Mermaid: `deno task charts:parse`.
+ * Parses the diagram of every machine with Mermaid: `deno task charts:parse`.
  *
  * Mermaid is too large for a dependency, so the tests use a small grammar instead
  * (docs/internals/decisions/0010-mermaid-apart.md).
  *
  * @module
  */
+
+import { notes, readForSite } from "../../site/notes.ts";
 
 // Variables keep these packages out of the project's module graph and lock file.
 const sanitizerPackage = "npm:dompurify@3.5.1";
@@ -16,10 +18,8 @@ const { default: sanitizer } = await import(sanitizerPackage);
 Object.assign(sanitizer, { addHook() {}, sanitize: (text: string) => text });
 const { default: mermaid } = await import(mermaidPackage);
 
-const here = new URL(".", import.meta.url);
-for (const { name } of Deno.readDirSync(here)) {
-  if (!name.endsWith(".md")) continue;
-  const text = Deno.readTextFileSync(new URL(name, here));
+for (const name of notes.keys()) {
+  const text = readForSite(name);
   for (const [, diagram] of text.matchAll(/^```mermaid\n([^]*?)^```/gm)) {
     const { diagramType } = await mermaid.parse(diagram);
     console.log(`${name}: ${diagramType}`);

@@ -7,7 +7,7 @@
  *    promotion and restore, whether or not it has lost anything.
  * 3. Only the server that takes a node's writes answers its reads.
  *
- * docs/internals/durable.md lists all that a node holds, and what becomes of it in a new life.
+ * src/durable/README.md lists all that a node holds, and what becomes of it in a new life.
  *
  * A store whose database can't be replaced under it has only one life, and compares the `basis` of each append instead.
  *

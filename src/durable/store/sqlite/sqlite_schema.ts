@@ -1,5 +1,5 @@
 /**
- * The tables in SQLite. docs/internals/protocols.md describes them.
+ * The tables in SQLite. src/durable/README.md describes them.
  *
  * @module
  */
