@@ -14,7 +14,20 @@ export interface HttpHandle {
   fetch(request: Request, peer?: Endpoint): Promise<Response>;
 }
 
-/** The HTTP server could not listen on the requested address. */
+/**
+ * The HTTP server could not listen on the requested address.
+ *
+ * @example
+ * ```ts ignore
+ * import { HttpError, startNode } from "rookery";
+ *
+ * const node = await startNode();
+ * await node.reconfigureHttp({ port: 8080 }).catch((error) => {
+ *   if (!(error instanceof HttpError)) throw error;
+ *   console.warn(`Running without an HTTP server: ${error.reason}`);
+ * });
+ * ```
+ */
 export class HttpError extends Error {
   override readonly name = "HttpError";
   /** The reason in one word: `stopped`, or why the system refused the address. */

@@ -6,16 +6,16 @@
 
 /** Something that is wrong with a node. */
 export interface NodeProblem {
-  /** The same from its start to its end, and unique until the node stops. */
+  /** Identifies the problem for as long as it lasts. A running node never uses an id twice. */
   readonly id: number;
   /** Such as `store_failed`. docs/reference/problems.md has a runbook for each, and later releases may add more. */
   readonly kind: string;
   readonly severity: "critical" | "warning";
-  /** What it affects, for people. */
+  /** The part of the node that the problem affects, as text for people to read. */
   readonly subject: string;
   /** The cause, and what to do. Its wording may change. */
   readonly text: string;
-  /** In ms since the Unix epoch. */
+  /** When the problem began, in ms since the Unix epoch. */
   readonly sinceMs: number;
   /** How often it has occurred. */
   readonly count: number;
@@ -30,7 +30,16 @@ export interface ProblemNotification {
 }
 
 /**
- * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count parked actors.
+ * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count parked
+ * actors.
+ *
+ * @example
+ * ```ts ignore
+ * import { problemsOf, startNode } from "rookery";
+ *
+ * const node = await startNode();
+ * for (const { severity, subject, text } of await problemsOf(node)) console.log(severity, subject, text);
+ * ```
  *
  * @throws {TypeError} If `node` is not the result of `startNode`.
  */

@@ -42,7 +42,19 @@ export interface Topologies {
   setDebug(name: string, on: boolean): void;
 }
 
-/** A topology could not be started or changed. */
+/**
+ * A topology could not be started or changed.
+ *
+ * @example Add a topology, unless the node has it already.
+ * ```ts ignore
+ * import { startNode, TopologyError } from "rookery";
+ *
+ * const node = await startNode();
+ * await node.topologies.add("lab", { port: 45_893 }).catch((error) => {
+ *   if (!(error instanceof TopologyError && error.reason === "exists")) throw error;
+ * });
+ * ```
+ */
 export class TopologyError extends Error {
   override readonly name = "TopologyError";
   /** The reason in one word: `exists`, `missing`, `stopped`, or why the system refused an address. */

@@ -15,9 +15,26 @@ import { type Snapshot, withFields } from "./snapshot.ts";
 import type { Observable, Rendered } from "./types.ts";
 
 /**
- * Returns a store that has `snapshot` until its component has hydrated, and then follows `source`: an actor, or the result
- * of `optimistic`. Create one for each component, in React with `useMemo`. On a server, it keeps `snapshot` and makes no
- * request. It passes undefined to every subscriber when the view is withdrawn, as after a logout.
+ * Returns a store that shows `snapshot` until its component has hydrated, and then follows `source`, which is an actor or
+ * the result of `optimistic`. Create one store for each component, in React with `useMemo`.
+ *
+ * - After hydration, any view that the client has received replaces `snapshot`, even an older one.
+ * - During server-side rendering, it keeps `snapshot`, and makes no request. That applies to any runtime without `document`,
+ *   except React Native and tests that pass `clock` to `connect`.
+ * - Without a snapshot, it always follows `source`.
+ * - Every subscriber gets `undefined` when the user loses access, as after a logout.
+ *
+ * @example
+ * ```ts ignore
+ * import { connect, prerendered } from "rookery/client";
+ *
+ * // On the server, which passes the snapshot to its page:
+ * const snapshot = await connect("http://localhost:3000/api").actor("door", "front").snapshot();
+ *
+ * // In the component:
+ * const door = prerendered(connect("/api").actor("door", "front"), snapshot);
+ * door.subscribe((view) => console.log(view));
+ * ```
  *
  * @throws {TypeError} If `snapshot` is neither undefined nor the result of a client's `snapshot()`.
  */

@@ -4,7 +4,18 @@
  * @module
  */
 
-/** A secret text. Printing, JSON and inspection show `protected`. */
+/**
+ * A secret text. Printing, JSON and inspection show `protected`.
+ *
+ * @example
+ * ```ts ignore
+ * import { Secret } from "rookery";
+ *
+ * const token = new Secret("open sesame");
+ * console.log(JSON.stringify({ token })); // {"token":"protected"}
+ * const headers = { authorization: `Bearer ${token.reveal()}` };
+ * ```
+ */
 export class Secret {
   readonly #value: string;
 

@@ -22,6 +22,16 @@ export function remembered(self: object): ActorHandle<EventObject> | undefined {
 /**
  * Returns the handle of an actor by its `self`, so that the actor can read its name or pass on its handle.
  *
+ * @example
+ * ```ts ignore
+ * import { actorOf } from "rookery";
+ * import { createMachine } from "xstate";
+ *
+ * export const worker = createMachine({
+ *   on: { greet: { actions: ({ self }) => console.log(`I am ${actorOf(self).name}`) } },
+ * });
+ * ```
+ *
  * @throws {TypeError} If no node started it, for example a child of a machine.
  */
 export function actorOf<Event extends EventObject, State = unknown>(

@@ -7,7 +7,18 @@ import type { AskOptions } from "../../api/actors.ts";
 import type { NodeView } from "../../api/node.ts";
 
 /**
- * Resolves to the members of a group once it has at least `count`. Without `timeoutMs`, it has no time limit.
+ * Resolves to the members of a group once it has at least `count`, which is 1 by default. Without `timeoutMs`, the wait has
+ * no time limit.
+ *
+ * @example
+ * ```ts ignore
+ * import { startNode, waitForMembers } from "rookery";
+ *
+ * const node = await startNode({ distribution: { cookie: "the same secret on all nodes" } });
+ * const workers = node.group("workers");
+ * await waitForMembers(workers, 3, { timeoutMs: 30_000 });
+ * workers.broadcast({ type: "start" });
+ * ```
  *
  * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
  */
@@ -21,8 +32,16 @@ export async function waitForMembers<Member>(
 }
 
 /**
- * Resolves once the cluster has at least `count` nodes, with this one and without hidden ones. Without `timeoutMs`, it has no
- * time limit.
+ * Resolves once the cluster has at least `count` nodes. This node counts, and hidden nodes don't. Without `timeoutMs`, the
+ * wait has no time limit.
+ *
+ * @example
+ * ```ts ignore
+ * import { startNode, waitForNodes } from "rookery";
+ *
+ * const node = await startNode({ distribution: { cookie: "the same secret on all nodes" } });
+ * await waitForNodes(node, 3, { timeoutMs: 30_000 });
+ * ```
  *
  * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
  */
