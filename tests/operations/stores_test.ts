@@ -125,7 +125,15 @@ Deno.test(
   "a round trip keeps every row, index and trigger, and changes no byte of the source",
   { ignore },
   async () => {
-    const latest = [".", "work", "flows", "streams", "saved", "wakes"].map((
+    const latest = [
+      ".",
+      "work",
+      "flows",
+      "streams",
+      "saved",
+      "wakes",
+      "refused",
+    ].map((
       name,
     ) => `${name}/${released}`);
     for (const name of ["64a7c458", "work/1d90da6a", ...latest]) {
