@@ -7,13 +7,8 @@
 import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
 import { isFullRun } from "../support/sim_scenario.ts";
-import {
-  eighthRelease,
-  needsRelease,
-  released,
-  seventhRelease,
-  sixthRelease,
-} from "./checkout.ts";
+import { needsRelease, sixthRelease } from "./checkout.ts";
+import { mixedReleases } from "./mixed.ts";
 import { loadVersions, Site } from "./pages.ts";
 
 const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
@@ -21,7 +16,7 @@ const mixes = [["old", "old"], ["old", "socket"], ["old", "plain"], [
   "old",
 ], ["new", "batches", "old"]] as const;
 
-const cases = [sixthRelease, seventhRelease, eighthRelease, released].flatMap((
+const cases = mixedReleases(sixthRelease).flatMap((
   release,
 ) =>
   mixes.slice(release !== sixthRelease && !isFullRun ? -1 : 0).map((mix) =>

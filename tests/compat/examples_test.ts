@@ -198,7 +198,14 @@ for (
   });
 }
 
-for (const release of releases.filter((one) => one !== firstRelease)) {
+/** Whether these examples differ from those of the release before. */
+function hasOwnExamples(release: string): boolean {
+  const own = new RegExp(`^${release}/examples/(counter|jobs|chat|order)/`);
+  return release !== firstRelease &&
+    programs.some(({ path }) => own.test(path));
+}
+
+for (const release of releases.filter(hasOwnExamples)) {
   Deno.test(
     `the counter, jobs, chat and shop of ${release} work`,
     { ignore },

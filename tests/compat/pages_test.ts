@@ -1,19 +1,13 @@
 /**
- * Clients, servers and hosts of the two latest releases, together with today's.
+ * Clients, servers and hosts of earlier releases, together with today's.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
-import {
-  eighthRelease,
-  fifthRelease,
-  needsRelease,
-  released,
-  seventhRelease,
-  sixthRelease,
-} from "./checkout.ts";
+import { fifthRelease, needsRelease } from "./checkout.ts";
+import { mixedReleases } from "./mixed.ts";
 import {
   loadVersions,
   type ServerKind,
@@ -23,7 +17,7 @@ import {
 } from "./pages.ts";
 
 const releases = await Promise.all(
-  [fifthRelease, sixthRelease, seventhRelease, eighthRelease, released].map(
+  mixedReleases(fifthRelease).map(
     async (release) => {
       const ignore = needsRelease(release);
       return {

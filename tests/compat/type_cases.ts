@@ -1,25 +1,19 @@
 /**
- * Programs that must pass the type check: the released examples, and assignments between the types of the four latest
- * releases and today's.
+ * Programs that must pass the type check: the released examples, and assignments between the types of each release since
+ * 0.4.0 and today's.
  *
  * @module
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
-import {
-  checkOutRelease,
-  eighthRelease,
-  needsRelease,
-  released,
-  seventhRelease,
-  sixthRelease,
-} from "./checkout.ts";
+import { checkOutRelease, needsRelease, sixthRelease } from "./checkout.ts";
+import { releasesSince } from "./mixed.ts";
 import { fileOf, writePrograms } from "./releases.ts";
 
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
   for (
-    const release of [sixthRelease, seventhRelease, eighthRelease, released]
+    const release of releasesSince(sixthRelease)
   ) {
     if (needsRelease(release)) continue;
     const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;

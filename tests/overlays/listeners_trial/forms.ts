@@ -29,7 +29,7 @@ export function nodeSettings(
     group: { port: 6666, multicast: { ip: "239.255.1.1" } },
     racks: { port: 6666, ...racks },
     name: {},
-    // Release 0.7 has no `seeds`.
+    // The settings with which a node of 0.7, which has no `seeds`, joins. They must work in later releases too.
     seeds: isReleased
       ? {
         port: defaultAddress("bus").port + 1,
