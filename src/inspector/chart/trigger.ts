@@ -4,6 +4,10 @@
  * @module
  */
 import type { AnyStateNode, AnyTransitionDefinition } from "xstate";
+import { childText } from "../../protocol/event_types.ts";
+
+// For the page, which imports only from the inspector.
+export * from "../../protocol/event_types.ts";
 
 export type ChartTrigger =
   /** `*` and `noun.*` match several events. */
@@ -78,13 +82,6 @@ export function triggerText(trigger: ChartTrigger): string {
     case "actor_snapshot":
       return `snapshot of ${childText(trigger.actor)}`;
   }
-}
-
-/** An `invoke` without an id gets one such as `0.order.paying`. It is shown with the name of its state. */
-export function childText(actor: string): string {
-  const [, index, state] = /^(\d+)\.(?:.*\.)?([^.\d][^.]*)$/.exec(actor) ?? [];
-  if (state) return index === "0" ? state : `${state} ${Number(index) + 1}`;
-  return actor === "*" ? "any child" : actor;
 }
 
 /** Longest text of a value in a chart. */

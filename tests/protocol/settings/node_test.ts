@@ -13,6 +13,7 @@ const gossip = (settings: unknown) => ({ topologies: { gossip: settings } });
 const others = {
   overlays: {},
   inspector: true,
+  recent_events: false,
   allow_chaos: false,
   warnings: true,
   wait_for_network: false,
