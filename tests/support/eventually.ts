@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { patienceMs } from "./node_process.ts";
+import { patienceMs } from "./netns_process.ts";
 
 /** Repeats `attempt` until it doesn't reject. */
 export async function eventually(attempt: () => Promise<void>): Promise<void> {

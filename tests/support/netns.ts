@@ -25,6 +25,8 @@
  * @module
  */
 
+import assert from "node:assert/strict";
+import { eventually } from "./eventually.ts";
 import { RunningProcess, type SpawnOptions } from "./netns_process.ts";
 
 export { RunningProcess, type SpawnOptions } from "./netns_process.ts";
@@ -116,7 +118,7 @@ export class SegmentHost extends Host {
     await this.ip("link", "set", "eth0", "down");
   }
 
-  /** Brings `eth0` up with its routes. */
+  /** Brings `eth0` up with its routes, and waits until packets can cross the bridge. */
   async interfaceUp(): Promise<void> {
     await this.ip("link", "set", "eth0", "up");
     await this.ip(
@@ -137,6 +139,13 @@ export class SegmentHost extends Host {
       "eth0",
       "nodad",
     );
+    // The kernel activates both ends of the link up to a second later, and drops packets until then.
+    const showPort =
+      `ip -details -n ${this.#bridge} link show port${this.#number}`;
+    await eventually(async () => {
+      assert.match(await this.ip("link", "show", "eth0"), /state UP/);
+      assert.match(await output(showPort.split(" ")), /state forwarding/);
+    });
   }
 
   /** Limits both directions of its link, with a queue of 50 ms, or ends the limit. Needs `tc`. */

@@ -1,5 +1,5 @@
 /**
- * Rookery actors for the tests with BEAM nodes: the counterparts of the processes in `peer.exs`.
+ * Rookery actors for the tests with BEAM nodes: the counterparts of the processes in `peer.ex`.
  *
  * @module
  */

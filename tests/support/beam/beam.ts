@@ -1,5 +1,5 @@
 /**
- * Runs real BEAM nodes on a test's hosts: `peer.exs` with Debian's Erlang and Elixir. As usual, the VM starts an
+ * Runs real BEAM nodes on a test's hosts: `peer.ex` with Debian's Erlang and Elixir. As usual, the VM starts an
  * EPMD, one per network namespace. Tests control the nodes with Elixir expressions.
  *
  * ```ts ignore
@@ -12,9 +12,11 @@
  *
  * @module
  */
+import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import type { Host, RunningProcess } from "../netns.ts";
 import { patienceMs, Transcript } from "../node_process.ts";
+import { sharedFolder } from "../run_folder.ts";
 
 /** The default cookie of all clusters in these tests. */
 export const cookie = "biscuit";
@@ -27,11 +29,9 @@ export interface BeamOptions {
   readonly cookie?: string;
   /** Additional options for `erl`, such as `-hidden` or `-kernel net_ticktime 8`. */
   readonly erl?: string;
-  /** A script to run instead of `peer.exs`, with its arguments. */
+  /** A script to run instead of `peer.ex`, with its arguments. */
   readonly script?: readonly string[];
 }
-
-const script = fileURLToPath(new URL("peer.exs", import.meta.url));
 
 export class Beam implements AsyncDisposable {
   /** The VM's process. */
@@ -51,7 +51,7 @@ export class Beam implements AsyncDisposable {
     this.process = host.spawn([
       ...["elixir", isShort ? "--sname" : "--name", this.node],
       ...["--cookie", options.cookie ?? cookie, "--erl", flags],
-      ...(options.script ?? [script]),
+      ...(options.script ?? ["-pa", compiledPeer(), "-e", "Peer.main()"]),
     ], { input: true, env: { ERL_CRASH_DUMP_SECONDS: "0" } });
     this.#transcript = new Transcript(this.process);
   }
@@ -173,6 +173,15 @@ export class Beam implements AsyncDisposable {
     }, timeoutMs);
     return parsed(line);
   }
+}
+
+/** Compiling `peer.ex` in each VM would take nearly half of its start. */
+function compiledPeer(): string {
+  const source = fileURLToPath(new URL("peer.ex", import.meta.url));
+  return sharedFolder(
+    "beam-peer",
+    (folder) => execFileSync("elixirc", ["-o", folder, source]),
+  );
 }
 
 type Output = Readonly<Record<string, unknown>>;

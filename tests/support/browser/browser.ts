@@ -1,5 +1,5 @@
 /**
- * Runs the tests of the inspector's page in a real Chromium, one for all tests of a file.
+ * Runs the tests of the inspector's page in a real Chromium, one for all tests of a process.
  *
  * At the end of each visit, `Visit` checks that the page requested nothing from other origins, that each document had
  * the strict content security policy without violations, and that the console has no errors.
@@ -34,14 +34,20 @@ const options = [
   "--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1",
 ];
 
-/** The browser for the tests of a file. */
+/** The browser for the tests of a process. */
 interface TestBrowser {
   /** Opens an address with a new profile. */
   visit(address: string, look?: VisitOptions): Promise<Visit>;
 }
 
-/** Starts a browser before the tests of this file, and closes it afterwards. Also deletes its profile. */
+let shared: TestBrowser | undefined;
+
+/** Starts a browser before the tests, and closes it afterwards. Files that the runner puts into one process share it. */
 export function openBrowser(): TestBrowser {
+  return shared ??= browserWithHooks();
+}
+
+function browserWithHooks(): TestBrowser {
   let browser: Browser | undefined;
   Deno.test.beforeAll(async () => {
     if (!noBrowser) browser = await launchChromium();

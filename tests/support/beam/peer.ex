@@ -1,7 +1,7 @@
-# A BEAM node that a test controls. It reads commands from standard input and prints JSON, both line by line. beam.ts starts
-# it:
+# A BEAM node that a test controls. It reads commands from standard input and prints JSON, both line by line. beam.ts compiles
+# it into a folder, and starts it:
 #
-#     elixir --name b@10.77.0.2 --cookie biscuit peer.exs
+#     elixir --name b@10.77.0.2 --cookie biscuit -pa FOLDER -e "Peer.main()"
 #
 #     in   ID BASE64          evaluate this Elixir expression, in a process of its own
 #     out  {"ready": NODE}    the node is ready
@@ -101,5 +101,3 @@ defmodule Counter do
   def handle_cast({:stop, reason}, count), do: {:stop, reason, count}
   def handle_info({:add, by}, count), do: {:noreply, count + by}
 end
-
-Peer.main()
