@@ -18,9 +18,12 @@ export interface Module {
 
 const name = config.name.replace(/.*\//, "");
 
-export const modules: readonly Module[] = Object.entries(config.exports).map((
-  [path, source],
-) => ({ path, file: path === "." ? "index" : path.slice(2), source }));
+/** The modules that programs import. `./cli` is only for JSR: the npm package has the command as its `bin`. */
+export const modules: readonly Module[] = Object.entries(config.exports)
+  .filter(([path]) => path !== "./cli")
+  .map((
+    [path, source],
+  ) => ({ path, file: path === "." ? "index" : path.slice(2), source }));
 
 /** The oldest version whose internals Rookery can use. tests/npm runs tests with it. */
 export const xstateMin = "5.22.1";

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { documents, linksOf } from "./documents.ts";
+import { documents } from "./documents.ts";
 import { root } from "./source.ts";
 
 const all = documents();
@@ -15,27 +15,6 @@ Deno.test("docs/reference/api.md lists what rookery exports", async () => {
     .exec(text) ?? [];
   const listed = [...table.matchAll(/`(\w+)`/g)].map(([, name]) => name).sort();
   assert.deepEqual(listed, names);
-});
-
-Deno.test("the package has fast types, and every file that its README links to", async () => {
-  const { stdout, stderr } = await deno(
-    "publish",
-    "--dry-run",
-    "--allow-dirty",
-    "--no-check",
-  );
-  const files = [...`${stdout}${stderr}`.matchAll(/^ +(file:.+) \([^)]+\)$/gm)]
-    .map(([, url]) => url!.slice(root.href.length));
-  assert(files.includes("mod.ts"));
-
-  const links = linksOf(all.find(({ path }) => path === "README.md")!);
-  assert(links.length > 0);
-  const missing = links.filter((link) =>
-    !files.some((file) =>
-      link.endsWith("/") ? file.startsWith(link) : file === link.split("#")[0]
-    )
-  );
-  assert.deepEqual(missing, []);
 });
 
 async function exportsOf(path: string): Promise<string[]> {

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import config from "../../deno.json" with { type: "json" };
+import { modules } from "../../src/npm/manifest.ts";
 import { root } from "../architecture/source.ts";
 import { freePort } from "../support/free_port.ts";
 
@@ -97,10 +97,10 @@ Deno.test("a program imports Rookery by URL", async (t) => {
     "Start and `new` name all packages that the modules import",
     async () => {
       const majors = Object.values<string>(imports).flatMap((target) =>
-        /^npm:(.+@\d+)/.exec(target)?.[1] ?? []
+        /^npm:(.+@\d+)/.exec(target.replace("^", ""))?.[1] ?? []
       );
       assert.deepEqual(added.toSorted(), majors.toSorted());
-      const all = Object.keys(config.exports).map((path) =>
+      const all = modules.map(({ path }) =>
         `import "rookery${path.slice(1)}";`
       );
       await Deno.writeTextFile(`${cwd}/all.js`, all.join(""));

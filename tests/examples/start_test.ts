@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import config from "../../deno.json" with { type: "json" };
+import { modules } from "../../src/npm/manifest.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 
@@ -16,7 +16,10 @@ Deno.test({
     "the steps of docs/start.md lead to a counter that another process calls",
   ignore: needs("ip"),
 }, async () => {
-  const page = await Deno.readTextFile(new URL("docs/start.md", root));
+  // `deno task release` makes the page name JSR before this version is there.
+  const page = (await Deno.readTextFile(new URL("docs/start.md", root)))
+    .replace("jsr:@rookery/rookery/cli new", "rookery/main.ts new")
+    .replace("jsr:@rookery/rookery/cli", "../rookery/main.ts");
   const parent = await Deno.makeTempDir({ prefix: "rookery start " });
   const folder = `${parent}/my-cluster`;
   const commands = [...page.matchAll(/\bdeno (run [^&`\n]+)/g)]
@@ -35,10 +38,12 @@ Deno.test({
     );
     assert.equal(places.rookery, "../rookery/mod.ts");
     for (const [name, code] of filesIn(page)) {
-      assert.equal(await Deno.readTextFile(`${folder}/${name}`), code);
+      const written = await Deno.readTextFile(`${folder}/${name}`);
+      const token = /const token = ".*"/;
+      assert.equal(written.replace(token, ""), code.replace(token, ""));
     }
     // These also download the packages, which the host below can't.
-    const imports = Object.keys(config.exports).map((path) =>
+    const imports = modules.map(({ path }) =>
       `import "rookery${path.slice(1)}";`
     );
     await run([Deno.execPath(), "eval", imports.join("")], folder);

@@ -2,12 +2,16 @@ import process from "node:process";
 import { startNode } from "rookery";
 import { type Actors, counter } from "./counter.ts";
 
+const token = "replace-me-with-32-random-characters"; // opens the inspector
 const node = await startNode<Actors>({
   name: "host@127.0.0.1",
   topologies: {}, // no discovery on the network
   distribution: { cookie: "biscuit" },
+  http: { port: 8100, inspector_token: token },
+  recent_events: true, // the inspector can search what actors did
 });
 node.spawn("counter", counter);
+console.log(`Inspector: http://127.0.0.1:8100/#token=${token}`);
 console.log("The counter runs. Press Ctrl+C to stop it.");
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));

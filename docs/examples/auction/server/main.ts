@@ -4,6 +4,7 @@ import { createServer } from "node:http";
 import process from "node:process";
 import express from "express";
 import { startNode } from "rookery";
+import { inspectSystem } from "rookery/inspector";
 import { WebSocketServer } from "ws";
 import { type Actors, mount } from "./api.ts";
 import { session } from "./session.ts";
@@ -19,6 +20,7 @@ const node = await startNode<Actors>({
   ...(COOKIE &&
     { distribution: { cookie: COOKIE, connect: PEERS?.split(",") } }),
   durable: { store: process.env.DATABASE_URL ?? "auction.db" },
+  recent_events: isDev, // the inspector can search what actors did
 });
 let api = mount(node);
 
@@ -33,6 +35,9 @@ app.get("/readyz", (_, response) => {
 });
 
 if (isDev) {
+  const token = crypto.randomUUID();
+  app.use("/inspector", inspectSystem(node.root, { token }).listener);
+  console.log(`Inspector: http://${HOST}:${PORT}/inspector#token=${token}`);
   const { hotReload } = await import("./hot_reload.ts");
   app.use(
     await hotReload(server, (mount) => {
