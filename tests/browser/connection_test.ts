@@ -10,6 +10,7 @@ import {
   chartOf,
   chartShown,
   confirm,
+  menuOf,
   panelOf,
   rowOf,
   selectActor,
@@ -57,21 +58,45 @@ Deno.test({
 
 Deno.test({
   name:
-    "after the restart of a node, the page asks for a login and then shows the same actor",
+    "after the restart of a node, the page shows the same actor, and asks for a login only if the token has changed",
   ignore,
   fn: async () => {
-    const first = await startInspectedNode({}, freePort());
+    await using first = await startInspectedNode({}, freePort());
     const { port, loginAddress } = first;
     await using visit = await browser.visit(loginAddress, { expectedErrors });
     const { page } = visit;
     await selectActor(page, "http/server");
     await chartShown(page);
-    await first[Symbol.asyncDispose]();
+    await first.node.stop();
+    await waitForConnectionState(page, "lost");
 
-    await using _second = await startInspectedNode({}, port);
+    await using second = await startInspectedNode({}, port);
+    await waitForConnectionState(page, "live");
+    await second.node.stop();
+
+    const http = { superuser: root, inspector_token: "x".repeat(32) };
+    await using _third = await startInspectedNode({ http }, port);
     await logIn(page, root);
     await chartOf(page).getByRole("heading", { name: /server$/ }).waitFor();
     await waitForConnectionState(page, "live");
+  },
+});
+
+Deno.test({
+  name: "after a logout, no tab logs in again with its token",
+  ignore,
+  fn: async () => {
+    await using shown = await startInspectedNode();
+    await using visit = await browser.visit(shown.loginAddress, {
+      expectedErrors,
+    });
+    await waitForConnectionState(visit.page, "live");
+    const other = await visit.openPage(shown.loginAddress);
+    await waitForConnectionState(other, "live");
+    await menuOf(other).click();
+    await other.getByRole("button", { name: "Log out" }).click();
+    await other.getByRole("button", { name: "Log in" }).waitFor();
+    await visit.page.getByRole("button", { name: "Log in" }).waitFor();
   },
 });
 

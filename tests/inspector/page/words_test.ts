@@ -45,13 +45,13 @@ Deno.test("a state is told with dots inwards and commas between what is active a
   assert.equal(state({}), "active", "a machine without states");
 });
 
-Deno.test("an actor that ended is told by how it ended", () => {
+Deno.test("an actor that has ended shows its final state, or else how it ended", () => {
   const state = (status: "done" | "error" | "stopped") =>
     stateOf(rowOf("a", undefined, { status, value: "idle" }));
   assert.deepEqual(
     ["done", "error", "stopped"].map((status) => state(status as "done")),
     [
-      "done",
+      "idle",
       "crashed",
       "stopped",
     ],

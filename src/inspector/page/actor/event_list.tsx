@@ -8,15 +8,15 @@ import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { keyedTypeOf } from "../durable/type_state.ts";
-import { durableId, nameOf, past, stored } from "../model.ts";
+import { durableId, past, stored } from "../model.ts";
 import { addCommands } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
 import { part } from "../shell/places.ts";
 import { eventTimes, history } from "../timeline/steps.ts";
 import { countText } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
-import { EventItem, titleOf, transitionsOf } from "./event_item.tsx";
-import { type EventRow, eventRows } from "./event_rows.ts";
+import { EventItem, senderOf, titleOf, transitionsOf } from "./event_item.tsx";
+import { type EventRow, eventRows, isIgnored } from "./event_rows.ts";
 import { withRepeatsFolded } from "./repeats.ts";
 
 /** Rows at first, and added by each press of the button below them. */
@@ -75,7 +75,7 @@ export function EventList(
       )}
       <ol>
         {rows.map((row) => (
-          <EventItem key={row.key} row={row} transitions={transitions} />
+          <EventItem key={row.key} {...{ row, chart, transitions }} />
         ))}
       </ol>
       {rows.length >= max.value && (
@@ -135,10 +135,11 @@ function Heading(): JSX.Element {
 }
 
 function textOf(row: EventRow): string {
-  const { from, payload, changes } = row.step ?? {};
+  const { payload = row.crash?.event?.payload, changes } = row.step ?? {};
   return [
     titleOf(row, new Map()),
-    from === undefined ? "" : nameOf(from),
+    row.step && senderOf(row.step),
+    isIgnored(row) ? "ignored" : "",
     ...row.crash?.causes ?? [],
     payload === undefined ? "" : JSON.stringify(payload),
     changes === undefined ? "" : JSON.stringify(changes),

@@ -5,6 +5,7 @@
  */
 import type { CrashReport, StateValue, Step } from "../../watch/frame.ts";
 import type { ActorHistory, Restart } from "../timeline/actor_history.ts";
+import { movesOf } from "./changes.ts";
 
 /** Events after the shown moment that are listed too, so that the next one is a click away. */
 const laterMax = 3;
@@ -22,6 +23,13 @@ export interface EventRow {
   readonly restart?: Restart;
   /** The number of events that it stands for, if they tick. It is the latest of them. */
   readonly count?: number;
+}
+
+/** Whether a machine took no transition for the event. */
+export function isIgnored({ step, before, crash }: EventRow): boolean {
+  if (crash || step?.value === undefined || step.fired) return false;
+  // Earlier recordings of programs that only report their snapshots have no transitions at all.
+  return !step.changes && movesOf(before, step.value).length === 0;
 }
 
 /** The latest `max` rows until this time and a few after it, newest first. */

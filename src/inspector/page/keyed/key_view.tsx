@@ -289,11 +289,8 @@ function show(
     name: id,
     ...chart !== undefined && { chart },
   };
-  const steps = live.steps.map(({ from, ...step }) => ({
-    ...step,
-    ...from !== undefined && from !== step.to && { from },
-    to: id,
-  }));
+  // On the shown node, the id of the sender may belong to another actor.
+  const steps = live.steps.map(({ from: _, ...step }) => ({ ...step, to: id }));
   reader.add({ atMs, all: [row], steps });
   stored.value = {
     row,

@@ -103,7 +103,7 @@ function Saved(
         ? <p class="durable-reason">{problem}</p>
         : saves.length === 0 && <p class="hint">No saves</p>}
       {saves.toSorted((a, b) => byKey.compare(a.id, b.id)).map((
-        { id, changedAtMs },
+        { id, value, changedAtMs },
       ) => (
         <button
           key={id}
@@ -114,7 +114,7 @@ function Saved(
         >
           <span class="tree-name mono">{id.slice(type.length + 1)}</span>
           <span class="tree-state key-saved">
-            saved {agoText(nowSlow.value - changedAtMs)}
+            {value && `${value}, `}saved {agoText(nowSlow.value - changedAtMs)}
           </span>
         </button>
       ))}

@@ -5,7 +5,7 @@
  */
 import { type Signal, signal } from "@preact/signals";
 import { connect } from "../connection.ts";
-import { logIn } from "../requests.ts";
+import { logIn } from "../session.ts";
 
 /** Why the latest link didn't log the user in. */
 export const linkProblem: Signal<string | undefined> = signal(undefined);

@@ -11,7 +11,7 @@ import { search } from "../cluster/search.ts";
 import { StateMark } from "../cluster/state_mark.tsx";
 import { connect, hangUp } from "../connection.ts";
 import { about, look, node } from "../model.ts";
-import { logOut } from "../requests.ts";
+import { logOut } from "../session.ts";
 import { countText } from "../words/durations.ts";
 import { announce } from "./announcements.ts";
 import { Brand } from "./brand.tsx";

@@ -39,6 +39,12 @@ export const news: Signal<number> = signal(0);
 
 export const opened: Signal<OpenedFile | undefined> = signal(undefined);
 
+/** Recordings that are kept of nodes that the page has left. Each may take `recordingBytesMax`. */
+const setAsideMax = 4;
+
+/** By node, the oldest first. The server's own node is undefined. */
+const setAside = new Map<string | undefined, Recording>();
+
 let pending: ReturnType<typeof setTimeout> | undefined;
 
 /** Shows the page as it was at this time, in ms since the Unix epoch. From the end of the recording on, it is live. */
@@ -97,6 +103,18 @@ export function record(frame: Frame, bytes?: number): void {
 export function recordAfresh(): void {
   show(new Recording());
   opened.value = undefined;
+}
+
+/** Sets the recording of one node aside, and continues that of another. */
+export function switchRecording(
+  from: string | undefined,
+  to: string | undefined,
+): void {
+  setAside.set(from, recording.peek());
+  show(setAside.get(to) ?? new Recording());
+  setAside.delete(to);
+  const [oldest] = setAside.keys();
+  if (setAside.size > setAsideMax) setAside.delete(oldest);
 }
 
 /** Shows another recording, from its end. */

@@ -13,6 +13,7 @@ import {
 export function stateOf({ value, status, isDisconnected }: ActorRow): string {
   if (isDisconnected) return "disconnected";
   if (status === "error") return "crashed";
+  if (status === "done" && value) return stateText(value) || status;
   if (value === undefined || status !== "active") return status;
   // A machine may have actions, but no states.
   return stateText(value) || status;
