@@ -82,6 +82,7 @@ async function develop(project: Project): Promise<void> {
   await using host = await loneHost();
   await using browser = await chromiumOn(host, made);
   const server = host.spawn(["npm", "run", "dev"], project);
+  await server.waitFor(/^Inspector: http:.*:3100\/#token=/);
   await server.waitFor(/^Open http:/);
   const errors: Error[] = [];
   const page = await visit(browser, errors, "Seller");

@@ -4,7 +4,6 @@ import { createServer } from "node:http";
 import process from "node:process";
 import express from "express";
 import { startNode } from "rookery";
-import { inspectSystem } from "rookery/inspector";
 import { WebSocketServer } from "ws";
 import { type Actors, mount } from "./api.ts";
 import { session } from "./session.ts";
@@ -35,9 +34,9 @@ app.get("/readyz", (_, response) => {
 });
 
 if (isDev) {
-  const token = crypto.randomUUID();
-  app.use("/inspector", inspectSystem(node.root, { token }).listener);
-  console.log(`Inspector: http://${HOST}:${PORT}/inspector#token=${token}`);
+  const port = Number(PORT) + 100, token = crypto.randomUUID();
+  await node.reconfigureHttp({ port, inspector_token: token });
+  console.log(`Inspector: http://127.0.0.1:${port}/#token=${token}`);
   const { hotReload } = await import("./hot_reload.ts");
   app.use(
     await hotReload(server, (mount) => {
