@@ -20,7 +20,8 @@ import {
   type SettingsTakers,
 } from "../http/reconfiguration.ts";
 import { problemLine, readSettingsText } from "./json_input.ts";
-import { readFile, UsageError } from "./options/secret.ts";
+import { readPemFile } from "./options/pem_file.ts";
+import { UsageError } from "./options/secret.ts";
 
 /** Lists the ignored settings of a file, if there are any. */
 export function ignoredLine(
@@ -98,9 +99,9 @@ export class SettingsFile {
     const { certfile, keyfile, cacertfile } = rest_ssl;
     const chain = [certfile, ...cacertfile === undefined ? [] : [cacertfile]];
     const cert = chain.map((path) =>
-      readFile(this.#beside(path), "a certificate")
+      readPemFile(this.#beside(path), "certificate")
     );
-    const key = readFile(this.#beside(keyfile), "a private key");
+    const key = readPemFile(this.#beside(keyfile), "private key");
     return { ...settings, tls: { cert: cert.join("\n"), key } };
   }
 

@@ -155,7 +155,7 @@ const mistakes: [string, Parameters<typeof httpOf>[0], RegExp][] = [
   [
     "a missing certificate",
     { tlsCert: "/nowhere/c", tlsKey: "/nowhere/k" },
-    /^Cannot read the certificate from \/nowhere\/c/,
+    /^Cannot read a certificate from \/nowhere\/c/,
   ],
   [
     "--tls with --no-http",

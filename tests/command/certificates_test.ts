@@ -107,6 +107,14 @@ Deno.test(
     await Deno.writeTextFile(key, next.key);
     node.kill("SIGHUP");
     await serves(next.ca);
+
+    assert.doesNotMatch(node.lines.join("\n"), /no readable/);
+    await Deno.writeTextFile(cert, next.key);
+    await Deno.writeTextFile(key, next.cert);
+    node.kill("SIGHUP");
+    await node.waitFor(/cert\.pem has no readable certificate\. .*PEM/);
+    await node.waitFor(/key\.pem has no readable private key\. .*PEM/);
+    await serves(next.ca);
   },
 );
 

@@ -62,4 +62,12 @@ Deno.test({
   for (const options of pools) {
     assert.match(await warningsOfPool(options), onDeno(/URL.*DENO_CERT/));
   }
+
+  for (const text of ["", "not PEM", root.cert.replace(/\n.{8}/, "\n")]) {
+    await Deno.writeTextFile(file, text);
+    await assert.rejects(
+      warningsOf(verified),
+      /ca\.pem has no readable certificate\. .*PEM.*CERTIFICATE-----$/,
+    );
+  }
 });

@@ -54,6 +54,8 @@ Deno.test("seeds: an unset variable means multicast, also beside ip", async () =
 Deno.test("seeds: the error for a wrong value says what to write", async () => {
   const rows: [object, RegExp][] = [
     [{ seeds: "web:7946" }, /without a port or prefix, such as web.internal/],
+    [{ seeds: '["a","b"]' }, /by commas, without quotes or brackets/],
+    [{ seeds: "a;b" }, /by commas/],
     [{ seeds: "dns:web" }, /without a port or prefix/],
     [{ seeds: "10.1.0.300" }, /a host name or address/],
     [{ seeds: [7] }, /a host name or address/],
