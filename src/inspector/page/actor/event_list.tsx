@@ -11,6 +11,7 @@ import { keyedTypeOf } from "../durable/type_state.ts";
 import { durableId, past, stored } from "../model.ts";
 import { addCommands } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
+import { Later } from "../shell/later.tsx";
 import { part } from "../shell/places.ts";
 import { eventTimes, history } from "../timeline/steps.ts";
 import { countText } from "../words/durations.ts";
@@ -22,7 +23,7 @@ import { withRepeatsFolded } from "./repeats.ts";
 /** Rows at first, and added by each press of the button below them. */
 const pageRows = 40;
 
-const filter: Signal<string | undefined> = signal(undefined);
+export const filter: Signal<string | undefined> = signal(undefined);
 
 export function EventList(
   { chart }: { readonly chart: ChartNode | undefined },
@@ -87,6 +88,7 @@ export function EventList(
           Show older events
         </button>
       )}
+      {rows.length < max.value && <Later name="EarlierEvents" isQuiet />}
     </section>
   );
 }

@@ -24,6 +24,7 @@ import type { Way } from "./graph.ts";
 import { type Lit, litOf } from "./lit.ts";
 import { useSight } from "./sight.ts";
 import { StateList } from "./state_list.tsx";
+import type { ChartOrigin } from "./use_chart.ts";
 import { useDrawing } from "./use_drawing.ts";
 
 /** Steps this close to the shown one belong to it, because an event can cause others at once, in ms. */
@@ -32,8 +33,20 @@ const togetherMs = 10;
 export function Chart(
   { row, chart }: { readonly row: ActorRow; readonly chart: ChartNode },
 ): JSX.Element {
+  const { name, value } = row, lit = useLit(row, chart);
+  return <LitChart chartKey={row.chart!} {...{ name, chart, value, lit }} />;
+}
+
+/** A chart with the given highlights. `from` is as for `ChartPane`. */
+export function LitChart({ name, chartKey, chart, value, lit, from }: {
+  readonly name: string;
+  readonly chartKey: string;
+  readonly chart: ChartNode;
+  readonly value: StateValue | undefined;
+  readonly lit: Lit;
+  readonly from?: ChartOrigin;
+}): JSX.Element {
   const tree = useMemo(() => new StateTree(chart), [chart]);
-  const lit = useLit(row, chart);
   const direction = useSignal<Way["direction"]>("DOWN");
   const folded = useSignal(useMemo(() => foldedFirst(tree, lit.active), []));
   useLayoutEffect(() => {
@@ -53,8 +66,7 @@ export function Chart(
   if (drawing) {
     return (
       <ChartPane
-        name={row.name}
-        chartKey={row.chart!}
+        {...{ name, chartKey, from }}
         {...{ tree, lit, drawing, sight, direction, folded }}
       />
     );
@@ -68,7 +80,7 @@ export function Chart(
         This chart could not be laid out.{" "}
         <button type="button" class="link" onClick={retry}>Retry</button>
       </p>
-      <StateList chart={chart} value={row.value} />
+      <StateList chart={chart} value={value} />
     </div>
   );
 }

@@ -20,12 +20,15 @@ import { Regions, regionsIn } from "./regions.tsx";
 import { type Active, frame, reveal, update } from "./sight.ts";
 import { stateAfter } from "./state_keys.ts";
 import { ActiveStates } from "./state_list.tsx";
+import type { ChartOrigin } from "./use_chart.ts";
 import { Viewport } from "./viewport.tsx";
 
 interface ChartPaneProps extends ToolsProps {
   /** Name of the actor. */
   readonly name: string;
   readonly chartKey: string;
+  /** Set if it isn't the chart of the selected actor. Clicks then send no events. */
+  readonly from?: ChartOrigin | undefined;
 }
 
 export function ChartPane(props: ChartPaneProps): JSX.Element {
@@ -131,7 +134,7 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
           if (isByKeyboard) reveal(sight, state);
         },
         onFold: fold,
-        onEvent: prepare,
+        onEvent: props.from ? () => {} : prepare,
         ...(near && { near }),
       }}
     />
@@ -166,7 +169,11 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
       </Viewport>
       <ActiveStates name={name} states={states} />
       <ChartTools tools={tools}>
-        <ExportMenu exported={{ drawing, tree, lit }} chartKey={chartKey} />
+        <ExportMenu
+          exported={{ drawing, tree, lit }}
+          chartKey={chartKey}
+          from={props.from}
+        />
       </ChartTools>
     </div>
   );

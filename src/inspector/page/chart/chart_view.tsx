@@ -40,13 +40,27 @@ function MachineView(
   const [attempt, setAttempt] = useState(0);
   const { chart, hasFailed } = useLoadedChart(chartKey, attempt);
   if (chart) return <Chart row={row} chart={chart} />;
+  return (
+    <NoChart
+      hasFailed={hasFailed}
+      retry={() => setAttempt(attempt + 1)}
+    />
+  );
+}
+
+export function NoChart(
+  { hasFailed, retry }: {
+    readonly hasFailed: boolean;
+    readonly retry: () => void;
+  },
+): JSX.Element {
   if (!hasFailed) {
     return <p class="empty" aria-busy="true">Loading the chart…</p>;
   }
   return (
     <div class="empty">
       <strong>The chart could not be loaded</strong>
-      <button type="button" onClick={() => setAttempt(attempt + 1)}>
+      <button type="button" onClick={retry}>
         Retry
       </button>
     </div>

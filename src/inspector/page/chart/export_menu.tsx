@@ -18,6 +18,7 @@ import {
   looks,
   svgFileOf,
 } from "./export_svg.tsx";
+import type { ChartOrigin } from "./use_chart.ts";
 
 interface Entry {
   readonly label: string;
@@ -28,14 +29,15 @@ interface Entry {
 }
 
 export function ExportMenu(
-  { exported, chartKey }: {
+  { exported, chartKey, from = { node: node.value } }: {
     readonly exported: Exported;
     readonly chartKey: string;
+    readonly from?: ChartOrigin | undefined;
   },
 ): JSX.Element {
   const isOpen = useSignal(false);
   const root = useRef<HTMLDivElement>(null);
-  const entries = entriesOf(exported, chartKey);
+  const entries = entriesOf(exported, chartKey, from);
   const items =
     () => [...root.current!.querySelectorAll<HTMLElement>("[role=menuitem]")];
 
@@ -112,10 +114,14 @@ export function ExportMenu(
   );
 }
 
-function entriesOf(exported: Exported, key: string): readonly Entry[] {
+function entriesOf(
+  exported: Exported,
+  key: string,
+  from: ChartOrigin,
+): readonly Entry[] {
   const name = exported.tree.chart.key.replace(/[^\w.@-]+/g, "_");
   const svg = (look: Look) => () => Promise.resolve(svgFileOf(exported, look));
-  const text = (format: string) => () => textOf(key, format);
+  const text = (format: string) => () => textOf(key, format, from);
   const ours = { isServers: false } as const;
   const servers = { isServers: true } as const;
   return [
@@ -158,10 +164,14 @@ function saving(
   };
 }
 
-async function textOf(key: string, format: string): Promise<string> {
+async function textOf(
+  key: string,
+  format: string,
+  from: ChartOrigin,
+): Promise<string> {
   const path = `charts/${encodeURIComponent(key)}`;
   const answer = await server.fetch(
-    addressOf(path, node.value, { format }),
+    addressOf(path, from.node, { format }),
   );
   if (!answer.ok) throw new Error(`the server answered ${answer.status}`);
   return await answer.text();

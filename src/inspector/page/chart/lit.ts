@@ -23,6 +23,8 @@ export interface Lit {
   readonly taken: ReadonlySet<string>;
   /** Ids of the transitions before those, if they led to a crash. */
   readonly trail: ReadonlySet<string>;
+  /** Ids of the transitions whose guards were false. */
+  readonly refused?: ReadonlySet<string>;
   /** The crash at the shown moment, with the name of the action that threw. */
   readonly crash?: { readonly action?: string };
   /** What an event would do: ids of transitions and of the states afterwards. */
@@ -94,7 +96,7 @@ function trailOf(
 /** The class names of an arrow and its label. */
 export function arrowClasses(
   { transitions }: Pick<DrawnArrow, "transitions">,
-  { active, taken, trail, next }: Lit,
+  { active, taken, trail, next, refused }: Lit,
 ): string {
   const has = (ids: ReadonlySet<string> | undefined) =>
     transitions.some(({ id }) => ids?.has(id));
@@ -102,6 +104,7 @@ export function arrowClasses(
   return [
     ...has(taken) ? ["taken"] : has(trail) ? ["trail"] : [],
     ...has(next?.transitions) ? ["next"] : [],
+    ...has(refused) ? ["skipped"] : [],
     ...isPossible ? ["possible"] : [],
   ].join(" ");
 }

@@ -10,6 +10,8 @@ import { callers } from "../cluster/callers.ts";
 import { durableTypes, keyedTypes, totalsOf } from "../durable/type_state.ts";
 import { about, look, moment, node, select, selectDurable } from "../model.ts";
 import { ownActors } from "../own_actors.ts";
+import { isNode } from "../problems/problem_state.ts";
+import { searchRecent } from "../recent/recent_state.ts";
 import { askForDurable } from "../requests.ts";
 import { type Command, commands, keyText } from "../shell/commands.ts";
 import { part } from "../shell/places.ts";
@@ -96,6 +98,14 @@ export function find(
     const items = found.slice(0, groupMax).map(({ itemOf }) => itemOf());
     return { title, items, more: found.length - items.length };
   }).filter(({ items }) => items.length > 0);
+}
+
+/** Offers to search the recent events for the query. */
+export function findInRecent(query: string): readonly PaletteGroup[] {
+  if (query === "" || !isNode.peek()) return [];
+  const text = "Search recent events for this text";
+  const item = { key: text, text, run: () => searchRecent(query) };
+  return [{ title: "All nodes", items: [item], more: 0 }];
 }
 
 /** Actors whose keys begin with the query, such as `42`, `order/42` or `order 42`. */

@@ -18,6 +18,7 @@ import { toneOf } from "../words/tone.ts";
 import {
   find,
   findByKey,
+  findInRecent,
   type PaletteGroup,
   type PaletteItem,
   sectionsNow,
@@ -38,7 +39,11 @@ function OpenPalette(): JSX.Element {
   const sections = useMemo(sectionsNow, []);
   const byKey = useByKey(query.value);
   const groups = useMemo(
-    () => [...find(sections, query.value), ...byKey],
+    () => [
+      ...find(sections, query.value),
+      ...byKey,
+      ...findInRecent(query.value.trim()),
+    ],
     [query.value, byKey],
   );
   const items = groups.flatMap(({ items }) => items);

@@ -24,6 +24,11 @@ export const tables: ReadonlySignal<readonly NodeProblems[]> = computed(() =>
     : latest.value
 );
 
+/** Whether the page shows a node. Other programs and recordings have neither problems nor recent events. */
+export const isNode: ReadonlySignal<boolean> = computed(() =>
+  tables.value.length > 0
+);
+
 /** Keeps them up to date. Only the first answer can open their list, so that the page doesn't jump while somebody reads it. */
 export function useProblems(): void {
   useUpdates(

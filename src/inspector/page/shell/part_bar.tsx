@@ -5,7 +5,7 @@
  */
 import type { JSX } from "preact";
 import { ProblemCount } from "../problems/problem_count.tsx";
-import { tables } from "../problems/problem_state.ts";
+import { isNode } from "../problems/problem_state.ts";
 import { Icon, type IconName } from "./icons.tsx";
 import { type Part, part } from "./places.ts";
 
@@ -15,11 +15,12 @@ const parts: readonly (readonly [Part, string, IconName])[] = [
   ["events", "Events", "history"],
   ["cluster", "Cluster", "cluster"],
   ["problems", "Problems", "lost"],
+  ["recent", "Recent", "search"],
 ];
 
 export function PartBar(): JSX.Element {
   const shown = parts.filter(([id]) =>
-    id !== "problems" || tables.value.length > 0
+    isNode.value || id !== "problems" && id !== "recent"
   );
   return (
     <nav class="part-bar" aria-label="Parts of the page">

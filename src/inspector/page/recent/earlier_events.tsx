@@ -1,0 +1,77 @@
+/**
+ * The recent events of the selected actor that its list of events lacks, because the page wasn't open yet.
+ *
+ * @module
+ */
+import type { JSX } from "preact";
+import { isTrouble, outcomeText } from "../../watch/recent.ts";
+import { filter } from "../actor/event_list.tsx";
+import { keyedTypeOf } from "../durable/type_state.ts";
+import { about, durableId, link, node, selectedPath } from "../model.ts";
+import { history } from "../timeline/steps.ts";
+import { eventText } from "../words/event_text.ts";
+import { seekerOf } from "../words/sought.ts";
+import { foldsOf } from "./folds.ts";
+import { RecentRows } from "./recent_rows.tsx";
+import { type Found, searchRecent } from "./recent_state.ts";
+import { useRecent } from "./use_recent.ts";
+
+export function EarlierEvents(): JSX.Element | null {
+  const program = `${about.value?.program}/`, path = selectedPath.value;
+  const actor = path?.startsWith(program)
+    ? path.slice(program.length)
+    : durableId.value;
+  if (actor === undefined || link.value === "file") return null;
+  return <Earlier key={node.value} actor={actor} />;
+}
+
+function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
+  const isKey = durableId.value !== undefined;
+  const isDurable = isKey && !keyedTypeOf(actor);
+  const firstMs = history.value?.steps[0]?.atMs ?? Infinity;
+  // The page itself gets all later events of a named actor, and those of a key once it has seen it run.
+  const isComplete = !isKey || !isDurable && firstMs < Infinity;
+  const { answer, problem } = useRecent(
+    { actor },
+    isComplete,
+    firstMs < Infinity ? 1 : 0,
+  );
+  if (!answer) return problem ? <p class="durable-problem">{problem}</p> : null;
+  const shown = node.value ?? about.value?.nodes[0]?.name;
+  const isLacking = (event: Found): boolean => {
+    if (!isKey && event.node !== shown) return false;
+    // A stored history doesn't say which events were ignored or undone.
+    if (isDurable && (isTrouble(event.outcome) || event.isUncommitted)) {
+      return true;
+    }
+    // Steps have the rounded time of their own node's clock.
+    const source = answer.nodes.find(({ node }) => node === event.node)!;
+    const shiftMs = "shiftMs" in source ? source.shiftMs : 0;
+    return event.atMs - shiftMs < firstMs - 1;
+  };
+  const matches = seekerOf(filter.value ?? "");
+  const events = answer.events.filter(isLacking).filter((event) =>
+    matches(`${eventText(event.type)} ${outcomeText(event)} ${event.payload}`)
+  );
+  if (events.length === 0) return null;
+  return (
+    <div class="recent-earlier" role="group" aria-label="Kept by the node">
+      <h3 class="hint">
+        Kept by the node
+        <button
+          type="button"
+          class="link"
+          onClick={() =>
+            searchRecent(actor.slice(isKey ? actor.indexOf("/") + 1 : 0))}
+        >
+          Search all nodes
+        </button>
+      </h3>
+      <RecentRows
+        folds={foldsOf(events, actor).map((fold) => fold.toReversed())
+          .reverse()}
+        open={(event) => searchRecent(actor, event)}
+      />
+    </div>
+  );
+}

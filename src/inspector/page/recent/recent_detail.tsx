@@ -1,0 +1,112 @@
+/**
+ * One recent event, with the chart of its actor in the state that the event met.
+ *
+ * @module
+ */
+import type { JSX } from "preact";
+import { useMemo, useState } from "preact/hooks";
+import type { ChartNode } from "../../chart/chart.ts";
+import { activeStates } from "../../chart/state_tree.ts";
+import type { StateValue } from "../../watch/frame.ts";
+import { LitChart } from "../chart/chart.tsx";
+import { NoChart } from "../chart/chart_view.tsx";
+import type { Lit } from "../chart/lit.ts";
+import { useLoadedChart } from "../chart/use_chart.ts";
+import { durableTypes, keyedTypes } from "../durable/type_state.ts";
+import { about, otherNode } from "../model.ts";
+import { fragmentOf, type Place } from "../shell/fragment_text.ts";
+import { Icon } from "../shell/icons.tsx";
+import { timeText } from "../words/durations.ts";
+import { eventText } from "../words/event_text.ts";
+import { Outcome } from "./recent_rows.tsx";
+import { type Found, idOf, openEvent } from "./recent_state.ts";
+
+/** `event` is undefined if a link names one that the search no longer finds. */
+export function RecentDetail(
+  { event }: { readonly event: Found | undefined },
+): JSX.Element {
+  return (
+    <section class="recent-detail chart-pane" aria-label="Selected event">
+      <header class="actor-head">
+        <div>
+          <h2>{event?.actor ?? "This event is no longer listed"}</h2>
+          {event && (
+            <p>
+              <span>{timeText(event.atMs)} on {event.node}</span>
+              {event.chart !== undefined && (
+                <a href={fragmentOf(placeOf(event))}>Show it now</a>
+              )}
+            </p>
+          )}
+        </div>
+        <button
+          type="button"
+          class="quiet"
+          aria-label="Close"
+          onClick={() => openEvent(undefined)}
+        >
+          <Icon name="close" />
+        </button>
+      </header>
+      {event && (
+        <>
+          <div class="recent-facts mono">
+            <strong>{eventText(event.type)}</strong> <Outcome event={event} />
+            <div class="hint">{event.payload || "No payload"}</div>
+          </div>
+          <ChartThen key={idOf(event)} event={event} />
+        </>
+      )}
+    </section>
+  );
+}
+
+function ChartThen({ event }: { readonly event: Found }): JSX.Element {
+  const [attempt, setAttempt] = useState(0);
+  const from = { node: otherNode(event.node) };
+  const { chart, hasFailed } = useLoadedChart(event.chart, attempt, from);
+  const lit = useMemo(() => chart && litBy(event, chart), [chart]);
+  if (event.chart === undefined) {
+    return <p class="empty">There is no statechart for this event.</p>;
+  }
+  if (!chart || !lit) {
+    return (
+      <NoChart
+        hasFailed={hasFailed}
+        retry={() => setAttempt(attempt + 1)}
+      />
+    );
+  }
+  const { actor: name, chart: chartKey, beforeValue: value } = event;
+  return <LitChart {...{ name, chartKey, chart, value, lit, from }} />;
+}
+
+function litBy(event: Found, chart: ChartNode): Lit {
+  const idsOf = (value: StateValue | undefined): string[] =>
+    activeStates(chart, value).map(({ id }) => id);
+  const active = new Set(idsOf(event.beforeValue)), none = new Set<string>();
+  const entered = idsOf(event.afterValue).filter((id) => !active.has(id));
+  return {
+    active,
+    taken: none,
+    trail: none,
+    refused: new Set(event.refused),
+    next: { transitions: none, states: new Set(entered) },
+    ...event.outcome === "failed" && { crash: {} },
+    timers: new Map(),
+  };
+}
+
+/** Where the page shows the actor live. The child of a key has no view, so it leads to the key. */
+function placeOf({ node, actor, chart }: Found): Place {
+  const [name, key] = actor.split("/");
+  const type = [...keyedTypes.value, ...durableTypes.value ?? []].find((type) =>
+    type.name === name
+  );
+  if (!type) {
+    return { node: otherNode(node), path: `${about.value?.program}/${actor}` };
+  }
+  // A key may have slashes too. Each node has its own numbers after the `~`.
+  const isKey = chart?.split("~")[0] === type.chart?.split("~")[0];
+  return { durable: isKey ? actor : `${name}/${key}` };
+}

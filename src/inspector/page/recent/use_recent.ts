@@ -1,0 +1,45 @@
+/**
+ * Searches the recent events for a component, and keeps the answer up to date.
+ *
+ * @module
+ */
+import { useSignal } from "@preact/signals";
+import { useRef } from "preact/hooks";
+import type { RecentAnswer } from "../../watch/recent.ts";
+import { useUpdates } from "../durable/updates.ts";
+import { askForRecent } from "../requests.ts";
+
+const pauseMs = 3_000;
+
+interface Search {
+  /** Undefined until this query is answered. */
+  readonly answer?: RecentAnswer | undefined;
+  /** Why the latest request has failed. */
+  readonly problem?: string;
+}
+
+/** While `isHeld`, an answer stays until `query` or `cue` changes. */
+export function useRecent(
+  query: Readonly<Record<string, string>>,
+  isHeld: boolean,
+  cue?: number,
+): Search {
+  const key = JSON.stringify([query, cue]);
+  const wanted = useRef(key);
+  wanted.current = key;
+  const latest = useSignal<Search & { readonly key?: string }>({});
+  const known = latest.value.key === key ? latest.value : {};
+  useUpdates(
+    async () => {
+      if (known.answer && isHeld) return;
+      const found = await askForRecent(query);
+      if (wanted.current !== key) return;
+      latest.value = "status" in found
+        ? { key, answer: known.answer, problem: found.reason }
+        : { key, answer: found };
+    },
+    key,
+    pauseMs,
+  );
+  return known;
+}
