@@ -21,7 +21,8 @@ export function problemFamilies(detectors: Detectors): readonly Family[] {
   const help = "Current problems, which GET /v1/problems explains.";
   return [{
     name: "rookery_operations_total",
-    help: "Events and work of stored actors, and functions of serve.",
+    help:
+      "Events and work of stored actors, and functions of serve, by outcome: ok or failed.",
     type: "counter",
     labels: ["type", "operation", "outcome"],
     samples: detectors.operations.counts,

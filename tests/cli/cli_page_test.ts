@@ -1,9 +1,13 @@
 import assert from "node:assert/strict";
+import { commandsPage } from "../../docs/reference/generate_commands.ts";
+import { helpDetails } from "../../src/cli/help_details.ts";
 import { ran } from "./client_world.ts";
 
-const page = await Deno.readTextFile(
-  new URL("../../docs/reference/cli.md", import.meta.url),
-);
+const read = (name: string) =>
+  Deno.readTextFileSync(
+    new URL(`../../docs/reference/${name}`, import.meta.url),
+  );
+const page = read("commands.md");
 
 const denoOptions = [
   "--allow-net",
@@ -13,15 +17,26 @@ const denoOptions = [
   "--global",
 ];
 
-Deno.test("docs/reference/cli.md lists every command and option, and no others", async () => {
+Deno.test("docs/reference/commands.md is current", () => {
+  assert(page === commandsPage(), "Run deno task commands");
+});
+
+Deno.test("the help of a command ends with its details", async () => {
+  for (const [name, paragraphs] of Object.entries(helpDetails)) {
+    const text = (await helpOf(...name.split(" "))).replace(/\s+/g, " ");
+    assert(text.endsWith(paragraphs.join(" ")), name);
+  }
+});
+
+Deno.test("the manual lists every command and option, and no others", async () => {
   const help = await helpOf();
   const commands = commandsIn(help);
   assert(commands.length >= 9, commands.join());
   const known = new Set(definedIn(help));
   for (const command of commands) {
     assert(
-      page.includes(`| \`${command}\``),
-      `${command} is not in docs/reference/cli.md`,
+      page.includes(`| [\`${command}\``),
+      `${command} is not in the page`,
     );
     const text = await helpOf(command);
     assert.match(text, /\nExit codes: 0 /, command);
@@ -36,9 +51,9 @@ Deno.test("docs/reference/cli.md lists every command and option, and no others",
   }
   const named = new Set(optionsIn(page));
   for (const option of known) {
-    assert(named.has(option), `${option} is not in docs/reference/cli.md`);
+    assert(named.has(option), `${option} is not in the page`);
   }
-  for (const option of named) {
+  for (const option of [...named, ...optionsIn(read("cli.md"))]) {
     assert(known.has(option) || denoOptions.includes(option), option);
   }
 });
