@@ -16,9 +16,11 @@ export const moved: Readonly<Record<string, string>> = {
   "internals/decisions/0035-tour": "internals/decisions/0024-tour",
   "internals/keys_and_pages": "internals/keyed",
   "internals/protocols": "internals/wire",
-  "reference/streams": "reference/logs",
+  "reference/streams": "reference/durable",
   "reference/typed_events": "reference/overlays",
   "reference/upgrading_from_0_1": "upgrading/from_0_1",
+  "reference/logs": "reference/durable",
+  "reference/steps": "reference/durable_machines",
 };
 
 /** For a page that was split, the sections that didn't go to the page in `moved`, or that have another name there. */
@@ -38,6 +40,21 @@ export const movedSections: Readonly<
     "#libclusters-gossip": "reference/erlang#libclusters-gossip",
     "#refused": "reference/erlang#refused",
     "#gossiperl": "reference/erlang#gossiperl",
+  },
+  "reference/logs": {
+    "#reading": "reference/api/rookery-durable#log",
+    "#writing": "reference/api/rookery-durable#ownlog",
+    "#streams-that-end": "reference/api/rookery-durable#logpolicy",
+    "#how-a-loop-ends": "reference/api/rookery-durable#runerrorcode",
+  },
+  "reference/steps": {
+    "#stepname-work-policy": "reference/api/rookery-durable#runstep",
+    "#attempts": "reference/api/rookery-durable#steppolicy",
+    "#limits-and-requeue": "reference/api/rookery-durable#workpolicyrequeue",
+    "#see-the-steps": "reference/api/rookery-durable#stepstatus",
+    "#repeat-a-step": "reference/api/rookery#durablehandleretry",
+    "#a-function-that-is-hosted-by-itself":
+      "reference/api/rookery-durable#stepshostoptions",
   },
 };
 

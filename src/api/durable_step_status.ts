@@ -4,37 +4,53 @@
  * @module
  */
 
-/** One step of a function. Times are in ms since the Unix epoch. */
+/**
+ * One step of a function. Times are in ms since the Unix epoch. REST and `--json` write the fields in snake case, such as
+ * `since_ms`.
+ *
+ * A step normally costs one write, when it ends. A step that runs for two seconds gets a second write, and only then can the
+ * CLI and other nodes see that it is running.
+ */
 export interface StepStatus {
   readonly name: string;
-  /** The name of its function: that in `setup({ actors })`, or the type if it is hosted by itself. */
+  /** The name of the step's function in `setup({ actors })`. A function that is hosted by itself has the name of its type. */
   readonly work: string;
   readonly status: "running" | "pausing" | "failed" | "done";
   /** The attempt that runs, or else the last one that has failed. A finished step has none. */
   readonly attempt?: number;
-  /** How many its policy allows. */
+  /** How many attempts the step's policy allows. */
   readonly attempts?: number;
   /** The text of the latest error. */
   readonly error?: string;
-  /** When the attempt started that runs. */
+  /** When the running attempt started. */
   readonly sinceMs?: number;
-  /** When the pause ends. */
+  /** When the next attempt starts. */
   readonly atMs?: number;
-  /** A retry repeats this failure only if it names the step. */
+  /** The failure is final: the step runs again only if `retry({ step })` names it. */
   readonly isFinal?: true;
-  /** `retry({ step })` accepts it now. */
+  /** `retry({ step })` accepts this step now. */
   readonly canRetry?: true;
-  /** The copy of its error has made the function take another way, which `retry({ accept })` can allow. */
+  /**
+   * The actor is parked, because a replay behaved differently with the stored copy of this step's error. `retry({ accept })`
+   * lets it continue.
+   */
   readonly canAccept?: true;
 }
 
 /** An actor has these fields only while it has a function that has not finished. */
 export interface StepsProgress {
-  /** The step that has failed, or else has run the longest, or else continues next. */
+  /**
+   * The step that `text` names. That is a failed step if there is one, otherwise the one that has run the longest, and
+   * otherwise the one that continues next.
+   */
   readonly step?: StepStatus;
-  /** Those that have ended, in that order, and then the others. Of more than 200, the oldest finished ones are left out. */
+  /**
+   * Up to 200 steps. Those that have ended come first, in the order of their ends. If there are more, the oldest finished
+   * steps are left out.
+   */
   readonly steps?: readonly StepStatus[];
+  /** How many steps the list leaves out. */
   readonly stepsOmitted?: number;
-  /** Why the steps can't be read. */
+  /** Why the steps couldn't be read, for example because that took more than 2.5 s. */
   readonly stepsError?: string;
 }
