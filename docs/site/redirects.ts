@@ -21,6 +21,9 @@ export const moved: Readonly<Record<string, string>> = {
   "reference/upgrading_from_0_1": "upgrading/from_0_1",
   "reference/logs": "reference/durable",
   "reference/steps": "reference/durable_machines",
+  "reference/etf": "reference/api/rookery-etf",
+  "reference/realtime": "reference/serve",
+  "reference/saved": "reference/keyed",
 };
 
 /** For a page that was split, the sections that didn't go to the page in `moved`, or that have another name there. */
@@ -55,6 +58,21 @@ export const movedSections: Readonly<
     "#repeat-a-step": "reference/api/rookery#durablehandleretry",
     "#a-function-that-is-hosted-by-itself":
       "reference/api/rookery-durable#stepshostoptions",
+  },
+  "reference/realtime": {
+    "#prerendered-snapshots": "reference/api/rookery-client#prerendered",
+    "#credentials-and-token-refresh":
+      "reference/api/rookery-client#connectoptionsheaders",
+    "#changing-the-user": "reference/api/rookery-client#clientreconnect",
+  },
+  "reference/saved": {
+    "#eviction": "reference/api/rookery-durable#memoryoptionskeysmax",
+    "#options": "reference/api/rookery-durable#hostoptions",
+    "#crashes-failover-and-network-partitions":
+      "reference/keyed#crashes-and-failover",
+    "#shutdown": "reference/keyed#how-long-a-stop-takes",
+    "#changing-the-machine": "reference/keyed#incompatible-machines",
+    "#costs-and-limits": "reference/keyed#limits",
   },
 };
 

@@ -34,8 +34,38 @@ interface Scope {
 }
 
 /**
- * Creates an action for a machine. It may change shared objects, which `assign`, guards and the functions given to XState's
- * own actions must not.
+ * Creates an action that may change shared objects. `assign`, guards and the functions given to XState's own actions must
+ * not do that.
+ *
+ * For example, XState calls the callback of `enqueueActions` while it is still computing the step. If that callback changes
+ * a shared object, so does a preview with `transition()`. An action made by `effect` runs only when the actor takes the
+ * step.
+ *
+ * @example
+ * ```ts
+ * import assert from "node:assert/strict";
+ * import { getInitialSnapshot, setup, transition } from "xstate";
+ * import { effect, startTree } from "rookery/otp";
+ *
+ * const orders = new Map<string, number>();
+ * const shop = setup({
+ *   types: { events: {} as { type: "order"; item: string } },
+ *   actions: {
+ *     take: effect(({ event: { item }, outbox }) => {
+ *       orders.set(item, (orders.get(item) ?? 0) + 1);
+ *       outbox.emit({ type: "ordered", item });
+ *     }),
+ *   },
+ * }).createMachine({ on: { order: { actions: "take" } } });
+ *
+ * transition(shop, getInitialSnapshot(shop), { type: "order", item: "tea" });
+ * assert.equal(orders.size, 0);
+ *
+ * const tree = startTree(shop);
+ * tree.root.send({ type: "order", item: "tea" });
+ * assert.equal(orders.get("tea"), 1);
+ * tree.stop();
+ * ```
  */
 export function effect<TContext, TEvent extends EventObject>(
   run: (args: EffectArgs<TContext, TEvent>) => void,

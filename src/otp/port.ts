@@ -52,7 +52,8 @@ interface Crash {
 }
 
 /**
- * Creates actor logic that opens something when it starts, and disposes it exactly once.
+ * Creates actor logic that opens something when it starts, and disposes it exactly once. If `open` throws, it must close
+ * what it has opened, since there is no port to dispose yet.
  *
  * @example A stopwatch that notifies its owner every second.
  * ```ts

@@ -5,12 +5,23 @@
  * @module
  */
 
-/** Which siblings restart together with a failed child. */
+/**
+ * Which siblings restart together with a failed child. The table shows the order in which children stop (`-`) and start
+ * (`+`):
+ *
+ * | strategy | when `b` of `a b c` fails |
+ * | --- | --- |
+ * | `one_for_one` | `-b +b` |
+ * | `rest_for_one` | `-b -c +b +c` |
+ * | `one_for_all` | `-b -c -a +a +b +c` |
+ *
+ * The event `actor_restarted` names the child that failed, and lists up to 100 others in `siblings`.
+ */
 export type Strategy = "one_for_one" | "rest_for_one" | "one_for_all";
 
 /**
- * When a child restarts: `permanent` always, `transient` only after a crash, `temporary` never. The supervisor forgets
- * a temporary child that has ended.
+ * When a child restarts: `permanent` always, `transient` only after a crash, `temporary` never. The supervisor forgets a
+ * `temporary` child that has ended, also if the child stopped because of a sibling.
  */
 export type Restart = "permanent" | "transient" | "temporary";
 

@@ -45,7 +45,14 @@ export interface Tree {
   stop(): void;
 }
 
-/** Starts `logic` as the root of a new tree. */
+/**
+ * Starts `logic` as the root of a new tree.
+ *
+ * `createActor(supervisor({…}))` works too, and so does a supervisor, a pool or a port anywhere in your own actor system.
+ * Once the first of them starts, the whole system is watched. Give the root an `error` observer, or XState ends your program
+ * when the root crashes. If the root's `clock` has `nowMs()` and `wallMs()`, the intensity uses `nowMs()`, and lifecycle
+ * events are dated by `wallMs()`.
+ */
 export function startTree(
   // deno-lint-ignore no-explicit-any
   logic: Logic<any, any>,

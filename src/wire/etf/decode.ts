@@ -41,6 +41,17 @@ export interface TermPrefix {
 /**
  * Decodes the output of `term_to_binary`: one term that fills `bytes`.
  *
+ * It is safe for untrusted bytes, and never throws because of them. For invalid bytes it returns an error code and the
+ * offset of the error, as in `{ ok: false, error: { code: "truncated", offset: 6 } }`.
+ *
+ * Claimed counts are checked against the remaining bytes before anything is allocated. Atoms are ordinary objects, so there
+ * is no atom table to exhaust. The work is proportional to the size of the input, or of the data that it inflates to. Pass
+ * `work: noWork()` to measure the cost of a term.
+ *
+ * Short byte strings share one `ArrayBuffer`, which is ten times as fast. So use `bytes`, never `bytes.buffer`, and copy
+ * bytes with `bytes.slice()` before you transfer them to a worker. Maps in a list may share their keys, so don't change
+ * those.
+ *
  * @example
  * ```ts
  * import { decodeTerm } from "rookery/etf";
@@ -70,7 +81,8 @@ export function decodeTerm(
 }
 
 /**
- * Decodes the term at the beginning of `bytes`, and ignores the rest.
+ * Decodes the term at the beginning of `bytes`, and ignores the rest. Use it for a message of the Erlang distribution, which
+ * contains two terms: the second begins at `value.bytesConsumed`.
  *
  * @throws {RangeError} If `depthMax` is above {@linkcode DEPTH_CEILING}.
  */

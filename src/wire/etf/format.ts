@@ -18,7 +18,8 @@ const BARE_ATOM = /^[a-z][a-zA-Z0-9_@]*$/;
 const UNPRINTABLE = /[\p{C}\p{Zl}\p{Zp}]/gu;
 
 /**
- * Prints a term in Erlang's syntax, cut with `…` after `charsMax` characters.
+ * Prints a term in Erlang's syntax, cut with `…` after `charsMax` characters. The result suits logs and web pages: it is a
+ * single line, with control and formatting characters escaped.
  *
  * @example
  * ```ts

@@ -39,13 +39,16 @@ export type EtfErrorCode =
 
 /** Limits for one term. */
 export interface DecodeLimits {
-  /** Largest input, in bytes; default {@linkcode BYTES_MAX}. */
+  /** The largest input, in bytes. A larger one fails as `too_large`. Default: 16 MiB. */
   readonly bytesMax?: number;
-  /** Largest inflated size of a compressed term, in bytes; default {@linkcode INFLATED_BYTES_MAX}. */
+  /**
+   * The largest inflated size of a compressed term, in bytes. A larger term isn't inflated, and fails as `too_large`.
+   * Default: 1 MiB.
+   */
   readonly inflatedBytesMax?: number;
-  /** Deepest nesting; default {@linkcode DEPTH_MAX}, at most {@linkcode DEPTH_CEILING}. */
+  /** The deepest nesting, at most 512. A deeper term fails as `too_deep`. Default: 256. */
   readonly depthMax?: number;
-  /** Most terms, counting every element, key and value; default {@linkcode ELEMENTS_MAX}. */
+  /** The most terms, counting every element, key and value. More fail as `too_many`. Default: 1,000,000. */
   readonly elementsMax?: number;
 }
 
