@@ -31,14 +31,14 @@ export function publicEvent(
 
 /** The event for a refusal of the socket `loopback`. */
 export function loopbackWarning(
-  refusal: { readonly reason: string; readonly message: string },
+  refusal: Extract<Emitted, { type: "socket.refused" }>,
 ): NodeNotification {
   return {
     type: "distribution_warning",
     reason: "loopback_refused",
     message:
       `nodes on this computer can't find each other on the loopback interface: ${
-        causeOf(refusal.reason, refusal.message)
+        refusal.advice ?? causeOf(refusal.reason, refusal.message)
       }. With --announce, they use the network`,
   };
 }
