@@ -167,17 +167,14 @@ Deno.test("a dropped digest is printed with the reason", () => {
   );
 });
 
-Deno.test("the line is shorter if an overlay's socket fails again", () => {
+Deno.test("no line is printed if an overlay's socket fails again", () => {
   const line = tidyLines();
   line({ atMs, ...refusal });
   assert.match(
     line({ atMs, ...overlayRefusal }),
     /bridge socket failed: Cannot send: look/,
   );
-  assert.match(
-    line({ atMs, ...overlayRefusal }),
-    /office {2}bridge socket failed again. Retrying in 900 ms$/,
-  );
+  assert.equal(line({ atMs, ...overlayRefusal }), "");
   assert.match(
     line({ atMs, ...overlayRefusal, socket: "multicast" }),
     /multicast socket failed: Cannot send: look/,
@@ -228,17 +225,14 @@ Deno.test("names from other hosts can't forge lines or move the cursor", () => {
   );
 });
 
-Deno.test("the line is shorter if a socket fails again for the same reason", () => {
+Deno.test("no line is printed if a socket fails again for the same reason", () => {
   const line = tidyLines();
   const lineFor = (change: Partial<typeof refusal> | object = {}) =>
     line({ atMs, ...refusal, ...change }).slice("12:34:56.789  ".length);
   const full =
     "gossip  socket failed: Cannot send: look at the routes. Retrying in 900 ms";
   assert.equal(lineFor(), full);
-  assert.equal(
-    lineFor({ retryInMs: 1_800 }),
-    "gossip  socket failed again. Retrying in 1800 ms",
-  );
+  assert.equal(lineFor({ retryInMs: 1_800 }), "");
   assert.match(
     lineFor({ reason: "probe_lost" }),
     /failed: Cannot send: look at the routes/,
@@ -246,14 +240,11 @@ Deno.test("the line is shorter if a socket fails again for the same reason", () 
   assert.equal(lineFor(), full, "the reason changed back");
 });
 
-Deno.test("the line is also shorter if the HTTP server fails again", () => {
+Deno.test("no line is printed if the HTTP server fails again", () => {
   const line = tidyLines();
   const failed = { ...refusal, type: "http_refused" } as const;
   assert.match(line({ atMs, ...failed }), /look at the routes/);
-  assert.match(
-    line({ atMs, ...failed }),
-    / {2}http {2}server failed again. Retrying in 900 ms$/,
-  );
+  assert.equal(line({ atMs, ...failed }), "");
 });
 
 Deno.test("the system's message is printed only if there is no advice for the reason", () => {

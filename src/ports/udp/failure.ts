@@ -8,7 +8,9 @@
  */
 
 import { platform } from "node:os";
-import type { NetworkFailure, NetworkFailureCode } from "../world.ts";
+import { endpointText } from "../../wire/endpoint_text.ts";
+import { isPermitted } from "../permissions.ts";
+import type { Endpoint, NetworkFailure, NetworkFailureCode } from "../world.ts";
 
 type Attempt = NetworkFailure["during"];
 
@@ -49,6 +51,9 @@ const ADVICE: { readonly [code in NetworkFailureCode]?: string } = {
   permission_denied: "does --allow-net cover it?",
 };
 
+export const DENIED_SEND_ADVICE =
+  "Deno's permissions don't cover the destination. Add its address or its subnet to --allow-net";
+
 /** macOS reports a denied permission as a host without a route. */
 const LOCAL_NETWORK_ADVICE =
   "macOS denies access to the local network, or no route leads there. Allow this program or its terminal in System Settings > Privacy & Security > Local Network, and restart it";
@@ -61,6 +66,18 @@ export function isAboutOneDatagram(error: unknown): boolean {
   const { code = "" } = error as { code?: string };
   return /^(UNKNOWN|EMSGSIZE|ECONNREFUSED|E(CONN|NET)RESET|E(HOST|NET)UNREACH)$/
     .test(code);
+}
+
+/**
+ * Converts the error of a send. Deno reports a denied send as `UNKNOWN` too, so this asks for the permission. The code stays
+ * `no_route`: `permission_denied` could end the start of a node that works without this destination.
+ */
+export function sendFailure(to: Endpoint, error: unknown): NetworkFailure {
+  const host = endpointText(to.address, to.port);
+  const failure = { ...networkFailure("send", `to ${host}`, error), to };
+  if (isPermitted({ name: "net", host })) return failure;
+  const message = `Cannot send to ${host}: --allow-net doesn't cover it`;
+  return { ...failure, message, advice: DENIED_SEND_ADVICE };
 }
 
 /**
