@@ -31,9 +31,10 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
   'stock.ask({ type: "lefd", article: "tea" });':
     `Type '"lefd"' is not assignable to type '"left"'.`,
   'rooms.actor("room");': /"pass a key as the second argument for": "room"/,
-  'rooms.actor("counter", "1");': /wrap its type in ByKey": "counter"/,
-  'rooms.list("counter");': /wrap its type in ByKey": "counter"/,
-  'rooms.host("counter", sized);': /wrap its type in ByKey": "counter"/,
+  'rooms.actor("counter", "1");': /wrap its type in ByKey"/,
+  'rooms.list("rom");': /^(?![^]*"counter").*check the name/,
+  'rooms.list("counter");': /wrap its type in ByKey"/,
+  'rooms.host("counter", sized);': /wrap its type in ByKey"/,
   'rooms.host("room", sized, { store: false });': /Property 'input' is missing/,
   'rooms.host("room", sized);': /needs the option requireCreate or input/,
   'rooms.host("room", sized, { replace: true });': /requireCreate: true"/,
