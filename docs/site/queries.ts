@@ -13,7 +13,7 @@ export const commonQueries: Queries = {
   "backup": /production#backup/,
   "CORS": /browser#cors|#serveoptionsorigins/,
   "cron": /applications#cron/,
-  "graceful shutdown": /production#graceful-shutdown/,
+  "graceful shutdown": /(production|operating)#graceful-shutdown/,
   "health check": /operating#health-checks/,
   "heartbeat": /(discovery|serve)#heartbeats/,
   "idempotency": /durable#idempotency/,

@@ -16,6 +16,8 @@ export const moved: Readonly<Record<string, string>> = {
   "internals/decisions/0035-tour": "internals/decisions/0024-tour",
   "internals/keys_and_pages": "internals/keyed",
   "internals/protocols": "internals/wire",
+  "reference/kubernetes": "guides/kubernetes",
+  "reference/operating": "guides/operating",
   "reference/streams": "reference/durable",
   "reference/typed_events": "reference/overlays",
   "reference/upgrading_from_0_1": "upgrading/from_0_1",

@@ -1,5 +1,5 @@
 /**
- * Programs that import Rookery from a web server, as docs/start.md shows it.
+ * Programs that import Rookery from a web server, as docs/reference/platforms.md shows it.
  *
  * @module
  */
@@ -8,8 +8,10 @@ import { modules } from "../../src/npm/manifest.ts";
 import { root } from "../architecture/source.ts";
 import { freePort } from "../support/free_port.ts";
 
-const start = Deno.readTextFileSync(new URL("docs/start.md", root));
-const added = /^deno add --npm (.+)$/m.exec(start)![1]!.split(" ");
+const page = Deno.readTextFileSync(
+  new URL("docs/reference/platforms.md", root),
+);
+const added = /^deno add --npm (.+)$/m.exec(page)![1]!.split(" ");
 
 const program = `
   import { startNode } from "rookery";
@@ -94,7 +96,7 @@ Deno.test("a program imports Rookery by URL", async (t) => {
   }
 
   await t.step(
-    "Start and `new` name all packages that the modules import",
+    "the manual and `new` name all packages that the modules import",
     async () => {
       const majors = Object.values<string>(imports).flatMap((target) =>
         /^npm:(.+@\d+)/.exec(target.replace("^", ""))?.[1] ?? []

@@ -91,3 +91,77 @@ Deno.test("the unit and the Dockerfile let the production guide's program keep i
   assert(success, new TextDecoder().decode(stderr));
   assert((await Deno.stat(`${folder}/actors.db`)).size > 0);
 });
+
+const operating = Deno.readTextFileSync(`${root}docs/guides/operating.md`);
+
+Deno.test("the unit always comes back and keeps its store private, and the Dockerfile keeps the init process", () => {
+  const [unit, service] = /```ini\n([^`]+)/.exec(operating)![1]!.split(
+    "[Service]",
+  );
+  // By default, systemd gives up after five starts in 10 s, and takes an end by SIGHUP for a success.
+  assert.match(unit!, /^StartLimitIntervalSec=0$/m);
+  assert.match(service!, /^Restart=always$/m);
+  assert.match(service!, /^UMask=0077$/m);
+  assert.match(operating, /^ENTRYPOINT \["\/tini", "--", "deno"/m);
+});
+
+Deno.test(
+  "with the guide's line, `deno serve --parallel` finishes its work at SIGTERM, and ends",
+  {
+    ignore: needs("ip", "curl"),
+  },
+  async () => {
+    await using made = new AsyncDisposableStack();
+    const cwd = await Deno.makeTempDir();
+    made.defer(() => Deno.remove(cwd, { recursive: true }));
+    await Deno.writeTextFile(
+      `${cwd}/main.js`,
+      `
+    import { once } from "node:events";
+    import { setTimeout as sleep } from "node:timers/promises";
+    import { startNode } from "rookery";
+    import { createMachine, fromPromise } from "xstate";
+    const node = await startNode({ topologies: {}, durable: { store: "jobs.db" }, drain_ms: 60_000 });
+    const src = fromPromise(async () => {
+      const signalled = once(process, "SIGTERM");
+      console.log("working");
+      await signalled;
+      await sleep(500);
+      console.log("finished");
+    });
+    const states = { idle: { on: { go: "busy" } }, busy: { invoke: { src, onDone: "idle" } } };
+    node.host("job", createMachine({ initial: "idle", states }));
+    const go = () => node.actor("job", "1").ask({ type: "go" }, { timeoutMs: 60_000 });
+    export default { fetch: async () => new Response((await go()).value) };
+    ${/### With `deno serve`[^]*?```js ignore\n([^`]+)/.exec(operating)![1]}
+    console.log("ready");`,
+    );
+    const host = made.use(await loneHost());
+    const server = host.spawn([
+      ...[
+        "timeout",
+        "--foreground",
+        "--signal=KILL",
+        "120",
+        Deno.execPath(),
+        "serve",
+        "-A",
+      ],
+      ...["--parallel", `--config=${root}deno.json`, "main.js"],
+    ], { cwd, env: { DENO_JOBS: "2" } });
+    await server.waitFor(/^ready/);
+    await server.waitFor(/^ready/);
+    await host.run([
+      "curl",
+      "-sSf",
+      "--retry",
+      "9",
+      "--retry-connrefused",
+      "http://127.0.0.1:8000",
+    ]);
+    await server.waitFor(/^working/);
+    server.kill("SIGTERM");
+    await server.waitFor(/^finished/);
+    assert.equal((await server.status).code, 0);
+  },
+);

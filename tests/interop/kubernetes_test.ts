@@ -24,10 +24,12 @@ Deno.test({
   const manifests = await Deno.readTextFile(
     new URL("docs/guides/kubernetes.md", root),
   );
-  const command = [
+  const [init, separator, ...command] = [
     ...listItems(manifests, "command"),
     ...listItems(manifests, "args"),
   ];
+  // Only the image has its init process.
+  assert.deepEqual([init, separator], ["/tini", "--"]);
   const probes = [...manifests.matchAll(/httpGet: \{(.*)\}/g)]
     .map(([, fields = ""]) => urlOf(fields));
   assert.equal(probes.length, 3);

@@ -1,5 +1,5 @@
 /**
- * The program of "Graceful shutdown" in docs/guides/production.md, in a process of Node.
+ * The program of "Graceful shutdown" in docs/guides/operating.md, in a process of Node.
  *
  * @module
  */
@@ -12,7 +12,7 @@ import { needs, whereIs } from "../support/needs.ts";
 import { bundle } from "./bundle.ts";
 
 const root = fileURLToPath(new URL("../../", import.meta.url));
-const guide = Deno.readTextFileSync(`${root}docs/guides/production.md`);
+const guide = Deno.readTextFileSync(`${root}docs/guides/operating.md`);
 
 /** Saves are rare, so only the stop can have saved the last edits. `/late` uses the node after the signal, which it repeats; `/open` never ends. */
 const program = `
