@@ -10,7 +10,7 @@
 import type { AnyRef, Logic } from "./logic.ts";
 import { isRunning } from "./system.ts";
 
-/** The event during which the actor crashes, as inspection shows it. */
+/** Advanced. The event during which the actor crashes, as inspection shows it. */
 export const crashEventType = "actor.crash";
 
 interface WithLogic {

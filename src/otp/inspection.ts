@@ -11,7 +11,7 @@
 import type { AnyRef, AnyState } from "./logic.ts";
 import { sharedSystemOf } from "./system.ts";
 
-/** The used parts of an inspection event. */
+/** Advanced. The used parts of an inspection event. */
 export interface Inspected {
   /** `@xstate.event`, `@xstate.snapshot`, `@xstate.microstep`, `@xstate.action` or `@xstate.actor`. */
   readonly type: string;
@@ -29,7 +29,7 @@ export interface Inspected {
   readonly _transitions?: readonly any[];
 }
 
-/** Called while the event happens. Errors reach the sender of the event. */
+/** Advanced. Called while the event happens. Errors reach the sender of the event. */
 export type InspectionListener = (event: Inspected) => void;
 
 interface Inspecting {
@@ -44,7 +44,7 @@ interface Hook {
 
 const hooks = new WeakMap<Inspecting, Hook>();
 
-/** Calls `listener` for each event in the system of `ref`. Returns a function that stops this. */
+/** Advanced. Calls `listener` for each event in the system of `ref`. Returns a function that stops this. */
 export function onInspection(
   ref: AnyRef,
   listener: InspectionListener,

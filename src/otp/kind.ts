@@ -13,10 +13,10 @@ import {
 import type { AnyRef, Logic } from "./logic.ts";
 import { logicOf } from "./system.ts";
 
-/** The kinds of actors that supervision adds. */
+/** Advanced. The kinds of actors that supervision adds. */
 export type OwnKind = "supervisor" | "pool" | "port";
 
-/** A kind of actor; `other` is custom logic. */
+/** Advanced. A kind of actor; `other` is custom logic. */
 export type LogicKind =
   | OwnKind
   | "machine"
@@ -43,12 +43,12 @@ export function marked<T extends object>(kind: OwnKind, logic: T): T {
   return logic;
 }
 
-/** Returns the kind of an actor. */
+/** Advanced. Returns the kind of an actor. */
 export function kindOf(ref: AnyRef): LogicKind {
   return kindOfLogic(logicOf(ref));
 }
 
-/** Returns the kind of actors that `logic` creates. */
+/** Advanced. Returns the kind of actors that `logic` creates. */
 export function kindOfLogic(logic: Logic): LogicKind {
   for (
     let made: object | null = logic;

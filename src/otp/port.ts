@@ -41,7 +41,7 @@ export interface PortScope<TInput, TUp> {
   readonly fail: (error: unknown) => void;
 }
 
-/** State of a port. */
+/** Advanced. State of a port. */
 export interface PortState<TInput> extends AnyState {
   readonly input: TInput;
 }

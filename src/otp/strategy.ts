@@ -25,7 +25,7 @@ export type Strategy = "one_for_one" | "rest_for_one" | "one_for_all";
  */
 export type Restart = "permanent" | "transient" | "temporary";
 
-/** How a child ended. */
+/** Advanced. How a child ended. */
 export type Ending = "crashed" | "completed";
 
 /** A restart budget. With more than `restarts` within `withinMs`, the supervisor itself fails. */
@@ -36,16 +36,16 @@ export interface Intensity {
   readonly withinMs: number;
 }
 
-/** Elixir's default: three restarts in five seconds. */
+/** Advanced. Elixir's default: three restarts in five seconds. */
 export const intensityDefault: Intensity = { restarts: 3, withinMs: 5_000 };
 
-/** Whether a child with this policy restarts after such an end. */
+/** Advanced. Whether a child with this policy restarts after such an end. */
 export function isRestarted(restart: Restart, ending: Ending): boolean {
   return restart === "permanent" ||
     (restart === "transient" && ending === "crashed");
 }
 
-/** Ids of the children that restart together with `failedId`, in start order. */
+/** Advanced. Ids of the children that restart together with `failedId`, in start order. */
 export function affected(
   strategy: Strategy,
   startOrder: Iterable<string>,
@@ -56,7 +56,7 @@ export function affected(
   return strategy === "one_for_all" ? ids : ids.slice(ids.indexOf(failedId));
 }
 
-/** Adds a restart at `nowMs` to the history, and removes those outside the window. */
+/** Advanced. Adds a restart at `nowMs` to the history, and removes those outside the window. */
 export function recordRestart(
   history: readonly number[],
   nowMs: number,

@@ -97,7 +97,7 @@ export function lifecycle(ref: AnyRef): Lifecycle {
   return adopt(ref);
 }
 
-/** Whether the actor has started and not ended. */
+/** Advanced. Whether the actor has started and not ended. */
 export function isRunning(ref: AnyRef): boolean {
   return statusOf(ref) === running;
 }
@@ -107,7 +107,7 @@ export function isNew(ref: AnyRef): boolean {
   return statusOf(ref) === notStarted;
 }
 
-/** Whether the actor was stopped, completed or crashed. */
+/** Advanced. Whether the actor was stopped, completed or crashed. */
 export function hasEnded(ref: AnyRef): boolean {
   return statusOf(ref) === ended;
 }
@@ -117,39 +117,39 @@ export function snapshotOf(ref: AnyRef): AnyState | undefined {
   return (ref as unknown as ActorInternals)._snapshot;
 }
 
-/** An id that is unique to this incarnation within the process, such as `x:12`. */
+/** Advanced. An id that is unique to this incarnation within the process, such as `x:12`. */
 export function sessionIdOf(ref: AnyRef): string {
   return (ref as unknown as ActorInternals).sessionId;
 }
 
-/** The actor's name in its system, if it has one. */
+/** Advanced. The actor's name in its system, if it has one. */
 export function systemIdOf(ref: AnyRef): string | undefined {
   return (ref as unknown as ActorInternals).systemId;
 }
 
-/** Returns the logic of an actor. */
+/** Advanced. Returns the logic of an actor. */
 export function logicOf(ref: AnyRef): Logic {
   return (ref as unknown as ActorInternals).logic;
 }
 
-/** The root of the actor's system. */
+/** Advanced. The root of the actor's system. */
 export function rootOf(ref: AnyRef): AnyRef {
   let root = ref;
   for (const above of aboveOf(ref)) root = above;
   return root;
 }
 
-/** The actor's parent; undefined for the root. */
+/** Advanced. The actor's parent; undefined for the root. */
 export function parentOf(ref: AnyRef): AnyRef | undefined {
   return (ref as unknown as ActorInternals)._parent;
 }
 
-/** Returns the input of an actor. */
+/** Advanced. Returns the input of an actor. */
 export function inputOf(ref: AnyRef): unknown {
   return (ref as unknown as ActorInternals).options.input;
 }
 
-/** The actor's path in the tree: the ids below the root, joined by `/`. For the root, its name. */
+/** Advanced. The actor's path in the tree: the ids below the root, joined by `/`. For the root, its name. */
 export function pathOf(ref: AnyRef): string {
   const parent = parentOf(ref);
   return parent ? childPath(parent, ref.id) : rootName(ref);
@@ -170,7 +170,7 @@ export function childPath(parent: AnyRef, id: string): string {
   return parentOf(parent) ? `${pathOf(parent)}/${id}` : id;
 }
 
-/** The actor's running children, in start order. */
+/** Advanced. The actor's running children, in start order. */
 export function childrenOf(ref: AnyRef): readonly AnyRef[] {
   return [...adoptedSystems.get(sharedSystemOf(ref))?.children.get(ref) ?? []];
 }
@@ -183,7 +183,7 @@ export function isAbout(ref: AnyRef, { type, error }: EndEvent): boolean {
     : state.status === "done";
 }
 
-/** Sends `event` and records the sender, so that inspection can show it. */
+/** Advanced. Sends `event` and records the sender, so that inspection can show it. */
 export function relay(source: AnyRef, target: AnyRef, event: unknown): void {
   (source.system as unknown as SystemInternals)._relay(source, target, event);
 }
@@ -237,7 +237,7 @@ export function reportSurvived(ref: AnyRef, error: Error): boolean {
   return !!(listener ?? adopted);
 }
 
-/** Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
+/** Advanced. Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {
   dispose(ref);
   if (!hasEndedInOrder(ref)) reapMuted(ref);
@@ -249,7 +249,7 @@ export function terminate(ref: AnyRef): void {
   if (adopted) untrack(adopted, ref);
 }
 
-/** Ends the descendants of `ref`, newest first, but not `ref` itself. */
+/** Advanced. Ends the descendants of `ref`, newest first, but not `ref` itself. */
 export function reap(ref: AnyRef): void {
   for (const child of childrenOf(ref).toReversed()) terminate(child);
 }

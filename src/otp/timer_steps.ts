@@ -9,7 +9,7 @@
 import type { AnyRef } from "./logic.ts";
 import { pathOf, sharedSystemOf } from "./system.ts";
 
-/** A completed step that a timer started. */
+/** Advanced. A completed step that a timer started. */
 export interface TimerStep {
   /** The actor's path in the tree. */
   readonly path: string;
@@ -35,7 +35,7 @@ interface Scheduling {
 const prefix = "xstate.after.";
 
 /**
- * Calls `listener` after each step that a timer starts in the system of `ref`. If the listener throws, the actor
+ * Advanced. Calls `listener` after each step that a timer starts in the system of `ref`. If the listener throws, the actor
  * crashes.
  */
 export function onTimerSteps(

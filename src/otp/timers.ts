@@ -7,7 +7,7 @@ import type { AnyRef } from "./logic.ts";
 import { scheduledOf } from "./timer_index.ts";
 import { delayNameOf } from "./timer_steps.ts";
 
-/** A running timer. */
+/** Advanced. A running timer. */
 export interface WaitingTimer {
   /** The delay's name in the chart, its length in ms, or the type of the event to send. */
   readonly name: string;
@@ -15,7 +15,7 @@ export interface WaitingTimer {
   readonly atMs: number;
 }
 
-/** The actor's timers, the next one first. Its system must be adopted. */
+/** Advanced. The actor's timers, the next one first. Its system must be adopted. */
 export function timersOf(ref: AnyRef): readonly WaitingTimer[] {
   return Array.from(
     scheduledOf(ref),

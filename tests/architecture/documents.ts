@@ -58,7 +58,9 @@ export const programs: ReadonlySet<string> = new Set(
 /** Targets of a document's links within the project. */
 export function linksOf({ text }: Document): string[] {
   const prose = text.replace(/^```[^]*?^```$/gm, "").replace(/`[^`\n]*`/g, "");
-  return [...prose.matchAll(/\]\(([^)\s]+)\)/g)].map(([, link]) => link!)
+  return [...prose.matchAll(/\]\(([^)\s]+)(?: "[^"]*")?\)/g)].map(([, link]) =>
+    link!
+  )
     .filter((link) => !/^[a-z]+:/.test(link));
 }
 

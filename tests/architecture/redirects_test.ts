@@ -1,11 +1,17 @@
 import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
+import config from "../../deno.json" with { type: "json" };
 import { notes, readForSite } from "../../docs/site/notes.ts";
 import { moved, movedSections, redirects } from "../../docs/site/redirects.ts";
 import { anchorsOf } from "./documents.ts";
 import { root } from "./source.ts";
 
 const site = "https://docs.example";
+
+/** These pages are generated, so docs/site/check.ts checks their sections. */
+const apiPages = Object.keys(config.exports).map((name) =>
+  `reference/api/rookery${name.slice(1).replace("/", "-")}`
+);
 
 function sourceOf(page: string): string {
   if (page.startsWith("examples/")) return `docs/${page}`;
@@ -14,7 +20,7 @@ function sourceOf(page: string): string {
 }
 
 function isPage(page: string): boolean {
-  return existsSync(new URL(sourceOf(page), root));
+  return apiPages.includes(page) || existsSync(new URL(sourceOf(page), root));
 }
 
 /** Where a redirect leads with scripts, and without them. */
@@ -48,6 +54,7 @@ Deno.test("the sections of a page that was split lead to their new pages", () =>
     for (const [hash, target] of Object.entries(sections)) {
       const [page, anchor] = target.split("#") as [string, string];
       assert.equal(follow(from, hash)[0], `${site}/${page}.html#${anchor}`);
+      if (apiPages.includes(page)) continue;
       const path = sourceOf(page);
       assert(
         anchorsOf({ path, text: readForSite(path) }).includes(anchor),

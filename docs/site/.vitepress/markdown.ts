@@ -6,6 +6,7 @@
 import type { MarkdownRenderer } from "vitepress";
 import { existsSync, readdirSync } from "node:fs";
 import { modules } from "../api.ts";
+import { sectionOfApi } from "../api_links.ts";
 import { placeOfExample } from "../examples.ts";
 
 const pages = new URL("../dist/pages/", import.meta.url);
@@ -14,9 +15,17 @@ export function renderAsInRepository(markdown: MarkdownRenderer): void {
   markdown.core.ruler.push("links", ({ tokens, env }) => {
     for (const { children } of tokens) {
       let isDropped = false;
-      for (const token of children ?? []) {
+      for (const [at, token] of (children ?? []).entries()) {
         if (token.type === "link_open") {
-          const page = pageOf(token.attrGet("href")!, env.relativePath);
+          const link = token.attrGet("href")!;
+          const text = children![at + 1]!;
+          // The notes for contributors link to internal classes, whose names an export may have too.
+          const isName = text.type === "code_inline" &&
+            !env.relativePath.startsWith("internals/");
+          const name = token.attrGet("title") ?? (isName ? text.content : "");
+          const isApi = /(\/src\/.+|\/mod)\.ts$/.test(link);
+          const page = (isApi ? sectionOfApi(name) : undefined) ??
+            pageOf(link, env.relativePath);
           isDropped = page === undefined;
           if (page !== undefined) token.attrSet("href", page);
         }
