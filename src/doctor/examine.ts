@@ -7,8 +7,9 @@
  * @module
  */
 import type { World } from "../ports/world.ts";
+import { loopbackOf, unnamedNode } from "../protocol/distribution/listening.ts";
 import type { Examination } from "../protocol/doctor/findings.ts";
-import type { MulticastCheck } from "../protocol/doctor/multicast.ts";
+import { isLocal, type MulticastCheck } from "../protocol/doctor/multicast.ts";
 import { defaultGroups } from "../protocol/doctor/traffic.ts";
 import type { NetworkInterface } from "../protocol/interfaces.ts";
 import type { ResolvedOverlay } from "../protocol/overlay/settings.ts";
@@ -58,7 +59,8 @@ export async function examine(
   const discovered = (traffic?.packets ?? []).flatMap(({ content }) =>
     content.type === "heartbeat" ? [content.node] : []
   );
-  const nodes = [...new Set([...options.connect, ...discovered])];
+  const nodes = [...new Set([...options.connect, ...discovered])]
+    .filter((node) => node !== unnamedNode);
   const hosts = [...new Set(nodes.map(hostOf))].slice(0, hostsMax);
   const own = multicast?.selected.returnedFrom ?? "127.0.0.1";
   const epmds = await Promise.all([
@@ -66,9 +68,23 @@ export async function examine(
     ...hosts.filter((host) => host !== own)
       .map((host) => checkEpmd(world, host, epmdPort, false)),
   ]);
-  const connections = cookie
+  const checked = cookie
     ? await checkConnections(world, { nodes, address: own, cookie, epmdPort })
     : [];
+  const isMisnamed = (node: string): boolean =>
+    loopbackOf(node) !== undefined &&
+    (traffic?.packets ?? []).some(({ address, content }) =>
+      content.type === "heartbeat" && content.node === node &&
+      address !== own && !isLocal(address)
+    );
+  const connections = checked.map((check) =>
+    check.reason && isMisnamed(check.node)
+      ? { ...check, reason: "loopback_name" }
+      : check
+  );
+  if ([...options.connect, ...discovered].includes(unnamedNode)) {
+    connections.push({ node: unnamedNode, reason: "unnamed_node" });
+  }
   return {
     ...(multicast && { multicast }),
     ...(traffic && { traffic }),

@@ -5,6 +5,7 @@ import type { World } from "../../src/ports/world.ts";
 import { findingsOf } from "../../src/protocol/doctor/findings.ts";
 import { type Simulation, simulation } from "../../src/sim/mod.ts";
 import { resolveOverlaySettings } from "../../src/protocol/overlay/settings.ts";
+import { Secret } from "../../src/wire/secret.ts";
 import { deafWorld } from "../node/nodes.ts";
 import { SimClient } from "../support/overlay_client_sim.ts";
 
@@ -175,6 +176,30 @@ Deno.test("two doctors agree on the way that multicast goes", async () => {
     "Multicast goes only one way, from this host to 10.0.0.2",
     "Multicast goes only one way, from 10.0.0.1 to this host",
   ]);
+});
+
+Deno.test("a name that can't be dialled from here is reported as the cause", async () => {
+  const names = [
+    ["nonode@nohost", "10.0.0.2", "unnamed_node"],
+    ["app@127.0.0.1", "10.0.0.2", "loopback_name"],
+    ["app@127.0.0.1", "10.0.0.1", undefined],
+  ] as const;
+  for (const [name, ip, cause] of names) {
+    const sim = simulation({ seed: 1 });
+    const topologies = { gossip: { announce: true } };
+    await sim.settle(startNode({ name, topologies }, sim.host(ip)));
+    const more = {
+      seconds: 6,
+      cookie: new Secret("a long enough test cookie"),
+    };
+    const findings = await found(sim, sim.host("10.0.0.1"), more);
+    assert.deepEqual(
+      findings.map(({ code }) => code).filter((code) =>
+        /name|not_found/.test(code)
+      ),
+      cause ? [cause] : [],
+    );
+  }
 });
 
 /** Examines `world` and returns the findings. */
