@@ -60,6 +60,30 @@ export class Cloud {
     return this.sim.advanceAsync(ms);
   }
 
+  /** The network of a process that reads its datagrams late, and in order, for `ms` after each call of `block`. */
+  blockable(host: number) {
+    const { udp, clock } = this.sim.host(ipOf(host));
+    let unread: (() => void)[] | undefined;
+    const open: World["udp"]["open"] = (options, handlers) =>
+      udp.open(options, {
+        bound: (local) => handlers.bound(local),
+        failed: (failure) => handlers.failed(failure),
+        datagram(bytes, from) {
+          if (!unread) return handlers.datagram(bytes, from);
+          const copy = bytes.slice();
+          unread.push(() => handlers.datagram(copy, from));
+        },
+      });
+    const block = (ms: number) => {
+      const reads: (() => void)[] = unread = [];
+      clock.setTimeout(() => {
+        unread = undefined;
+        for (const read of reads) read();
+      }, ms);
+    };
+    return { udp: { open }, block };
+  }
+
   /** A resolver whose answers take `delayMs`. */
   resolver(delayMs: number, answerOf: () => DnsAnswer): Dns {
     const { clock } = this.sim;

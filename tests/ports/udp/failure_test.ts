@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { networkFailure } from "../../../src/ports/udp/failure.ts";
+import { networkFailure, sendFailure } from "../../../src/ports/udp/failure.ts";
+import { udpNetwork } from "../../../src/ports/udp/network.ts";
 import type { NetworkFailure } from "../../../src/ports/world.ts";
 
 const MEANINGS: readonly (readonly [
@@ -76,5 +77,25 @@ Deno.test("a thrown value that isn't an error is unknown", () => {
   assert.equal(
     networkFailure("receive", "on 10.0.0.1:4000", { odd: true }).code,
     "unknown",
+  );
+});
+
+Deno.test({
+  name:
+    "a failed send is blamed on --allow-net only if that lacks the destination",
+  permissions: { net: ["127.0.0.1"] },
+}, () => {
+  const isBlamed = (address: string) =>
+    /--allow-net/.test(
+      `${sendFailure({ address, port: 9 }, { code: "UNKNOWN" }).advice}`,
+    );
+  assert.equal(isBlamed("127.0.0.1"), false);
+  assert.equal(isBlamed("127.0.0.2"), "Deno" in globalThis);
+});
+
+Deno.test("only Deno can't set the TTL of IPv6 multicast", () => {
+  assert.equal(
+    udpNetwork.ipv6MulticastTtl,
+    "Deno" in globalThis ? 1 : undefined,
   );
 });

@@ -1,0 +1,31 @@
+import assert from "node:assert/strict";
+import { needs } from "../support/needs.ts";
+import { loneHost } from "../support/netns.ts";
+
+Deno.test({
+  name:
+    "a lookup asks for one family first, and a failing server is no missing name",
+  ignore: needs("ip"),
+}, async () => {
+  await using host = await loneHost();
+  await using stack = new AsyncDisposableStack();
+  // `ip netns exec` shows these files instead of those in /etc.
+  const folder = `/etc/netns/${host.name}`;
+  await Deno.mkdir(folder, { recursive: true });
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  await Deno.writeTextFile(`${folder}/resolv.conf`, "nameserver 127.0.0.1\n");
+  const program = "tests/interop/faulty_dns.ts";
+  const output = await host.run([
+    Deno.execPath(),
+    "run",
+    "--allow-net",
+    program,
+  ]);
+  assert.deepEqual(output.trim().split("\n"), [
+    "four: 10.1.0.7",
+    "six: fd00::7",
+    "failing: dns_unavailable",
+    "missing: name_not_found",
+    "refusing: dns_unavailable",
+  ]);
+});

@@ -1,0 +1,72 @@
+/**
+ * A unicast node beside stand-ins for gossiperl's daemons, which remember no ids.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import {
+  type Fields,
+  open,
+  type OwnField,
+  seal,
+} from "../support/gossiperl_reference.ts";
+import { Cloud, ipOf, listen, symmetric_key } from "./cloud.ts";
+
+const port = 6666, secret = "default-overlay-secret";
+
+function daemon({ sim }: Cloud, host: number) {
+  const name = ipOf(host), events: unknown[] = [];
+  const options = { shared: false, broadcast: false, receiveBytesMax: 65_507 };
+  const socket = sim.host(name).udp.open({ ...options, address: name, port }, {
+    bound() {},
+    failed: ({ message }) => assert.fail(message),
+    datagram(bytes) {
+      const { type, fields } = open(symmetric_key, bytes);
+      if (type === "tick") events.push(fields[1]);
+    },
+  });
+  const send = (type: string, fields: Fields | OwnField[]) =>
+    socket.send(seal(symmetric_key, type, fields, "node"), {
+      address: ipOf(0),
+      port,
+    });
+  const heartbeat = Math.floor(sim.clock.wallMs() / 1_000);
+  const subscriptions = [{
+    event_type: "tick",
+    member_name: name,
+    origin: name,
+    heartbeat,
+  }];
+  return {
+    events,
+    join: () => send("digest", { name, port, heartbeat, id: name, secret }),
+    subscribe: () =>
+      send("digestSubscriptions", {
+        name,
+        heartbeat,
+        reply_id: name,
+        subscriptions,
+      }),
+    publish: (n: number) => send("tick", [{ id: 1, value: `{"n":${n}}` }]),
+  };
+}
+
+Deno.test("a listening node relays to a daemon only the events of a sender that is no member", async () => {
+  const cloud = new Cloud();
+  const heard = listen(
+    await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }),
+  );
+  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
+  const steps = [
+    publisher.join,
+    subscriber.join,
+    subscriber.subscribe,
+    () => publisher.publish(1),
+    () => daemon(cloud, 3).publish(2),
+  ];
+  for (const step of steps) {
+    step();
+    await cloud.wait(200);
+  }
+  assert.deepEqual([heard, subscriber.events], [[1, 2], ['{"n":2}']]);
+});
