@@ -1,5 +1,6 @@
 /**
- * A finished actor has no subscription that would bring the view of a new role, so its view is compared after a break.
+ * A finished actor has no subscription that would bring the view of a new role, so its view is compared after a break,
+ * and after `reauthorize`.
  *
  * @module
  */

@@ -296,3 +296,18 @@ Deno.test("a break doesn't disturb the subscriber of a finished actor, even of a
     assert.equal(world.client.connection.getSnapshot().status, "idle");
   }
 });
+
+Deno.test("a finished actor follows a role that changed in the second of two quick breaks", async () => {
+  await using world = await desk();
+  await world.sim.settle(
+    world.node.actor("ticket", "1").ask({ type: "close" }),
+  );
+  for (const source of [world.ticket, world.other]) await world.open(source);
+  for (const isStaff of [true, false]) {
+    world.tab.network = "down";
+    await world.setStaff(isStaff);
+    world.tab.network = "up";
+    await world.pass(6_000);
+    assert.equal(world.ticket.getSnapshot()?.isStaff, isStaff);
+  }
+});

@@ -1,0 +1,74 @@
+import assert from "node:assert/strict";
+import { type Node, startNode } from "rookery";
+import { connect } from "rookery/client";
+import { MemoryStore } from "rookery/durable";
+import { reauthorize, serve } from "rookery/serve";
+import { simulation } from "rookery/sim";
+import { createMachine, fromPromise } from "xstate";
+
+/** How the job is hosted, and the role whose view the screen has in the end. */
+const kinds = {
+  "has left the memory": [{ store: false, idleMs: 1_000 }, "staff"],
+  "was deleted": [{}, "staff"],
+  "is durable": [{}, "guest"],
+  "has a name": [undefined, "staff"],
+} as const;
+
+for (const [kind, [options, expected]] of Object.entries(kinds)) {
+  Deno.test(`after reauthorize, a finished job that ${kind} stays finished, with the view for ${expected}`, async () => {
+    const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
+    const { clock, random } = host, durable = { store: new MemoryStore() };
+    const node: Node = await sim.settle(
+      startNode({ topologies: {}, warnings: false, durable }, host),
+    );
+    let runs = 0, role = "staff";
+    const src = fromPromise(() => {
+      runs++;
+      return new Promise<void>((done) => clock.setTimeout(done, 500));
+    });
+    const job = createMachine({
+      initial: "running",
+      states: {
+        running: { invoke: { src, onDone: "done" } },
+        done: { type: "final" },
+      },
+    });
+    if (options) node.host("job", job, options);
+    else node.spawn("job", job);
+    if (options && !("store" in options)) {
+      await sim.settle(node.actor("job", "1").create());
+    }
+    node.host("inbox", createMachine({}), { store: false });
+    const spec = {
+      events: [],
+      authorize: () => true,
+      view: { snapshot: () => ({ role }) },
+    };
+    const api = serve(node, {
+      job: options ? spec : { ...spec, spawned: true },
+      inbox: spec,
+    }, {
+      identify: () => "ann",
+      clock,
+    });
+    const client = connect("http://localhost/api", {
+      clock,
+      random,
+      fetch: (url, init) => api(new Request(url, init)),
+    });
+    client.actor("inbox", "ann").subscribe(() => {});
+    const row = options ? client.actor("job", "1") : client.actor("job");
+    row.subscribe(() => {});
+    await sim.advanceAsync(60_000);
+    if (kind === "was deleted") {
+      await sim.settle(node.actor("job", "1").delete());
+    }
+    role = "guest";
+    await sim.settle(reauthorize(node, "ann"));
+    await sim.advanceAsync(10_000);
+    const shown = Object(row.getSnapshot());
+    assert.deepEqual([runs, shown.status, shown.role], [1, "done", expected]);
+    client.close();
+    await sim.settle(node.stop());
+  });
+}
