@@ -38,6 +38,8 @@ const partCharsMax = 16_000_000;
  * Records the states, events and crashes of all actors in the system of `actor`. It needs no server and sets no timers. Of
  * the events that an actor handles without an `await` in between, it keeps the last 200.
  *
+ * @param actor An XState actor, or a node.
+ * @throws {TypeError} If it is neither, but for example a handle.
  * @example
  * ```ts
  * import { createActor, createMachine } from "xstate";
@@ -51,14 +53,20 @@ const partCharsMax = 16_000_000;
  * ```
  */
 export function record(
-  actor: AnyRef,
+  actor: AnyRef | { readonly root: AnyRef },
   { clock = realClock }: RecordOptions = {},
 ): Recorder {
+  const { root = actor } = Object(actor);
+  if (typeof root?.system?.inspect !== "function") {
+    throw new TypeError(
+      "Cannot record this value. Pass a node, node.root, or an actor from createActor. The recording of a node includes the actors that it has spawned",
+    );
+  }
   // Tests do a lot within a millisecond, and the page needs a separate time for each step.
   let lastMs = 0;
   const wallMs = () =>
     lastMs = Math.max(lastMs + 1, Math.round(clock.wallMs()));
-  return new SystemRecorder(rootOf(actor), wallMs);
+  return new SystemRecorder(rootOf(root), wallMs);
 }
 
 class SystemRecorder implements Recorder {

@@ -1,4 +1,6 @@
 import assert from "node:assert/strict";
+import { startNode } from "rookery";
+import { simulation } from "rookery/sim";
 import { assign, createActor, createMachine, sendTo } from "xstate";
 import { record, type Recorder } from "../../src/inspector/mod.ts";
 import { readRecording } from "../../src/inspector/page/timeline/recording_file.ts";
@@ -89,4 +91,17 @@ Deno.test("a long recording drops its beginning and still opens", async () => {
   assert(numbers[0]! > 0);
   assert.equal(numbers.at(-1), 1_499);
   assert.equal(numbers.length, 1_500 - numbers[0]!);
+});
+
+Deno.test("a node is recorded with its actors, and other values get advice", async () => {
+  const sim = simulation({ seed: 1 });
+  await using node = await sim.settle(
+    startNode({ topologies: {} }, sim.host("10.0.0.1")),
+  );
+  const handle = node.spawn("printing", job);
+  using recorder = record(node, { clock: sim.clock });
+  assert.match(recorder.text(), /"printing"/);
+  for (const value of [handle, handle.ref, job, undefined]) {
+    assert.throws(() => record(value as never), /Pass a node, node.root/);
+  }
 });
