@@ -180,3 +180,26 @@ Deno.test("a small output that isn't a plain object outlasts stop()", async () =
   assert(!await world.isWhole("list"));
   assert.deepEqual((await world.named("list")).output, [1, 2]);
 });
+
+Deno.test("only a read by name that lacks freed fields warns, once for each actor", async () => {
+  await using world = await lone();
+  const { sim, node, run, named } = world, warnings: string[] = [];
+  node.events.subscribe((event) => {
+    if (event.type === "distribution_warning") {
+      warnings.push(`${event.reason}: ${event.message}`);
+    }
+  });
+  const handle = await run("scan");
+  const small = "x".repeat(40_000);
+  await run("halves", { file: small, result: `${small}y` });
+  for (const name of "abc") await run(name);
+  await sim.advanceAsync(610_000);
+  handle.stop();
+  await sim.settle(handle.snapshot());
+  for (const name of ["halves", "c"]) await named(name);
+  assert.equal(warnings.length, 0);
+  await named("scan");
+  await named("scan");
+  assert.equal(warnings.length, 1);
+  assert.match(warnings[0]!, /^freed_fields: .* scan .*Keep the handle/);
+});
