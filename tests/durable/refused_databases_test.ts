@@ -102,6 +102,40 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
   const test = (name: string, fn: () => Promise<void>) =>
     Deno.test(`${kind}: ${name}`, { ignore }, fn);
 
+  test("without a name the command counts by type, and only a type that the store doesn't know is an error", async () => {
+    await using shop = await openShop(kind);
+    const run = (...words: string[]) =>
+      command(shop.place, "refused", ...words);
+    assert.deepEqual((await run()).out, ["Refused: 0"]);
+    for (const key of "ab") {
+      await shop.invoice(key).enqueue({ type: "book", n: 1 });
+    }
+    const counts = [{ type: "invoice", count: 2 }];
+    assert.deepEqual(await shop.refused(), counts);
+    assert.deepEqual(await shop.refused("--error", "no price"), counts);
+    assert.deepEqual(await shop.refused("--error", "other"), []);
+    assert.deepEqual(await shop.refused("--since", "2021-01-01"), []);
+    // These are hosted, and have no actors.
+    for (const type of ["part", "board"]) {
+      await eventually(async () =>
+        assert.deepEqual(await shop.refused(type), [])
+      );
+    }
+    await shop.node.actor("order", "1").create(undefined, patient);
+    await shop.node.actor("order", "1").delete(patient);
+    await shop.node.stop();
+    assert.deepEqual(await shop.refused("order", "--retry", "--all"), {
+      count: 0,
+    });
+    for (const name of ["invoic", "invoic/a", ""]) {
+      const { code, err } = await run(name, "--discard", "--all");
+      assert.equal(code, 2);
+      assert.match(err, /has no type "\w*". It has: invoice, order/);
+    }
+    assert.match((await run("--discard", "--all")).err, /need a type/);
+    assert.match((await run()).out.join("\n"), /^invoice +2$/m);
+  });
+
   test("each kind of stored event comes back once and in order, with two operators at once", async () => {
     await using shop = await openShop(kind);
     const many = Array.from({ length: 250 }, (_, n) => n);
@@ -182,7 +216,6 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     for (
       const [count, ...words] of [
         [2, "invoice"],
-        [0, "invoic"],
         [1, "invoice/1"],
         [2, "invoice", "--since", "2020-01-01"],
         [2, "invoice", "--since", "2020-01-01T13:00+02:00"],

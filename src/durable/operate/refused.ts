@@ -14,10 +14,10 @@ import {
 /** Refused events that one statement finds. */
 const headsMax = 100_000;
 
-/** Finds them by actor, and then in their order. `name` is a type or an id. A program's own store has none. */
+/** Finds them by actor, and then in their order. `name` is a type, an id, or undefined for all. A program's own store has none. */
 export async function findRefused(
   store: DurableStore & Partial<RefusedStore>,
-  name: string,
+  name: string | undefined,
   countMax: number = Infinity,
 ): Promise<readonly RefusedHead[]> {
   let heads: readonly RefusedHead[] = [];

@@ -22,11 +22,12 @@ export async function findRefusedRows(
   read: Read,
   { name, after, limit }: RefusedPage,
 ): Promise<readonly RefusedHead[]> {
-  const isId = name.includes("/");
-  const indexed = isId ? sql`id = ${name}` : await byExpiry(read);
-  // `0` follows the slash.
-  const named = isId
+  const indexed = name?.includes("/")
     ? sql`id = ${name}`
+    : await byExpiry(read);
+  // `0` follows the slash.
+  const named = name === undefined || name.includes("/")
+    ? raw("true")
     : sql`id >= ${`${name}/`} AND id < ${`${name}0`}`;
   // Without MATERIALIZED, the plan could read all receipts in the order of their ids.
   const rows = await read(sql`WITH kept AS MATERIALIZED (
@@ -35,6 +36,25 @@ export async function findRefusedRows(
   return rows.map(({ id, key, n }) => (
     { id: String(id), key: String(key), atMs: Number(n) }
   ));
+}
+
+/** Skips through the index of ids from each type to the next. */
+export async function findKnownTypes(read: Read): Promise<readonly string[]> {
+  const known = new Set<string>();
+  for (const { about } of await read(sql`SELECT about FROM durable_lease`)) {
+    const { types = [], saved = [] } = JSON.parse(String(about));
+    for (const [type] of types) known.add(type);
+    for (const type of saved) known.add(type);
+  }
+  for (let after = "";;) {
+    const [next] = await read(
+      sql`SELECT id FROM durable_actor WHERE id > ${after} ORDER BY id LIMIT 1`,
+    );
+    if (!next) return [...known].sort();
+    const [type] = String(next.id).split("/");
+    known.add(type!);
+    after = `${type}0`;
+  }
 }
 
 /** It reads no clock, so it also works in an old backup. */
