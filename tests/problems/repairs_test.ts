@@ -1,0 +1,142 @@
+/**
+ * What an operator sees of a bad deployment, and what its fix repairs.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { type Node, problemsOf, startNode } from "rookery";
+import { MemoryStore } from "rookery/durable";
+import { simulation } from "rookery/sim";
+import { assign, createMachine, fromPromise } from "xstate";
+
+function site() {
+  const sim = simulation({ seed: 1 }), store = new MemoryStore();
+  let hosts = 0;
+  return {
+    sim,
+    store,
+    start: (more: object = {}): Promise<Node> =>
+      sim.settle(startNode(
+        {
+          name: `app@10.0.0.${++hosts}`,
+          topologies: {},
+          warnings: false,
+          durable: { store },
+          ...more,
+        },
+        sim.host(`10.0.0.${hosts}`),
+      )),
+    problems: async (node: Node) =>
+      (await sim.settle(problemsOf(node))).map((it) =>
+        `${it.severity} ${it.kind}`
+      ),
+  };
+}
+
+for (const [Class, pages] of [[TypeError, true], [Error, false]] as const) {
+  Deno.test(`a guard that throws a plain ${Class.name} for stored events ${pages ? "pages" : "doesn't page"}`, async () => {
+    const { sim, start, problems } = site();
+    await using node = await start();
+    const guard = (): boolean => {
+      throw new Class("no address");
+    };
+    node.host("member", createMachine({ on: { welcome: { guard } } }));
+    for (let n = 0; n < 40; n++) {
+      await sim.settle(
+        node.actor("member", `${n}`).enqueue({ type: "welcome" }),
+      );
+      await sim.advanceAsync(15_000);
+    }
+    assert.equal(
+      (await problems(node)).includes("critical work_failing"),
+      pages,
+    );
+  });
+}
+
+Deno.test("a parked actor costs an idle week few searches, and pages once until its retry", async () => {
+  const { sim, store, start } = site(), list = store.list.bind(store);
+  let searches = 0, isDown = true;
+  store.list = (query) => {
+    searches++;
+    return list(query);
+  };
+  await using node = await start();
+  const seen: string[] = [];
+  node.events.subscribe((event) => {
+    if ("problem" in event && Object(event.problem).kind === "actors_parked") {
+      seen.push(event.type);
+    }
+  });
+  const src = fromPromise(() =>
+    isDown ? Promise.reject(new Error("The bank is down")) : Promise.resolve()
+  );
+  node.host("order", createMachine({ invoke: { src } }));
+  await sim.settle(node.actor("order", "1").create());
+  await sim.advanceAsync(7 * 86_400_000);
+  assert.ok(searches < 200, `${searches} searches`);
+  assert.deepEqual(seen, ["problem_started"]);
+  isDown = false;
+  await sim.settle(node.actor("order", "1").retry());
+  await sim.advanceAsync(120_000);
+  assert.deepEqual(seen, ["problem_started", "problem_ended"]);
+});
+
+Deno.test("each move gives a parked saved actor one attempt, which succeeds after the fix", async () => {
+  const { sim, start, problems } = site();
+  let attempts = 0;
+  async function deploy(hasBug: boolean, old?: Node): Promise<Node> {
+    const node = await start({ distribution: { cookie: "test" } });
+    const actions = (): void => {
+      attempts++;
+      if (hasBug) throw new TypeError("no winner");
+    };
+    const open = {
+      on: { bid: { actions: assign({ bid: 1 }) } },
+      after: { 1_000: { target: "closed", actions } },
+    };
+    const auction = createMachine({
+      initial: "open",
+      states: { open, closed: {} },
+    });
+    node.host("auction", auction, { store: { everyMs: 1_000 } });
+    if (!old) return node;
+    await sim.settle(node.connect(old.name));
+    await sim.advanceAsync(5_000);
+    await sim.settle(old.stop());
+    await sim.advanceAsync(60_000);
+    return node;
+  }
+  let node = await deploy(true);
+  const state = async () => [
+    attempts,
+    (await problems(node)).some((it) => it.endsWith("actors_parked")),
+    (await sim.settle(node.actor("auction", "1").snapshot())).value,
+  ];
+  await sim.settle(node.actor("auction", "1").ask({ type: "bid" }));
+  await sim.advanceAsync(600_000);
+  assert.deepEqual(await state(), [10, true, "open"]);
+  node = await deploy(true, node);
+  assert.deepEqual(await state(), [11, true, "open"]);
+  node = await deploy(false, node);
+  assert.deepEqual(await state(), [12, false, "closed"]);
+  await sim.settle(node.stop());
+});
+
+Deno.test("a failed request keeps its error under its id after the fix, and succeeds under a new one", async () => {
+  const { sim, start } = site();
+  await using node = await start();
+  let hasBug = true;
+  const actions = assign(() => {
+    if (hasBug) throw new TypeError("no currency");
+    return { isPaid: true };
+  });
+  node.host("wallet", createMachine({ on: { pay: { actions } } }));
+  const wallet = node.actor("wallet", "1");
+  const pay = (id: string) => sim.settle(wallet.ask({ type: "pay" }, { id }));
+  await sim.settle(wallet.create());
+  await assert.rejects(pay("first"), /no currency/);
+  hasBug = false;
+  await assert.rejects(pay("first"), /no currency/);
+  assert.deepEqual(Object(await pay("second")).context, { isPaid: true });
+});
