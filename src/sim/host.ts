@@ -48,7 +48,11 @@ export interface SimHost extends UdpNetwork {
   breakSockets(port?: number): number;
   /**
    * Ends all programs on the host, as `kill -9` does: sockets disappear without calling their owners, and connections
-   * are reset.
+   * are reset. The pending timers of the host's clock never fire, and its nodes no longer reach their store, so other
+   * nodes take over once the lease has run out. A new node can start on the host at once.
+   *
+   * Code that is running goes on until it waits for a timer, the network or the store. So does a call through a killed node.
+   * Its `stop()` ends without a drain, and only frees resources.
    *
    * If the interface is down, peers don't notice, as after a power failure. Their connections are reset when they send
    * to the host and it is up again.

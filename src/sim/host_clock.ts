@@ -31,9 +31,18 @@ export class HostClock implements Clock {
   readonly #slept: (isAsleep: boolean) => void;
   /** Timers that were due while the host slept, in order; undefined while it is awake. */
   #missed: Set<HostTimer> | undefined;
+  readonly #pending = new Set<HostTimer>();
+  #programs = new AbortController();
+  /** @internal */
+  killed?: AbortSignal = this.#programs.signal;
 
-  /** Follows `clock`. Calls `slept` when the host falls asleep or wakes up. */
-  constructor(clock: VirtualClock, slept: (isAsleep: boolean) => void) {
+  /** Follows `clock`. Calls `slept` when the host falls asleep or wakes up. Its timers end when the host is killed. */
+  constructor(
+    clock: VirtualClock,
+    slept: (isAsleep: boolean) => void,
+    host?: { onKill?: () => void },
+  ) {
+    if (host) host.onKill = () => this.#kill();
     this.#clock = clock;
     this.#startMs = clock.nowMs();
     this.#slept = slept;
@@ -71,8 +80,9 @@ export class HostClock implements Clock {
 
   setTimeout(fire: () => void, delayMs: number): object {
     const due = () => {
-      if (this.#missed) this.#missed.add(timer);
-      else fire();
+      if (this.#missed) return void this.#missed.add(timer);
+      this.#pending.delete(timer);
+      fire();
     };
     // Round up to the precision of a date. Otherwise timers would fire early on this clock.
     const armed = this.#clock.setTimeout(
@@ -80,12 +90,14 @@ export class HostClock implements Clock {
       Math.ceil(delayMs * ticksPerMs) / ticksPerMs,
     );
     const timer: HostTimer = { armed, due, unref };
+    this.#pending.add(timer);
     return timer;
   }
 
   clearTimeout(timer: object | undefined): void {
     if (!timer) return;
     this.#clock.clearTimeout((timer as HostTimer).armed);
+    this.#pending.delete(timer as HostTimer);
     this.#missed?.delete(timer as HostTimer);
   }
 
@@ -104,5 +116,12 @@ export class HostClock implements Clock {
     for (const timer of missed) {
       timer.armed = this.#clock.setTimeout(timer.due, 0);
     }
+  }
+
+  #kill(): void {
+    for (const timer of this.#pending) this.clearTimeout(timer);
+    this.#programs.abort();
+    this.#programs = new AbortController();
+    this.killed = this.#programs.signal;
   }
 }

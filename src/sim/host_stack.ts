@@ -66,6 +66,8 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   address: string;
   readonly segment: string;
   readonly tcp: TcpStack = new TcpStack(this);
+  /** Set by the host's clock. */
+  onKill?: () => void;
   readonly #network: HostNetwork;
   readonly #ports = new PortTable();
   #interface: InterfaceState = "up";
@@ -121,6 +123,7 @@ export class HostStack implements SimHost, SocketHost, TcpHost {
   kill(): void {
     this.tcp.kill();
     for (const socket of this.#ports.sockets) socket.close();
+    this.onKill?.();
   }
 
   open(options: UdpOptions, handlers: UdpHandlers): UdpSocket {

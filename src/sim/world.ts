@@ -11,6 +11,7 @@ import { getOrInsert } from "../wire/built_ins.ts";
 import { VirtualClock } from "./clock.ts";
 import type { SimHost } from "./host.ts";
 import { HostClock } from "./host_clock.ts";
+import type { HostStack } from "./host_stack.ts";
 import type { LinkConditions } from "./link.ts";
 import { SimNetwork } from "./network.ts";
 import { SeededRandom } from "./random.ts";
@@ -119,6 +120,7 @@ export function simulation(
         const hostClock = new HostClock(
           clock,
           (isAsleep) => udp.setInterface(isAsleep ? "down" : "up"),
+          udp as HostStack,
         );
         return { clock: hostClock, random: own, udp, tcp, dns, ciphers };
       }),

@@ -17,16 +17,22 @@ const unmeasured: ReadonlySet<string> = new Set([
   "addLetterWithin",
 ]);
 
-/** Returns a store with the same methods. Their names are the label `operation`. */
+/**
+ * Returns a store with the same methods. Their names are the label `operation`.
+ *
+ * @param killed Aborts when a simulated node is killed. Its calls then neither reach the store nor end.
+ */
 export function measuredStore(
   store: DurableStore,
   counters: DurableCounters,
+  killed?: AbortSignal,
 ): DurableStore {
   const methods = store as unknown as Record<string, Method>;
   const measured = (name: string): Method => {
     if (unmeasured.has(name)) return (...given) => methods[name]!(...given);
     const record = counters.storeCalls(name);
     return (...given) => {
+      if (killed?.aborted) return new Promise(() => {});
       const startMs = counters.nowMs();
       const result = methods[name]!(...given);
       Promise.resolve(result).then(

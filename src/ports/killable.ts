@@ -1,0 +1,53 @@
+/**
+ * Keeps a node dead after its simulated host was killed. Its objects still exist, so a shared store or a late DNS answer
+ * could wake it, and the host's clock and network must go on working for the next node.
+ *
+ * @module
+ */
+import type { Clock, TcpNetwork, World } from "./world.ts";
+
+/** Returns a world that sets no timers and makes no connections after the next kill. A real world stays as it is. */
+export function killable(world: World): World {
+  const { clock, tcp } = world, { killed } = clock;
+  if (!killed) return world;
+  return {
+    ...world,
+    clock: clockUntil(killed, clock),
+    ...(tcp && { tcp: tcpUntil(killed, tcp) }),
+  };
+}
+
+/** The signal of a simulated host for a node's own clock, which wraps that of the host. */
+export function killSignalOf(clock: Clock): AbortSignal | undefined {
+  return (clock.plain ?? clock).killed;
+}
+
+export function whenAborted(signal: AbortSignal): Promise<unknown> {
+  if (signal.aborted) return Promise.resolve();
+  return new Promise((resolve) => signal.addEventListener("abort", resolve));
+}
+
+function clockUntil(killed: AbortSignal, clock: Clock): Clock {
+  return {
+    killed,
+    nowMs: () => clock.nowMs(),
+    wallMs: (atMs) => clock.wallMs(atMs),
+    isAdvancing: () => clock.isAdvancing?.() ?? false,
+    ...(clock.watchJumps && { watchJumps: clock.watchJumps.bind(clock) }),
+    setTimeout: (fire, delayMs) =>
+      killed.aborted ? undefined : clock.setTimeout(fire, delayMs),
+    clearTimeout: (timer) => clock.clearTimeout(timer),
+  };
+}
+
+function tcpUntil(killed: AbortSignal, tcp: TcpNetwork): TcpNetwork {
+  return {
+    ...(tcp.settled && { settled: tcp.settled.bind(tcp) }),
+    listen: (options, handlers) => tcp.listen(options, handlers),
+    connect(options, handlers) {
+      const socket = tcp.connect(options, handlers);
+      if (killed.aborted) socket.destroy();
+      return socket;
+    },
+  };
+}
