@@ -1,5 +1,6 @@
 /**
- * The machine that runs a function from `fromSteps` which is hosted by itself. Stored actors depend on its names.
+ * Wraps a `fromSteps` function in a machine, for programs that pass the function directly to `node.host`. Don't rename the
+ * machine's id or states: stored actors contain those names, and would no longer load.
  *
  * @module
  */
@@ -19,7 +20,10 @@ interface Context {
 
 const machines = new WeakSet<object>();
 
-/** The work has the name of the type. Without `onError`, an error that escapes parks the actor in the end. */
+/**
+ * Returns a machine that invokes `steps` under the name `type`. The invoke has no `onError`, so a function that keeps
+ * throwing parks its actor once the attempts are used up.
+ */
 export function stepsMachine(
   type: string,
   steps: AnyActorLogic,
@@ -53,23 +57,29 @@ export function isStepsMachine(machine: object): boolean {
   return machines.has(machine);
 }
 
-/** Whether it is a snapshot of such a machine. */
+/** Whether `snapshot` belongs to a machine from `stepsMachine`. */
 export function isOfSteps(snapshot: object): boolean {
   return machines.has((snapshot as AnyMachineSnapshot).machine);
 }
 
-/** Programs may read the input and the output in the context. A state that is too large for these copies is stored without. */
+/**
+ * The context duplicates the function's input and output, for programs to read. This removes the duplicate from a state
+ * that is too large to store. `wholeState` restores it.
+ */
 export function withoutCopy(stored: StoredMachine): StoredMachine {
   const { status, context } = stored.snapshot, { input } = context as Context;
   return withContext(stored, status === "done" ? { input } : {});
 }
 
-/** A function that has finished gives up its input too, if that and the output are too large together. */
+/**
+ * Empties the context, for a finished function whose state is still too large after `withoutCopy`. The function's input is
+ * then lost, so that its output can be stored.
+ */
 export function withoutContext(stored: StoredMachine): StoredMachine {
   return withContext(stored, {});
 }
 
-/** Puts the copies back. */
+/** Restores the field of the context that `withoutCopy` removed: `output` if the function has finished, otherwise `input`. */
 export function wholeState(stored: StoredMachine): StoredMachine {
   const { status, output, context, children = {} } = stored.snapshot;
   const [work] = Object.values(children);
