@@ -53,8 +53,8 @@ Deno.test({
   await using host = await loneHost();
   const demo = await started(host);
   const hints = hintsOf(demo);
-  assert.equal(hints.length, 5);
-  const [, , members, reading, call] = hints;
+  assert.equal(hints.length, 6);
+  const [, , members, reading, call, recent] = hints;
   assert.match(await host.run([...program, ...members!]), /^north +reachable/m);
   const one = [...program, ...reading!, "--count", "1"];
   assert.match(
@@ -62,6 +62,12 @@ Deno.test({
     /reading .*"from":"(north|south|west)@127\.0\.0\.1"/,
   );
   assert.match(await host.run([...program, ...call!]), /^\{ok,\d+\}$/m);
+  await eventually(async () =>
+    assert.match(
+      await host.run([...program, ...recent!]),
+      /west@.* courier +deliver +ignored in ready \(false: isOnRoute\).*"rookham".*\n.*south@.* depot +overdue +waiting → lost/,
+    )
+  );
 });
 
 Deno.test({

@@ -7,6 +7,7 @@ import { readingType } from "../../demo/cast.ts";
 import { type Demo, guestName, startDemo } from "../../demo/demo.ts";
 import { guestMs } from "../../demo/guest.ts";
 import { overlayName } from "../../demo/overlay.ts";
+import { lostParcel } from "../../demo/post.ts";
 import type { HttpListening } from "../../api/http.ts";
 import type { NodeEvent } from "../../api/events.ts";
 import { outputOf } from "../../ports/output.ts";
@@ -108,8 +109,8 @@ function* hints(
   yield `  ${
     " ".repeat(north.name.length)
   }  durable orders (order 17 is stuck)`;
-  yield `  ${south.name}  ping (plays ball with pong), station`;
-  yield `  ${west.name}   pong, station`;
+  yield `  ${south.name}  ping (plays ball with pong), station, depot`;
+  yield `  ${west.name}   pong, station, courier (why is parcel ${lostParcel} lost?)`;
   yield `  ${guestName}   starts or stops every ${
     guestMs / 1_000
   } s, and rooms move between all nodes`;
@@ -163,4 +164,5 @@ function* commands(
   yield `${program} members ${overlayName}${reader}`;
   yield `${program} subscribe ${overlayName} ${readingType}${root}`;
   yield `${program} call counter ${shellWord('{"add": 1}')}${root}`;
+  yield `${program} recent ${lostParcel}${reader}`;
 }

@@ -1,0 +1,116 @@
+/**
+ * A silent bug across two nodes, to find with recent events. A depot hands parcels to a courier, who confirms each delivery.
+ * For every third parcel, the depot writes the town in lower case. The courier's guard then refuses it, and nothing throws.
+ *
+ * @module
+ */
+import { assign, cancel, raise, setup } from "xstate";
+import type { Node } from "../api/node.ts";
+
+/** The first parcel that gets lost. */
+export const lostParcel = "p-1";
+
+interface Parcel {
+  readonly type: "deliver";
+  readonly id: string;
+  readonly town: string;
+}
+
+interface DepotInput {
+  readonly send: (parcel: Parcel) => void;
+}
+
+interface CourierInput {
+  readonly confirm: (id: string) => void;
+}
+
+const depotMachine = setup({
+  types: {
+    context: {} as DepotInput & { count: number },
+    events: {} as { type: "delivered" | "overdue"; id: string },
+    input: {} as DepotInput,
+  },
+  delays: { packing: 2_000 },
+  actions: {
+    countParcel: assign({ count: ({ context }) => context.count + 1 }),
+    handOver: ({ context: { count, send } }) =>
+      send({
+        type: "deliver",
+        id: `p-${count}`,
+        town: count % 3 === 1 ? "rookham" : "Rookham",
+      }),
+    awaitReceipt: raise(
+      ({ context }) => ({ type: "overdue" as const, id: `p-${context.count}` }),
+      { id: "overdue", delay: 3_000 },
+    ),
+    stopWaiting: cancel("overdue"),
+  },
+}).createMachine({
+  id: "depot",
+  description: "Hands parcels to the courier on west. Some never arrive.",
+  context: ({ input }) => ({ ...input, count: 0 }),
+  initial: "waiting",
+  states: {
+    waiting: {
+      description: "Waits for the courier's receipt.",
+      entry: ["countParcel", "handOver", "awaitReceipt"],
+      exit: "stopWaiting",
+      on: { delivered: "packing", overdue: "lost" },
+    },
+    packing: {
+      description: "Packs the next parcel.",
+      after: { packing: "waiting" },
+    },
+    lost: {
+      description:
+        "No receipt came. Search the recent events for the parcel's id.",
+      after: { packing: "waiting" },
+    },
+  },
+});
+
+const courierMachine = setup({
+  types: {
+    context: {} as CourierInput & { id: string },
+    events: {} as Parcel,
+    input: {} as CourierInput,
+  },
+  delays: { ride: 1_000 },
+  guards: { isOnRoute: ({ event }) => event.town === "Rookham" },
+  actions: {
+    takeParcel: assign({ id: ({ event }) => event.id }),
+    confirm: ({ context }) => context.confirm(context.id),
+  },
+}).createMachine({
+  id: "courier",
+  description: "Delivers the parcels of the depot on south, in Rookham.",
+  context: ({ input }) => ({ ...input, id: "" }),
+  initial: "ready",
+  states: {
+    ready: {
+      description: "Waits for a parcel.",
+      on: {
+        deliver: {
+          guard: "isOnRoute",
+          target: "riding",
+          actions: "takeParcel",
+        },
+      },
+    },
+    riding: {
+      description: "Delivers the parcel, then sends a receipt.",
+      after: { ride: { target: "ready", actions: "confirm" } },
+    },
+  },
+});
+
+export function startPost(south: Node, west: Node): void {
+  west.spawn("courier", courierMachine, {
+    input: {
+      confirm: (id) => west.actor("depot").send({ type: "delivered", id }),
+    },
+  });
+  south.spawn("depot", depotMachine, {
+    input: { send: (parcel) => south.actor("courier").send(parcel) },
+  });
+}
