@@ -39,6 +39,7 @@ const withNode: Cases = {
   "overlays": /town/,
   "members town": /reachable/,
   "problems": /No known problems|warning/i,
+  "recent": /It keeps no events/,
   "actors": /echo/,
   "chart door": /door_shut --> door_ajar/,
   "top room": /room\/1/,

@@ -61,6 +61,7 @@ const clientCommands = [
   "overlays",
   "problems",
   "publish a chat",
+  "recent",
   "subscribe a chat --count 1 --json",
   "top a",
 ];

@@ -30,7 +30,7 @@ Deno.test("problems and the doctor show the table, and fail for a critical probl
   assert.deepEqual(await problems(...reader), {
     code: 0,
     out: ["No known problems"],
-    err: "",
+    err: "This covers one node. Add --all for all connected nodes.",
   });
 
   const weigh = (): never => {
