@@ -5,8 +5,9 @@
  *
  * Needs Valgrind, Node 26 (`node26`) and PostgreSQL. Each figure takes up to a minute. Variables:
  *
- * - `LOADS` selects some of `workflow`, `counter`, `named`, `keyed` and `saved`; see `meter/loads.ts`.
+ * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `keyed` and `saved`; see `meter/loads.ts`.
  * - `ONLY` is `today` or `released`.
+ * - `RECENT=1` switches recent events on. Compare it with a run without, both with `ONLY=today`.
  * - `PROFILE` names a folder for profiles with the names of functions, which `callgrind_annotate` and KCachegrind read.
  *
  * @module

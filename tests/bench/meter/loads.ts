@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import process from "node:process";
 import { assign, createMachine, fromPromise, setup } from "xstate";
 import { type Node, type Reply, reply, startNode } from "../../../mod.ts";
 import { MemoryStore } from "../../../src/durable/mod.ts";
@@ -21,6 +22,11 @@ interface Load {
   start(place: string): Promise<Operation>;
 }
 
+const common = {
+  topologies: {},
+  ...process.env["RECENT"] === "1" && { recent_events: true },
+};
+
 export const loads: Readonly<Record<string, Load>> = {
   /** Starts a durable machine with three steps, and waits for its result. */
   workflow: {
@@ -28,7 +34,7 @@ export const loads: Readonly<Record<string, Load>> = {
     window: 448,
     ms: 0.5,
     async start(store) {
-      const node = await startNode({ topologies: {}, durable: { store } });
+      const node = await startNode({ ...common, durable: { store } });
       node.host("flow", flow);
       return async (n) => {
         const actor = node.actor("flow", `w${n}`);
@@ -46,7 +52,7 @@ export const loads: Readonly<Record<string, Load>> = {
     window: 2_240,
     ms: 0.1,
     async start(store) {
-      const node = await startNode({ topologies: {}, durable: { store } });
+      const node = await startNode({ ...common, durable: { store } });
       node.host("counter", counter);
       return counting(
         1_000,
@@ -59,16 +65,16 @@ export const loads: Readonly<Record<string, Load>> = {
     needs: "port",
     window: 6_400,
     ms: 0.02,
-    async start(port) {
-      const [caller, callee] = await pair(port);
-      const actors = Array.from({ length: 100 }, (_, key) => {
-        callee.spawn(`k${key}`, counter);
-        return caller.actor(`k${key}`);
-      });
-      return counting(actors.length, (key) => actors[key]!.ask(add));
-    },
+    start: (port) => named(port, add),
   },
-  /** The same with keyed actors that have no store. */
+  /** The same with an event that has seven values. */
+  fields: {
+    needs: "port",
+    window: 6_400,
+    ms: 0.02,
+    start: (port) => named(port, order),
+  },
+  /** Like `named`, with keyed actors that have no store. */
   keyed: {
     needs: "port",
     window: 6_400,
@@ -91,7 +97,7 @@ export const loads: Readonly<Record<string, Load>> = {
     ms: 0.02,
     async start() {
       const durable = { store: new MemoryStore() };
-      const node = await startNode({ topologies: {}, durable });
+      const node = await startNode({ ...common, durable });
       node.host("counter", counter, { store: { everyMs: 1_000 } });
       const actors = Array.from(
         { length: 100 },
@@ -106,6 +112,15 @@ export const loads: Readonly<Record<string, Load>> = {
 };
 
 const add = { type: "add" } as const;
+
+const order = {
+  ...add,
+  id: "order-48213",
+  customer: "ada@example.com",
+  cents: 12_950,
+  isGift: false,
+  address: { street: "12 Rook Lane", town: "Rookham", floor: 3 },
+};
 
 const counter = createMachine({
   types: { events: {} as { type: "add"; reply: Reply<number> } },
@@ -167,6 +182,15 @@ const flow = flowSetup.createMachine({
   },
 });
 
+async function named(port: string, event: typeof add): Promise<Operation> {
+  const [caller, callee] = await pair(port);
+  const actors = Array.from({ length: 100 }, (_, key) => {
+    callee.spawn(`k${key}`, counter);
+    return caller.actor(`k${key}`);
+  });
+  return counting(actors.length, (key) => actors[key]!.ask(event));
+}
+
 /** No counter has two callers at once, so each reply is known. */
 function counting(
   keys: number,
@@ -186,7 +210,7 @@ async function pair(port: string): Promise<readonly [Node, Node]> {
   const start = (name: string): Promise<Node> =>
     startNode({
       name: `${name}@127.0.0.1`,
-      topologies: {},
+      ...common,
       distribution: { cookie: "meter", epmd_port: Number(port) },
     });
   const nodes = [await start("caller"), await start("callee")] as const;
