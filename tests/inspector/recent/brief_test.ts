@@ -1,0 +1,43 @@
+import assert from "node:assert/strict";
+import { createActor, createMachine } from "xstate";
+import { briefOf } from "../../../src/inspector/recent/brief.ts";
+import { Secret } from "../../../src/wire/secret.ts";
+
+Deno.test("a payload hides what the inspector hides, and runs no code", () => {
+  const secret = new Secret("sesame");
+  const machine = createMachine({ id: "safe", context: { code: "sesame" } });
+  const getter = { get: () => assert.fail("a getter ran"), enumerable: true };
+  const cycle: unknown[] = [];
+  cycle.push(cycle);
+  const examples: readonly [unknown, string][] = [
+    [secret, "protected"],
+    [new Map([["a", new Set([secret])]]), '[["a",[protected]]]'],
+    [new Uint8Array(2), "Uint8Array(2 bytes)"],
+    [{ $: "bytes", is: "c2VzYW1l" }, "…"],
+    [machine, "machine safe"],
+    [Object.assign(new Error("no"), { token: "sesame" }), '"no"'],
+    [Object.defineProperty({ toJSON: getter.get }, "a", getter), "{}"],
+    [
+      [1n, null, true, 0.5, new Date(0)],
+      "[1n,null,true,0.5,1970-01-01T00:00:00.000Z]",
+    ],
+    [Array(9).fill(1), "[1,1,1,1,1,1,1,1,…]"],
+    [{ type: "inner" }, '{"type":"inner"}'],
+    [cycle, "[[[…]]]"],
+  ];
+  for (const [value, text] of examples) {
+    assert.equal(briefOf({ type: "t", value }), `{"value":${text}}`);
+  }
+  assert.match(briefOf({ a: createActor(machine) }), /^\{"a":actor [^{]+\}$/);
+  assert.equal(briefOf(new Proxy({}, { ownKeys: getter.get })), "unreadable");
+  assert.equal(briefOf({ type: "t" }), "");
+});
+
+Deno.test("a payload is read only up to its limit, and a wide record only once", () => {
+  const wide = Object.fromEntries(
+    Array.from({ length: 101 }, (_, n) => [`k${n}`, n]),
+  );
+  const unread = new Proxy({}, { ownKeys: () => assert.fail() });
+  assert.match(briefOf({ wide, unread }), /^.{256}…$/);
+  assert.equal(briefOf({ wide, id: 7 }), '{"wide":…,"id":7}');
+});
