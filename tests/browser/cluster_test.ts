@@ -16,6 +16,8 @@ import {
   rowOf,
   selectActor,
   showInfrastructure,
+  sideOf,
+  subjectsOf,
   waitForConnectionState,
   waitUntilEqual,
 } from "../support/browser/page.ts";
@@ -43,7 +45,7 @@ Deno.test({
       expectedErrors,
     });
     const { page } = visit;
-    await page.getByRole("button", { name: /of 2 nodes$/ }).click();
+    await sideOf(page).getByRole("button", { name: /of 2 nodes$/ }).click();
     await page.getByRole("group", { name: "Nodes" })
       .getByRole("button", { name }).click();
     await rowOf(page, "distribution/inspector").waitFor();
@@ -127,7 +129,7 @@ Deno.test({
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
     await openPart(page, "Cluster", "desktop");
-    await page.getByRole("button", { name: /^Nodes/ }).click();
+    await subjectsOf(page).getByRole("button", { name: /^Nodes/ }).click();
     const nodes = page.getByRole("main").getByRole("row");
     for (const name of ["north", "south", "west"]) {
       await nodes.filter({ hasText: name }).filter({ hasText: /\d/ }).waitFor();
@@ -150,7 +152,7 @@ Deno.test({
     await showInfrastructure(page);
     await assertWholeRows(2);
     // Beside the open tree, west's actors fold away once those of other nodes are listed.
-    await page.getByRole("button", { name: /^Infrastructure/ }).click();
+    await sideOf(page).getByRole("button", { name: /^Infrastructure/ }).click();
     await resize(page, 1_280, 800);
     await nodes.getByRole("button", { name: "west" }).click();
     await rowOf(page, "actors/pong").waitFor();
@@ -176,12 +178,14 @@ Deno.test({
     name: /^beacon, machine, announcing/,
     selected: true,
   }).waitFor();
-  await page.getByRole("button", { name: /1 node, 1 discovered$/ }).click();
+  await sideOf(page).getByRole("button", { name: /1 node, 1 discovered$/ })
+    .click();
   await page.getByRole("region", { name: "How to connect" }).getByText(
     "--cookie SECRET",
   ).waitFor();
   await page.getByRole("row", { name }).getByText("not connected").waitFor();
-  await page.getByRole("button", { name: /^topology gossip/ }).click();
+  await subjectsOf(page).getByRole("button", { name: /^topology gossip/ })
+    .click();
   await page.getByRole("region", { name: "Peers" }).getByRole("button", {
     name,
   }).click();

@@ -17,6 +17,8 @@ import {
   search,
   selectActor,
   showInfrastructure,
+  sideOf,
+  subjectsOf,
   waitForBoxes,
   waitForState,
 } from "../support/browser/page.ts";
@@ -47,7 +49,7 @@ Deno.test({
         assert(share >= chartShare, `${share} at ${width} × ${height}`);
       });
     }
-    await page.getByRole("button", { name: /^order.*1 stuck/ }).click();
+    await sideOf(page).getByRole("button", { name: /^order.*1 stuck/ }).click();
     await page.getByRole("row", {
       name: /^17 paying.*The bank does not answer/,
     }).waitFor();
@@ -133,7 +135,8 @@ Deno.test({
 
     await test.step("the overlay lists its subscribers", async () => {
       await openPart(page, "Cluster", "desktop");
-      await page.getByRole("button", { name: /^overlay town/ }).click();
+      await subjectsOf(page).getByRole("button", { name: /^overlay town/ })
+        .click();
       await page.getByRole("region", { name: "Subscribers" })
         .getByRole("row", { name: /^doorbell \d+ – \d+ answer$/ }).waitFor();
     });
@@ -252,16 +255,19 @@ Deno.test({
     // Their states are known only for the present.
     const state = others.locator(".tree-state:not(:empty)").first();
     await state.waitFor();
-    await page.getByRole("button", { name: "Pause" }).click();
+    await page.getByRole("button", { name: "Pause", exact: true }).click();
     await state.waitFor({ state: "detached" });
     await others.getByRole("button", { name: /pong west/ }).waitFor();
 
     // Each click has added one entry to the history, and the page itself none.
     await page.getByRole("button", { name: "Go live" }).click();
     await openPart(page, "Cluster", "desktop");
-    await page.getByRole("button", { name: /^overlay/ }).click();
+    await subjectsOf(page).getByRole("button", { name: /^overlay/ }).click();
     await page.goBack();
-    await page.getByRole("button", { name: /^Nodes/, pressed: true }).waitFor();
+    await subjectsOf(page).getByRole("button", {
+      name: /^Nodes/,
+      pressed: true,
+    }).waitFor();
     await page.goBack();
     await shown("lights");
     await page.goBack();

@@ -9,7 +9,7 @@ import {
 } from "../support/browser/browser.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { eventually } from "../support/eventually.ts";
-import { chartShown } from "../support/browser/page.ts";
+import { chartShown, sideOf } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -97,7 +97,7 @@ Deno.test({
   );
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
-  await page.getByRole("button", { name: /^boss.*1 stuck/ }).click();
+  await sideOf(page).getByRole("button", { name: /^boss.*1 stuck/ }).click();
   await page.getByRole("button", { name: /^Stuck/ }).click();
   await page.getByText(/^no · held up by helper\/\w{8}$/).waitFor();
   await openOnly(page, /^boss/);

@@ -169,7 +169,7 @@ Deno.test({
     await openPart(page, "Actors", "phone");
     await waitForState(page, "lamp", "off, has crashed");
     await menuOf(page).tap();
-    await page.getByRole("button", { name: "Dark" }).tap();
+    await page.getByRole("button", { name: "Dark", exact: true }).tap();
     await page.locator("html[data-theme=dark]").waitFor();
   },
 });

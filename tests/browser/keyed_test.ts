@@ -20,6 +20,7 @@ import {
   openPart,
   panelOf,
   search,
+  sideOf,
   waitForBoxes,
 } from "../support/browser/page.ts";
 
@@ -113,7 +114,8 @@ Deno.test({
   );
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit;
-  await page.getByRole("button", { name: /^game 2 actors 1 crashed/ }).click();
+  await sideOf(page).getByRole("button", { name: /^game 2 actors 1 crashed/ })
+    .click();
   const crash = page.getByRole("region", { name: "Crashes" }).getByRole(
     "button",
     { name: /^attic crashed .* no such <b>/ },
@@ -129,7 +131,7 @@ Deno.test({
   await page.getByRole("button", { name: "Go live" }).click();
 
   await board.ask({ type: "move" }, patiently);
-  await page.getByRole("button", { name: /^board 0 actors/ }).click();
+  await sideOf(page).getByRole("button", { name: /^board 0 actors/ }).click();
   await page.getByRole("region", { name: "In the store" })
     .getByRole("button", { name: /^a b\/c saved/ }).waitFor();
   assert.deepEqual(await violations(page, "saved keys"), []);

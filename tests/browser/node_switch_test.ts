@@ -21,6 +21,7 @@ import {
   panelOf,
   rowOf,
   selectActor,
+  sideOf,
 } from "../support/browser/page.ts";
 
 const browser = openBrowser();
@@ -118,7 +119,7 @@ interface Clickable {
 
 /** The button that leads to the actor on the other node. */
 function pongOf(page: Page) {
-  return page.getByRole("button", { name: /pong west/ });
+  return sideOf(page).getByRole("button", { name: /pong west/ });
 }
 
 async function switchToWest(page: Page): Promise<void> {

@@ -24,6 +24,8 @@ import {
   chartShown,
   panelOf,
   selectActor,
+  sideOf,
+  subjectsOf,
 } from "../support/browser/page.ts";
 import { freePort } from "../support/free_port.ts";
 import { textOf } from "../../src/problems/wording.ts";
@@ -197,7 +199,7 @@ Deno.test({
         { type: "scan" } as never,
       );
       await page.goto(shop.address);
-      await page.getByRole("button", { name: /^strict/ }).waitFor();
+      await sideOf(page).getByRole("button", { name: /^strict/ }).waitFor();
       await (await follow(page, "scan for strict")).waitFor();
       assert.match(page.url(), /node=office.*path=actors\/strict$/);
     });
@@ -212,7 +214,7 @@ Deno.test({
       await shop.node.connect("cellar@127.0.0.1");
       await page.getByText("As reported by 3 nodes").waitFor();
       // The map shows that the page knows the connection too.
-      await page.getByRole("button", { name: /^Cluster/ }).click();
+      await sideOf(page).getByRole("button", { name: /^Cluster/ }).click();
       await page.getByRole("button", { name: "Connections 2" }).waitFor();
       await page.getByRole("row", { name: /^shop\S+ \d problems/ }).waitFor();
       await page.goBack();
@@ -278,7 +280,8 @@ Deno.test({
 
     // A link to another place still leads there.
     await page.goto(`${shown.address}#path=actors/printer`);
-    await page.getByRole("button", { name: /^Problems.*critical/ }).waitFor();
+    await sideOf(page).getByRole("button", { name: /^Problems.*critical/ })
+      .waitFor();
     await chartShown(page);
     assert.equal(await regionOf(page, "Problems").count(), 0);
   },
@@ -321,14 +324,16 @@ Deno.test({
     );
     await using visit = await browser.visit(shown.loginAddress);
     const { page } = visit;
-    await page.getByRole("button", { name: /^Problems.*1 ?unknown/ }).click();
+    await sideOf(page).getByRole("button", { name: /^Problems.*1 ?unknown/ })
+      .click();
     await page.locator(".problem", { hasText: "old@" }).getByText(
       "a release before 0.7.0",
     ).waitFor();
-    await page.getByRole("button", { name: /^desk/ }).click();
+    await sideOf(page).getByRole("button", { name: /^desk/ }).click();
     await panelOf(page).getByText("child.start").first().waitFor();
-    await page.getByRole("button", { name: /^Cluster/ }).click();
-    await page.getByRole("button", { name: /^overlay town/ }).click();
+    await sideOf(page).getByRole("button", { name: /^Cluster/ }).click();
+    await subjectsOf(page).getByRole("button", { name: /^overlay town/ })
+      .click();
     await regionOf(page, "Subscribers").getByText("tickets").waitFor();
   },
 });

@@ -20,6 +20,7 @@ import {
   waitUntilEqual,
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -81,7 +82,9 @@ Deno.test({
     await page.keyboard.press(",");
     await chartOf(page).getByLabel(/^State on, active/).waitFor();
     await page.keyboard.press("<");
-    assert.equal(await panelOf(page).getByText("glass is brittle").count(), 0);
+    await eventually(async () =>
+      assert.equal(await panelOf(page).getByText("glass is brittle").count(), 0)
+    );
     await page.getByRole("button", { name: "Close file" }).click();
     await waitForConnectionState(page, "live");
     await waitForState(page, "lamp", "off");

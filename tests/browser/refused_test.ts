@@ -9,7 +9,7 @@ import {
 } from "../support/browser/browser.ts";
 import { look } from "../support/browser/example_host.ts";
 import { startInspectedNode } from "../support/browser/nodes.ts";
-import { chartShown } from "../support/browser/page.ts";
+import { chartShown, sideOf } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -28,7 +28,7 @@ Deno.test({
   }
   await using visit = await browser.visit(shown.loginAddress);
   const { page } = visit, refused = page.locator(".durable-refused");
-  await page.getByRole("button", { name: /^invoice \d/ }).click();
+  await sideOf(page).getByRole("button", { name: /^invoice \d/ }).click();
   await refused.getByText("30 refused events").click();
   await shown.node.actor("invoice", key).enqueue({ type: "withdraw", text });
   await refused.getByText("31 refused events").waitFor();

@@ -175,7 +175,8 @@ Deno.test({
       }).waitFor();
       await panelOf(page).getByText("paying done").waitFor();
       bank.isOpen = true;
-      await page.getByRole("button", { name: "Retry now" }).click();
+      await page.getByRole("button", { name: /^Retry now: / })
+        .click();
       await says(/is done/);
     });
 

@@ -3,6 +3,7 @@ import { MemoryStore, SqliteStore } from "rookery/durable";
 import { startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromCallback, fromPromise } from "xstate";
+import { patienceMs } from "../support/node_process.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { intercepted } from "./world.ts";
 
@@ -127,7 +128,7 @@ Deno.test("SQLite answers after a simulated clock has run ahead of it", async ()
     for (let n = 1; n <= 3; n++) {
       assert.equal(
         await node.actor("counter", "1").ask({ type: "add" }, {
-          signal: AbortSignal.timeout(8_000),
+          signal: AbortSignal.timeout(patienceMs),
         }),
         n,
       );

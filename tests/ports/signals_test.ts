@@ -3,6 +3,7 @@ import {
   listenToSignals,
   type OperatorSignal,
 } from "../../src/ports/signals.ts";
+import { patienceMs } from "../support/node_process.ts";
 import { needsSignals } from "../support/system.ts";
 
 Deno.test({
@@ -13,7 +14,7 @@ Deno.test({
   // A signal listener doesn't keep Deno's event loop running.
   const late = setTimeout(
     () => reject(new Error("SIGUSR2 never came")),
-    10_000,
+    patienceMs,
   );
   const end = listenToSignals({ SIGUSR2: resolve, SIGHUP: () => {} });
   Deno.kill(Deno.pid, "SIGUSR2");

@@ -27,9 +27,22 @@ export function menuOf(page: Page): Locator {
   return page.locator(".node-button");
 }
 
+/** The side bar. Look for a button within its region, because a link or an event with a similar name can appear at any time. */
+export function sideOf(page: Page): Locator {
+  return page.getByRole("navigation", { name: "Actors", exact: true });
+}
+
+/** The buttons that select what the cluster's view shows. */
+export function subjectsOf(page: Page): Locator {
+  return page.getByRole("group", { name: "Subject", exact: true });
+}
+
 /** Lists the actors of Rookery. */
 export async function showInfrastructure(page: Page): Promise<void> {
-  await page.getByRole("button", { name: /^Infrastructure/, expanded: false })
+  await sideOf(page).getByRole("button", {
+    name: /^Infrastructure/,
+    expanded: false,
+  })
     .click();
 }
 
@@ -202,7 +215,7 @@ export async function openPart(
     await page.getByRole("navigation", { name: "Parts of the page" })
       .getByRole("button", { name: part }).click();
   } else if (part === "Cluster") {
-    await page.getByRole("navigation", { name: "Actors" })
+    await sideOf(page)
       .getByRole("button", { name: /^Cluster/ }).click();
   }
   await page.locator(contents[part]).first().waitFor();
