@@ -9,6 +9,7 @@
  *   `limited`, `steps` and `counter`.
  * - `ROUNDS` (5), `MS` of each measurement (800), `WARM_MS` of each kind of work (4000), `PAUSE_MS` (10000), and
  *   `LEAD_MS` of load before each steady measurement (2500).
+ * - `ROUNDS=0` only counts the round trips to PostgreSQL, which every comparison begins with.
  * - `NODE` (`node26`), and `PARTITIONS` of Restate (1).
  *
  * @module

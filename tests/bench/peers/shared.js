@@ -1,5 +1,6 @@
 // What the programs of this benchmark share.
 import { setTimeout as sleep } from "node:timers/promises";
+import process from "node:process";
 import pg from "pg";
 
 export const KEYS = 1000;
@@ -8,7 +9,13 @@ export const KEYS = 1000;
 export const steps = [(n) => n + 1, (n) => n * 3, (n) => n - 7];
 export const runStep = (index, value) => Promise.resolve(steps[index](value));
 
-export const urlOf = (database) => `postgres://postgres@127.0.0.1/${database}`;
+/** Round trips are counted through a proxy, in databases of their own. */
+export function urlOf(database) {
+  const { PROXY_PORT } = process.env;
+  return PROXY_PORT
+    ? `postgres://postgres@127.0.0.1:${PROXY_PORT}/${database}_counted`
+    : `postgres://postgres@127.0.0.1/${database}`;
+}
 
 /** Counters in a table, with a pool of the default size. */
 export async function sqlCounters(database) {
