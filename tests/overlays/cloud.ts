@@ -108,10 +108,14 @@ export function listen(member: RunningNode | OverlayClient): number[] {
 }
 
 /** Starts nodes one after the other. Each publishes its number at once, and DNS lists it afterwards. */
-export async function scaleUp(cloud: Cloud, count: number) {
+export async function scaleUp(
+  cloud: Cloud,
+  count: number,
+  overlay: object = {},
+) {
   const heard: number[][] = [];
   for (let host = 0; host < count; host++) {
-    const node = await cloud.start(host);
+    const node = await cloud.start(host, overlay);
     heard.push(listen(node));
     publish(node, host);
     cloud.list(...heard.keys());
