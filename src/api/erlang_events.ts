@@ -12,7 +12,7 @@ import type { Answer, StatementType, Written } from "./actor_types.ts";
 import type { AskOptions, Reply } from "./actors.ts";
 
 /**
- * The events that a description stands for, to declare them in a machine:
+ * Derives the types of events from a description of their Erlang terms, so that a machine can declare them:
  *
  * ```ts
  * import { type ErlangEvents, t } from "rookery/erlang";
@@ -31,7 +31,7 @@ export type ErlangEvents<Shapes extends EventShapes> = {
     };
 }[keyof Shapes & string];
 
-/** An Erlang or Elixir process that takes described events. */
+/** A handle for an Erlang or Elixir process, which takes the events that you have described to `node.process`. */
 export interface ErlangProcess<Event extends EventObject> {
   /** A pid, or a name on a node. */
   readonly address: Pid | NamedProcess;

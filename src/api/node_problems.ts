@@ -19,7 +19,7 @@ export interface NodeProblem {
   readonly sinceMs: number;
   /** How often it has occurred. */
   readonly count: number;
-  /** Where your code has thrown. Events leave it out, since holders of the read token can stream them. */
+  /** The stack trace of an error in your code. Events omit it, because anyone with the read token can stream events. */
   readonly stack?: readonly string[];
 }
 

@@ -11,7 +11,7 @@
 import type { AnyRef, AnyState } from "./logic.ts";
 import { sharedSystemOf } from "./system.ts";
 
-/** Advanced. The used parts of an inspection event. */
+/** Advanced. The fields of XState's inspection event that Rookery uses. */
 export interface Inspected {
   /** `@xstate.event`, `@xstate.snapshot`, `@xstate.microstep`, `@xstate.action` or `@xstate.actor`. */
   readonly type: string;

@@ -15,7 +15,10 @@ export interface WaitingTimer {
   readonly atMs: number;
 }
 
-/** Advanced. The actor's timers, the next one first. Its system must be adopted. */
+/**
+ * Advanced. Returns the actor's timers, the next one first. It works only in a system that `startTree` has started, or that
+ * has a supervisor, a pool or a port.
+ */
 export function timersOf(ref: AnyRef): readonly WaitingTimer[] {
   return Array.from(
     scheduledOf(ref),

@@ -9,7 +9,7 @@ import { Atom, type Pid, type Term } from "../../wire/etf/mod.ts";
 /** A process, by its pid or by its name on a node. */
 export type Address = Pid | NamedProcess;
 
-/** The process that has the name on the node, whichever that is. */
+/** Addresses a process by its registered name and its node. It reaches whichever process has that name at the moment. */
 export interface NamedProcess {
   readonly name: string;
   readonly node: string;
