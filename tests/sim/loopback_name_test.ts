@@ -39,3 +39,29 @@ for (const { name, listed, hidden, count } of cases) {
     for (const message of messages) assert(message.includes(node.name));
   });
 }
+
+const announcers = [
+  ["nonode@nohost", "10.0.0.2", /started without a name/],
+  ["app@127.0.0.1", "10.0.0.2", /another computer.*loopback/],
+  ["app@localhost", "10.0.0.2", /another computer.*loopback/],
+  ["app@127.0.0.1", "10.0.0.1", /no cookie/],
+  ["app@10.0.0.2", "10.0.0.2", /no cookie/],
+] as const;
+
+for (const [name, ip, cause] of announcers) {
+  Deno.test(`the advice for heartbeats of ${name} from ${ip} matches ${cause}`, async () => {
+    const sim = simulation({ seed: 1 }), advice: string[] = [];
+    const distribution = { cookie: "a long random text here" };
+    await sim.settle(
+      startNode({ distribution }, sim.host("10.0.0.1"), (event) => {
+        if (event.type === "connect_node_error") advice.push(event.advice);
+      }),
+    );
+    await sim.advanceAsync(100);
+    const topologies = { gossip: { announce: true } };
+    await sim.settle(startNode({ name, topologies }, sim.host(ip)));
+    await sim.advanceAsync(15_000);
+    assert.equal(advice.length, 1);
+    assert.match(advice[0]!, cause);
+  });
+}
