@@ -149,8 +149,8 @@ Deno.test(
       ],
       ...["--parallel", `--config=${root}deno.json`, "main.js"],
     ], { cwd, env: { DENO_JOBS: "2" } });
-    await server.waitFor(/^ready/);
-    await server.waitFor(/^ready/);
+    await server.waitFor(/ ready$/);
+    await server.waitFor(/ ready$/);
     await host.run([
       "curl",
       "-sSf",
@@ -159,9 +159,9 @@ Deno.test(
       "--retry-connrefused",
       "http://127.0.0.1:8000",
     ]);
-    await server.waitFor(/^working/);
+    await server.waitFor(/ working$/);
     server.kill("SIGTERM");
-    await server.waitFor(/^finished/);
+    await server.waitFor(/ finished$/);
     assert.equal((await server.status).code, 0);
   },
 );
