@@ -91,12 +91,17 @@ Deno.test({
       expectedErrors,
     });
     await waitForConnectionState(visit.page, "live");
-    const other = await visit.openPage(shown.loginAddress);
+    const other = await visit.openPage(shown.address);
     await waitForConnectionState(other, "live");
     await menuOf(other).click();
     await other.getByRole("button", { name: "Log out" }).click();
     await other.getByRole("button", { name: "Log in" }).waitFor();
     await visit.page.getByRole("button", { name: "Log in" }).waitFor();
+
+    await other.goto(shown.loginAddress);
+    await menuOf(other).click();
+    await other.getByRole("button", { name: "Log out" }).click();
+    await other.getByRole("button", { name: "Log in" }).waitFor();
   },
 });
 

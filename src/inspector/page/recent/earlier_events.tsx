@@ -1,5 +1,5 @@
 /**
- * The recent events of the selected actor that its list of events lacks, because the page wasn't open yet.
+ * The recent events of the selected actor that its list of events lacks, because the page didn't watch it then.
  *
  * @module
  */
@@ -28,7 +28,8 @@ export function EarlierEvents(): JSX.Element | null {
 function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
   const isKey = durableId.value !== undefined;
   const isDurable = isKey && !keyedTypeOf(actor);
-  const firstMs = history.value?.steps[0]?.atMs ?? Infinity;
+  const steps = history.value?.steps ?? [];
+  const firstMs = steps[0]?.atMs ?? Infinity;
   // The page itself gets all later events of a named actor, and those of a key once it has seen it run.
   const isComplete = !isKey || !isDurable && firstMs < Infinity;
   const { answer, problem } = useRecent(
@@ -38,6 +39,7 @@ function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
   );
   if (!answer) return problem ? <p class="durable-problem">{problem}</p> : null;
   const shown = node.value ?? about.value?.nodes[0]?.name;
+  const watched = new Set(steps.map(({ atMs }) => Math.floor(atMs / 1_000)));
   const isLacking = (event: Found): boolean => {
     if (!isKey && event.node !== shown) return false;
     // A stored history doesn't say which events were ignored or undone.
@@ -47,7 +49,10 @@ function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
     // Steps have the rounded time of their own node's clock.
     const source = answer.nodes.find(({ node }) => node === event.node)!;
     const shiftMs = "shiftMs" in source ? source.shiftMs : 0;
-    return event.atMs - shiftMs < firstMs - 1;
+    const atMs = event.atMs - shiftMs, second = Math.round(atMs / 1_000);
+    // The page has missed a later event if it has no step near it, as after a visit to another node.
+    return atMs < firstMs - 1 ||
+      !watched.has(second) && !watched.has(second - 1);
   };
   const matches = seekerOf(filter.value ?? "");
   const events = answer.events.filter(isLacking).filter((event) =>

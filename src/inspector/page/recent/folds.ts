@@ -14,7 +14,7 @@ type Found = RecentAnswer["events"][number];
 const foldMin = 3;
 
 /** The longest pause within a broadcast, and within the repeats of one actor. */
-const broadcastMs = 100, repeatMs = 5_000;
+const broadcastMs = 1_000, repeatMs = 5_000;
 
 /** Each event is in one list, and most are alone in theirs. A broadcast never hides an actor that `text` names. */
 export function foldsOf(events: readonly Found[], text: string): Found[][] {

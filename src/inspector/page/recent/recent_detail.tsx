@@ -34,7 +34,7 @@ export function RecentDetail(
             <p>
               <span>{timeText(event.atMs)} on {event.node}</span>
               {event.chart !== undefined && (
-                <a href={fragmentOf(placeOf(event))}>Show it now</a>
+                <a href={fragmentOf(placeOf(event))}>Open the actor</a>
               )}
             </p>
           )}

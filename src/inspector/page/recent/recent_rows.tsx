@@ -48,7 +48,8 @@ function Fold(
     >
       <time title={zoneText(event.atMs)}>{timeText(event.atMs)}</time>
       <span class="recent-actor" title={`${event.actor} on ${event.node}`}>
-        {idText(event.actor)} <span class="hint">{shortName(event.node)}</span>
+        {idText(event.actor)}{" "}
+        <span class="hint">on {shortName(event.node)}</span>
       </span>
       <span class="recent-type mono" title={event.payload}>
         {eventText(event.type)} <span class="hint">{event.payload}</span>

@@ -49,10 +49,14 @@ export function RecentView(): JSX.Element {
     one && idOf(one) === current
   );
   const list = useRef<HTMLDivElement>(null);
+  const openRow = useRef<HTMLElement | null>(null);
   useLayoutEffect(() => {
     if (!answer) isScrolled.value = isPointedAt.value = false;
-    const row = list.current!.querySelector("[aria-current=true]");
-    if (row) row.scrollIntoView({ block: "nearest" });
+    const closed = openRow.current;
+    openRow.current = list.current!.querySelector("[aria-current=true]");
+    if (openRow.current) openRow.current.scrollIntoView({ block: "nearest" });
+    // The focus was in the chart that has just closed.
+    else if (closed && document.activeElement === document.body) closed.focus();
     else if (!isScrolled.value) {
       list.current!.scrollTop = list.current!.scrollHeight;
     }
@@ -66,7 +70,9 @@ export function RecentView(): JSX.Element {
           <div>
             <h2>Recent events</h2>
             <p>
-              {answer
+              {isAllOff
+                ? "Off"
+                : answer
                 ? `${countOf(events.length, "event")} from ${
                   countOf(answered, "node")
                 }`
@@ -103,7 +109,7 @@ export function RecentView(): JSX.Element {
               </div>
             )}
         </div>
-        {answer && <Reach nodes={nodes} hasAdvice={!isAllOff} />}
+        {!nodes.every(isOff) && <Reach nodes={nodes} hasAdvice={!isAllOff} />}
       </section>
       {current !== undefined && (event || answer) && (
         <RecentDetail event={event} />

@@ -1,0 +1,226 @@
+/**
+ * The view of recent events, and what the list of one actor says about its events.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { MemoryStore } from "rookery/durable";
+import { createMachine, fromCallback, sendTo, setup } from "xstate";
+import { overflowPx, violations } from "../support/browser/accessibility.ts";
+import {
+  noBrowser as ignore,
+  openBrowser,
+} from "../support/browser/browser.ts";
+import { logIn } from "../support/browser/login.ts";
+import {
+  clusterSettings,
+  patiently,
+  reader,
+  startInspectedNode,
+} from "../support/browser/nodes.ts";
+import { panelOf, search, selectActor } from "../support/browser/page.ts";
+import {
+  detailOf,
+  recentOf,
+  rowsIn,
+  waitForRows,
+} from "../support/browser/recent.ts";
+
+const browser = openBrowser();
+
+const door = setup({
+  actors: {
+    bell: fromCallback(({ receive, sendBack }) =>
+      receive(() => sendBack({ type: "rang" }))
+    ),
+  },
+  guards: { hasKey: ({ event }) => event.key === true },
+}).createMachine({
+  id: "door",
+  initial: "shut",
+  invoke: { src: "bell" },
+  states: {
+    shut: {
+      on: {
+        push: { guard: "hasKey", target: "open" },
+        ring: { actions: sendTo("0.door", { type: "ring" }) },
+        kick: {
+          actions: () => {
+            throw new Error("It broke");
+          },
+        },
+      },
+    },
+    open: { type: "final" },
+  },
+});
+
+const lamp = createMachine({
+  initial: "off",
+  states: { off: { on: { press: "on" } }, on: {} },
+});
+
+const markup = "<b>u&1#</b>";
+
+Deno.test({ name: "the view of recent events", ignore }, async (test) => {
+  const cluster = clusterSettings();
+  await using shown = await startInspectedNode({
+    ...cluster,
+    recent_events: true,
+    durable: { store: new MemoryStore() },
+  });
+  await using west = await startInspectedNode({
+    ...cluster,
+    name: "west@127.0.0.1",
+  });
+  const { node } = shown;
+  await node.connect(west.node.name);
+  const front = node.spawn("front", door, { restart: "temporary" });
+  front.send({ type: "push", by: markup });
+  await front.ask({ type: "push", by: markup, key: true }, patiently);
+  const lamps = [1, 2, 3, 4].map((n) => node.spawn(`lamp-${n}`, lamp));
+  for (const one of lamps) one.send({ type: "dusk" });
+  node.host("light", lamp);
+  await node.actor("light", "a/b").ask({ type: "press" }, patiently);
+  await assert.rejects(
+    node.actor("light", "a/b").ask({ type: "dim" }, patiently),
+  );
+
+  const ignored = `push {"by":"${markup}"} ignored in shut (false: hasKey)`;
+  const handled = `push {"by":"${markup}","key":true} shut → open`;
+  await using visit = await browser.visit(shown.loginAddress);
+  const { page } = visit, view = recentOf(page);
+  const sideButton = page.getByRole("button", { name: "Recent events" });
+
+  await test.step("the palette leads to a search, and markup stays text", async () => {
+    await sideButton.waitFor();
+    await search(page, markup);
+    await page.getByRole("option", { name: "Search recent events" }).click();
+    await waitForRows(
+      view,
+      [ignored, handled].map((row) => `front on shown ${row}`),
+    );
+    assert.match(
+      await view.getByRole("list", { name: "Searched nodes" }).innerText(),
+      /shown since \d.*west\s+unknown.*recent_events: true/s,
+    );
+  });
+
+  await test.step("a reader's phone shows the same from the URL, without the switch", async () => {
+    await view.getByRole("button", { name: /^Only ignored/ }).click();
+    await waitForRows(view, [`front on shown ${ignored}`]);
+    await view.locator(".recent-row").click();
+    await detailOf(page).locator(".chart-label.skipped").waitFor();
+    assert.deepEqual(await violations(page, "desktop"), []);
+
+    await using phone = await browser.visit(page.url(), {
+      device: "phone",
+      theme: "dark",
+      expectedErrors: /401/,
+    });
+    await logIn(phone.page, reader);
+    await detailOf(phone.page).locator(".active.leaf", { hasText: "shut" })
+      .waitFor();
+    await phone.page.getByRole("button", { name: "Close" }).click();
+    await waitForRows(recentOf(phone.page), [`front on shown ${ignored}`]);
+    await phone.page.locator(".recent-row:focus").waitFor();
+    assert.equal(
+      await phone.page.getByRole("button", { name: "Turn o" }).count(),
+      0,
+    );
+    assert.equal(await overflowPx(phone.page), 0);
+    assert.deepEqual(await violations(phone.page, "phone"), []);
+    await phone.screenshot("recent-phone");
+  });
+
+  await test.step("an actor that has ended shows its events", async () => {
+    await page.getByRole("link", { name: "Open the actor" }).click();
+    await waitForRows(panelOf(page), [handled, ignored]);
+  });
+
+  await test.step("a durable actor shows what its history lacks", async () => {
+    await sideButton.click();
+    await view.getByRole("searchbox").fill("dim");
+    await view.getByRole("button", { name: "light/a/b" }).click();
+    await page.getByRole("link", { name: "Open the actor" }).click();
+    await panelOf(page).locator(".event", { hasText: "press" }).waitFor();
+    await panelOf(page).locator(".recent-row", { hasText: /dim.*ignored/ })
+      .waitFor();
+    await visit.screenshot("recent-durable");
+  });
+
+  await test.step("a broadcast folds", async () => {
+    await sideButton.click();
+    await view.getByRole("searchbox").fill("dusk");
+    await waitForRows(view, ["lamp-1 on shown dusk ignored in off"]);
+    await view.getByRole("button", { name: "Show 3 similar events" }).click();
+    assert.equal((await rowsIn(view)).length, 4);
+  });
+
+  await test.step("the superuser turns all nodes off and on", async () => {
+    await view.getByRole("button", { name: "Turn off" }).click();
+    await page.getByRole("dialog").getByRole("button", { name: "Turn off" })
+      .click();
+    await view.getByText("Recent events are off").waitFor();
+    await view.getByRole("button", { name: "Turn on" }).click();
+    await view.getByText("0 events from 2 nodes").waitFor();
+    west.node.spawn("lamp-5", lamp).send({ type: "dusk" });
+    await waitForRows(view, ["lamp-5 on west dusk ignored in off"]);
+  });
+});
+
+Deno.test(
+  { name: "the events of one actor, with recent events off", ignore },
+  async (test) => {
+    const cluster = clusterSettings();
+    await using shown = await startInspectedNode(cluster);
+    await using west = await startInspectedNode({
+      ...cluster,
+      name: "west@127.0.0.1",
+    });
+    await shown.node.connect(west.node.name);
+    const front = shown.node.spawn("front", door);
+    west.node.spawn("porch", lamp);
+    await assert.rejects(front.ask({ type: "kick", by: "ann" }, patiently));
+    await using visit = await browser.visit(
+      `${shown.loginAddress}&path=actors/front`,
+    );
+    const { page } = visit;
+    const events = page.getByRole("region", { name: "Events" });
+    const event = (name: RegExp) => events.getByRole("button", { name });
+
+    await test.step("an earlier crash shows its event", async () => {
+      await event(/^kick/).click();
+      await events.locator(".payload").getByText("ann").waitFor();
+      await page.keyboard.press("l");
+      // The list stands still under the pointer.
+      await page.mouse.move(0, 0);
+    });
+
+    await test.step("an ignored event is marked, and a sender is true or absent", async () => {
+      west.node.actor("front").send({ type: "push" });
+      await event(
+        /^push ignored from west@127.0.0.1 .* Skipped → open if hasKey/,
+      ).waitFor();
+      front.send({ type: "ring" });
+      await event(/^rang ignored from bell /).waitFor();
+      assert.doesNotMatch(await event(/^ring/).innerText(), /from|ignored/);
+      await visit.screenshot("ignored");
+    });
+
+    await test.step("a visit to another node keeps them", async () => {
+      await page.getByRole("button", { name: /porch west/ }).click();
+      await page.getByRole("treeitem", { name: /^porch/ }).waitFor();
+      await page.goBack();
+      await selectActor(page, "actors/front");
+      await event(/^ring/).waitFor();
+    });
+
+    await test.step("the filter finds the ignored ones", async () => {
+      await event(/^Filter events/).click();
+      await events.getByRole("searchbox").fill("ignored");
+      await event(/^ring/).waitFor({ state: "detached" });
+      assert.equal(await events.getByRole("listitem").count(), 2);
+    });
+  },
+);
