@@ -38,6 +38,11 @@ Deno.test("an actor's repeats fold until it gets another event, or a pause follo
   assert.equal(folded([{}, {}, {}, { atMs: 60_000 }]), "012 3");
 });
 
+Deno.test("the event with the id that was searched for stays apart from repeats", () => {
+  const labels = [10, 1, 11, 12].map((n) => ({ payload: `{"id":"p-${n}"}` }));
+  assert.equal(folded(labels, "p-1"), "023 1");
+});
+
 Deno.test("folds have each event once, keep the order, and never mix results", () => {
   const event = fc.record({
     actor: fc.constantFrom("a", "b", "c", "d"),

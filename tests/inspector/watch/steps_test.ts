@@ -110,6 +110,7 @@ Deno.test("a step knows which step caused it", async () => {
   await at.pass(100);
   const [ring] = stepsIn(viewer.take());
   assert.deepEqual([ring?.type, ring?.from], ["ring", at.idAt("oven")]);
+  assert.equal(ring?.sender, "oven");
   assert.deepEqual([ring?.cause, ring?.trace], [cause?.number, cause?.number]);
 });
 

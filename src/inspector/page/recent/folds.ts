@@ -27,12 +27,16 @@ export function foldsOf(events: readonly Found[], text: string): Found[][] {
     (event) => resultOf(event) + event.payload,
   ).filter((run) => new Set(run.map(({ actor }) => actor)).size === run.length);
   const isBroadcast = new Set(broadcasts.flat());
+  const hasText = ({ payload }: Found): boolean =>
+    text !== "" && payload.includes(`"${text}"`);
   const repeats = runsOf(
     events,
     repeatMs,
     ({ node, actor }) => `${node} ${actor}`,
   )
     .map((run) => run.filter((event) => !isBroadcast.has(event)))
+    // A parcel that ignores its own label must stand out from the labels of others.
+    .flatMap((run) => [...Map.groupBy(run, hasText).values()])
     .filter((run) => run.length >= foldMin);
   const folds = new Map<Found, Found[]>();
   for (const run of [...broadcasts, ...repeats]) {
