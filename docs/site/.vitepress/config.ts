@@ -46,5 +46,5 @@ export default defineConfig({
     ],
   },
   // The search index, and the page of the module `rookery`.
-  vite: { build: { chunkSizeWarningLimit: 1_500 } },
+  vite: { build: { chunkSizeWarningLimit: 2_000 } },
 });
