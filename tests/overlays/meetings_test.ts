@@ -159,3 +159,45 @@ Deno.test("all names are looked up at once, for the overlay's address family", a
   });
   assert.deepEqual(asked, ["slow ipv4", "quick ipv4"]);
 });
+
+/** Hosts 0 to 2 run. Host 2 knows the listener on host 1 only through host 0, so it sends envelopes there. */
+async function knownThroughHub() {
+  const cloud = new Cloud();
+  cloud.list(0);
+  await cloud.start(0);
+  const node = await cloud.start(1), got = listen(node);
+  await cloud.wait(3_000);
+  const setLoss = (lossRate: number) =>
+    cloud.sim.network.setLink(ipOf(1), ipOf(2), { lossRate });
+  setLoss(1);
+  const publisher = await cloud.start(2);
+  await cloud.wait(10_000);
+  return { cloud, node, got, publisher, setLoss };
+}
+
+Deno.test("a node whose answers never reach the publisher gets its envelopes", async () => {
+  const { cloud, got, publisher } = await knownThroughHub();
+  publish(publisher, 1);
+  await cloud.wait(100);
+  assert.deepEqual(got, [1]);
+});
+
+Deno.test("while it meets the publisher, a node takes no envelope for a killed one at its address", async () => {
+  const { cloud, node, publisher, setLoss } = await knownThroughHub();
+  const host = cloud.sim.network.host(ipOf(1));
+  host.setInterface("down");
+  await cloud.stop(node);
+  host.setInterface("up");
+  const next = await cloud.start(1, { seeds: [] }), got = listen(next);
+  const hasMet = () =>
+    next.overlays.members("town").some(({ ip }) => ip === ipOf(2));
+  cloud.sim.network.setLink(ipOf(0), ipOf(1), { lossRate: 1 });
+  assert(cloud.sim.runUntil(hasMet, 3_000));
+  publish(publisher, 1);
+  await cloud.wait(10);
+  setLoss(0);
+  await cloud.wait(6_000);
+  publish(publisher, 2);
+  await cloud.wait(100);
+  assert.deepEqual(got, [2]);
+});
