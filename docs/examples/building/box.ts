@@ -1,16 +1,19 @@
 // One computer of the building. Any box can run the rooms; the one named "hub" also has the alarm and the journal.
 import { createServer } from "node:http";
+import { nodeOf } from "rookery";
 import { serve } from "rookery/serve";
 import { panel } from "./shared/hardware.ts";
 import { alarm, room, rooms } from "./shared/machines.ts";
-import { name, node, stopOnSignal } from "./cluster.ts";
+import { type Actors, name, node, stopOnSignal } from "./cluster.ts";
 import { board, journal, sensors } from "./machines.ts";
 
-const setLamp = (id: string, value: number) =>
-  node.actor(`device:${id}-lamp`).ask({ type: "set", value })
-    .catch((error) => console.error(error.message));
 const wired = room.provide({
-  actions: { lamp: ({ context }, { value }) => setLamp(context.id, value) },
+  actions: {
+    lamp: ({ context, self }, { value }) =>
+      nodeOf<Actors>(self).actor(`device:${context.id}-lamp`)
+        .ask({ type: "set", value })
+        .catch((error) => console.error(error.message)),
+  },
   actors: { sensors },
 });
 node.host("room", wired, { store: false, input: (id) => ({ id }) });

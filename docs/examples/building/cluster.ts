@@ -3,7 +3,7 @@ import { type ByKey, startNode } from "rookery";
 import type { alarm, Kind, Reading, room } from "./shared/machines.ts";
 import { type board, device, type journal, outbox } from "./machines.ts";
 
-interface Actors {
+export interface Actors {
   room: ByKey<typeof room>;
   alarm: ByKey<typeof alarm>;
   journal: ByKey<typeof journal, unknown, { all: Reading }>;
