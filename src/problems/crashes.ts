@@ -38,6 +38,7 @@ export function noteCrashes(
     }
     const { actor, reason, keepsRunning } = event;
     const failure = failures.get(event), { type } = failure ?? {};
+    if (failure?.isHandled) return;
     problems.raise({
       kind: "code_failed",
       about: { part: "actor", actor },

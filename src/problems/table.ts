@@ -109,10 +109,14 @@ export class Problems {
 
   raise(given: Finding): void {
     const about = shortened(given.about), cause = shortened(given.cause);
-    const id = withoutMiddle(given.id ?? "", charsMax), key = keyOf(about) + id;
+    const id = withoutMiddle(given.id ?? "", charsMax);
+    const key = given.family ?? keyOf(about) + id;
     const finding = { ...given, about, cause, id }, nowMs = this.#nowMs();
-    const bucket = this.#bucketOf(finding, nowMs);
-    const row = withOccurrence(bucket.rows.get(key), finding, nowMs);
+    const bucket = this.#bucketOf(finding, nowMs), known = bucket.rows.get(key);
+    if (given.family && known && isCurrent(known, nowMs)) {
+      finding.about = exampleOf(known.finding.about, about);
+    }
+    const row = withOccurrence(known, finding, nowMs);
     row.serial ||= ++this.#serial;
     bucket.put(key, row, nowMs);
     this.#log(bucket, row);
@@ -256,6 +260,11 @@ function shortened<Fields extends About | Cause>(fields: Fields): Fields {
     fields = { ...fields, [name]: withoutMiddle(value, charsMax) };
   }
   return fields;
+}
+
+function exampleOf(first: About, next: About): About {
+  const isOther = first.part === "message" && !hasFields(first, next);
+  return isOther ? { ...first, hasOthers: true } : first;
 }
 
 function hasFields(whole: object, fields: object): boolean {
