@@ -28,9 +28,11 @@ async function countingNode(stack: AsyncDisposableStack) {
   const connectionString = await server.newDatabase();
   const pool = stack.adopt(new pg.Pool({ connectionString }), (it) => it.end());
   const statements: string[] = [], running = new Set<Promise<unknown>>();
+  const all = { count: 0 };
   const store = stack.use(
     new PostgresStore({
       query(statement) {
+        all.count++;
         const whole = JSON.stringify(statement), result = pool.query(statement);
         if (/\/counted|UPDATE \S*durable_ledger/.test(whole)) {
           statements.push(whole);
@@ -62,7 +64,7 @@ async function countingNode(stack: AsyncDisposableStack) {
     startNode({ topologies: {}, durable: { store } }, sim.host("10.0.0.1")),
   );
   stack.defer(() => settle(node.stop()));
-  return { node, statements, settle };
+  return { node, statements, all, settle };
 }
 
 Deno.test(
@@ -110,6 +112,42 @@ Deno.test(
       await settle(finished.promise);
     }
     assert.equal(statements.length, 2);
+  },
+);
+
+async function statementsForJob(limits: number): Promise<number[]> {
+  await using stack = new AsyncDisposableStack();
+  const { node, all, settle } = await countingNode(stack);
+  const job = createMachine({
+    initial: "working",
+    states: {
+      working: { invoke: { src: "run", onDone: "done" } },
+      done: { type: "final" },
+    },
+  }, { actors: { run: fromPromise(() => Promise.resolve()) } });
+  const work = { run: { rate: { count: 1_000, perMs: 1_000 } } };
+  for (let n = 0; n < limits; n++) node.host(`job${n}`, job, { work } as never);
+  const counts = [];
+  for (let key = 0; key < 8; key++) {
+    all.count = 0;
+    await settle(node.actor("job0", `${key}`).create());
+    await settle(node.actor("job0", `${key}`).result());
+    counts.push(all.count);
+  }
+  // The first count includes the node's start.
+  return counts.slice(1);
+}
+
+Deno.test(
+  "PostgreSQL: a job takes no more statements with 20 limits than with one",
+  { ignore },
+  async () => {
+    const one = await statementsForJob(1), many = await statementsForJob(20);
+    // Depending on the order of its answers, a job takes one more round of the dispatcher.
+    assert.ok(
+      Math.min(...many) <= Math.min(...one) + 1,
+      `${many} statements instead of ${one}`,
+    );
   },
 );
 
