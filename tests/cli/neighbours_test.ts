@@ -7,6 +7,7 @@ import { type RunningNode, runNode } from "../../src/node.ts";
 import { loggingSchema } from "../../src/protocol/settings/logging.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { settled } from "../support/settled.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 
 /** A node, with what the CLI prints and logs about it. */
 async function printing(settings: NodeSettings) {
@@ -103,16 +104,22 @@ for (
   Deno.test(`a neighbour with ${what} is reported once, and again after a long absence`, async () => {
     await using own = await printing(ours);
     const { sim, events, assertLines } = own;
+    // A long stay has the same effect for all reasons, so an ordinary run tries it with one topology and one overlay.
+    const isLong = isFullRun ||
+      ["another secret", "another key"].includes(what);
     for (const visit of [1, 2]) {
       const world = sim.host(`10.0.0.${visit + 1}`);
       const neighbour = await settled(sim, runNode(theirs, { world }));
-      await sim.advanceAsync(visit === 1 ? 900_000 : 30_000);
+      await sim.advanceAsync(visit === 1 && isLong ? 900_000 : 30_000);
       await settled(sim, neighbour.stop());
       assertLines(visit, /refused/);
       assertLines(visit, /refused .*multicast group.* another s/);
       if (visit === 1) await sim.advanceAsync(610_000);
     }
-    assert(events.filter(({ type }) => /s_refused/.test(type)).length > 100);
+    assert(
+      events.filter(({ type }) => /s_refused/.test(type)).length >
+        (isLong ? 100 : 4),
+    );
   });
 }
 

@@ -15,7 +15,7 @@ import {
 } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
 import { simulation } from "../../src/sim/mod.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
 class Gadget {}
 registerClass("from_group_test.Gadget", Gadget, {
@@ -119,10 +119,12 @@ async function cluster(kind: Kind, seed = 1) {
   return { sim, store, hub, field, watcher, failures, start, read, add };
 }
 
+const memberCount = isFullRun ? 500 : 150;
+
 for (const kind of Object.keys(options) as Kind[]) {
-  Deno.test(`${kind}: a watcher follows 500 members through the kill of their node`, async () => {
+  Deno.test(`${kind}: a watcher follows ${memberCount} members through the kill of their node`, async () => {
     const { sim, field, start, read, add, failures } = await cluster(kind);
-    const names = Array.from({ length: 500 }, (_, n) => `device${n}`);
+    const names = Array.from({ length: memberCount }, (_, n) => `device${n}`);
     const all = (value: number) =>
       Object.fromEntries(names.map((name) => [name, value]));
     for (const name of names) add(name);
@@ -132,7 +134,7 @@ for (const kind of Object.keys(options) as Kind[]) {
     sim.network.host("10.0.0.2").kill();
     await sim.settle(field.stop());
     const { values, left } = await read();
-    assert.deepEqual({ values, left }, { values: {}, left: 500 });
+    assert.deepEqual({ values, left }, { values: {}, left: memberCount });
     assert(sim.clock.timersWaiting < 100, "timers of members remain");
 
     const next = await start(3);

@@ -14,7 +14,7 @@ import {
 import { type Simulation, simulation } from "../../src/sim/mod.ts";
 import type { World } from "../../src/ports/world.ts";
 import { decodeHeartbeat } from "../../src/wire/libcluster/heartbeat.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
 const distribution = { cookie: "32 other random characters" };
 const promisedMs = 12_000;
@@ -81,7 +81,7 @@ scenario("nodes are connected within 12 s of the last change", async (seed) => {
     assert.deepEqual(boxes.flatMap(({ node }) => node.health().blockers), []);
   }
   assert(boxes.every(({ warnings }) => !warnings().includes("duplicate_name")));
-}, { count: 48 });
+}, { count: isFullRun ? 48 : 16 });
 
 Deno.test("a late node opens its ports only on an interface that its settings choose", async () => {
   const cases = [

@@ -77,12 +77,15 @@ Deno.test("a client lists all clients of its host, and forgets those that leave"
   }
 });
 
-Deno.test("a client lists 150 clients within a minute, or at once with larger acks", async () => {
-  const cases = [[1_024, 60_000], [16_384, 6_000]] as const;
+/** Both numbers need several acks of the smaller size. */
+const clientCount = isFullRun ? 150 : 60;
+
+Deno.test(`a client lists ${clientCount} clients within 400 ms each, or at once with larger acks`, async () => {
+  const cases = [[1_024, clientCount * 400], [16_384, 6_000]] as const;
   for (const [local_ack_bytes_max, withinMs] of cases) {
     const sim = simulation({ seed: 1 }), clients = [];
     await start(sim, 1, { ...multicast, local_ack_bytes_max });
-    for (let n = 0; n < 150; n++) {
+    for (let n = 0; n < clientCount; n++) {
       const settings = { port: 6667, symmetric_key };
       clients.push(
         await sim.settle(connectOverlay(settings, sim.host("10.0.0.1"))),
@@ -91,7 +94,7 @@ Deno.test("a client lists 150 clients within a minute, or at once with larger ac
     await sim.advanceAsync(withinMs);
     for (let round = 0; round < 30; round++) {
       const sizes: number[] = clients.map((client) => client.members().length);
-      assert.deepEqual(new Set(sizes), new Set([151]));
+      assert.deepEqual(new Set(sizes), new Set([clientCount + 1]));
       await sim.advanceAsync(2_000);
     }
   }

@@ -19,7 +19,8 @@ import { scenario, tries } from "../support/sim_scenario.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 
 /** Settings files that are applied one after the other. */
-const filesPerSeed = tries(20);
+/** An ordinary run has all files too, because the known seeds have failed with that many. */
+const filesPerSeed = Deno.env.get("ROOKERY_SEEDS") ? tries(20) : 20;
 
 const addresses = ["10.0.0.1", "10.0.0.2", "10.0.0.3"];
 

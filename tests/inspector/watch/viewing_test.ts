@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import type { NodeFacts } from "../../../src/inspector/watch/frame.ts";
 import { missedRowsMax } from "../../../src/inspector/watch/viewing.ts";
 import { type AnyRef, pool } from "../../../src/otp/mod.ts";
+import { isFullRun } from "../../support/sim_scenario.ts";
 import { frameOf, inspected, lamp, traceOf } from "./viewers.ts";
 
 const boom = new Error("the bulb broke");
@@ -116,7 +117,8 @@ Deno.test("facts are collected at most once a second, and sent when they changed
   assert.deepEqual(viewer.take().map(({ facts }) => facts), [facts]);
 });
 
-Deno.test("a hub doesn't grow during an hour of changes", async () => {
+Deno.test("a hub doesn't grow during a long time of changes", async () => {
+  const seconds = isFullRun ? 3_600 : 1_200;
   using at = inspected([
     { id: "hall", logic: lamp },
     { id: "lamps", logic: pool({ logic: lamp }) },
@@ -128,7 +130,7 @@ Deno.test("a hub doesn't grow during an hour of changes", async () => {
   const poolRef = at.at("lamps");
   let frames = 0;
   let idleMost = 0;
-  for (let second = 0; second < 3_600; second++) {
+  for (let second = 0; second < seconds; second++) {
     const id = `${second}`;
     poolRef.send({ type: "pool.start", id, input: undefined });
     poolRef.send({ type: "pool.send", id, event: { type: "press" } });
@@ -144,7 +146,7 @@ Deno.test("a hub doesn't grow during an hour of changes", async () => {
     frames += viewer.take().length;
     idleMost = Math.max(idleMost, idle.waiting);
   }
-  assert(frames >= 3_600);
+  assert(frames >= seconds);
   assert.equal(at.hub.watched, 3 + 10);
   assert(idleMost <= 200, `${idleMost}`);
   assert(slow.waiting < 600 * 2 + 200, `${slow.waiting}`);

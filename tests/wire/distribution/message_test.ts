@@ -15,6 +15,7 @@ import {
   encodeTerm,
   tuple,
 } from "../../../src/wire/etf/mod.ts";
+import { tries } from "../../support/sim_scenario.ts";
 import { anyMessage } from "./arbitraries.ts";
 import {
   aliasSend,
@@ -168,7 +169,7 @@ Deno.test("random frames never throw", () => {
     fc.property(begin, rest, (begin, rest) => {
       refusalOf(decodeMessage(Uint8Array.of(...begin, ...rest)));
     }),
-    { numRuns: 10_000 },
+    { numRuns: tries(10_000) },
   );
 });
 
