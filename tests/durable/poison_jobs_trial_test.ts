@@ -16,7 +16,7 @@ import { patienceMs } from "../support/netns_process.ts";
 const POISON_MS = 12_000;
 
 /** One replica. The input of a job is the time that it takes, or `poison`. */
-function replica(store: DurableStore, policy: object = { concurrency: 1 }) {
+function replica(store: DurableStore) {
   const sim = simulation({ seed: 1 }), world = sim.host("10.0.0.1");
   const convert = fromPromise<void, number | "poison">(({ input }) =>
     new Promise((done) => {
@@ -60,7 +60,7 @@ function replica(store: DurableStore, policy: object = { concurrency: 1 }) {
       }, world);
       await sim.advanceAsync(10);
       const node: Node = it.node = await settle(starting);
-      node.host("job", job, { work: { convert: policy } });
+      node.host("job", job, { work: { convert: { concurrency: 1 } } });
       for (const [key, input] of inputs.entries()) {
         await settle(
           node.actor("job", `${key}`).create(input, { timeoutMs: patienceMs }),
@@ -92,7 +92,7 @@ Deno.test("two poison jobs in one queue are parked within 50 crashes, and the ot
 });
 
 Deno.test("harmless jobs under a limit outlast 30 crashes with another cause", async () => {
-  using jobs = replica(new MemoryStore(), { concurrency: 2 });
+  using jobs = replica(new MemoryStore());
   await jobs.start(60_000, 60_000, 60_000);
   while (jobs.deaths < 30) {
     await jobs.sim.advanceAsync(40_000);
@@ -112,6 +112,10 @@ Deno.test("a paused job keeps its place until it is deleted", async () => {
   await sim.settle(node.actor("job", "next").create(10));
   await sim.advanceAsync(10_000);
   assert.deepEqual(await jobs.having("done"), []);
+  assert.match(
+    (await sim.settle(node.actor("job", "0").waiting())).text,
+    /^Pauses its work/,
+  );
   await sim.settle(node.actor("job", "0").delete());
   await sim.advanceAsync(3_000);
   assert.deepEqual(await jobs.having("done"), ["job/next"]);
