@@ -236,7 +236,7 @@ Deno.test({
   });
 
   await test.step("a save has its state, context, guard and timer", async () => {
-    await open(/^lot 0 actors/, /^lamp saved/);
+    await open(/^lot 0 actors/, /^lamp open, saved/);
     await chartOf(page).locator('[aria-label^="State open, active"]').waitFor();
     await chartOf(page).getByText(/next timer was due .* ago/).waitFor();
     await panelOf(page).filter({
@@ -244,7 +244,7 @@ Deno.test({
     }).waitFor();
     await visit.screenshot("saved-key");
     assert.deepEqual(await violations(page, "saved key"), []);
-    await open(/^lot 0 actors/, /^vase saved/);
+    await open(/^lot 0 actors/, /^vase open, saved/);
     await chartOf(page).getByText(/next timer is due in 2 h. A host loads/)
       .waitFor();
   });

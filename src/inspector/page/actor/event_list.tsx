@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { type Signal, signal, useSignal } from "@preact/signals";
+import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
 import { useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
@@ -16,14 +16,13 @@ import { part } from "../shell/places.ts";
 import { eventTimes, history } from "../timeline/steps.ts";
 import { countText } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
+import { filter } from "./event_filter.ts";
 import { EventItem, senderOf, titleOf, transitionsOf } from "./event_item.tsx";
 import { type EventRow, eventRows, isIgnored } from "./event_rows.ts";
 import { withRepeatsFolded } from "./repeats.ts";
 
 /** Rows at first, and added by each press of the button below them. */
 const pageRows = 40;
-
-export const filter: Signal<string | undefined> = signal(undefined);
 
 export function EventList(
   { chart }: { readonly chart: ChartNode | undefined },

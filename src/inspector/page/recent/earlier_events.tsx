@@ -5,7 +5,7 @@
  */
 import type { JSX } from "preact";
 import { isTrouble, outcomeText } from "../../watch/recent.ts";
-import { filter } from "../actor/event_list.tsx";
+import { filter } from "../actor/event_filter.ts";
 import { keyedTypeOf } from "../durable/type_state.ts";
 import { about, durableId, link, node, selectedPath } from "../model.ts";
 import { history } from "../timeline/steps.ts";
