@@ -1,4 +1,4 @@
-// Counts the round trips to PostgreSQL for one caller, through a proxy. The median leaves out polls and renewals of leases.
+// Counts the round trips to PostgreSQL for one caller, through a proxy.
 import { fork } from "node:child_process";
 import { once } from "node:events";
 import { connect, createServer } from "node:net";
@@ -35,7 +35,8 @@ async function count(child, work) {
     await once(child, "message");
     counts.push(roundTrips - before);
   }
-  return quantile(counts, 0.5);
+  // Polls and renewals of leases add to some samples, and to most on a busy machine.
+  return quantile(counts, 0.1);
 }
 
 console.log("| work | system | round trips |\n| --- | --- | --: |");
