@@ -34,7 +34,9 @@ function replica(store: DurableStore) {
           input: ({ context }) => context.input,
           onDone: "done",
         },
+        on: { cancel: "cleaning" },
       },
+      cleaning: { invoke: { src: fromPromise(() => new Promise(() => {})) } },
       done: { type: "final" },
     },
   }, { actors: { convert } });
@@ -103,23 +105,27 @@ Deno.test("harmless jobs under a limit outlast 30 crashes with another cause", a
   assert.equal((await jobs.having("done")).length, 3);
 });
 
-Deno.test("a paused job keeps its place until it is deleted", async () => {
-  using jobs = replica(new MemoryStore());
-  await jobs.start("poison");
-  await jobs.runUntil(() => jobs.deaths === 15);
-  const { sim } = jobs, node = jobs.node!;
-  await sim.advanceAsync(10_000);
-  await sim.settle(node.actor("job", "next").create(10));
-  await sim.advanceAsync(10_000);
-  assert.deepEqual(await jobs.having("done"), []);
-  assert.match(
-    (await sim.settle(node.actor("job", "0").waiting())).text,
-    /^Pauses its work/,
-  );
-  await sim.settle(node.actor("job", "0").delete());
-  await sim.advanceAsync(3_000);
-  assert.deepEqual(await jobs.having("done"), ["job/next"]);
-});
+for (const end of ["deleted", "cancelled"]) {
+  Deno.test(`a paused job keeps its place until it is ${end}`, async () => {
+    using jobs = replica(new MemoryStore());
+    await jobs.start("poison");
+    await jobs.runUntil(() => jobs.deaths === 15);
+    const { sim } = jobs, node = jobs.node!;
+    await sim.advanceAsync(10_000);
+    await sim.settle(node.actor("job", "next").create(10));
+    await sim.advanceAsync(10_000);
+    assert.deepEqual(await jobs.having("done"), []);
+    assert.match(
+      (await sim.settle(node.actor("job", "0").waiting())).text,
+      /^Pauses its work/,
+    );
+    const paused = node.actor("job", "0");
+    if (end === "deleted") await sim.settle(paused.delete());
+    else await sim.settle(paused.ask({ type: "cancel" }));
+    await sim.advanceAsync(3_000);
+    assert.deepEqual(await jobs.having("done"), ["job/next"]);
+  });
+}
 
 Deno.test("the runbook's commands find and stop two poison jobs", async () => {
   const runbook = await Deno.readTextFile(
