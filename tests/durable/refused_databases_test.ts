@@ -102,7 +102,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
   const test = (name: string, fn: () => Promise<void>) =>
     Deno.test(`${kind}: ${name}`, { ignore }, fn);
 
-  test("without a name the command counts by type, and only a type that the store doesn't know is an error", async () => {
+  test("without a name the command counts by type, and only a misspelt type is an error", async () => {
     await using shop = await openShop(kind);
     const run = (...words: string[]) =>
       command(shop.place, "refused", ...words);
@@ -117,9 +117,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     assert.deepEqual(await shop.refused("--since", "2021-01-01"), []);
     // These are hosted, and have no actors.
     for (const type of ["part", "board"]) {
-      await eventually(async () =>
-        assert.deepEqual(await shop.refused(type), [])
-      );
+      await eventually(async () => assert.equal((await run(type)).err, ""));
     }
     await shop.node.actor("order", "1").create(undefined, patient);
     await shop.node.actor("order", "1").delete(patient);
@@ -127,7 +125,10 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     assert.deepEqual(await shop.refused("order", "--retry", "--all"), {
       count: 0,
     });
-    for (const name of ["invoic", "invoic/a", ""]) {
+    const unused = await run("part", "--retry", "--all");
+    assert.deepEqual([unused.code, unused.out], [0, ["Enqueued again: 0"]]);
+    assert.match(unused.err, /^warning: This store has no type "part"/);
+    for (const name of ["invoic", "invoic/a", "Orders", ""]) {
       const { code, err } = await run(name, "--discard", "--all");
       assert.equal(code, 2);
       assert.match(err, /has no type "\w*". It has: invoice, order/);

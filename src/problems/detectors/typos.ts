@@ -58,13 +58,13 @@ function spellingOf(
   return [text, lettersOf(text.slice(0, -1)), text.split(".").length - 1];
 }
 
-function lettersOf(type: string): string {
+export function lettersOf(type: string): string {
   return type.toLowerCase().replace(/[-_.:/ ]/g, "");
 }
 
 /** Whether at most one letter is added or changed, or two are swapped. Short words, such as ping and pong, must be equal. */
-function isNear(a: string, b: string): boolean {
-  if (a === b || Math.max(a.length, b.length) < 5) return a === b;
+export function isNear(a: string, b: string, lengthMin: number = 5): boolean {
+  if (a === b || Math.max(a.length, b.length) < lengthMin) return a === b;
   let at = 0;
   while (a[at] === b[at]) at++;
   const rest = (inA: number, inB: number) =>
