@@ -246,7 +246,7 @@ Deno.test({
     await shown("pong");
     await page.waitForURL(/node=west/);
     await others.getByRole("button", { name: /oven north/ }).waitFor();
-    assert.equal(await others.getByText("pong").count(), 0);
+    await others.getByText("pong").first().waitFor({ state: "detached" });
     await panelOf(page).locator(".event").first().waitFor();
     await search(page, "lights");
     await page.getByRole("option", { name: /lights on north/ }).click();
