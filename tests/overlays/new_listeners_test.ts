@@ -13,6 +13,7 @@ const town = defineOverlay("town"), multicast = { seeds: undefined };
 const rounds = [...Array(20).keys()];
 
 const printer = createMachine({
+  types: { events: {} as { type: "print"; n: number } },
   on: {
     print: {
       actions: [
