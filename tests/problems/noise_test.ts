@@ -19,7 +19,7 @@ Deno.test("a misspelled type is one problem, with or without a store", async () 
   for (const settings of [{}, { durable: { store: new MemoryStore() } }]) {
     const { sim, node, log } = await start(settings);
     const actions = sendTo(
-      ({ event }) => refTo("parcels", event.id),
+      ({ event }) => refTo("parcels", Object(event).id),
       ({ event }) => event,
     );
     const diverter = node.spawn(
