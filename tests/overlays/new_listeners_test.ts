@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { createMachine } from "xstate";
-import { defineOverlay, publishTo, reply } from "../../mod.ts";
+import { defineOverlay, publishTo, type Reply, reply } from "../../mod.ts";
 import { Cloud, ipOf, symmetric_key } from "./cloud.ts";
 
 const town = defineOverlay("town"), multicast = { seeds: undefined };
@@ -13,7 +13,7 @@ const town = defineOverlay("town"), multicast = { seeds: undefined };
 const rounds = [...Array(20).keys()];
 
 const printer = createMachine({
-  types: { events: {} as { type: "print"; n: number } },
+  types: { events: {} as { type: "print"; n: number; reply: Reply<number> } },
   on: {
     print: {
       actions: [
