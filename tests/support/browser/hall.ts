@@ -156,7 +156,7 @@ const printer = setup({
       on: {
         print: {
           target: "asked",
-          actions: assign({ reply: ({ event }) => event.reply }),
+          actions: assign(({ event }) => ({ reply: event.reply })),
         },
       },
     },
