@@ -4,7 +4,12 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { type Endpoint, type Node, startNode } from "rookery";
+import {
+  type Endpoint,
+  type Node,
+  type NodeSettingsInput,
+  startNode,
+} from "rookery";
 import { simulation } from "rookery/sim";
 // Loaded here, because simulated time would pass while a node loads them.
 import "../../../src/http/rest.ts";
@@ -28,7 +33,7 @@ export class Cluster {
 
   /** Starts `a@10.0.0.1`, then `b@10.0.0.2` and so on, each connected to the first. */
   async start(
-    settings: Parameters<typeof startNode>[0] = { recent_events: true },
+    settings: NodeSettingsInput = { recent_events: true },
     start = startNode,
   ): Promise<Node> {
     const { sim } = this, at = this.#nodes.length, address = `10.0.0.${at + 1}`;
