@@ -14,7 +14,7 @@ import { Cloud, ipOf, listen, symmetric_key } from "./cloud.ts";
 
 const port = 6666, secret = "default-overlay-secret";
 
-function daemon({ sim }: Cloud, host: number) {
+function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   const name = ipOf(host), events: unknown[] = [];
   const options = { shared: false, broadcast: false, receiveBytesMax: 65_507 };
   const socket = sim.host(name).udp.open({ ...options, address: name, port }, {
@@ -27,7 +27,7 @@ function daemon({ sim }: Cloud, host: number) {
   });
   const send = (type: string, fields: Fields | OwnField[]) =>
     socket.send(seal(symmetric_key, type, fields, "node"), {
-      address: ipOf(0),
+      address: ipOf(nodeHost),
       port,
     });
   const heartbeat = Math.floor(sim.clock.wallMs() / 1_000);
@@ -69,4 +69,27 @@ Deno.test("a listening node relays to a daemon only the events of a sender that 
     await cloud.wait(200);
   }
   assert.deepEqual([heard, subscriber.events], [[1, 2], ['{"n":2}']]);
+});
+
+Deno.test("a daemon gets an event that was addressed to a node, but no copy through two listening nodes", async () => {
+  const cloud = new Cloud(), racks = { default: [ipOf(0)] };
+  const start = (host: number) =>
+    cloud.start(host, { seeds: undefined, ip: ipOf(host), port, racks });
+  const heard = listen(await start(0)), other = await start(3);
+  const publisher = daemon(cloud, 1, 3), subscriber = daemon(cloud, 2);
+  const fields = [{ id: 1, type: "string", value: '{"n":1}' }] as const;
+  const to = { address: ipOf(0), port };
+  const steps = [
+    publisher.join,
+    subscriber.join,
+    subscriber.subscribe,
+    () => other.overlays.publish("town", "tick", fields, to),
+    () => listen(other),
+    () => publisher.publish(2),
+  ];
+  for (const step of steps) {
+    step();
+    await cloud.wait(200);
+  }
+  assert.deepEqual([heard, subscriber.events], [[1, 2], ['{"n":1}']]);
 });

@@ -201,3 +201,23 @@ Deno.test("while it meets the publisher, a node takes no envelope for a killed o
   await cloud.wait(100);
   assert.deepEqual(got, [2]);
 });
+
+Deno.test("a restarted node takes the events that a hub relays at once", async () => {
+  const cloud = new Cloud(), { network } = cloud.sim;
+  const named = { member_name: "device" };
+  cloud.list(0);
+  network.setLink(ipOf(1), ipOf(2), { lossRate: 1 });
+  network.setLink(ipOf(2), ipOf(1), { lossRate: 1 });
+  listen(await cloud.start(0));
+  const device = await cloud.start(1, named), publisher = await cloud.start(2);
+  listen(device);
+  await cloud.wait(10_000);
+  await cloud.stop(device);
+  const got = listen(await cloud.start(1, named));
+  for (const n of [1, 2]) {
+    await cloud.wait(600);
+    publish(publisher, n);
+  }
+  await cloud.wait(100);
+  assert.deepEqual(got, [1, 2]);
+});
