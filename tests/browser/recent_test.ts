@@ -81,6 +81,8 @@ Deno.test({ name: "the view of recent events", ignore }, async (test) => {
   const lamps = [1, 2, 3, 4].map((n) => node.spawn(`lamp-${n}`, lamp));
   for (const one of lamps) one.send({ type: "dusk" });
   node.host("light", lamp);
+  node.host("lantern", lamp, { store: { everyMs: 100 }, idleMs: 1 });
+  west.node.host("torch", lamp, { store: false, idleMs: 1 });
   await node.actor("light", "a/b").ask({ type: "press" }, patiently);
   await assert.rejects(
     node.actor("light", "a/b").ask({ type: "dim" }, patiently),
@@ -166,6 +168,26 @@ Deno.test({ name: "the view of recent events", ignore }, async (test) => {
     await view.getByText("0 events from 2 nodes").waitFor();
     west.node.spawn("lamp-5", lamp).send({ type: "dusk" });
     await waitForRows(view, ["lamp-5 on west dusk ignored in off"]);
+  });
+
+  await test.step("a key that has left memory shows its events, also from another node", async () => {
+    for (
+      const [type, host] of Object.entries({ lantern: node, torch: west.node })
+    ) {
+      const key = host.actor(type, "1");
+      await key.ask({ type: "press" }, patiently);
+      key.send({ type: "wave" });
+      await view.getByRole("searchbox").fill(type);
+      await view.getByRole("button", { name: `${type}/1` }).first().click();
+      await page.getByRole("link", { name: "Open the actor" }).click();
+      await page.getByText(/^(No node says that it runs|Not in memory)/)
+        .waitFor();
+      // The page may have seen the key run.
+      await page.reload();
+      await panelOf(page).locator(".recent-row", { hasText: "off → on" })
+        .waitFor();
+      await sideButton.click();
+    }
   });
 });
 
