@@ -16,7 +16,7 @@ export interface StepStatus {
   /** The name of the step's function in `setup({ actors })`. A function that is hosted by itself has the name of its type. */
   readonly work: string;
   readonly status: "running" | "pausing" | "failed" | "done";
-  /** The attempt that runs, or else the last one that has failed. A finished step has none. */
+  /** The number of the running attempt or, if none is running, of the last failed one. It is absent for a finished step. */
   readonly attempt?: number;
   /** How many attempts the step's policy allows. */
   readonly attempts?: number;
@@ -37,7 +37,10 @@ export interface StepStatus {
   readonly canAccept?: true;
 }
 
-/** An actor has these fields only while it has a function that has not finished. */
+/**
+ * The progress of a function from `fromSteps`. These fields are present only while the actor has such a function that hasn't
+ * finished.
+ */
 export interface StepsProgress {
   /**
    * The step that `text` names. That is a failed step if there is one, otherwise the one that has run the longest, and
@@ -45,8 +48,8 @@ export interface StepsProgress {
    */
   readonly step?: StepStatus;
   /**
-   * Up to 200 steps. Those that have ended come first, in the order of their ends. If there are more, the oldest finished
-   * steps are left out.
+   * Up to 200 steps. Those that have ended come first, in the order in which they ended. If there are more, the oldest
+   * finished steps are left out.
    */
   readonly steps?: readonly StepStatus[];
   /** How many steps the list leaves out. */

@@ -52,7 +52,7 @@ export interface Actors {
 
 /** Options for spawning an actor. */
 export interface SpawnOptions {
-  /** Input of every incarnation. */
+  /** The actor's input, at its start and at every restart. */
   readonly input?: unknown;
   /** When the actor restarts: `permanent` (default) always, `transient` after a crash, `temporary` never. */
   readonly restart?: Restart;
@@ -62,7 +62,7 @@ export interface SpawnOptions {
    * affected.
    */
   readonly intensity?: Intensity;
-  /** Groups of OTP's default scope, `pg`, that the actor belongs to while it runs. */
+  /** Groups of OTP's default scope, `pg`, that the actor belongs to while it runs. Default: none. */
   readonly groups?: readonly Encodable[];
   /** Whether the actor receives an event when a linked process ends, instead of ending too; default false. */
   readonly trapExit?: boolean;

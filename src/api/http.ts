@@ -8,8 +8,8 @@ import type { Endpoint } from "../ports/world.ts";
 /** The HTTP server of a node. */
 export interface HttpHandle {
   /**
-   * Handles a request without a socket, as if `peer` had sent it; default this host. Use it behind a server of your
-   * own, or in tests. Never rejects.
+   * Handles a request without a socket, as if `peer` had sent it. By default, the request counts as coming from this host.
+   * Use it behind a server of your own, or in tests. Never rejects.
    */
   fetch(request: Request, peer?: Endpoint): Promise<Response>;
 }

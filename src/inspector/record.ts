@@ -35,11 +35,11 @@ export interface Recorder extends Disposable {
 const partCharsMax = 16_000_000;
 
 /**
- * Records the states, events and crashes of all actors in the system of `actor`. It needs no server and sets no timers. Of
- * the events that an actor handles without an `await` in between, it keeps the last 200.
+ * Records the states, events and crashes of all actors in the system of `actor`. It needs no server and sets no timers. If
+ * an actor handles more than 200 events synchronously, with no `await` in between, only the last 200 are recorded.
  *
  * @param actor An XState actor, or a node.
- * @throws {TypeError} If it is neither, but for example a handle.
+ * @throws {TypeError} If `actor` is neither an XState actor nor a node. A handle from `node.actor` isn't accepted.
  * @example
  * ```ts
  * import { createActor, createMachine } from "xstate";

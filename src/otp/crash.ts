@@ -10,7 +10,7 @@
 import type { AnyRef, Logic } from "./logic.ts";
 import { isRunning } from "./system.ts";
 
-/** Advanced. The event during which the actor crashes, as inspection shows it. */
+/** Advanced. The type of the event with which {@linkcode crash} crashes an actor. It appears in inspection events. */
 export const crashEventType = "actor.crash";
 
 interface WithLogic {

@@ -54,7 +54,7 @@ export interface HttpNetwork extends Omit<ports.HttpNetwork, "listen"> {
   ): HttpListener;
 }
 
-/** A world that may lack what the first release didn't require. */
+/** A node's network, clock and randomness. Members that the first release didn't require are optional. */
 export interface PartialWorld
   extends Omit<ports.World, "clock" | "dns" | "http" | "tcp"> {
   readonly clock: Clock;

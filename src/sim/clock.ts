@@ -22,7 +22,7 @@ export const TIMERS_AT_ONCE_MAX = 1_000_000;
 
 /** Options for {@linkcode VirtualClock}. */
 export interface VirtualClockOptions {
-  /** Start of virtual time. Default: `VIRTUAL_EPOCH_MS`. */
+  /** Start of virtual time, in ms since the Unix epoch. Default: `VIRTUAL_EPOCH_MS`. */
   readonly startMs?: number;
   /** Most timers that may fire at one instant. Default: `TIMERS_AT_ONCE_MAX`. */
   readonly timersAtOnceMax?: number;
@@ -63,7 +63,7 @@ export class VirtualClock implements Clock {
     return this.#nowMs;
   }
 
-  /** The same time: only simulated hosts have dates of their own, see `HostClock`. */
+  /** Returns the same time as `nowMs`, or `atMs` if you pass it. Only a simulated host's `HostClock` has a separate date. */
   wallMs(atMs: number = this.#nowMs): number {
     return atMs;
   }
@@ -139,7 +139,7 @@ export class VirtualClock implements Clock {
   /**
    * Moves time forward, 10 ms at a time, until `promise` settles, and returns its value.
    *
-   * @throws What `promise` rejects with; an `Error` if it has not settled after `limitMs`.
+   * @throws What `promise` rejects with; an `Error` if it has not settled after `limitMs`, which is 60,000 by default.
    */
   async settle<Value>(
     promise: Promise<Value>,

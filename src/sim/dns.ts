@@ -8,7 +8,7 @@ import type { Clock, Dns, DnsAnswer, DnsFailureCode } from "../ports/world.ts";
 /** Time until an answer arrives, in ms. */
 const answerMs = 1;
 
-/** Names that a test sets. All hosts see the same. */
+/** A simulated DNS, whose records a test sets. All hosts get the same answers. */
 export class SimDns implements Dns {
   readonly #clock: Clock;
   readonly #names = new Map<string, readonly string[]>();
@@ -34,7 +34,7 @@ export class SimDns implements Dns {
     return this.#names.get(name)?.[0];
   }
 
-  /** SRV records are names that a test sets, with hosts instead of addresses. */
+  /** Looks up SRV records. To create them, call `setName` with host names instead of addresses. */
   hosts(name: string, onAnswer: (answer: DnsAnswer) => void): Disposable {
     return this.lookup(name, onAnswer);
   }

@@ -51,8 +51,8 @@ export interface SimHost extends UdpNetwork {
    * are reset. The pending timers of the host's clock never fire, and its nodes no longer reach their store, so other
    * nodes take over once the lease has run out. A new node can start on the host at once.
    *
-   * Code that is running goes on until it waits for a timer, the network or the store. So does a call through a killed node.
-   * Its `stop()` ends without a drain, and only frees resources.
+   * Code that is running goes on until it waits for a timer, the network or the store. The same holds for calls that you
+   * make on a killed node. That node's `stop()` waits for no work, and only frees resources.
    *
    * If the interface is down, peers don't notice, as after a power failure. Their connections are reset when they send
    * to the host and it is up again.

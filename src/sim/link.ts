@@ -8,17 +8,17 @@ import type { Random } from "../ports/world.ts";
 
 /** The behaviour of a link. Rates are probabilities from 0 to 1. */
 export interface LinkConditions {
-  /** Share of datagrams that are lost. */
+  /** Share of datagrams that are lost. Default: 0. */
   readonly lossRate: number;
-  /** Share of datagrams that arrive twice. */
+  /** Share of datagrams that arrive twice. Default: 0. */
   readonly duplicateRate: number;
-  /** Share of datagrams that are held back, so that later ones overtake them. All others arrive in order. */
+  /** Share of datagrams that are held back, so that later ones overtake them. All others arrive in order. Default: 0. */
   readonly reorderRate: number;
-  /** Longest time that a datagram is held back. */
+  /** The longest time that a datagram is held back, in ms. Default: 50. */
   readonly reorderMsMax: number;
-  /** Shortest delay. */
+  /** The shortest delay of a datagram, in ms. Default: 0.1. */
   readonly delayMsMin: number;
-  /** Longest delay. */
+  /** The longest delay of a datagram, in ms. Default: 1. */
   readonly delayMsMax: number;
 }
 

@@ -113,8 +113,8 @@ export class SimNetwork {
   }
 
   /**
-   * Splits the network into sides that can't reach each other. Hosts on no side form another one. Replaces an earlier
-   * partition. Datagrams on their way still arrive.
+   * Splits the network into sides that can't reach each other. The hosts that you don't list form one further side. Replaces
+   * an earlier partition. Datagrams on their way still arrive.
    */
   partition(sides: readonly (readonly string[])[]): void {
     this.#sides = new Map(

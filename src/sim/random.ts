@@ -36,8 +36,8 @@ export class SeededRandom implements Random {
   }
 
   /**
-   * A stream that depends only on the seed and `label`, and takes nothing from this one. So another host in a scenario
-   * doesn't change what happens to the others.
+   * Returns a new random stream that depends only on the seed and `label`, and consumes no numbers of this stream. So adding
+   * a host to a scenario doesn't change what happens to the others.
    */
   fork(label: string): SeededRandom {
     return new SeededRandom(`${this.#name}/${label}`);

@@ -8,7 +8,7 @@
 export interface RunStep {
   /** Virtual time since the start, in whole ms. */
   readonly atMs: number;
-  /** A word such as `kill`, and what it is done to. */
+  /** The action, such as `kill`. Its target is in `to`. */
   readonly what: string;
   readonly to?: string;
 }
@@ -65,9 +65,9 @@ export function runOfText(text: string): Run | undefined {
 }
 
 /**
- * A link that repeats a run of the documentation's tour in a browser: its coffee shop, not a program of your own. It doesn't
- * contain what was done in the inspector. Run `deno task docs` and `deno task docs:preview` to open it, or pass the address of
- * another copy of the site.
+ * Returns a link that replays a run in the documentation's interactive tour. It works only for the tour's coffee shop
+ * example, not for your own programs. It doesn't contain what was done in the inspector. Run `deno task docs` and
+ * `deno task docs:preview` to open it, or pass the address of another copy of the site.
  */
 export function runLink(run: Run, site: string = previewAddress): string {
   return `${site}#${textOfRun(run)}`;

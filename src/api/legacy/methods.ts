@@ -51,10 +51,16 @@ export interface DeprecatedProcess {
   send(message: Parameters<RemoteActor["send"]>[0]): boolean;
 }
 
-/** Always `true`. Programs use the result of `node.connect` both as `boolean` and as `void`, and only this type is both. */
+/**
+ * The result of `node.connect`, which is always `true`. The type is `any` so that programs compile whether they treat the
+ * result as `boolean` or as `void`.
+ */
 // deno-lint-ignore no-explicit-any
 export type Connected = any;
 
-/** Always a number. Programs of the first release read it, those of the second build views without it, and only this type allows both. */
+/**
+ * The type of `heardAtMs`, which is always a number. It is `any` so that programs compile whether they read the field or
+ * build views without it.
+ */
 // deno-lint-ignore no-explicit-any
 export type HeardAtMs = any;

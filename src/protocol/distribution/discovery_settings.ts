@@ -7,20 +7,26 @@ import * as v from "valibot";
 import { isNodeName } from "../../wire/node_name.ts";
 import { settingsObject, text, whole } from "../settings/checks.ts";
 
-/** A place where nodes are listed, as for libcluster's strategies. It has exactly one of the first four. */
+/**
+ * Where to look up the nodes of the cluster, as libcluster's strategies do. Set exactly one of `dns`, `srv`, `epmd` and
+ * `kubernetes`.
+ */
 export interface DiscoverySettings {
-  /** DNS name with an address for each node, which is called `node_basename@address`: libcluster's `DNSPoll`. */
+  /**
+   * A DNS name that resolves to the address of each node. The nodes must be named `node_basename@address`. This is
+   * libcluster's `DNSPoll`.
+   */
   readonly dns?: string;
-  /** Complete DNS name with an SRV record for each node's host: `Kubernetes.DNSSRV`. */
+  /** A fully qualified DNS name with an SRV record for each node's host. This is libcluster's `Kubernetes.DNSSRV`. */
   readonly srv?: string;
   /**
-   * Host whose EPMD lists its nodes: `ErlangHosts`. With `localhost`, the nodes are on this node's own host:
-   * `LocalEpmd`.
+   * A host whose EPMD is asked for its nodes, as in libcluster's `ErlangHosts`. Use `localhost` for the nodes on this node's
+   * own host, as in `LocalEpmd`.
    */
   readonly epmd?: string;
   /**
-   * Label selector of services, such as `app=shop`, for the API of Kubernetes: `Kubernetes`. Finds the ready pods behind
-   * them; the labels of the pods don't count.
+   * A label selector for Kubernetes services, such as `app=shop`. Finds the ready pods behind those services, whatever
+   * labels the pods have. This is libcluster's `Kubernetes`.
    */
   readonly kubernetes?: string;
   /** Namespace of the services; default this pod's. For several, list an entry for each. */
@@ -28,8 +34,8 @@ export interface DiscoverySettings {
   /** DNS domain of the cluster, for the modes `dns` and `hostname`; default `cluster.local`. */
   readonly cluster_domain?: string;
   /**
-   * How the nodes in the pods are called: after their address (`ip`, the default), its DNS name (`dns`) or, in a stateful
-   * set, their host name (`hostname`).
+   * What follows the `@` in the nodes' names: the pod's address (`ip`, the default), the DNS name of that address (`dns`)
+   * or, in a stateful set, the pod's host name (`hostname`).
    */
   readonly mode?: "ip" | "dns" | "hostname";
   /** The service of the stateful set, for the mode `hostname`. */
@@ -38,7 +44,10 @@ export interface DiscoverySettings {
   readonly api?: string;
   /** The nodes' name before the `@`; default the same as this node's. */
   readonly node_basename?: string;
-  /** Time between two lookups, in ms; default 5000, and 1000 while a host of keys in memory searches for its cluster. */
+  /**
+   * Time between two lookups, in ms; default 5000, and 1000 while a node that hosts saved or in-memory actors is still
+   * searching for its cluster.
+   */
   readonly polling_interval?: number;
 }
 

@@ -74,7 +74,10 @@ export interface TermTypes {
   map<Fields extends TermFields>(
     fields: Fields,
   ): TermType<FieldValues<Fields>>;
-  /** `{:ok, 250}` as `{ type: "ok", price: 250 }` with `t.tuple("ok", { price: t.int })`. */
+  /**
+   * A tagged tuple, as an object. For example, `t.tuple("ok", { price: t.int })` reads `{:ok, 250}` as
+   * `{ type: "ok", price: 250 }`.
+   */
   tuple<const Tag extends string, Fields extends TermFields>(
     tag: Tag,
     fields: Fields,

@@ -27,11 +27,11 @@ import { TermDecoder } from "./term_decoder.ts";
 export interface DecodeOptions extends DecodeLimits {
   /** Whether the term begins with the version byte 131; default true. Compressed terms need it. */
   readonly version?: boolean;
-  /** Counts what decoding costs. */
+  /** Counters from {@linkcode noWork}, to which the decoder adds the cost of this call. By default, the cost isn't reported. */
   readonly work?: DecodeWork;
 }
 
-/** A term at the beginning of longer bytes. */
+/** A term that was decoded from the beginning of the input. More bytes may follow it. */
 export interface TermPrefix {
   readonly term: Term;
   /** Length of the term, including its version byte. */

@@ -16,7 +16,10 @@ let spare: ByteWriter | undefined;
 
 /** Options of {@linkcode encodeTerm}. */
 export interface EncodeOptions {
-  /** Compresses with this zlib level, 0 to 9, if that saves space. Not allowed in messages of the distribution. */
+  /**
+   * Compresses with this zlib level, 0 to 9, if that saves space. Not allowed in messages of the distribution. Default: no
+   * compression.
+   */
   readonly compressed?: number;
   /** Whether to begin with the version byte 131; default true. Required for `compressed`. */
   readonly version?: boolean;

@@ -11,7 +11,7 @@ import { atomName } from "./atom.ts";
 import { ExportFun, OpaqueFun, Pid, Port, Reference } from "./identifiers.ts";
 import { BitString, Float, ImproperList, type Term, Tuple } from "./term.ts";
 
-/** Default limit for the length. */
+/** The default limit for the length of the text that {@linkcode format} returns, in characters. */
 export const FORMAT_CHARS_MAX = 1000;
 
 const BARE_ATOM = /^[a-z][a-zA-Z0-9_@]*$/;

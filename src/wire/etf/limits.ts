@@ -52,7 +52,7 @@ export interface DecodeLimits {
   readonly elementsMax?: number;
 }
 
-/** Default limit for the input. */
+/** The default limit for the size of the input, in bytes. */
 export const BYTES_MAX = 16 * 1024 * 1024;
 
 /** Default limit for an inflated term: 1 KiB of zlib data can become 1 MiB. */
@@ -70,9 +70,9 @@ export const ELEMENTS_MAX = 1_000_000;
 /** Longest integer, in bytes. */
 export const INTEGER_BYTES_MAX = 1024 * 1024;
 
-/** The cost of decoding, summed up over all calls with the same object. */
+/** Counters for the cost of decoding. If you pass the same object as the option `work` to several calls, their costs add up. */
 export interface DecodeWork {
-  /** Including those of inflated terms. */
+  /** The number of bytes read, including the bytes that compressed terms inflate to. */
   bytesRead: number;
   /** Size of inflated terms. */
   inflatedBytes: number;
