@@ -24,7 +24,7 @@ Deno.test("docs/reference/commands.md is current", () => {
 Deno.test("the help of a command ends with its details", async () => {
   for (const [name, paragraphs] of Object.entries(helpDetails)) {
     const text = (await helpOf(...name.split(" "))).replace(/\s+/g, " ");
-    assert(text.endsWith(paragraphs.join(" ")), name);
+    assert(text.endsWith(paragraphs.join(" ").replaceAll("\n", " ")), name);
   }
 });
 

@@ -14,7 +14,11 @@ export interface LoggingSettings {
   readonly levels?: Readonly<Record<string, LogLevel>>;
   /** `text` for people, or `json` for programs. Default: `text`. */
   readonly format?: "text" | "json";
-  /** Time in seconds within which repeated lines are counted instead of written; 0 writes every line. Default: 10. */
+  /**
+   * Time in seconds within which repeated lines are counted instead of written. The first line is written at once, and then
+   * one in each such period, with the number of repetitions. A neighbouring cluster with another secret is logged only
+   * once. 0 writes every line. Default: 10.
+   */
   readonly fold_seconds?: number;
 }
 
