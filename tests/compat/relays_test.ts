@@ -1,5 +1,5 @@
 /**
- * Which events a unicast node relays to nodes of 0.5.0. With gossiperl's cipher, it takes them for gossiperl's daemons.
+ * A unicast node relays events to nodes of 0.5.0, although they resemble gossiperl's daemons.
  *
  * @module
  */
@@ -11,18 +11,18 @@ import { gathered, key } from "../overlays/worlds.ts";
 import { needsRelease, releaseFolder, seventhRelease } from "./checkout.ts";
 
 const setups = [
-  { from: "old", to: "old", cipher: "aes-256-cbc", isCut: false, count: 1 },
-  { from: "old", to: "old", cipher: "aes-256-cbc", isCut: true, count: 0 },
-  { from: "old", to: "old", cipher: "aes-256-gcm", isCut: true, count: 1 },
-  { from: "old", to: "new", cipher: "aes-256-cbc", isCut: true, count: 1 },
-  { from: "new", to: "old", cipher: "aes-256-cbc", isCut: true, count: 1 },
+  { from: "old", to: "old", cipher: "aes-256-cbc", isCut: false },
+  { from: "old", to: "old", cipher: "aes-256-cbc", isCut: true },
+  { from: "old", to: "old", cipher: "aes-256-gcm", isCut: true },
+  { from: "old", to: "new", cipher: "aes-256-cbc", isCut: true },
+  { from: "new", to: "old", cipher: "aes-256-cbc", isCut: true },
 ] as const;
 
-for (const { from, to, cipher, isCut, count } of setups) {
+for (const { from, to, cipher, isCut } of setups) {
   const path = isCut ? "only through a hub" : "directly";
   Deno.test({
     name:
-      `${count} of 1 events arrive if ${from} reaches ${to} ${path}, with ${cipher}`,
+      `an event arrives once if ${from} reaches ${to} ${path}, with ${cipher}`,
     ignore: needsRelease(seventhRelease),
   }, async () => {
     const { href } = pathToFileURL(`${releaseFolder(seventhRelease)}/mod.ts`);
@@ -47,6 +47,6 @@ for (const { from, to, cipher, isCut, count } of setups) {
     await sim.advanceAsync(30_000);
     publisher.publish("bus", "chat", []);
     await sim.advanceAsync(6_000);
-    assert.equal(got.length, count);
+    assert.equal(got.length, 1);
   });
 }

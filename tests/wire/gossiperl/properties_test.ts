@@ -24,11 +24,13 @@ for (const type of digestTypes) {
     const codec = digestCodec({ cipher });
     fc.assert(
       fc.property(digestOf(type), (digest) => {
-        const opened = codec.open(codec.seal({ type: "digest", id, digest }));
+        const sealed = codec.seal({ type: "digest", id, digest });
+        const ivStart = new DataView(sealed.buffer).getInt32(sealed.byteOffset);
+        const opened = codec.open(sealed);
         assert(opened.ok);
         assert.deepEqual(
           revealed(opened.value),
-          revealed({ type: digest.type, id, digest, rowsRefused: 0 }),
+          revealed({ type: digest.type, id, digest, rowsRefused: 0, ivStart }),
         );
       }),
       { seed: 1, numRuns: 60 },
