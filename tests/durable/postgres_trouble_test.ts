@@ -12,6 +12,7 @@ import type { Addition } from "../../src/durable/store/sql/additions.ts";
 import { StoreAccess } from "../../src/durable/store/store_access.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
+import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer, sql, withPort } from "../support/postgres.ts";
 import { TcpLink } from "../support/tcp_link.ts";
 import { appendOf } from "./append_of.ts";
@@ -44,7 +45,9 @@ test(
   async (url, stack) => {
     const pooler = stack.use(await server.pooler());
     const hasty = (url: string) => `${url}?query_timeout=1500`;
-    const patient = stack.use(await openStore(url));
+    const patient = stack.use(
+      await openStore(`${url}?query_timeout=${patienceMs}`),
+    );
     const stores = [];
     for (
       const source of [
@@ -53,7 +56,7 @@ test(
         poolOf(stack, url, { query_timeout: 1500 }),
       ]
     ) {
-      stores.push(stack.use(await openStore(source)));
+      stores.push(stack.use(await despiteTimeouts(() => openStore(source))));
     }
     await transaction(stack, url, "LOCK durable_history");
     const closed = assert.rejects(patient.history("a/1", { limit: 1 }));
@@ -68,7 +71,7 @@ test(
       assert.deepEqual(await sql(url, waiting), [[0]])
     );
     for (const store of stores) {
-      assert.equal(await store.load("a/1"), undefined);
+      assert.equal(await despiteTimeouts(() => store.load("a/1")), undefined);
     }
   },
 );
@@ -244,12 +247,13 @@ test(
 test("connect_timeout limits the wait for a server", async (url, stack) => {
   const link = stack.use(await TcpLink.to(undefined));
   const silent = withPort(url, link.port);
-  const usual = stack.use(new PostgresStore(silent)).open().catch(() =>
-    "usual"
-  );
+  // It starts first, so it would also end first if both had the default limit.
+  const patient = stack.use(
+    new PostgresStore(`${silent}?connect_timeout=${patienceMs / 1_000}`),
+  ).open().catch(() => "patient");
   await eventually(() => Promise.resolve(assert.equal(link.accepted, 1)));
   const hasty = openStore(`${silent}?connect_timeout=0.05`).catch(String);
-  assert.match(`${await Promise.race([usual, hasty])}`, /connection timeout/);
+  assert.match(`${await Promise.race([patient, hasty])}`, /connection timeout/);
   assert.equal(parseUrl(`${url}?connect_timeout=30`).connectMs, 30_000);
   stack.use(await openStore(`${url}?connect_timeout=0`));
   assert.throws(
@@ -328,6 +332,20 @@ test(
     );
   },
 );
+
+/** Repeats a call of a store whose time limit is so short that a busy machine can exceed it. */
+async function despiteTimeouts<T>(call: () => Promise<T>): Promise<T> {
+  const giveUpAtMs = performance.now() + patienceMs;
+  while (true) {
+    try {
+      return await call();
+    } catch (error) {
+      if (!/timeout/.test(`${error}`) || performance.now() > giveUpAtMs) {
+        throw error;
+      }
+    }
+  }
+}
 
 function byNode(id: string, seq: number): Append {
   return appendOf(id, {
