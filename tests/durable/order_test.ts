@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { effectId } from "rookery/durable";
 import { assign, fromPromise, setup } from "xstate";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { type View, World } from "./world.ts";
 
 const days = 24 * 3_600_000;
@@ -60,9 +61,11 @@ Deno.test("an order ships after three days, although its node crashes", async ()
   await world.pass(1_000);
   world.crash(first);
 
-  await world.clock.advanceAsync(1 * days);
+  // An idle node polls, so its time is what costs.
+  const upMs = isFullRun ? 2 * days : 3_600_000;
+  await world.clock.advanceAsync(3 * days - upMs);
   const second = world.start("a", [order], { input });
-  await world.clock.advanceAsync(2 * days - 10_000);
+  await world.clock.advanceAsync(upMs - 10_000);
   await world.pass(8_000);
   const early = await world.settle(second.snapshot("order/42"));
   assert.equal(early.value, "cooling");
