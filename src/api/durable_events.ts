@@ -13,7 +13,7 @@ export type StoreNotification =
   /** The store fails. The node isn't ready, takes no new actors, and keeps trying. */
   | {
     readonly type: "store_failed";
-    /** With the database's own message. */
+    /** Why the store fails, including the database's own error message. */
     readonly reason: string;
   }
   /** The store works, but a setting is risky, or something failed that no caller waits for. */

@@ -48,10 +48,12 @@ export interface Tree {
 /**
  * Starts `logic` as the root of a new tree.
  *
- * `createActor(supervisor({…}))` works too, and so does a supervisor, a pool or a port anywhere in your own actor system.
- * Once the first of them starts, the whole system is watched. Give the root an `error` observer, or XState ends your program
- * when the root crashes. If the root's `clock` has `nowMs()` and `wallMs()`, the intensity uses `nowMs()`, and lifecycle
- * events are dated by `wallMs()`.
+ * You can also start a supervisor, a pool or a port without `startTree`: pass it to `createActor`, or use it anywhere in your
+ * own actor system. Rookery then reports lifecycle events for all actors of that system. In that case, subscribe to the root
+ * with an `error` observer, or XState ends your program when the root crashes.
+ *
+ * If the root's `clock` has `nowMs()`, supervisors use it to measure their restart `intensity`. If it has `wallMs()`, that
+ * provides the timestamps of lifecycle events.
  */
 export function startTree(
   // deno-lint-ignore no-explicit-any

@@ -18,7 +18,7 @@ export interface Run {
   readonly seed: number;
   /** The program that runs in the cluster. */
   readonly scenario?: string;
-  /** Virtual seconds per second. It doesn't change what happens. */
+  /** The playback speed, in simulated seconds per real second. It doesn't affect the run's outcome. */
   readonly speed?: number;
   /** In the order of their time. */
   readonly steps?: readonly RunStep[];

@@ -37,7 +37,10 @@ export interface Member<Event extends EventObject, State = unknown>
     Actor<Event, State>,
     Pick<handles.MemberHandle<Event, State>, "node"> {}
 
-/** Actors that share work, or that all get the same events. The members of a `GroupHandle` have more methods. */
+/**
+ * A group of actors that share work, or that all get the same events. Prefer the newer type `GroupHandle`, which offers more
+ * methods on each actor of the group.
+ */
 export interface Group<Event extends EventObject, State = unknown> extends
   Pick<
     handles.GroupHandle<Event, State>,
