@@ -53,7 +53,7 @@ function reachText(node: Nodes[number]): string {
   return [
     `since ${timeText(sinceMs)}`,
     ticksSinceMs > sinceMs && `frequent events since ${timeText(ticksSinceMs)}`,
-    unlisted > 0 && `${countText(unlisted)} earlier left out`,
+    unlisted > 0 && `${countText(unlisted)} more left out`,
     shiftMs !== 0 && `times corrected by ${Math.round(shiftMs)} ms`,
   ].filter(Boolean).join(", ");
 }
