@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { createCipheriv, createDecipheriv, createHash } from "node:crypto";
 import {
   type Fields,
   open,
@@ -13,6 +14,17 @@ import {
 import { Cloud, ipOf, listen, symmetric_key } from "./cloud.ts";
 
 const port = 6666, secret = "default-overlay-secret";
+
+/** Encrypts a daemon's datagram again, with an IV that consists of `byte`. */
+function withIv(datagram: Uint8Array, byte: number | undefined): Uint8Array {
+  if (byte === undefined) return datagram;
+  const key = createHash("sha256").update(symmetric_key).digest();
+  const plain = createDecipheriv("aes-256-cbc", key, datagram.subarray(0, 16))
+    .setAutoPadding(false).update(datagram.subarray(16));
+  const iv = new Uint8Array(16).fill(byte);
+  const cipher = createCipheriv("aes-256-cbc", key, iv).setAutoPadding(false);
+  return Uint8Array.of(...iv, ...cipher.update(plain), ...cipher.final());
+}
 
 function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   const name = ipOf(host), events: unknown[] = [];
@@ -25,8 +37,8 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
       if (type === "tick") events.push(fields[1]);
     },
   });
-  const send = (type: string, fields: Fields | OwnField[]) =>
-    socket.send(seal(symmetric_key, type, fields, "node"), {
+  const send = (type: string, fields: Fields | OwnField[], iv?: number) =>
+    socket.send(withIv(seal(symmetric_key, type, fields, "node"), iv), {
       address: ipOf(nodeHost),
       port,
     });
@@ -39,7 +51,8 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   }];
   return {
     events,
-    join: () => send("digest", { name, port, heartbeat, id: name, secret }),
+    join: (iv?: number) =>
+      send("digest", { name, port, heartbeat, id: name, secret }, iv),
     subscribe: () =>
       send("digestSubscriptions", {
         name,
@@ -92,4 +105,24 @@ Deno.test("a daemon gets an event that was addressed to a node, but no copy thro
     await cloud.wait(200);
   }
   assert.deepEqual([heard, subscriber.events], [[1, 2], ['{"n":1}']]);
+});
+
+Deno.test("a member with changing IVs keeps its relay after a duplicated datagram, but not once its IV stays the same", async () => {
+  const cloud = new Cloud();
+  listen(await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }));
+  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
+  const steps = [
+    publisher.join,
+    subscriber.join,
+    subscriber.subscribe,
+    () => [1, 2, 2].forEach((iv) => subscriber.join(iv)),
+    () => publisher.publish(1),
+    () => [2, 2, 2].forEach((iv) => subscriber.join(iv)),
+    () => publisher.publish(2),
+  ];
+  for (const step of steps) {
+    step();
+    await cloud.wait(200);
+  }
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
 });
