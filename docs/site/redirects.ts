@@ -47,10 +47,10 @@ export const movedSections: Readonly<
     "#gossiperl": "reference/erlang#gossiperl",
   },
   "reference/operating": {
-"#doctor-findings": "reference/commands#doctor",
-"#reverse-proxies": "guides/operating#behind-a-reverse-proxy",
-"#start-and-reload": "guides/operating#configuration-file",
-},
+    "#doctor-findings": "reference/commands#doctor",
+    "#reverse-proxies": "guides/operating#behind-a-reverse-proxy",
+    "#start-and-reload": "guides/operating#configuration-file",
+  },
   "reference/logs": {
     "#reading": "reference/api/rookery-durable#log",
     "#writing": "reference/api/rookery-durable#ownlog",
