@@ -83,9 +83,15 @@ Deno.test(
     await write("all.ts", `${lines.join("\n")}\nconsole.log("All ended");`);
     await using host = await loneHost();
     await run(host, "all.ts").waitFor(/^All ended$/, 180_000);
-    // Its class has the name of one in an earlier example.
-    const money = run(host, "7b9f72ef/docs/reference/actors_199.ts");
-    assert((await money.status).success);
+    // Their class has the name of one in an earlier example.
+    for (
+      const path of [
+        "7b9f72ef/docs/reference/actors_199.ts",
+        "a3806991/docs/reference/actors_306.ts",
+      ]
+    ) {
+      assert((await run(host, path).status).success, path);
+    }
   },
 );
 
