@@ -6,7 +6,7 @@
 
 /** What a node reports about its store. */
 export type StoreNotification =
-  /** The node has a store, and isn't ready until that works. */
+  /** The node is opening its store, and isn't ready until the store works. */
   | { readonly type: "store_opening" }
   /** The store works, for the first time or again. */
   | { readonly type: "store_ready" }
@@ -23,9 +23,15 @@ export type StoreNotification =
    * This node has stopped its work, and continues from what is stored.
    */
   | { readonly type: "store_rewound" }
-  /** This node was blocked or without its store for too long. It has stopped its work, which runs again. */
+  /**
+   * This node has lost its lease, which is its right to run durable actors, because it was blocked or cut off from its store
+   * for too long. It has stopped the actors' running work, which will be started again.
+   */
   | { readonly type: "lease_lost"; readonly leaseMs: number }
-  /** This node has revoked the lease of another one, whose work runs again. */
+  /**
+   * This node has revoked another node's lease, which is that node's right to run durable actors. The work that was running
+   * there will be started again.
+   */
   | { readonly type: "lease_revoked"; readonly node: string };
 
 /** The text of `lease_lost`. */

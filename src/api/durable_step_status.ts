@@ -5,15 +5,18 @@
  */
 
 /**
- * One step of a function. Times are in ms since the Unix epoch. REST and `--json` write the fields in snake case, such as
- * `since_ms`.
+ * The status of one step of a function from `fromSteps`. Times are in ms since the Unix epoch. REST and `--json` write the
+ * fields in snake case, such as `since_ms`.
  *
  * A step normally costs one write, when it ends. A step that runs for two seconds gets a second write, and only then can the
  * CLI and other nodes see that it is running.
  */
 export interface StepStatus {
   readonly name: string;
-  /** The name of the step's function in `setup({ actors })`. A function that is hosted by itself has the name of its type. */
+  /**
+   * The name of the step's function in `setup({ actors })`. If the function was passed directly to `node.host`, this is the
+   * name of the actor type.
+   */
   readonly work: string;
   readonly status: "running" | "pausing" | "failed" | "done";
   /** The number of the running attempt or, if none is running, of the last failed one. It is absent for a finished step. */
@@ -28,11 +31,11 @@ export interface StepStatus {
   readonly atMs?: number;
   /** The failure is final: the step runs again only if `retry({ step })` names it. */
   readonly isFinal?: true;
-  /** `retry({ step })` accepts this step now. */
+  /** Set if you can currently run this step again with `retry({ step })`. */
   readonly canRetry?: true;
   /**
-   * The actor is parked, because a replay behaved differently with the stored copy of this step's error. `retry({ accept })`
-   * lets it continue.
+   * Set if the actor is parked (paused) because of this step: when the function was replayed with the stored copy of the
+   * step's error, it behaved differently than with the original error. `retry({ accept })` lets the function continue.
    */
   readonly canAccept?: true;
 }
@@ -43,8 +46,8 @@ export interface StepStatus {
  */
 export interface StepsProgress {
   /**
-   * The step that `text` names. That is a failed step if there is one, otherwise the one that has run the longest, and
-   * otherwise the one that continues next.
+   * The most relevant step, which the `text` of `waiting()` also mentions. That is a failed step if there is one, otherwise
+   * the one that has run the longest, and otherwise the one that continues next.
    */
   readonly step?: StepStatus;
   /**
@@ -52,7 +55,7 @@ export interface StepsProgress {
    * finished steps are left out.
    */
   readonly steps?: readonly StepStatus[];
-  /** How many steps the list leaves out. */
+  /** How many steps are missing from `steps`, which lists at most 200. */
   readonly stepsOmitted?: number;
   /** Why the steps couldn't be read, for example because that took more than 2.5 s. */
   readonly stepsError?: string;

@@ -8,7 +8,10 @@ import type { Down, GroupChange } from "../protocol/distribution/effects.ts";
 import type { NamedProcess } from "../protocol/distribution/route.ts";
 import type { Encodable, Pid, Reference, Term } from "../wire/etf/mod.ts";
 
-/** The actors of a node, and handles for actors and processes of other nodes. */
+/**
+ * The type of `node.erlang`, which spawns actors that exchange Erlang terms, and returns handles for actors and processes on
+ * other nodes.
+ */
 export interface Actors {
   /**
    * Starts an actor with this name from any XState logic. All nodes of the cluster can reach it by name or pid. Besides
@@ -57,9 +60,8 @@ export interface SpawnOptions {
   /** When the actor restarts: `permanent` (default) always, `transient` after a crash, `temporary` never. */
   readonly restart?: Restart;
   /**
-   * Gives the actor a restart budget of its own; default three restarts in five seconds. An actor that exceeds it is
-   * suspended: it restarts after one second, then after twice as long each time, up to a minute. Other actors are not
-   * affected.
+   * How often the actor may restart; default three restarts in five seconds. An actor that exceeds this limit is suspended:
+   * it restarts after one second, then after twice as long each time, up to a minute. Other actors are not affected.
    */
   readonly intensity?: Intensity;
   /** Groups of OTP's default scope, `pg`, that the actor belongs to while it runs. Default: none. */
@@ -71,11 +73,17 @@ export interface SpawnOptions {
 /** An actor of this node. The handle stays valid across restarts. */
 export interface LocalActor {
   readonly name: string;
-  /** The pid of the running incarnation, or else of the latest one. */
+  /**
+   * The actor's process identifier, which changes at each restart. While the actor isn't running, this is the last pid that
+   * it had.
+   */
   readonly pid: Pid;
   /** Sends an event. While the actor isn't running, returns `false` and drops the event. */
   send(event: { readonly type: string }): boolean;
-  /** See {@linkcode RemoteActor.call}. */
+  /**
+   * Sends the actor a request and waits for the reply, like `GenServer.call/3`. {@linkcode RemoteActor.call} lists the
+   * errors.
+   */
   call(request: Encodable, options?: CallOptions): Promise<Term>;
   /** The actor's XState snapshot, or undefined if it isn't running. */
   snapshot(): unknown;
@@ -85,7 +93,7 @@ export interface LocalActor {
    * @throws {ActorError} `noproc` if the actor isn't running.
    */
   link(other: Pid | LocalActor): void;
-  /** Removes a link. */
+  /** Removes the link between the actor and `other`, so that one no longer ends when the other does. */
   unlink(other: Pid | LocalActor): void;
   /**
    * Makes the actor monitor a process. When that ends, the actor receives a `down` event.
@@ -94,7 +102,7 @@ export interface LocalActor {
    * @throws {ActorError} `noproc` if the actor isn't running.
    */
   monitor(target: Pid | NamedProcess | LocalActor | RemoteActor): Reference;
-  /** Removes a monitor. */
+  /** Stops monitoring a process. Pass the reference that `monitor` returned. */
   demonitor(reference: Reference): void;
   /** Sends an exit signal to another process, like Erlang's `exit/2`. */
   exit(other: Pid | LocalActor, reason: Encodable): void;
@@ -104,7 +112,7 @@ export interface LocalActor {
 
 /** A handle for an actor or process on any node. */
 export interface RemoteActor {
-  /** A pid, or a name on a node. */
+  /** The process that this handle reaches: its pid, or its registered name and its node. */
   readonly address: Pid | NamedProcess;
   /**
    * Sends a message. Messages arrive in order or not at all. Connects to the node if necessary.
@@ -114,7 +122,10 @@ export interface RemoteActor {
    * @throws {TypeError} If the message contains a value that is no Erlang term.
    */
   send(message: Encodable): boolean;
-  /** Sends a request without waiting for a reply, like `GenServer.cast/2`; otherwise the same as {@linkcode send}. */
+  /**
+   * Sends a request without waiting for a reply, like `GenServer.cast/2`. {@linkcode send} describes the delivery, the
+   * return value and the errors.
+   */
   cast(request: Encodable): boolean;
   /**
    * Sends a request and waits for the reply, like `GenServer.call/3`.
@@ -137,7 +148,7 @@ export interface CallOptions {
   readonly timeoutMs?: number;
 }
 
-/** A monitor set up by the program rather than by an actor. */
+/** Watches a process, and tells your program when the process ends. The `monitor()` method of a `RemoteActor` returns it. */
 export interface Monitor extends Disposable {
   /** Resolves when the process ends, doesn't exist, or its node becomes unreachable. Never resolves after `close`. */
   readonly down: Promise<Down>;
@@ -145,7 +156,10 @@ export interface Monitor extends Disposable {
   close(): void;
 }
 
-/** The process groups of one scope. */
+/**
+ * Named groups of processes, compatible with Erlang's `pg`. The object covers one scope, which is an independent set of
+ * groups.
+ */
 export interface ProcessGroups {
   readonly scope: string;
   /**
@@ -157,13 +171,13 @@ export interface ProcessGroups {
   join(group: Encodable, actors: LocalActor | readonly LocalActor[]): void;
   /** Removes actors from a group. Returns whether any of them was a member. */
   leave(group: Encodable, actors: LocalActor | readonly LocalActor[]): boolean;
-  /** Members on all nodes, once for each time they joined. */
+  /** Returns the group's members on all nodes. A process that has joined several times is listed that many times. */
   members(group: Encodable): readonly Pid[];
-  /** Members on this node. */
+  /** Returns the group's members that run on this node. */
   localMembers(group: Encodable): readonly Pid[];
   /** Groups that have members. */
   groups(): readonly Term[];
-  /** Calls `onChange` for each change. Returns a function that stops this. */
+  /** Calls `onChange` whenever processes join or leave a group. Returns a function that unsubscribes. */
   watch(onChange: (change: GroupChange) => void): () => void;
 }
 

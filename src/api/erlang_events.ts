@@ -33,10 +33,11 @@ export type ErlangEvents<Shapes extends EventShapes> = {
 
 /** A handle for an Erlang or Elixir process, which takes the events that you have described to `node.process`. */
 export interface ErlangProcess<Event extends EventObject> {
-  /** A pid, or a name on a node. */
+  /** The process that this handle reaches: its pid, or its registered name and its node. */
   readonly address: Pid | NamedProcess;
   /**
-   * Calls the process, like `GenServer.call/3`, and resolves to its reply; without a described `reply`, to a term.
+   * Calls the process, like `GenServer.call/3`, and resolves to its reply. If the event's description in `node.process` has
+   * no `reply`, the result is the raw Erlang term.
    *
    * @throws {ActorError} If it doesn't answer; its `code` says why.
    * @throws {TypeError} If the event can't be written as described, or the reply has another type.
@@ -52,8 +53,9 @@ export interface ErlangProcess<Event extends EventObject> {
 }
 
 /**
- * Functions by module and name, for `rpc` and `erpc`. Texts arrive as strings, maps with atoms or texts as keys as objects,
- * and other terms as `rookery/etf` represents them. The result, or what a promise resolves to, becomes a term.
+ * The functions that Erlang and Elixir nodes may call with `rpc` and `erpc`, by module name and function name. Texts arrive
+ * as strings, maps with atoms or texts as keys as objects, and other terms as `rookery/etf` represents them. The result, or
+ * what a promise resolves to, becomes a term.
  */
 export type FunctionModules = Readonly<
   // deno-lint-ignore no-explicit-any -- each function has parameters of its own
@@ -62,7 +64,7 @@ export type FunctionModules = Readonly<
 
 /** A Phoenix.PubSub that this node shares with Elixir nodes. */
 export interface PubSub<Received, Sent = Received> {
-  /** Calls `listener` for each message on the topic, from any node. Returns a function that stops this. */
+  /** Calls `listener` for each message on the topic, from any node. Returns a function that unsubscribes. */
   subscribe(topic: string, listener: (message: Received) => void): () => void;
   /**
    * Sends a message to all subscribers of the topic, on all nodes. Returns whether you may send more at once.

@@ -7,7 +7,10 @@ import type { EventObject } from "xstate";
 import type { TermReader, TermWriter } from "../protocol/erlang/term_type.ts";
 import type { Answer } from "./actor_types.ts";
 
-/** How the events of an actor look in Erlang: for each type, its fields in the order of the tuple, and its `reply`. */
+/**
+ * Describes how an actor's events are written as Erlang tuples. For each event type, list the fields in the order in which
+ * the tuple has them, and the type of the `reply`, if any.
+ */
 export type ErlangShapes<Event extends EventObject> = {
   readonly [One in Event as One["type"]]?: {
     readonly [Field in keyof One as Field extends "type" ? never : Field]:

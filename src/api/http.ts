@@ -30,7 +30,7 @@ export interface HttpHandle {
  */
 export class HttpError extends Error {
   override readonly name = "HttpError";
-  /** The reason in one word: `stopped`, or why the system refused the address. */
+  /** A code for the cause: `stopped` if the node has stopped, or the reason why the operating system refused the address. */
   readonly reason: string;
 
   constructor(message: string, reason: string) {
@@ -47,18 +47,21 @@ export type HttpNotification =
     readonly scheme: "http" | "https";
     /** SHA-256 fingerprint of the certificate, if it is self-signed. */
     readonly fingerprint?: string;
-    /** File with the token that lets commands of the same user on this host log in. */
+    /** The path of the file with a login token. `rookery` commands use it when the same user runs them on this computer. */
     readonly tokenFile?: string;
-    /** Why the node could not write that file, although the runtime permits it. */
+    /**
+     * Why the node could not write the file with the login token for `rookery` commands, although the runtime permits
+     * writing it. Commands then need `--user` or `--token`.
+     */
     readonly tokenRefused?: string;
   }
-  /** The system refused the HTTP server its port. The node will retry. */
+  /** The HTTP server could not open its port. The node will retry. */
   | {
     readonly type: "http_refused";
     /** The reason in one word, such as `address_in_use`. */
     readonly reason: string;
     readonly message: string;
-    /** How to fix it, in one line. */
+    /** One line of advice on how to fix the problem. */
     readonly advice: string;
     /** Time until the next attempt, in ms. */
     readonly retryInMs: number;
@@ -69,9 +72,9 @@ export type HttpNotification =
    */
   | {
     readonly type: "logins_refused";
-    /** The source of the attempts. */
+    /** The IP address from which the failed logins came. */
     readonly address: string;
-    /** Failures in a row. */
+    /** The number of consecutive failed logins. */
     readonly failures: number;
   }
   /** The server answered a request with status 500, because of a bug in this program. */

@@ -8,7 +8,10 @@
 export interface NodeProblem {
   /** Identifies the problem for as long as it lasts. A running node never uses an id twice. */
   readonly id: number;
-  /** Such as `store_failed`. docs/reference/problems.md has a runbook for each, and later releases may add more. */
+  /**
+   * The kind of problem, such as `store_failed`. docs/reference/problems.md has a runbook for each kind. Later releases may
+   * add kinds.
+   */
   readonly kind: string;
   readonly severity: "critical" | "warning";
   /** The part of the node that the problem affects, as text for people to read. */
@@ -17,7 +20,7 @@ export interface NodeProblem {
   readonly text: string;
   /** When the problem began, in ms since the Unix epoch. */
   readonly sinceMs: number;
-  /** How often it has occurred. */
+  /** How often the problem has occurred. */
   readonly count: number;
   /** The stack trace of an error in your code. Events omit it, because anyone with the read token can stream events. */
   readonly stack?: readonly string[];
@@ -30,8 +33,8 @@ export interface ProblemNotification {
 }
 
 /**
- * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count parked
- * actors.
+ * Resolves to the current problems of a node, the critical ones first. It waits up to 2 s for the store to count the parked
+ * actors, which have failed and wait for `retry()`.
  *
  * @example
  * ```ts ignore

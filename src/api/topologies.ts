@@ -5,7 +5,10 @@
  */
 import type { GossipSettings } from "../protocol/settings/node.ts";
 
-/** The topologies of a node, which discover peers. They can be added and removed at run time. */
+/**
+ * Manages a node's topologies. A topology discovers other nodes by exchanging heartbeats over UDP. You can add and remove
+ * topologies while the node runs.
+ */
 export interface Topologies {
   /** Names of the topologies, in the order in which they were added. */
   names(): readonly string[];
@@ -43,7 +46,7 @@ export interface Topologies {
 }
 
 /**
- * A topology could not be started or changed.
+ * A topology, which discovers other nodes, could not be started or changed.
  *
  * @example Add a topology, unless the node has it already.
  * ```ts ignore
@@ -57,7 +60,10 @@ export interface Topologies {
  */
 export class TopologyError extends Error {
   override readonly name = "TopologyError";
-  /** The reason in one word: `exists`, `missing`, `stopped`, or why the system refused an address. */
+  /**
+   * A code for the cause: `exists` if the topology's name is taken, `missing` if there is no such topology, `stopped` if the
+   * node has stopped, or the reason why the operating system refused an address.
+   */
   readonly reason: string;
 
   constructor(message: string, reason: string) {

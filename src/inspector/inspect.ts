@@ -12,13 +12,13 @@ import { type InspectOptions, inspectSystem } from "./inspect_system.ts";
 
 /** Options for {@linkcode inspect}. */
 export interface InspectServerOptions extends InspectOptions {
-  /** Any free port by default. */
+  /** The port on which the inspector listens. Default: any free port. */
   readonly port?: number;
 }
 
 /** A running inspector. */
 export interface InspectServer extends AsyncDisposable {
-  /** Its address with the token, for a browser on this computer. */
+  /** The URL that opens the inspector in a browser on this computer. It includes the login token. */
   readonly url: string;
   /** Stops the server. Safe to call twice. */
   close(): Promise<void>;

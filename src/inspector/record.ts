@@ -21,7 +21,7 @@ import { Watch } from "./watch/watch.ts";
 
 /** Options for {@linkcode record}. */
 export interface RecordOptions {
-  /** The real clock by default. In a simulation, pass its clock. */
+  /** The clock for the recording's timestamps. Default: the real clock. In a simulation, pass the simulated clock. */
   readonly clock?: Pick<Clock, "wallMs">;
 }
 

@@ -5,7 +5,8 @@
  */
 
 /**
- * A secret text. Printing, JSON and inspection show `protected`.
+ * Wraps a secret string to keep it out of logs. Printing it, inspecting it or converting it to JSON shows the word
+ * `protected` instead.
  *
  * @example
  * ```ts ignore
@@ -23,17 +24,20 @@ export class Secret {
     this.#value = value;
   }
 
-  /** Returns the text. Call it only where the text is used. */
+  /**
+   * Returns the secret as a plain string. Call it only where you need the value, because the result is no longer hidden from
+   * logs.
+   */
   reveal(): string {
     return this.#value;
   }
 
-  /** Returns `protected`. */
+  /** Returns the word `protected` instead of the secret. */
   toString(): string {
     return "protected";
   }
 
-  /** Returns `protected`. */
+  /** Returns the word `protected` instead of the secret. */
   toJSON(): string {
     return "protected";
   }

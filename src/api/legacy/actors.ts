@@ -8,7 +8,10 @@ import type { EventObject, Observer, Subscription } from "xstate";
 import type * as handles from "../actors.ts";
 import type { DurableHandle } from "../durable.ts";
 
-/** An actor, wherever it runs, or a test double of one. `ActorHandle` also has `on`, `getSnapshot` and `can`. */
+/**
+ * A handle with the basic methods of an actor, which a test double can implement. Nodes return the larger type
+ * `ActorHandle`, which also has `on`, `getSnapshot`, and snapshots with `can`.
+ */
 export interface Actor<Event extends EventObject, State = unknown> extends
   Pick<
     handles.ActorHandle<Event, State>,
@@ -25,13 +28,16 @@ export interface Actor<Event extends EventObject, State = unknown> extends
   ): Promise<State>;
 }
 
-/** An {@linkcode Actor} that this node started. `SpawnedHandle` has more members. */
+/**
+ * A basic {@linkcode Actor} handle for an actor that this node has spawned. Prefer the newer type `SpawnedHandle`, which has
+ * more methods.
+ */
 export interface SpawnedActor<Event extends EventObject, State = unknown>
   extends
     Actor<Event, State>,
     Pick<handles.SpawnedHandle<Event, State>, "stop"> {}
 
-/** An {@linkcode Actor} in a group. `MemberHandle` has more members. */
+/** A basic {@linkcode Actor} handle for one actor in a group. Prefer the newer type `MemberHandle`, which has more methods. */
 export interface Member<Event extends EventObject, State = unknown>
   extends
     Actor<Event, State>,
@@ -52,7 +58,10 @@ export interface Group<Event extends EventObject, State = unknown> extends
   changes(): AsyncIterableIterator<readonly Member<Event, State>[]>;
 }
 
-/** A durable {@linkcode Actor}. `DurableHandle` also has `create`, `result`, `enqueue` and schedules. */
+/**
+ * A basic {@linkcode Actor} handle for a durable actor. Prefer the newer type `DurableHandle`, which also has `create`,
+ * `result`, `enqueue` and schedules.
+ */
 export interface DurableActor<Event extends EventObject, State = unknown>
   extends
     Omit<Actor<Event, State>, "ask">,

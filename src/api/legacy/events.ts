@@ -18,7 +18,7 @@ export interface NeighbourStorms
   readonly type: "neighbour_storms";
 }
 
-/** An event of a node, without its time. */
+/** An event that a node reports, without the timestamp `atMs`. */
 export type NodeNews =
   | Exclude<
     NodeNotification,

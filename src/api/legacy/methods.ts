@@ -37,7 +37,10 @@ export type DeprecatedRemote<Name> = unknown extends Name ? unknown
   : Name extends `${string}@${string}` ? DeprecatedProcess
   : unknown;
 
-/** The members of {@linkcode DeprecatedRemote}. */
+/**
+ * The deprecated members for exchanging Erlang terms, which {@linkcode DeprecatedRemote} adds to a handle. Use
+ * `node.erlang.actor` instead.
+ */
 export interface DeprecatedProcess {
   /** @deprecated Use `node.erlang.actor`. */
   readonly address: RemoteActor["address"];
@@ -59,8 +62,8 @@ export interface DeprecatedProcess {
 export type Connected = any;
 
 /**
- * The type of `heardAtMs`, which is always a number. It is `any` so that programs compile whether they read the field or
- * build views without it.
+ * The type of the deprecated field `heardAtMs`, whose value is always a number. The type is `any` so that programs compile
+ * whether they read the field as a number, or create objects that omit it.
  */
 // deno-lint-ignore no-explicit-any
 export type HeardAtMs = any;

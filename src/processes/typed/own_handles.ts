@@ -32,7 +32,7 @@ export function remembered(self: object): ActorHandle<EventObject> | undefined {
  * });
  * ```
  *
- * @throws {TypeError} If no node started it, for example a child of a machine.
+ * @throws {TypeError} If the actor wasn't started directly by a node, for example because it is the child of a machine.
  */
 export function actorOf<Event extends EventObject, State = unknown>(
   self: object,

@@ -20,7 +20,7 @@ import type { NodeView } from "../../api/node.ts";
  * workers.broadcast({ type: "start" });
  * ```
  *
- * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
+ * @throws {ActorError} With the code `timeout` if the time is up, or `stopped` if the node stops during the wait.
  */
 export async function waitForMembers<Member>(
   group: { readonly members: readonly Member[] },
@@ -43,7 +43,7 @@ export async function waitForMembers<Member>(
  * await waitForNodes(node, 3, { timeoutMs: 30_000 });
  * ```
  *
- * @throws {ActorError} `timeout`, or `stopped` if the node stops before.
+ * @throws {ActorError} With the code `timeout` if the time is up, or `stopped` if the node stops during the wait.
  */
 export async function waitForNodes(
   node: { nodes(): readonly NodeView[] },

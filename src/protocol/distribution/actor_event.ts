@@ -5,7 +5,7 @@
  */
 import type { Encodable, Pid, Reference, Term } from "../../wire/etf/mod.ts";
 
-/** An event from another process. An actor's logic can ignore any of them. */
+/** The events that an actor from `node.erlang.spawn` receives from other processes. The actor's logic can ignore any of them. */
 export type ActorEvent =
   | ActorCall
   | ActorCast
@@ -34,7 +34,7 @@ export interface ActorCast {
   readonly request: Term;
 }
 
-/** Any other message, sent by `send/2` or the `send` method of a handle. */
+/** A plain message that is neither a call nor a cast, sent by Erlang's `send/2` or the `send` method of a handle. */
 export interface ActorInfo {
   readonly type: "info";
   readonly message: Term;
@@ -47,13 +47,16 @@ export interface ActorDown {
   readonly reference: Reference;
   /** The monitored process: a pid or a name. */
   readonly process: Pid | string;
-  /** Its node. */
+  /** The name of the monitored process's node. */
   readonly node: string;
-  /** Why it ended: `noproc` if it didn't exist, `noconnection` if its node is unreachable. */
+  /**
+   * Why the monitored process ended. The reason is `noproc` if the process didn't exist, and `noconnection` if its node is
+   * unreachable.
+   */
   readonly reason: Term;
 }
 
-/** A linked process has ended, or a process sent an exit signal. Only actors that trap exits receive this event. */
+/** A linked process has ended, or a process sent an exit signal. Only actors spawned with `trapExit` receive this event. */
 export interface ActorExited {
   readonly type: "exit";
   readonly from: Pid;

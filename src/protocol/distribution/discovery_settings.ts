@@ -20,8 +20,8 @@ export interface DiscoverySettings {
   /** A fully qualified DNS name with an SRV record for each node's host. This is libcluster's `Kubernetes.DNSSRV`. */
   readonly srv?: string;
   /**
-   * A host whose EPMD is asked for its nodes, as in libcluster's `ErlangHosts`. Use `localhost` for the nodes on this node's
-   * own host, as in `LocalEpmd`.
+   * A host whose EPMD (Erlang's port mapper daemon) is asked for the nodes that run there, as in libcluster's `ErlangHosts`.
+   * Use `localhost` for the nodes on this node's own host, as in `LocalEpmd`.
    */
   readonly epmd?: string;
   /**
@@ -29,7 +29,10 @@ export interface DiscoverySettings {
    * labels the pods have. This is libcluster's `Kubernetes`.
    */
   readonly kubernetes?: string;
-  /** Namespace of the services; default this pod's. For several, list an entry for each. */
+  /**
+   * The Kubernetes namespace of the services; default this pod's namespace. To search several namespaces, add one entry to
+   * `connect` for each.
+   */
   readonly namespace?: string;
   /** DNS domain of the cluster, for the modes `dns` and `hostname`; default `cluster.local`. */
   readonly cluster_domain?: string;
@@ -42,7 +45,7 @@ export interface DiscoverySettings {
   readonly service?: string;
   /** URL of the API of Kubernetes; default `https://kubernetes.default.svc`. */
   readonly api?: string;
-  /** The nodes' name before the `@`; default the same as this node's. */
+  /** The part of the other nodes' names before the `@`. By default, it is taken from this node's name. */
   readonly node_basename?: string;
   /**
    * Time between two lookups, in ms; default 5000, and 1000 while a node that hosts saved or in-memory actors is still

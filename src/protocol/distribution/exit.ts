@@ -29,7 +29,10 @@ export class ActorExit extends Error {
   /** The reason that linked processes and monitors receive. */
   readonly reason: Term;
 
-  /** `message` is for people; it defaults to the formatted reason. */
+  /**
+   * Creates an error that ends an actor with the exit reason `reason`. `message` is the error's readable text, and defaults
+   * to the formatted reason.
+   */
   constructor(reason: Encodable, message?: string) {
     const term = toTerm(reason);
     super(message ?? `Ended with ${format(term)}`);

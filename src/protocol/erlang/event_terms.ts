@@ -13,7 +13,10 @@ import {
 } from "../../wire/etf/mod.ts";
 import { type AnyTermType, t, type TermFields } from "./term_type.ts";
 
-/** For each type of event, its fields in the order of the tuple. `reply` is the type of the answer. */
+/**
+ * Describes events as Erlang tuples. For each event type, list the fields in the order in which the tuple has them. The
+ * field `reply` gives the type of the answer.
+ */
 export type EventShapes = Readonly<Record<string, TermFields>>;
 
 interface Message {

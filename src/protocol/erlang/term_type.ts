@@ -17,45 +17,49 @@ import {
   Tuple,
 } from "../../wire/etf/mod.ts";
 
-/** Reads terms of one type. */
+/** Converts Erlang terms of one type to JavaScript values. */
 export interface TermReader<Value> {
   /** How Elixir's typespecs write the type, such as `String.t()`. */
   readonly name: string;
-  /** Returns undefined if the term has another type. */
+  /** Converts an Erlang term to its JavaScript value. Returns undefined if the term doesn't have the expected type. */
   readonly read: (term: Term) => Value | undefined;
 }
 
-/** Writes terms of one type. */
+/** Converts JavaScript values to Erlang terms of one type. */
 export interface TermWriter<Value> {
   readonly name: string;
-  /** @throws {TypeError} If the value has another type. */
+  /**
+   * Converts a JavaScript value to its Erlang term.
+   *
+   * @throws {TypeError} If the value doesn't have the expected type.
+   */
   readonly write: (value: Value) => Encodable;
 }
 
-/** A type of terms, and the JavaScript value that stands for it. */
+/** Describes a type of Erlang term, such as `t.int`, and converts between such terms and JavaScript values. */
 export interface TermType<Value> extends TermReader<Value>, TermWriter<Value> {}
 
-/** The values of a type of terms. */
+/** The JavaScript type that a description of Erlang terms stands for. For example, `ValueOf<typeof t.int>` is `number`. */
 export type ValueOf<Type> = Type extends TermReader<infer Value> ? Value
   : never;
 
-/** Any type of terms. */
+/** Any description of an Erlang term, such as `t.int` or `t.text`. */
 // deno-lint-ignore no-explicit-any -- it reads and writes values of one type
 export type AnyTermType = TermType<any>;
 
 /** Names and types of fields, in the order in which a tuple has them. */
 export type TermFields = Readonly<Record<string, AnyTermType>>;
 
-/** The values of fields. */
+/** The JavaScript object type that described fields stand for. For example, `{ price: t.int }` gives `{ price: number }`. */
 export type FieldValues<Fields extends TermFields> = {
   -readonly [Name in keyof Fields]: ValueOf<Fields[Name]>;
 };
 
-/** The types of terms that events can have. */
+/** The type of `t`, whose members describe the Erlang terms in the fields of events. */
 export interface TermTypes {
   /** A binary of UTF-8: Elixir's strings. */
   readonly text: TermType<string>;
-  /** An integer that a number represents exactly. */
+  /** An Erlang integer that is small enough for a JavaScript number to represent it exactly. */
   readonly int: TermType<number>;
   /** A float. Also reads integers. */
   readonly float: TermType<number>;
@@ -63,7 +67,7 @@ export interface TermTypes {
   /** The atom `nil`, as `null`. */
   readonly nil: TermType<null>;
   readonly bytes: TermType<Uint8Array>;
-  /** A process. `node.process(pid, …)` sends it events. */
+  /** An Erlang process identifier. To send events to the process, pass the pid to `node.process`. */
   readonly pid: TermType<Pid>;
   /** Any term, as `rookery/etf` represents it. */
   readonly term: TermType<Term>;

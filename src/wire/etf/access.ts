@@ -10,7 +10,7 @@ import type { Encodable, Term } from "./term.ts";
 
 const utf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true });
 
-/** The text of a binary; undefined if `term` is no binary or not UTF-8. */
+/** Decodes an Erlang binary as a string. Returns undefined if `term` isn't a binary, or isn't valid UTF-8. */
 export function text(term: unknown): string | undefined {
   if (!(term instanceof Uint8Array)) return undefined;
   try {
@@ -21,10 +21,10 @@ export function text(term: unknown): string | undefined {
 }
 
 /**
- * Returns the value of a key that equals `key`; undefined if there is none.
+ * Looks up `key` in a decoded Erlang map, comparing keys by value. Returns undefined if the map has no such key.
  *
- * JavaScript compares objects by identity, so `map.get(atom("node"))` finds
- * nothing. This looks at the keys one by one.
+ * JavaScript compares objects by identity, so `map.get(atom("node"))` finds nothing. `mapGet` instead compares the keys one
+ * by one.
  *
  * @example
  * ```ts
@@ -76,7 +76,7 @@ export function toObject(
 }
 
 /**
- * Converts an object to a map with atoms as keys. Without this function, they are encoded as binaries.
+ * Converts an object to a map with atoms as keys. Without this function, an object's keys are encoded as binaries.
  *
  * @example
  * ```ts

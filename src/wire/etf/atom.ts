@@ -17,7 +17,7 @@ export class Atom {
   readonly name: string;
 
   /**
-   * Creates an atom. One named `true`, `false` or `nil` equals the JavaScript value.
+   * Creates an atom. An atom named `true`, `false` or `nil` is the same term as JavaScript's `true`, `false` or `null`.
    *
    * @throws {RangeError} If `name` has more than 255 characters or a lone surrogate.
    */

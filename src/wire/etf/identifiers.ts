@@ -6,13 +6,16 @@
 
 /** A process identifier (`NEW_PID_EXT`). */
 export class Pid {
-  /** Name of its node. */
+  /** The name of the node on which the process runs. */
   readonly node: string;
-  /** Unsigned, 32 bits. */
+  /** The number that, together with `serial`, identifies the process on its node. It is an unsigned 32-bit integer. */
   readonly id: number;
-  /** Unsigned, 32 bits. */
+  /** The number that, together with `id`, identifies the process on its node. It is an unsigned 32-bit integer. */
   readonly serial: number;
-  /** Tells incarnations of the node apart; unsigned, 32 bits. */
+  /**
+   * A number that changes when the node restarts, so that identifiers from different runs differ. It is an unsigned 32-bit
+   * integer.
+   */
   readonly creation: number;
 
   constructor(node: string, id: number, serial: number, creation: number) {
@@ -23,13 +26,16 @@ export class Pid {
   }
 }
 
-/** A port identifier (`NEW_PORT_EXT`, `V4_PORT_EXT`). */
+/** The identifier of an Erlang port, such as an open file or socket (`NEW_PORT_EXT`, `V4_PORT_EXT`). */
 export class Port {
-  /** Name of its node. */
+  /** The name of the node that owns the port. */
   readonly node: string;
-  /** Unsigned, 64 bits. */
+  /** The number that identifies the port on its node. It is an unsigned 64-bit integer. */
   readonly id: bigint;
-  /** Tells incarnations of the node apart; unsigned, 32 bits. */
+  /**
+   * A number that changes when the node restarts, so that identifiers from different runs differ. It is an unsigned 32-bit
+   * integer.
+   */
   readonly creation: number;
 
   constructor(node: string, id: bigint, creation: number) {
@@ -39,16 +45,19 @@ export class Port {
   }
 }
 
-/** Maximum number of words in a {@linkcode Reference}: three, and five since OTP 24. */
+/** The maximum number of 32-bit words in a {@linkcode Reference}. Erlang allows five since OTP 24, and allowed three before. */
 export const REFERENCE_WORDS_MAX = 5;
 
-/** A reference (`NEWER_REFERENCE_EXT`). */
+/** An Erlang reference, which is a unique identifier such as `make_ref()` returns (`NEWER_REFERENCE_EXT`). */
 export class Reference {
-  /** Name of the node that created it. */
+  /** The name of the node that created the reference. */
   readonly node: string;
-  /** Tells incarnations of the node apart; unsigned, 32 bits. */
+  /**
+   * A number that changes when the node restarts, so that identifiers from different runs differ. It is an unsigned 32-bit
+   * integer.
+   */
   readonly creation: number;
-  /** One to five unsigned 32-bit words, in wire order. */
+  /** The reference's id, as one to five unsigned 32-bit words, in the order in which they are encoded. */
   readonly words: readonly number[];
 
   constructor(node: string, creation: number, words: readonly number[]) {
@@ -77,9 +86,9 @@ export class ExportFun {
  * equal if their bytes are.
  */
 export class OpaqueFun {
-  /** 112 (`NEW_FUN_EXT`) or 117 (`FUN_EXT`). */
+  /** The byte that begins the encoded closure: 112 (`NEW_FUN_EXT`) or 117 (`FUN_EXT`). */
   readonly tag: 112 | 117;
-  /** Everything after the tag. */
+  /** The encoded closure, without its leading `tag` byte. */
   readonly bytes: Uint8Array;
 
   constructor(tag: 112 | 117, bytes: Uint8Array) {

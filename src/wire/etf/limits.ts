@@ -4,7 +4,7 @@
  * @module
  */
 
-/** Why bytes were refused. */
+/** The reason why bytes could not be decoded as an Erlang term. */
 export type EtfErrorCode =
   /** The input ends inside a term. */
   | "truncated"
@@ -37,7 +37,7 @@ export type EtfErrorCode =
   /** The input, an inflated term or an integer exceeds its limit. */
   | "too_large";
 
-/** Limits for one term. */
+/** Limits on the size and nesting of a term to decode. Decoding fails if the term exceeds one of them. */
 export interface DecodeLimits {
   /** The largest input, in bytes. A larger one fails as `too_large`. Default: 16 MiB. */
   readonly bytesMax?: number;
@@ -48,40 +48,49 @@ export interface DecodeLimits {
   readonly inflatedBytesMax?: number;
   /** The deepest nesting, at most 512. A deeper term fails as `too_deep`. Default: 256. */
   readonly depthMax?: number;
-  /** The most terms, counting every element, key and value. More fail as `too_many`. Default: 1,000,000. */
+  /**
+   * The maximum number of terms in the input, counting every element, key and value. An input with more fails as `too_many`.
+   * Default: 1,000,000.
+   */
   readonly elementsMax?: number;
 }
 
 /** The default limit for the size of the input, in bytes. */
 export const BYTES_MAX = 16 * 1024 * 1024;
 
-/** Default limit for an inflated term: 1 KiB of zlib data can become 1 MiB. */
+/**
+ * The default limit for the size of a term after decompression, in bytes. A limit is needed because 1 KiB of zlib data can
+ * expand to 1 MiB.
+ */
 export const INFLATED_BYTES_MAX = 1024 * 1024;
 
-/** Default limit for the depth. Terms written by hand stay below 20, balanced trees below 50. */
+/**
+ * The default limit for how deeply a decoded term may be nested. Terms written by hand stay below 20 levels, and balanced
+ * trees below 50.
+ */
 export const DEPTH_MAX = 256;
 
-/** Upper bound for the depth, since each level needs stack space. */
+/** The highest value that the option `depthMax` may have, since each level of nesting needs stack space. */
 export const DEPTH_CEILING = 512;
 
-/** Default limit for the number of terms. At worst, they take about 100 MB. */
+/** The default limit for the number of terms in one input. That many decoded terms take at most about 100 MB of memory. */
 export const ELEMENTS_MAX = 1_000_000;
 
-/** Longest integer, in bytes. */
+/** The size of the largest integer that can be decoded, in bytes. A larger integer fails as `too_large`. */
 export const INTEGER_BYTES_MAX = 1024 * 1024;
 
 /** Counters for the cost of decoding. If you pass the same object as the option `work` to several calls, their costs add up. */
 export interface DecodeWork {
   /** The number of bytes read, including the bytes that compressed terms inflate to. */
   bytesRead: number;
-  /** Size of inflated terms. */
+  /** The size of the compressed terms after decompression, in bytes. */
   inflatedBytes: number;
   termsMade: number;
-  /** UTF-16 units and bytes compared to find equal keys. */
+  /** The number of UTF-16 code units and bytes that the decoder has compared to find duplicate keys in maps. */
   keyUnits: number;
 }
 
-/** Returns counters that start at zero. */
+/** Returns new counters for the cost of decoding, all at zero. Pass them to `decodeTerm` as the option `work`. */
 export function noWork(): DecodeWork {
   return { bytesRead: 0, inflatedBytes: 0, termsMade: 0, keyUnits: 0 };
 }

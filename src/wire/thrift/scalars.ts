@@ -8,7 +8,7 @@ import type { ThriftReader } from "./reader.ts";
 import { ThriftType } from "./types.ts";
 import type { ThriftWriter } from "./writer.ts";
 
-/** The type of a scalar field. */
+/** The name of a Thrift type that holds a single value rather than a list, such as `i32` or `string`. */
 export type ScalarName =
   | "bool"
   | "byte"
@@ -19,7 +19,7 @@ export type ScalarName =
   | "string"
   | "binary";
 
-/** The value of a scalar field. */
+/** The JavaScript value of a Thrift field that isn't a list. */
 export type ScalarValue = boolean | number | bigint | string | Uint8Array;
 
 /** A decoded value with its type: strings that aren't UTF-8 become binary. */
