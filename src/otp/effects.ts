@@ -17,11 +17,14 @@ export interface EffectArgs<TContext, TEvent> {
   readonly outbox: Outbox;
 }
 
-/** Sends the events of an action, in order, once the actor has its new state. */
+/**
+ * Lets an action made by {@linkcode effect} send events. The events are held back until the actor has its new state, and
+ * are then sent in order.
+ */
 export interface Outbox {
   /** Sends an event to an actor, or to the child with this id. */
   sendTo<E extends EventObject>(target: AnyRef | string, event: E): void;
-  /** Sends an event to the actor with this system id, if it runs. */
+  /** Sends an event to the actor whose system id is `path`. If no such actor is running, the event is dropped. */
   sendToPath<E extends EventObject>(path: string, event: E): void;
   sendParent<E extends EventObject>(event: E): void;
   emit<E extends EventObject>(event: E): void;

@@ -20,16 +20,19 @@ export interface Inspected {
   /** The sender of an event, if known. */
   readonly sourceRef?: AnyRef;
   readonly event?: { readonly type: string };
-  /** The state after an event. */
+  /** The actor's snapshot after it has handled the event. */
   readonly snapshot?: AnyState;
-  /** An action that runs. */
+  /** For `@xstate.action`: the action that the actor is running. */
   readonly action?: { readonly type: string; readonly params?: unknown };
-  /** The transitions of a microstep, as XState's definitions. */
+  /** For `@xstate.microstep`: XState's definitions of the transitions that the actor took. */
   // deno-lint-ignore no-explicit-any
   readonly _transitions?: readonly any[];
 }
 
-/** Advanced. Called while the event happens. Errors reach the sender of the event. */
+/**
+ * Advanced. A listener for {@linkcode onInspection}. It is called synchronously, so an error that it throws reaches the
+ * code that sent the event.
+ */
 export type InspectionListener = (event: Inspected) => void;
 
 interface Inspecting {
@@ -44,7 +47,10 @@ interface Hook {
 
 const hooks = new WeakMap<Inspecting, Hook>();
 
-/** Advanced. Calls `listener` for each event in the system of `ref`. Returns a function that stops this. */
+/**
+ * Advanced. Calls `listener` for each XState inspection event in the actor system to which `ref` belongs. Returns a
+ * function that removes the listener.
+ */
 export function onInspection(
   ref: AnyRef,
   listener: InspectionListener,

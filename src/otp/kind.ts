@@ -13,7 +13,7 @@ import {
 import type { AnyRef, Logic } from "./logic.ts";
 import { logicOf } from "./system.ts";
 
-/** Advanced. The kinds of actors that supervision adds. */
+/** Advanced. The kinds of actor logic that `rookery/otp` adds to those of XState. */
 export type OwnKind = "supervisor" | "pool" | "port";
 
 /** Advanced. A kind of actor; `other` is custom logic. */

@@ -17,31 +17,40 @@ import {
 } from "./system.ts";
 import { onRejection } from "./rejections.ts";
 
-/** An open port. */
+/**
+ * An open resource, such as a socket, that an actor made by {@linkcode fromPort} manages. It is disposed when that actor
+ * ends.
+ */
 export interface Port<TEvent> extends Disposable {
-  /** Handles an event from the owner. If it throws, the port crashes. */
+  /**
+   * Handles an event that was sent to the port actor, usually by its parent. If this method throws, the port actor
+   * crashes.
+   */
   receive?(event: TEvent): void;
 }
 
-/** What `open` receives. */
+/** The argument of the `open` function that you pass to {@linkcode fromPort}. */
 export interface PortScope<TInput, TUp> {
-  /** Input of this incarnation. */
+  /** The input with which the port actor was started. */
   readonly input: TInput;
-  /** Sends `event` to the owner. Does nothing before `open` has returned or after the port has ended. */
+  /**
+   * Sends `event` to the parent of the port actor. Does nothing before your `open` function has returned, or after the
+   * port actor has ended.
+   */
   readonly up: (event: TUp) => void;
   /**
-   * Sends `event` directly to the actor with this system id, with the port as its sender. Returns whether the actor
-   * exists. Does nothing before `open` has returned or after the port has ended.
+   * Sends `event` directly to the actor with this `systemId`, and returns whether that actor exists. The port actor
+   * appears as the sender. Does nothing before your `open` function has returned, or after the port actor has ended.
    */
   readonly deliver: (
     systemId: string,
     event: { readonly type: string },
   ) => boolean;
-  /** Crashes the port from outside a step, for example when its read loop fails. */
+  /** Crashes the port actor with `error`. Use it in asynchronous code, for example when a read loop fails. */
   readonly fail: (error: unknown) => void;
 }
 
-/** Advanced. State of a port. */
+/** Advanced. The snapshot of an actor made by {@linkcode fromPort}. */
 export interface PortState<TInput> extends AnyState {
   readonly input: TInput;
 }
@@ -52,8 +61,9 @@ interface Crash {
 }
 
 /**
- * Creates actor logic that opens something when it starts, and disposes it exactly once. If `open` throws, it must close
- * what it has opened, since there is no port to dispose yet.
+ * Creates the logic of a port: an actor that manages a resource, such as a socket. The actor calls `open` when it
+ * starts, and disposes the result exactly once, however the actor ends. If `open` throws, it must close what it has
+ * opened, since the actor has nothing to dispose yet.
  *
  * @example A stopwatch that notifies its owner every second.
  * ```ts

@@ -20,32 +20,41 @@
 export type Strategy = "one_for_one" | "rest_for_one" | "one_for_all";
 
 /**
- * When a child restarts: `permanent` always, `transient` only after a crash, `temporary` never. The supervisor forgets a
- * `temporary` child that has ended, also if the child stopped because of a sibling.
+ * When a child restarts: `permanent` always, `transient` only after a crash, `temporary` never. The supervisor removes a
+ * `temporary` child that has ended, even if the child was only stopped because a sibling failed.
  */
 export type Restart = "permanent" | "transient" | "temporary";
 
 /** Advanced. How a child ended. */
 export type Ending = "crashed" | "completed";
 
-/** A restart budget. With more than `restarts` within `withinMs`, the supervisor itself fails. */
+/**
+ * A limit on how often children may restart. If a supervisor needs more than `restarts` restarts within `withinMs`, the
+ * supervisor itself crashes.
+ */
 export interface Intensity {
-  /** Largest number of restarts in the window. */
+  /** How many restarts are allowed within `withinMs`. */
   readonly restarts: number;
-  /** Length of the sliding window, in ms. */
+  /** The length of the sliding time window in which restarts are counted, in ms. */
   readonly withinMs: number;
 }
 
-/** Advanced. Elixir's default: three restarts in five seconds. */
+/** Advanced. The default `intensity` of supervisors and pools: three restarts in five seconds, as in Elixir. */
 export const intensityDefault: Intensity = { restarts: 3, withinMs: 5_000 };
 
-/** Advanced. Whether a child with this policy restarts after such an end. */
+/**
+ * Advanced. Returns whether a child with the policy `restart` is restarted after it has crashed or completed, as given
+ * by `ending`.
+ */
 export function isRestarted(restart: Restart, ending: Ending): boolean {
   return restart === "permanent" ||
     (restart === "transient" && ending === "crashed");
 }
 
-/** Advanced. Ids of the children that restart together with `failedId`, in start order. */
+/**
+ * Advanced. Returns the ids of the children to restart when the child `failedId` fails, in start order. The list
+ * includes `failedId`.
+ */
 export function affected(
   strategy: Strategy,
   startOrder: Iterable<string>,
@@ -56,7 +65,10 @@ export function affected(
   return strategy === "one_for_all" ? ids : ids.slice(ids.indexOf(failedId));
 }
 
-/** Advanced. Adds a restart at `nowMs` to the history, and removes those outside the window. */
+/**
+ * Advanced. Returns a copy of `history`, a list of restart times, with `nowMs` added. Times more than `withinMs` ago are
+ * left out.
+ */
 export function recordRestart(
   history: readonly number[],
   nowMs: number,

@@ -92,7 +92,7 @@ export function sharedSystemOf({ system }: AnyRef): System {
   return (system as { readonly shared?: System }).shared ?? system;
 }
 
-/** The history of the system of `ref`. */
+/** Returns the history of starts, stops, crashes and restarts in the actor system to which `ref` belongs. */
 export function lifecycle(ref: AnyRef): Lifecycle {
   return adopt(ref);
 }
@@ -117,12 +117,15 @@ export function snapshotOf(ref: AnyRef): AnyState | undefined {
   return (ref as unknown as ActorInternals)._snapshot;
 }
 
-/** Advanced. An id that is unique to this incarnation within the process, such as `x:12`. */
+/**
+ * Advanced. Returns the actor's XState session id, such as `x:12`. The id is unique within the process, and a restarted
+ * actor gets a new one.
+ */
 export function sessionIdOf(ref: AnyRef): string {
   return (ref as unknown as ActorInternals).sessionId;
 }
 
-/** Advanced. The actor's name in its system, if it has one. */
+/** Advanced. Returns the id by which `system.get` finds the actor, or undefined if the actor has none. */
 export function systemIdOf(ref: AnyRef): string | undefined {
   return (ref as unknown as ActorInternals).systemId;
 }
@@ -149,7 +152,10 @@ export function inputOf(ref: AnyRef): unknown {
   return (ref as unknown as ActorInternals).options.input;
 }
 
-/** Advanced. The actor's path in the tree: the ids below the root, joined by `/`. For the root, its name. */
+/**
+ * Advanced. Returns the actor's path in its tree, such as `topologies/gossip/socket`. A path joins the ids from the
+ * root's child down to the actor. The path of the root itself is the root's name.
+ */
 export function pathOf(ref: AnyRef): string {
   const parent = parentOf(ref);
   return parent ? childPath(parent, ref.id) : rootName(ref);

@@ -9,13 +9,13 @@
 import type { AnyRef } from "./logic.ts";
 import { pathOf, sharedSystemOf } from "./system.ts";
 
-/** Advanced. A completed step that a timer started. */
+/** Advanced. Reports how long an actor took to handle a delayed (`after`) transition. */
 export interface TimerStep {
   /** The actor's path in the tree. */
   readonly path: string;
   /** The delay's name in the actor's chart, such as `untilSweep`, or its length in ms. */
   readonly delay: string;
-  /** Duration of the step, in ms. */
+  /** How long the actor took to handle the timer's event, in ms. */
   readonly durationMs: number;
 }
 
@@ -35,8 +35,8 @@ interface Scheduling {
 const prefix = "xstate.after.";
 
 /**
- * Advanced. Calls `listener` after each step that a timer starts in the system of `ref`. If the listener throws, the actor
- * crashes.
+ * Advanced. Calls `listener` whenever an actor in the system of `ref` has handled a delayed (`after`) transition. If the
+ * listener throws, the error escapes from the timer's callback as an uncaught error.
  */
 export function onTimerSteps(
   ref: AnyRef,

@@ -9,9 +9,12 @@ import { delayNameOf } from "./timer_steps.ts";
 
 /** Advanced. A running timer. */
 export interface WaitingTimer {
-  /** The delay's name in the chart, its length in ms, or the type of the event to send. */
+  /**
+   * The timer's name. For an `after` transition, it is the delay's name or its length in ms. For a delayed event, it is
+   * the event's type.
+   */
   readonly name: string;
-  /** When it fires, in ms since the Unix epoch. */
+  /** When the timer fires, in ms since the Unix epoch. */
   readonly atMs: number;
 }
 

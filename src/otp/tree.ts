@@ -8,7 +8,7 @@ import { type Lifecycle, printError } from "./lifecycle.ts";
 import type { AnyRef, Logic } from "./logic.ts";
 import { adopt, terminate } from "./system.ts";
 
-/** Options of a tree. */
+/** Options for {@linkcode startTree}. */
 export interface TreeOptions {
   /** The root's id; default `root`. */
   readonly id?: string;
@@ -21,24 +21,25 @@ export interface TreeOptions {
 export interface TreeClock {
   /** Monotonic time, in ms. */
   nowMs(): number;
-  /** Milliseconds since the Unix epoch; default the system's time. */
+  /** Returns the timestamp for lifecycle events, in ms since the Unix epoch. Default: `Date.now()`. */
   wallMs?(): number;
-  /** Like the global function. */
+  /** Calls `fire` once after `delayMs`. Returns a timer for `clearTimeout`. */
   // deno-lint-ignore no-explicit-any
   setTimeout(fire: (...args: any[]) => void, delayMs: number): any;
-  /** Like the global function. */
+  /** Cancels a timer that this clock's `setTimeout` has returned. */
   // deno-lint-ignore no-explicit-any
   clearTimeout(timer: any): void;
 }
 
-/** A running tree. */
+/** A running supervision tree, as {@linkcode startTree} returns it. */
 export interface Tree {
   readonly root: AnyRef;
-  /** The history of the tree. */
+  /** The history of the starts, stops, crashes and restarts of the tree's actors. */
   readonly lifecycle: Lifecycle;
   /**
-   * Resolves after `stop`, or when the root completes. Rejects with the root's error, whose `cause` chain leads to the
-   * first crash. If the program hasn't read this property by then, the error is printed.
+   * Resolves after `stop`, or when the root completes. If the root crashes, the promise rejects with the root's error,
+   * whose `cause` chain leads to the first crash. That error is printed if your program hasn't accessed `closed` before
+   * the crash.
    */
   readonly closed: Promise<void>;
   /** Stops all actors, newest first. Safe to call twice. */

@@ -5,25 +5,28 @@
  */
 import type * as ports from "./world.ts";
 
-/** @deprecated Import it from `rookery/sim`, and add `wallMs`. Without it, `nowMs` is the date. */
+/**
+ * @deprecated Import `Clock` from `rookery/sim`, and add the method `wallMs` to your clock. If a clock has no `wallMs`,
+ * the node uses `nowMs` as the date.
+ */
 export interface Clock extends Omit<ports.Clock, "wallMs"> {
   wallMs?(atMs?: number): number;
 }
 
-/** @deprecated Import it from `rookery/sim`, and add `prove`. */
+/** @deprecated Import `TcpSocket` from `rookery/sim`, and add the method `prove` to your socket. */
 export interface TcpSocket extends Omit<ports.TcpSocket, "prove"> {
   prove?(): void;
 }
 
-/** @deprecated Import it from `rookery/sim`, and add `probe`. */
+/** @deprecated Import `TcpListener` from `rookery/sim`, and add the method `probe` to your listener. */
 export interface TcpListener extends Omit<ports.TcpListener, "probe"> {
   probe?(accepted: () => void): void;
 }
 
-/** @deprecated Import it from `rookery/sim`, and add `probe`. */
+/** @deprecated Import `HttpListener` from `rookery/sim`, and add the method `probe` to your listener. */
 export type HttpListener = TcpListener;
 
-/** @deprecated Import it from `rookery/sim`. */
+/** @deprecated Import `TcpListenHandlers` from `rookery/sim`. */
 export interface TcpListenHandlers
   extends Omit<ports.TcpListenHandlers, "accepted"> {
   accepted(
@@ -33,7 +36,7 @@ export interface TcpListenHandlers
   ): ports.TcpAcceptedHandlers | undefined;
 }
 
-/** @deprecated Import it from `rookery/sim`. */
+/** @deprecated Import `TcpNetwork` from `rookery/sim`. */
 export interface TcpNetwork
   extends Omit<ports.TcpNetwork, "connect" | "listen"> {
   connect(
@@ -46,7 +49,7 @@ export interface TcpNetwork
   ): TcpListener;
 }
 
-/** @deprecated Import it from `rookery/sim`. */
+/** @deprecated Import `HttpNetwork` from `rookery/sim`. */
 export interface HttpNetwork extends Omit<ports.HttpNetwork, "listen"> {
   listen(
     options: ports.HttpListenOptions,
@@ -54,7 +57,10 @@ export interface HttpNetwork extends Omit<ports.HttpNetwork, "listen"> {
   ): HttpListener;
 }
 
-/** A node's network, clock and randomness. Members that the first release didn't require are optional. */
+/**
+ * The network, clock and source of randomness that a node uses. Members such as `dns` and `clock.wallMs` are optional,
+ * so that implementations written for Rookery's first release still work.
+ */
 export interface PartialWorld
   extends Omit<ports.World, "clock" | "dns" | "http" | "tcp"> {
   readonly clock: Clock;

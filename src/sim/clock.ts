@@ -15,8 +15,8 @@ import { type Deadline, Deadlines } from "./deadlines.ts";
 export const VIRTUAL_EPOCH_MS: number = Date.UTC(2025, 0, 1);
 
 /**
- * Most timers that may fire at one instant by default. More of them mean that a timer sets itself again without a
- * delay.
+ * The default limit on how many timers a {@linkcode VirtualClock} fires at one instant. Beyond the limit, the clock
+ * throws, because a timer probably keeps setting itself again without a delay.
  */
 export const TIMERS_AT_ONCE_MAX = 1_000_000;
 
@@ -24,7 +24,10 @@ export const TIMERS_AT_ONCE_MAX = 1_000_000;
 export interface VirtualClockOptions {
   /** Start of virtual time, in ms since the Unix epoch. Default: `VIRTUAL_EPOCH_MS`. */
   readonly startMs?: number;
-  /** Most timers that may fire at one instant. Default: `TIMERS_AT_ONCE_MAX`. */
+  /**
+   * How many timers may fire at one instant. Beyond that, the clock assumes an endless loop and throws. Default: 1,000,000
+   * (`TIMERS_AT_ONCE_MAX`).
+   */
   readonly timersAtOnceMax?: number;
 }
 
@@ -68,7 +71,7 @@ export class VirtualClock implements Clock {
     return atMs;
   }
 
-  /** Whether time is being moved forward. */
+  /** Whether a call such as `advance` is moving the clock forward right now. */
   isAdvancing(): boolean {
     return this.#advancing;
   }
@@ -94,20 +97,21 @@ export class VirtualClock implements Clock {
   /**
    * Moves time forward by `ms` and fires the timers that are due, in order.
    *
-   * @throws {Error} If time is already being advanced. Also throws the error of a timer; time then stops at it.
+   * @throws {Error} If time is already being advanced. If a timer's callback throws, `advance` throws that error, and the
+   * clock stays at that timer's time.
    */
   advance(ms: number): void {
     this.advanceTo(this.#nowMs + ms);
   }
 
-  /** Moves time forward to `atMs`, like `advance`. */
+  /** Moves time forward to `atMs` and fires the timers that are due, in order. */
   advanceTo(atMs: number): void {
     for (const _fired of this.#fireUntil(atMs));
   }
 
   /**
-   * Moves time forward until `holds()` returns true, but at most by `limitMs`. Checks it after each timer, and returns
-   * its last result.
+   * Moves time forward until `holds()` returns true, but at most by `limitMs`. Calls `holds` after each timer, and returns
+   * whether it became true.
    */
   runUntil(holds: () => boolean, limitMs: number): boolean {
     if (holds()) return true;
@@ -117,14 +121,20 @@ export class VirtualClock implements Clock {
     return false;
   }
 
-  /** Like `advance`, but lets promises settle first and after each timer. Use it for asynchronous code. */
+  /**
+   * Moves time forward by `ms` and fires the timers that are due. Unlike `advance`, it lets pending promises settle at the
+   * start and after each timer, so use it for asynchronous code.
+   */
   async advanceAsync(ms: number): Promise<void> {
     const endMs = this.#nowMs + ms;
     await promisesSettle();
     for (const _fired of this.#fireUntil(endMs)) await promisesSettle();
   }
 
-  /** Like `runUntil`, but lets promises settle first and after each timer. */
+  /**
+   * Moves time forward until `holds()` returns true, but at most by `limitMs`. Returns whether `holds()` became true.
+   * Unlike `runUntil`, it lets pending promises settle at the start and after each timer.
+   */
   async runUntilAsync(holds: () => boolean, limitMs: number): Promise<boolean> {
     const endMs = this.#nowMs + limitMs;
     await promisesSettle();

@@ -18,13 +18,16 @@ export class SimDns implements Dns {
     this.#clock = clock;
   }
 
-  /** Sets the addresses of a name. Without addresses, the name doesn't exist. */
+  /** Sets the addresses to which `name` resolves. An empty list removes the name. */
   setName(name: string, addresses: readonly string[]): void {
     if (addresses.length === 0) this.#names.delete(name);
     else this.#names.set(name, addresses);
   }
 
-  /** Makes lookups fail with this code, or get no answer; `null` ends that. */
+  /**
+   * Makes all lookups fail with the code `failure`. With `silence`, lookups never get an answer. Pass `null` to make them
+   * work again.
+   */
   refuseLookups(failure: DnsFailureCode | "silence" | null): void {
     this.#failure = failure;
   }

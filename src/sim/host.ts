@@ -22,28 +22,34 @@ import type {
 
 /** A simulated host and its sockets. */
 export interface SimHost extends UdpNetwork {
-  /** TCP without TLS: connections with TLS are refused. */
+  /** The host's TCP network. TLS isn't simulated, so connections that ask for it are refused. */
   readonly tcp: TcpNetwork;
   readonly address: string;
-  /** Name of the network segment. Broadcasts and multicast datagrams with a TTL of 1 stay on it. */
+  /**
+   * The name of the host's network segment. Broadcasts reach only hosts on that segment, as do multicast datagrams with a
+   * TTL of 1.
+   */
   readonly segment: string;
   /** Open UDP sockets, listeners and connections. */
   readonly openSockets: readonly OpenSocket[];
   setInterface(state: InterfaceState): void;
-  /** Silently removes the sockets' group memberships, as some switches and drivers do. `rejoin` restores them. */
+  /**
+   * Silently removes the host's sockets from their multicast groups, as some switches and drivers do. A socket receives
+   * from its groups again after its `rejoin()`.
+   */
   deafen(): void;
   /**
    * Makes TCP listeners stop accepting without an error, as Deno's do when the process runs out of file descriptors.
    * They work again after they are rebound.
    */
   deafenListeners(): void;
-  /** Makes each UDP and TCP bind fail with this code; `null` ends that. */
+  /** Makes every attempt to bind a UDP or TCP socket on this host fail with `code`. Pass `null` to allow binding again. */
   refuseBinds(code: NetworkFailureCode | null): void;
-  /** Makes each join fail with this code; `null` ends that. */
+  /** Makes every attempt to join a multicast group on this host fail with `code`. Pass `null` to allow joining again. */
   refuseJoins(code: NetworkFailureCode | null): void;
   /**
-   * Breaks the sockets bound to `port`, or all: each reports a failed receive and is useless afterwards. Returns their
-   * number.
+   * Breaks the host's UDP sockets that are bound to `port`, or all of them if you omit `port`. Each socket reports a
+   * failed receive, and is unusable afterwards. Returns the number of sockets that it broke.
    */
   breakSockets(port?: number): number;
   /**
@@ -51,16 +57,19 @@ export interface SimHost extends UdpNetwork {
    * are reset. The pending timers of the host's clock never fire, and its nodes no longer reach their store, so other
    * nodes take over once the lease has run out. A new node can start on the host at once.
    *
-   * Code that is running goes on until it waits for a timer, the network or the store. The same holds for calls that you
-   * make on a killed node. That node's `stop()` waits for no work, and only frees resources.
+   * Code that is running goes on until it waits for a timer, the network or the store. A call that you make on a killed
+   * node also runs only until such a wait. That node's `stop()` waits for no work, and only frees resources.
    *
-   * If the interface is down, peers don't notice, as after a power failure. Their connections are reset when they send
-   * to the host and it is up again.
+   * To simulate a power failure, call `setInterface("down")` first, so that peers don't notice the kill. Once the
+   * interface is up again, a peer's connection is reset when the peer sends data.
    */
   kill(): void;
 }
 
-/** Setting `up` or `down` after `deleted` creates a new interface. */
+/**
+ * The state of a simulated host's network interface. An interface that is `down` keeps its multicast memberships, and a
+ * `deleted` one loses them. Setting `up` or `down` after `deleted` creates a new interface.
+ */
 export type InterfaceState = "up" | "down" | "deleted";
 
 /** An open socket. Until it is bound, the address and port are the requested ones. */

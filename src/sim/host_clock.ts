@@ -22,7 +22,10 @@ function unref(this: HostTimer): void {
   uncounted.add(this.due);
 }
 
-/** The clock of a host. `nowMs` starts at 0, which exposes programs that use it as a date. */
+/**
+ * The clock of a simulated host. Its `nowMs()` starts at 0, so that tests catch code that mistakes this monotonic time
+ * for a date.
+ */
 export class HostClock implements Clock {
   #aheadMs = 0;
   readonly #listeners = new Set<() => void>();
@@ -36,7 +39,10 @@ export class HostClock implements Clock {
   /** @internal */
   killed?: AbortSignal = this.#programs.signal;
 
-  /** Follows `clock`. Calls `slept` when the host falls asleep or wakes up. Its timers end when the host is killed. */
+  /**
+   * Creates a host's clock that advances together with `clock`. It calls `slept` when the host falls asleep or wakes up,
+   * and cancels its timers when `host` is killed.
+   */
   constructor(
     clock: VirtualClock,
     slept: (isAsleep: boolean) => void,
@@ -49,8 +55,8 @@ export class HostClock implements Clock {
   }
 
   /**
-   * Difference between the host's date and the simulation's, in ms; -3,600,000 is an hour slow. Can be changed at any
-   * time.
+   * How far the host's date is ahead of the simulation's, in ms. For example, -3,600,000 makes the host's clock an hour
+   * slow. You can set it at any time.
    */
   get aheadMs(): number {
     return this.#aheadMs;

@@ -6,7 +6,10 @@
 
 import type { Random } from "../ports/world.ts";
 
-/** The behaviour of a link. Rates are probabilities from 0 to 1. */
+/**
+ * How the simulated network between two hosts loses, delays, duplicates and reorders datagrams. Rates are probabilities
+ * from 0 to 1.
+ */
 export interface LinkConditions {
   /** Share of datagrams that are lost. Default: 0. */
   readonly lossRate: number;
@@ -14,7 +17,7 @@ export interface LinkConditions {
   readonly duplicateRate: number;
   /** Share of datagrams that are held back, so that later ones overtake them. All others arrive in order. Default: 0. */
   readonly reorderRate: number;
-  /** The longest time that a datagram is held back, in ms. Default: 50. */
+  /** The longest extra delay of a datagram that `reorderRate` holds back, in ms. Default: 50. */
   readonly reorderMsMax: number;
   /** The shortest delay of a datagram, in ms. Default: 0.1. */
   readonly delayMsMin: number;
@@ -22,7 +25,10 @@ export interface LinkConditions {
   readonly delayMsMax: number;
 }
 
-/** A good local network: no losses or duplicates, all in order, within a millisecond. */
+/**
+ * The default conditions of a simulated network. Every datagram arrives exactly once, in order, and within a
+ * millisecond.
+ */
 export const LAN: LinkConditions = {
   lossRate: 0,
   duplicateRate: 0,

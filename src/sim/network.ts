@@ -25,13 +25,16 @@ const DEFAULT_SEGMENT = "lan";
 /** Options for {@linkcode SimNetwork}. */
 export interface SimNetworkOptions {
   readonly clock: Clock;
-  /** Source of randomness. Each link gets its own stream. */
+  /** The source of random losses and delays. Each link between two hosts derives its own random sequence from it. */
   readonly random: SeededRandom;
-  /** Conditions of all links, where they differ from `LAN`. */
+  /**
+   * The loss, delay, duplication and reordering between all hosts. Fields that you omit come from `LAN`, a network without
+   * faults.
+   */
   readonly conditions?: Partial<LinkConditions>;
 }
 
-/** A network that a test builds and breaks. */
+/** A simulated network, in which a test adds hosts and causes faults such as packet loss and partitions. */
 export class SimNetwork {
   /** The DNS of all hosts. */
   readonly dns: SimDns;
@@ -58,7 +61,7 @@ export class SimNetwork {
     return this.#tally.counters;
   }
 
-  /** TCP segments that were lost on the way. TCP sends them again. */
+  /** The number of TCP segments that were lost on the way. TCP sends them again. */
   get segmentsLost(): number {
     return this.#segmentsLost;
   }
@@ -80,9 +83,10 @@ export class SimNetwork {
   }
 
   /**
-   * Gives a host another address, as DHCP may. Its programs keep running, and this network knows it by `to` from now on.
+   * Changes a host's address, as DHCP may. The host's programs keep running. From now on, use the address `to` to refer to
+   * the host.
    *
-   * @throws {RangeError} If no host has `from`, or one has `to`.
+   * @throws {RangeError} If no host has the address `from`, or if `to` is already in use.
    */
   changeAddress(from: string, to: string): void {
     const host = this.#hosts.get(from);
@@ -97,12 +101,15 @@ export class SimNetwork {
     host.address = to;
   }
 
-  /** Changes the conditions of all links for datagrams sent from now on. */
+  /** Changes conditions such as loss and delay between all hosts, for datagrams sent from now on. */
   setConditions(conditions: Partial<LinkConditions>): void {
     this.#conditions = { ...this.#conditions, ...conditions };
   }
 
-  /** Changes the conditions of one direction between two hosts; `null` removes them. */
+  /**
+   * Overrides conditions such as loss and delay for traffic from the host `from` to the host `to`. The opposite direction
+   * is unaffected. Pass `null` to remove the override.
+   */
   setLink(
     from: string,
     to: string,
@@ -122,12 +129,12 @@ export class SimNetwork {
     );
   }
 
-  /** Ends the partition. */
+  /** Undoes `partition()`, so that its sides can reach each other again. */
   heal(): void {
     this.#sides = undefined;
   }
 
-  /** Sets the address of a host name, or several; `null` removes the name. */
+  /** Makes the simulated DNS resolve `name` to one or more addresses. Pass `null` to remove the name. */
   setName(name: string, address: string | readonly string[] | null): void {
     this.dns.setName(name, address === null ? [] : [address].flat());
   }
@@ -137,7 +144,7 @@ export class SimNetwork {
     return [...this.#hosts.values()].flatMap((host) => host.openSockets);
   }
 
-  /** Calls `see` for each event of a datagram. Returns a function that ends this. */
+  /** Calls `see` whenever a datagram is sent, delivered, duplicated or dropped. Returns a function that stops watching. */
   watch(see: (event: NetworkEvent) => void): () => void {
     return this.#tally.watch(see);
   }

@@ -15,7 +15,7 @@ export class SeededRandom implements Random {
   readonly #name: string;
   readonly #generator: Xoshiro128;
 
-  /** `simulation` creates one for each run. */
+  /** Creates a generator from `seed`. You rarely need to, because `simulation()` provides one as `random`. */
   constructor(seed: number | string) {
     this.#name = `${seed}`;
     this.#generator = new Xoshiro128(stateOf(this.#name));

@@ -4,23 +4,26 @@
  * @module
  */
 
-/** Something that was done to the cluster. */
+/** An action on the simulated cluster during a {@linkcode Run}, such as killing a node. */
 export interface RunStep {
-  /** Virtual time since the start, in whole ms. */
+  /** When the action happens, in whole ms of virtual time since the run started. */
   readonly atMs: number;
   /** The action, such as `kill`. Its target is in `to`. */
   readonly what: string;
   readonly to?: string;
 }
 
-/** Everything that determines a run. */
+/**
+ * Describes a run of the simulated cluster in the documentation's interactive tour. {@linkcode runLink} turns it into a
+ * link that replays the run.
+ */
 export interface Run {
   readonly seed: number;
-  /** The program that runs in the cluster. */
+  /** The name of the example program that runs in the simulated cluster. */
   readonly scenario?: string;
   /** The playback speed, in simulated seconds per real second. It doesn't affect the run's outcome. */
   readonly speed?: number;
-  /** In the order of their time. */
+  /** The actions to perform on the cluster during the run, the earliest first. */
   readonly steps?: readonly RunStep[];
 }
 
@@ -66,8 +69,8 @@ export function runOfText(text: string): Run | undefined {
 
 /**
  * Returns a link that replays a run in the documentation's interactive tour. It works only for the tour's coffee shop
- * example, not for your own programs. It doesn't contain what was done in the inspector. Run `deno task docs` and
- * `deno task docs:preview` to open it, or pass the address of another copy of the site.
+ * example, not for your own programs. The link doesn't record actions taken in the inspector. Run `deno task docs` and
+ * `deno task docs:preview` before you open the link, or pass the address of another copy of the site.
  */
 export function runLink(run: Run, site: string = previewAddress): string {
   return `${site}#${textOfRun(run)}`;

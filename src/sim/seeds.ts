@@ -5,7 +5,7 @@
  */
 
 /**
- * Calls `run` for each seed, one after the other. A number `n` stands for the seeds 1 to `n`.
+ * Calls `run` for each seed, one after the other. If `seeds` is a number `n`, the seeds are 1 to `n`.
  *
  * @param replay Returns instructions for repeating one seed, for the error message. For the cluster of the
  * documentation's tour, `runLink` makes a link.

@@ -14,7 +14,10 @@ export type DropReason =
   | "partition"
   /** No host has the address. */
   | "no_host"
-  /** No socket of the host receives at that address and port. Groups without members don't count. */
+  /**
+   * No socket of the host receives at that address and port. A datagram for a multicast group without members doesn't
+   * count as dropped.
+   */
   | "no_listener"
   /** The receiver's interface is down. */
   | "interface_down";
@@ -22,12 +25,15 @@ export type DropReason =
 /** What happened to a datagram. */
 export type NetworkEventKind = "sent" | "delivered" | "duplicated" | DropReason;
 
-/** An event of one datagram, for {@linkcode SimNetwork.watch}. */
+/** Reports to {@linkcode SimNetwork.watch} that a datagram was sent, delivered, duplicated or dropped. */
 export interface NetworkEvent {
-  /** Virtual time. */
+  /** When the event happened, in ms of virtual time. */
   readonly atMs: number;
   readonly what: NetworkEventKind;
-  /** Address of the host where it happened, or that the datagram didn't reach. */
+  /**
+   * The address of the host where the event happened. For a dropped datagram, it is the host that the datagram didn't
+   * reach.
+   */
   readonly at: string;
   readonly from: Endpoint;
   readonly to: Endpoint;
@@ -38,10 +44,10 @@ export interface NetworkEvent {
 /** Numbers of datagrams since the network was created. */
 export interface NetworkCounters {
   readonly sent: number;
-  /** Delivered to sockets. A multicast datagram counts once for each receiver. */
+  /** The number of datagrams that reached a socket. A multicast datagram counts once for each receiver. */
   readonly delivered: number;
   readonly duplicated: number;
-  /** Lost, by reason. */
+  /** The number of datagrams that didn't arrive, for each reason. */
   readonly dropped: Readonly<Record<DropReason, number>>;
 }
 

@@ -18,30 +18,39 @@ import { SeededRandom } from "./random.ts";
 
 /** Options for {@linkcode simulation}. */
 export interface SimulationOptions {
-  /** Determines all randomness. */
+  /** The seed of all random choices in the simulation. A test that uses the same seed again gets the same run. */
   readonly seed: number;
   /** Start of virtual time, in milliseconds since the Unix epoch. Default: `VIRTUAL_EPOCH_MS`. */
   readonly startMs?: number;
-  /** Conditions of all links, where they differ from `LAN`. */
+  /**
+   * The loss, delay, duplication and reordering between all hosts. Fields that you omit come from `LAN`, a network without
+   * faults.
+   */
   readonly conditions?: Partial<LinkConditions>;
 }
 
-/** The world of a simulated host. */
+/** The clock, network and randomness of one simulated host. Pass this object to `startNode` to run a node on that host. */
 export interface HostWorld extends World {
-  /** The host's clock. A test can set its date and put it to sleep. */
+  /** The host's clock. A test can set its date and put the host to sleep. */
   readonly clock: HostClock;
 }
 
 /** A simulated world, in which a test starts nodes and moves time forward. */
 export interface Simulation {
-  /** Determines all randomness. Print it when a test fails. */
+  /** The seed of all random choices in the simulation. Print it when a test fails, so that you can repeat the run. */
   readonly seed: number;
-  /** Time of all hosts. */
+  /** The virtual clock that drives the time and timers of all hosts. */
   readonly clock: VirtualClock;
-  /** Randomness for the test itself. Hosts and links have their own streams. */
+  /**
+   * Seeded random numbers for the test's own use. Drawing from them doesn't affect the hosts or the network, which have
+   * separate generators.
+   */
   readonly random: SeededRandom;
   readonly network: SimNetwork;
-  /** The world of the host with this address, for `startNode`. Returns the same object at each call. */
+  /**
+   * Returns the clock, network and randomness of the host with this `address`. Pass the result to `startNode` to run a
+   * node on that host. Every call for one address returns the same object.
+   */
   host(address: string, segment?: string): HostWorld;
   /** Moves time forward by `ms`; same as `clock.advance`. */
   advance(ms: number): void;
@@ -54,8 +63,8 @@ export interface Simulation {
 }
 
 /**
- * Creates a world from a seed. The same seed and steps give the same run, down to each byte and
- * microsecond.
+ * Creates a simulation with a virtual clock and a simulated network. A test that repeats its actions with the same seed
+ * gets the same run, down to each byte and microsecond.
  *
  * @example
  * ```ts

@@ -32,10 +32,10 @@ export function onClock<Result>(clock: WallClock, run: () => Result): Result {
 }
 
 /**
- * Returns the time in ms since the Unix epoch, by the clock of the node, which a test may simulate.
+ * Returns the node's current time, in ms since the Unix epoch. Unlike `Date.now()`, it follows a test's simulated clock.
  *
- * The guards, actions and delays of a durable actor need no argument. In invoked work, after an `await`, and in spawned
- * actors, pass `self`. Outside a node, it is the system's time.
+ * In the guards, actions and delays of a durable actor, call `now()` without an argument. In invoked work, after an
+ * `await`, and in spawned actors, pass `self`. Outside a node, `now` returns the system's time.
  */
 export function now(self?: { readonly system: object }): number {
   const system: { _clock?: Partial<WallClock> } | undefined = self?.system;

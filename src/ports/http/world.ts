@@ -10,7 +10,7 @@ import type { Endpoint } from "../endpoint.ts";
 
 /** Starts HTTP servers. */
 export interface HttpNetwork {
-  /** Starts a server. Never throws: refusals go to `failed`. */
+  /** Starts an HTTP server. Never throws: if the server can't start, `handlers.failed` is called. */
   listen(options: HttpListenOptions, handlers: HttpHandlers): HttpListener;
   /** Resolves when all closed listeners have sent their responses and are gone. */
   settled(): Promise<void>;
@@ -20,7 +20,7 @@ export interface HttpNetwork {
 export interface HttpListenOptions extends Endpoint {
   /** Certificate for HTTPS; plain HTTP without it. */
   readonly tls?: HttpCertificate;
-  /** Decides which connections stay open; without it, all do. */
+  /** Decides which incoming connections to close when there are too many. By default, all stay open. */
   readonly connections?: IncomingConnections;
 }
 
@@ -31,29 +31,38 @@ export type HttpCertificate =
 
 /** Callbacks of a listener. */
 export interface HttpHandlers {
-  /** The server accepts requests. `fingerprint` is the SHA-256 of a self-signed certificate, as `openssl` prints it. */
+  /**
+   * Called when the server is ready for requests. `fingerprint` is the SHA-256 of a self-signed certificate, as `openssl`
+   * prints it.
+   */
   listening(local: Endpoint, fingerprint?: string): void;
   /** Handles a request. If the promise rejects, the connection is closed. */
   respond(request: Request, peer: HttpPeer): Promise<Response>;
-  /** The server didn't start, or has stopped accepting requests. Close it then. */
+  /** Called if the server couldn't start, or has stopped accepting requests. You must then close the listener. */
   failed(failure: TcpFailure): void;
 }
 
 /** The client that sent a request. */
 export interface HttpPeer extends Endpoint {
-  /** Call it after checking valid credentials. The connection then isn't closed to make room for others. */
+  /**
+   * Marks the client as authenticated, so that its connection is never closed to make room for others. Call it once you
+   * have verified the client's credentials.
+   */
   readonly prove?: () => void;
 }
 
 /** An HTTP server. */
 export interface HttpListener {
-  /** As `TcpListener.probe`. */
+  /**
+   * Checks that the server still accepts connections, by connecting to it. Calls `accepted` once the server has accepted
+   * any connection, and never if the server has silently stopped accepting.
+   */
   probe(accepted: () => void): void;
   /** Stops accepting requests. Pending responses have a second to complete. Safe to call twice. */
   close(): void;
 }
 
-/** Events that an HTTP server's port sends to its machine. */
+/** The events that tell the state machine of a node's HTTP server whether the server is listening. */
 export type HttpListenerEvent =
   | Endpoint & {
     readonly type: "http.bound";
