@@ -12,10 +12,10 @@ import { everythingMachine } from "./everything.ts";
 export async function allCharts(): Promise<readonly ChartNode[]> {
   const charts: ChartNode[] = [];
   for (const path of filesUnder(["actors"])) {
-    const file = path.slice("actors/".length);
-    // Bundlers understand this form.
+    const file = path.slice("actors/".length, -".ts".length);
+    // A bundler includes every file that matches this pattern, so it must name the extension.
     const exports: Record<string, unknown> = await import(
-      `../../../actors/${file}`
+      `../../../actors/${file}.ts`
     );
     for (const [name, machine] of Object.entries(exports)) {
       const chart = name.endsWith("Machine") && chartOf(machine as Logic);
