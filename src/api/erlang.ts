@@ -74,8 +74,8 @@ export interface SpawnOptions {
 export interface LocalActor {
   readonly name: string;
   /**
-   * The actor's process identifier, which changes at each restart. While the actor isn't running, this is the last pid that
-   * it had.
+   * The actor's process identifier, which changes at each restart. While the actor isn't running, this is the last pid
+   * that it had. If the actor has never started, reading `pid` throws an `ActorError` with the code `noproc`.
    */
   readonly pid: Pid;
   /** Sends an event. While the actor isn't running, returns `false` and drops the event. */
@@ -137,7 +137,8 @@ export interface RemoteActor {
   /**
    * Monitors the process until it ends or the monitor is closed.
    *
-   * @throws {ActorError} `busy` if there are too many monitors.
+   * @throws {ActorError} `busy` if there are too many monitors, or too many unsent messages for the process's node.
+   * `stopped` if this node has stopped.
    */
   monitor(): Monitor;
 }

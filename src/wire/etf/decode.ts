@@ -44,13 +44,13 @@ export interface TermPrefix {
  * It is safe for untrusted bytes, and never throws because of them. For invalid bytes it returns an error code and the
  * offset of the error, as in `{ ok: false, error: { code: "truncated", offset: 6 } }`.
  *
- * Claimed counts are checked against the remaining bytes before anything is allocated. Atoms are ordinary objects, so there
- * is no atom table to exhaust. The work is proportional to the size of the input, or of the data that it inflates to. Pass
- * `work: noWork()` to measure the cost of a term.
+ * The lengths that the input declares are checked against the remaining bytes before anything is allocated. Atoms are
+ * ordinary objects, so there is no atom table to exhaust. The work is proportional to the size of the input, or of the
+ * data that it inflates to. To measure that work, create counters with `noWork()`, and pass them as the option `work`.
  *
- * Short byte strings share one `ArrayBuffer`, which is ten times as fast. So use `bytes`, never `bytes.buffer`, and copy
- * bytes with `bytes.slice()` before you transfer them to a worker. Maps in a list may share their keys, so don't change
- * those.
+ * Short binaries in the result are views of one shared `ArrayBuffer`, which is ten times as fast as a buffer for each. So
+ * don't use a binary's `buffer`, and copy the binary with `slice()` before you transfer it to a worker. Maps in a list
+ * may share their key objects, so don't modify a key.
  *
  * @example
  * ```ts
