@@ -1,12 +1,16 @@
 import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { Fleet, keysUpTo } from "./fleet.ts";
 
-Deno.test("one step sends to 10,000 actors, and each of them answers once", async () => {
+/** More than the 1,024 messages that may wait for one actor, and the 1,000 senders that it remembers. */
+const recipients = isFullRun ? 10_000 : 2_500;
+
+Deno.test(`one step sends to ${recipients} actors, and each of them answers once`, async () => {
   const fleet = new Fleet();
   const [{ node }] = await fleet.several(2);
   const total = node.actor("counter", "total");
-  const to = keysUpTo(10_000).map((key) => node.actor("counter", key).ref);
+  const to = keysUpTo(recipients).map((key) => node.actor("counter", key).ref);
   await fleet.sim.settle(
     total.ask({
       type: "tell",
@@ -15,8 +19,11 @@ Deno.test("one step sends to 10,000 actors, and each of them answers once", asyn
     }),
   );
   await fleet.pass(10_000);
-  assert.equal((await fleet.sim.settle(total.snapshot())).context.n, 10_000);
-  assert.ok(fleet.calls.load! < 12_000, `${fleet.calls.load} loads`);
+  assert.equal(
+    (await fleet.sim.settle(total.snapshot())).context.n,
+    recipients,
+  );
+  assert.ok(fleet.calls.load! < 1.2 * recipients, `${fleet.calls.load} loads`);
 });
 
 for (const isConnected of [true, false]) {
@@ -60,30 +67,31 @@ for (const isConnected of [true, false]) {
 Deno.test("a burst of timers wakes few actors at a time, and long work takes no place", async () => {
   const fleet = new Fleet();
   const a = await fleet.start();
-  await a.jobs(2_000, 24 * 3_600_000, "later");
+  const count = isFullRun ? 2_000 : 500;
+  await a.jobs(count, 24 * 3_600_000, "later");
   await fleet.pass(59_000);
   fleet.calls = {};
   let waking = 0;
   fleet.onStart = () =>
     waking = Math.max(waking, fleet.calls.load! - fleet.runs.length);
   await fleet.pass(1_100);
-  assert.deepEqual([fleet.runs.length, fleet.calls.load], [2_000, 2_000]);
+  assert.deepEqual([fleet.runs.length, fleet.calls.load], [count, count]);
   assert.ok(waking <= 64, `${waking} at once`);
 });
 
 Deno.test("a burst starts about 2,000 pieces of long work a second, and short work at once", async () => {
-  const starts = [];
+  const starts = [], count = isFullRun ? 3_000 : 2_200;
   for (const workMs of [3_600_000, 10]) {
     const fleet = new Fleet();
     const a = await fleet.start();
-    await a.jobs(3_000, workMs, "later");
+    await a.jobs(count, workMs, "later");
     await fleet.pass(60_500);
     starts.push(fleet.runs.length);
     await fleet.pass(1_000);
-    assert.equal(fleet.runs.length, 3_000);
+    assert.equal(fleet.runs.length, count);
   }
   assert.ok(starts[0]! >= 2_000 && starts[0]! <= 2_064, `${starts[0]} started`);
-  assert.equal(starts[1], 3_000);
+  assert.equal(starts[1], count);
 });
 
 Deno.test("kept replies and an unchanged large state are not written again", async () => {

@@ -5,10 +5,10 @@
  * @module
  */
 import { faultsOf, programOf, shortened } from "../support/programs.ts";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 
-/** These take more than a minute of CPU time. */
-const count = 2_000;
+/** Each takes about 0.1 s of CPU time. An ordinary run has an eighth of them. */
+const count = isFullRun ? 2_000 : 640;
 
 /**
  * In the first program, a node publishes more events than it remembers. In the second, two clients had the same name. In

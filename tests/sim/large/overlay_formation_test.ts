@@ -1,5 +1,5 @@
 /**
- * An overlay with a hundred nodes. Each seed takes a million steps of statecharts.
+ * A large overlay. With a hundred nodes, each seed takes a million steps of statecharts.
  *
  * @module
  */
@@ -10,12 +10,14 @@ import {
   overlayCluster,
   secondsUntilComplete,
 } from "../../support/overlay_cluster.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
+
+const nodeCount = isFullRun ? 100 : 40;
 
 scenario(
-  "100 nodes of an overlay find each other at 10 % loss",
+  `${nodeCount} nodes of an overlay find each other at 10 % loss`,
   async (seed) => {
-    await using formed = await overlayCluster(100, {
+    await using formed = await overlayCluster(nodeCount, {
       seed,
       conditions: { lossRate: 0.1, delayMsMax: 20 },
     });

@@ -9,9 +9,10 @@ import {
   assertInvariants,
   overlayCluster,
 } from "../../support/overlay_cluster.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 
 const roundMs = 2_000;
+const nodeCount = isFullRun ? 100 : 40;
 
 /** Traffic of a node from the second round on. */
 interface Traffic {
@@ -22,10 +23,10 @@ interface Traffic {
 }
 
 scenario(
-  "100 nodes are complete within two rounds, and a node's traffic grows at most linearly",
+  `${nodeCount} nodes are complete within two rounds, and a node's traffic grows at most linearly`,
   async (seed) => {
-    const few = await traffic(25, seed);
-    const many = await traffic(100, seed);
+    const few = await traffic(nodeCount / 4, seed);
+    const many = await traffic(nodeCount, seed);
     assert.ok(many.datagramsSent <= few.datagramsSent, "datagrams sent");
     assert.ok(many.bytesSent <= few.bytesSent, "bytes sent");
     assert.ok(
