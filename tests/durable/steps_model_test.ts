@@ -31,7 +31,7 @@ scenario("requeued functions keep the rules of steps", async (seed) => {
   const plan = planOf(seed);
   const policy = { attempts: 3, ...plan.policy, concurrency: 1, requeue: true };
   await check(seed, { ...plan, policy });
-}, { count: 80 });
+}, { count: 80, known: [2566760509] });
 
 scenario(
   "a function keeps the rules of steps if it is interrupted at any point",

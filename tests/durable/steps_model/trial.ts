@@ -25,7 +25,12 @@ export class Trial implements Stage {
   #isArmed = false;
   #fault: Fault | undefined;
   /** How things stood when the actor was last parked. */
-  #parked: { starts: number; error: string; mustHeal: boolean } | undefined;
+  #parked: {
+    starts: number;
+    error: string;
+    mustHeal: boolean;
+    hadFinal: boolean;
+  } | undefined;
 
   constructor(seed: number, plan: Plan) {
     this.seed = seed;
@@ -140,10 +145,13 @@ export class Trial implements Stage {
     const error = "error" in waiting ? waiting.error! : "";
     oracle.log(waiting.text);
     const isStray = /another way/.test(error);
-    const isStuck = before?.starts === oracle.starts && before.error === error;
     const final = oracle.history.findLast((each) =>
       each.hasFailed && each.isAnswered
     );
+    // A retry doesn't repeat a final failure. If its replay has left the failure open, the next retry must repeat it.
+    const hasOpened = before?.hadFinal && !final;
+    const isStuck = before?.starts === oracle.starts &&
+      before.error === error && !hasOpened;
     if (!isStray) this.#checkSeen(waiting);
     if (!oracle.isForced) {
       oracle.expect(
@@ -162,6 +170,7 @@ export class Trial implements Stage {
       starts: oracle.starts,
       error,
       mustHeal: oracle.thrown?.mustHeal === true,
+      hadFinal: final !== undefined,
     };
     if (
       oracle.round > 7 ||
