@@ -26,6 +26,15 @@ const answer = {
     subscriptions: 0,
   }],
   membership: [{ name: long, state: "a", ip: "a", port: 1, heartbeat: 0 }],
+  events: [{
+    node: "a",
+    atMs: 0,
+    actor: "a",
+    type: "a",
+    outcome: "received",
+    payload: long,
+  }],
+  nodes: [],
   problems: [{
     kind: "a",
     severity: "a",
