@@ -5,7 +5,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { compare } from "./moves_trial/comparison.ts";
 import { playScene, scenesFor } from "./moves_trial/scenes.ts";
 import { Society } from "./moves_trial/society.ts";
@@ -23,7 +23,7 @@ for (const isSaved of [false, true]) {
     );
   check(
     "a random machine that moves does what plain XState does",
-    120,
+    isFullRun ? 120 : 64,
     (seed) => compare(seed, isSaved),
   );
   check(

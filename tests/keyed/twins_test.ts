@@ -12,9 +12,9 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { compareTwins } from "./twins/script.ts";
 
 scenario("a saved actor does what its durable twin does", async (seed) => {
   assert.equal(await compareTwins(seed), undefined);
-}, { count: 64 });
+}, { count: isFullRun ? 64 : 32 });

@@ -9,7 +9,7 @@
 import assert from "node:assert/strict";
 import { refTo } from "rookery/durable";
 import { assign, createMachine, enqueueActions } from "xstate";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 import { Dice } from "../moves_trial/dice.ts";
 import { delayBy, intercept } from "./faults.ts";
 import { keysUpTo, SavingNodes } from "./nodes.ts";
@@ -148,7 +148,7 @@ scenario("events between keys arrive once and in order", async (seed) => {
     );
   }
   assert.deepEqual([all.losses, all.seen("message_dropped")], [[], []]);
-}, { count: 32, known: [2357797425] });
+}, { count: isFullRun ? 32 : 16, known: [2357797425] });
 
 scenario(
   "overdue senders that fill their hosts reach their recipients",

@@ -11,7 +11,7 @@
 import assert from "node:assert/strict";
 import { type Node, type OverlaySettings, startNode } from "../../../mod.ts";
 import { type Simulation, simulation } from "../../../src/sim/mod.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 import { key, textField } from "../worlds.ts";
 
 /** A round of gossip, and its answers. */
@@ -150,4 +150,4 @@ scenario("an operator's changes leave no gap unreported", async (seed) => {
   for (let n = 0; n < 4; n++) {
     await office.pick([restart, replace, changeTransport])(office);
   }
-}, { count: 24 });
+}, { count: isFullRun ? 24 : 16 });
