@@ -1,7 +1,7 @@
 /**
  * The traffic of a simulated node in an idle overlay, with `seeds` and with multicast. Bytes are UDP payload.
  *
- * `NODES=200` measures the largest size that overlays are meant for, which takes minutes.
+ * `NODES=200` measures the largest size that overlays are meant for, which takes about 20 minutes.
  *
  * @module
  */
