@@ -19,8 +19,16 @@ const port = 6666, secret = "default-overlay-secret";
 function withIv(datagram: Uint8Array, byte: number | undefined): Uint8Array {
   if (byte === undefined) return datagram;
   const key = createHash("sha256").update(symmetric_key).digest();
-  const plain = createDecipheriv("aes-256-cbc", key, datagram.subarray(0, 16))
-    .setAutoPadding(false).update(datagram.subarray(16));
+  const decipher = createDecipheriv(
+    "aes-256-cbc",
+    key,
+    datagram.subarray(0, 16),
+  )
+    .setAutoPadding(false);
+  const plain = Uint8Array.of(
+    ...decipher.update(datagram.subarray(16)),
+    ...decipher.final(),
+  );
   const iv = new Uint8Array(16).fill(byte);
   const cipher = createCipheriv("aes-256-cbc", key, iv).setAutoPadding(false);
   return Uint8Array.of(...iv, ...cipher.update(plain), ...cipher.final());
