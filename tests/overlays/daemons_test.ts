@@ -134,3 +134,21 @@ Deno.test("a member with changing IVs keeps its relay after a duplicated datagra
   }
   assert.deepEqual(subscriber.events, ['{"n":1}']);
 });
+
+Deno.test("a daemon gets a relay of the events of a member with changing IVs", async () => {
+  const cloud = new Cloud();
+  listen(await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }));
+  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
+  const steps = [
+    publisher.join,
+    subscriber.join,
+    subscriber.subscribe,
+    () => [1, 2].forEach((iv) => publisher.join(iv)),
+    () => publisher.publish(1),
+  ];
+  for (const step of steps) {
+    step();
+    await cloud.wait(200);
+  }
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
