@@ -25,12 +25,12 @@ export type StoreNotification =
   | { readonly type: "store_rewound" }
   /**
    * This node has lost its lease, which is its right to run durable actors, because it was blocked or cut off from its store
-   * for too long. It has stopped the actors' running work, which will be started again.
+   * for too long. It has stopped the actors' running work, which will restart.
    */
   | { readonly type: "lease_lost"; readonly leaseMs: number }
   /**
    * This node has revoked another node's lease, which is that node's right to run durable actors. The work that was running
-   * there will be started again.
+   * there will restart.
    */
   | { readonly type: "lease_revoked"; readonly node: string };
 

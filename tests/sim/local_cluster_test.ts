@@ -23,7 +23,7 @@ function computer() {
   return { sim, heartbeats, start };
 }
 
-Deno.test("a plain node sends as many heartbeats as libcluster, whoever else sends probes", async () => {
+Deno.test("a plain node sends as many heartbeats as libcluster, even if other nodes send probes", async () => {
   const { sim, heartbeats, start } = computer();
   await start("a", "announce");
   await start("b", "listen");
