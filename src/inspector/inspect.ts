@@ -28,8 +28,10 @@ export interface InspectServer extends AsyncDisposable {
 const tokenBytes = 16;
 
 /**
- * Shows the system that `actor` belongs to in a browser, and prints the link. Only this computer can open it. The server
- * doesn't keep the program running. Viewers may send events; to forbid that, pass `{ allow: {} }`.
+ * Starts a web server that shows the actor system of `actor` in a browser, and prints a link to the page. The link works
+ * only on this computer. The server doesn't keep the program running.
+ *
+ * By default, viewers may send events and restart supervised actors. To forbid both, pass `{ allow: {} }`.
  *
  * @example
  * ```ts

@@ -27,7 +27,10 @@ export interface RecordOptions {
 
 /** A running recording. Disposing stops it. */
 export interface Recorder extends Disposable {
-  /** Returns the recording so far. Save it in a file, and open that in any inspector. */
+  /**
+   * Returns the recording so far, as text. To view the recording, save the text in a file, and open the file in any
+   * Rookery inspector.
+   */
   text(): string;
 }
 

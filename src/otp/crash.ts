@@ -18,8 +18,10 @@ interface WithLogic {
 }
 
 /**
- * Crashes `ref` with `error`, at once or after its current step. Returns false if it isn't running. If `ref` is a root
- * without an error observer, the process ends, as after any crash.
+ * Crashes the actor `ref` with `error`. If the actor is handling an event, it finishes that event first. Returns false
+ * if the actor isn't running.
+ *
+ * If `ref` is a root actor without an `error` observer, XState reports an unhandled error, which ends the process.
  *
  * @example
  * ```ts

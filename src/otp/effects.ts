@@ -9,7 +9,7 @@ import { childOf } from "./children.ts";
 import type { AnyRef } from "./logic.ts";
 import { parentOf, relay } from "./system.ts";
 
-/** What an action made by {@linkcode effect} receives. */
+/** The argument of the function that you pass to {@linkcode effect}. */
 export interface EffectArgs<TContext, TEvent> {
   readonly context: TContext;
   readonly event: TEvent;
@@ -37,12 +37,12 @@ interface Scope {
 }
 
 /**
- * Creates an action that may change shared objects. `assign`, guards and the functions given to XState's own actions must
- * not do that.
+ * Creates an action that can safely mutate objects, such as a `Map` in the context. Mutation isn't safe in `assign`, in
+ * guards, or in the callbacks of XState's other built-in actions.
  *
- * For example, XState calls the callback of `enqueueActions` while it is still computing the step. If that callback changes
- * a shared object, so does a preview with `transition()`. An action made by `effect` runs only when the actor takes the
- * step.
+ * For example, XState calls the callback of `enqueueActions` while it is still computing the next state. So the callback
+ * also runs when you only preview a state with `transition()`. An action made by `effect` runs only when a running actor
+ * really takes the transition.
  *
  * @example
  * ```ts

@@ -16,7 +16,7 @@ import { logicOf } from "./system.ts";
 /** Advanced. The kinds of actor logic that `rookery/otp` adds to those of XState. */
 export type OwnKind = "supervisor" | "pool" | "port";
 
-/** Advanced. A kind of actor; `other` is custom logic. */
+/** Advanced. The kind of logic that an actor runs, such as `machine` or `supervisor`. Custom logic has the kind `other`. */
 export type LogicKind =
   | OwnKind
   | "machine"

@@ -15,7 +15,8 @@
  * | `rest_for_one` | `-b -c +b +c` |
  * | `one_for_all` | `-b -c -a +a +b +c` |
  *
- * The event `actor_restarted` names the child that failed, and lists up to 100 others in `siblings`.
+ * On a node, the event `actor_restarted` names the child that failed. Its field `siblings` lists up to 100 children that
+ * restarted with it.
  */
 export type Strategy = "one_for_one" | "rest_for_one" | "one_for_all";
 

@@ -189,7 +189,7 @@ export function isAbout(ref: AnyRef, { type, error }: EndEvent): boolean {
     : state.status === "done";
 }
 
-/** Advanced. Sends `event` and records the sender, so that inspection can show it. */
+/** Advanced. Sends `event` to `target`. XState's inspection events show `source` as the sender. */
 export function relay(source: AnyRef, target: AnyRef, event: unknown): void {
   (source.system as unknown as SystemInternals)._relay(source, target, event);
 }

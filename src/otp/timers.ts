@@ -19,8 +19,8 @@ export interface WaitingTimer {
 }
 
 /**
- * Advanced. Returns the actor's timers, the next one first. It works only in a system that `startTree` has started, or that
- * has a supervisor, a pool or a port.
+ * Advanced. Returns the actor's pending timers, in the order in which they will fire. The actor's system must have been
+ * started by `startTree`, or contain an actor made by `supervisor`, `pool` or `fromPort`.
  */
 export function timersOf(ref: AnyRef): readonly WaitingTimer[] {
   return Array.from(

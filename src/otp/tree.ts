@@ -47,14 +47,14 @@ export interface Tree {
 }
 
 /**
- * Starts `logic` as the root of a new tree.
+ * Starts `logic`, usually a supervisor, as the root actor of a new supervision tree.
  *
  * You can also start a supervisor, a pool or a port without `startTree`: pass it to `createActor`, or use it anywhere in your
  * own actor system. Rookery then reports lifecycle events for all actors of that system. In that case, subscribe to the root
  * with an `error` observer, or XState ends your program when the root crashes.
  *
- * If the root's `clock` has `nowMs()`, supervisors use it to measure their restart `intensity`. If it has `wallMs()`, that
- * provides the timestamps of lifecycle events.
+ * If the root's `clock` has `nowMs()`, supervisors use it to measure their restart `intensity`. If the clock has
+ * `wallMs()`, that method provides the timestamps of lifecycle events.
  */
 export function startTree(
   // deno-lint-ignore no-explicit-any

@@ -66,7 +66,10 @@ export class VirtualClock implements Clock {
     return this.#nowMs;
   }
 
-  /** Returns the same time as `nowMs`, or `atMs` if you pass it. Only a simulated host's `HostClock` has a separate date. */
+  /**
+   * Returns the virtual date, in ms since the Unix epoch. On this clock, the date equals `nowMs()`, so an `atMs` that
+   * you pass is returned unchanged. To give one host a different date, set `aheadMs` on its `HostClock`.
+   */
   wallMs(atMs: number = this.#nowMs): number {
     return atMs;
   }

@@ -66,7 +66,10 @@ export class SimNetwork {
     return this.#segmentsLost;
   }
 
-  /** Returns the host with this address, and creates it at the first call. */
+  /**
+   * Returns the simulated host with this IP address, and creates the host if it doesn't exist yet. A new host joins the
+   * network segment named `segment`, which is `lan` by default.
+   */
   host(address: string, segment: string = DEFAULT_SEGMENT): SimHost {
     const known = this.#hosts.get(address);
     if (known) return known;

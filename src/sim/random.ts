@@ -36,8 +36,9 @@ export class SeededRandom implements Random {
   }
 
   /**
-   * Returns a new random stream that depends only on the seed and `label`, and consumes no numbers of this stream. So adding
-   * a host to a scenario doesn't change what happens to the others.
+   * Returns an independent generator whose numbers depend only on this generator's seed and on `label`. Forking draws no
+   * numbers from this generator. Each simulated host has its own fork, so adding a host to a test doesn't change the
+   * random numbers of the other hosts.
    */
   fork(label: string): SeededRandom {
     return new SeededRandom(`${this.#name}/${label}`);

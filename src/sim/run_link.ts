@@ -21,7 +21,7 @@ export interface Run {
   readonly seed: number;
   /** The name of the example program that runs in the simulated cluster. */
   readonly scenario?: string;
-  /** The playback speed, in simulated seconds per real second. It doesn't affect the run's outcome. */
+  /** The playback speed, in simulated seconds per real second. It doesn't affect the run's outcome. Default: 1. */
   readonly speed?: number;
   /** The actions to perform on the cluster during the run, the earliest first. */
   readonly steps?: readonly RunStep[];
@@ -69,8 +69,9 @@ export function runOfText(text: string): Run | undefined {
 
 /**
  * Returns a link that replays a run in the documentation's interactive tour. It works only for the tour's coffee shop
- * example, not for your own programs. The link doesn't record actions taken in the inspector. Run `deno task docs` and
- * `deno task docs:preview` before you open the link, or pass the address of another copy of the site.
+ * example, not for your own programs. The link doesn't record actions taken in the inspector. By default, the link
+ * points to `http://localhost:4173/`, which you serve by running `deno task docs` and `deno task docs:preview` in
+ * Rookery's repository. To use another copy of the documentation, pass its URL as `site`.
  */
 export function runLink(run: Run, site: string = previewAddress): string {
   return `${site}#${textOfRun(run)}`;

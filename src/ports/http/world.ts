@@ -12,13 +12,13 @@ import type { Endpoint } from "../endpoint.ts";
 export interface HttpNetwork {
   /** Starts an HTTP server. Never throws: if the server can't start, `handlers.failed` is called. */
   listen(options: HttpListenOptions, handlers: HttpHandlers): HttpListener;
-  /** Resolves when all closed listeners have sent their responses and are gone. */
+  /** Resolves once every server on which you have called `close()` has sent its pending responses and shut down. */
   settled(): Promise<void>;
 }
 
 /** Options for {@linkcode HttpNetwork.listen}. */
 export interface HttpListenOptions extends Endpoint {
-  /** Certificate for HTTPS; plain HTTP without it. */
+  /** The certificate for HTTPS. By default, the server uses plain HTTP. */
   readonly tls?: HttpCertificate;
   /** Decides which incoming connections to close when there are too many. By default, all stay open. */
   readonly connections?: IncomingConnections;
@@ -29,7 +29,7 @@ export type HttpCertificate =
   | { readonly cert: string; readonly key: Secret }
   | "self_signed";
 
-/** Callbacks of a listener. */
+/** The callbacks of an HTTP server, which you pass to `HttpNetwork.listen`. */
 export interface HttpHandlers {
   /**
    * Called when the server is ready for requests. `fingerprint` is the SHA-256 of a self-signed certificate, as `openssl`
@@ -55,7 +55,7 @@ export interface HttpPeer extends Endpoint {
 export interface HttpListener {
   /**
    * Checks that the server still accepts connections, by connecting to it. Calls `accepted` once the server has accepted
-   * any connection, and never if the server has silently stopped accepting.
+   * any connection. If the server has silently stopped accepting, `accepted` is never called.
    */
   probe(accepted: () => void): void;
   /** Stops accepting requests. Pending responses have a second to complete. Safe to call twice. */

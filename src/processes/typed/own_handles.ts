@@ -20,7 +20,8 @@ export function remembered(self: object): ActorHandle<EventObject> | undefined {
 }
 
 /**
- * Returns the handle of an actor by its `self`, so that the actor can read its name or pass on its handle.
+ * Returns the Rookery handle of the actor whose XState `self` you pass. An actor can use the handle to read its own
+ * name, or send the handle to other actors.
  *
  * @example
  * ```ts ignore

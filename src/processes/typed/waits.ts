@@ -7,8 +7,8 @@ import type { AskOptions } from "../../api/actors.ts";
 import type { NodeView } from "../../api/node.ts";
 
 /**
- * Resolves to the members of a group once it has at least `count`, which is 1 by default. Without `timeoutMs`, the wait has
- * no time limit.
+ * Waits until `group` has at least `count` members, and resolves to the members. `count` is 1 by default. The wait has
+ * no time limit unless you pass the option `timeoutMs`.
  *
  * @example
  * ```ts ignore
@@ -32,8 +32,8 @@ export async function waitForMembers<Member>(
 }
 
 /**
- * Resolves once the cluster has at least `count` nodes. This node counts, and hidden nodes don't. Without `timeoutMs`, the
- * wait has no time limit.
+ * Resolves once the cluster has at least `count` nodes. The count includes `node` itself, but not nodes with the setting
+ * `distribution.hidden`. Without `timeoutMs`, the wait has no time limit.
  *
  * @example
  * ```ts ignore

@@ -20,10 +20,12 @@ export interface ActorCall {
   /** The caller. */
   readonly from: Pid;
   /**
-   * Replies, now or later. Only the first reply counts, and none is required. The caller may have given up by then.
+   * Sends `answer` to the caller. You can call this function later, or not at all. Calls after the first are ignored. A
+   * late answer may arrive after the caller has timed out.
    *
-   * @throws {TypeError} If the reply contains a value that is no Erlang term.
-   * @throws {RangeError} If a number is not exact, a text is invalid Unicode, or terms are nested too deep.
+   * @throws {TypeError} If the reply contains a value that can't be encoded as an Erlang term.
+   * @throws {RangeError} If the reply contains an unsafe integer or a string with invalid Unicode, or is nested too
+   * deeply.
    */
   readonly reply: (answer: Encodable) => void;
 }

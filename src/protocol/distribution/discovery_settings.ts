@@ -8,25 +8,28 @@ import { isNodeName } from "../../wire/node_name.ts";
 import { settingsObject, text, whole } from "../settings/checks.ts";
 
 /**
- * Where to look up the nodes of the cluster, as libcluster's strategies do. Set exactly one of `dns`, `srv`, `epmd` and
- * `kubernetes`.
+ * Tells a node where to look up the other nodes of its cluster. Set exactly one of `dns`, `srv`, `epmd` and
+ * `kubernetes`. Each corresponds to a strategy of libcluster, Elixir's clustering library.
  */
 export interface DiscoverySettings {
   /**
-   * A DNS name that resolves to the address of each node. The nodes must be named `node_basename@address`. This is
-   * libcluster's `DNSPoll`.
+   * A DNS name that resolves to the address of each node. The nodes must be named `node_basename@address`. It
+   * corresponds to the strategy `DNSPoll` of Elixir's libcluster.
    */
   readonly dns?: string;
-  /** A fully qualified DNS name with an SRV record for each node's host. This is libcluster's `Kubernetes.DNSSRV`. */
+  /**
+   * A fully qualified DNS name with an SRV record for each node's host. It corresponds to the strategy
+   * `Kubernetes.DNSSRV` of Elixir's libcluster.
+   */
   readonly srv?: string;
   /**
-   * A host whose EPMD (Erlang's port mapper daemon) is asked for the nodes that run there, as in libcluster's `ErlangHosts`.
-   * Use `localhost` for the nodes on this node's own host, as in `LocalEpmd`.
+   * The host on which to look for nodes, by asking its EPMD (Erlang's port mapper daemon). Use `localhost` for this
+   * node's own host. It corresponds to the strategies `ErlangHosts` and `LocalEpmd` of Elixir's libcluster.
    */
   readonly epmd?: string;
   /**
    * A label selector for Kubernetes services, such as `app=shop`. Finds the ready pods behind those services, whatever
-   * labels the pods have. This is libcluster's `Kubernetes`.
+   * labels the pods have. It corresponds to the strategy `Kubernetes` of Elixir's libcluster.
    */
   readonly kubernetes?: string;
   /**
@@ -34,22 +37,22 @@ export interface DiscoverySettings {
    * `connect` for each.
    */
   readonly namespace?: string;
-  /** DNS domain of the cluster, for the modes `dns` and `hostname`; default `cluster.local`. */
+  /** The DNS domain of the Kubernetes cluster, which is used if `mode` is `dns` or `hostname`. Default: `cluster.local`. */
   readonly cluster_domain?: string;
   /**
-   * What follows the `@` in the nodes' names: the pod's address (`ip`, the default), the DNS name of that address (`dns`)
-   * or, in a stateful set, the pod's host name (`hostname`).
+   * How a Kubernetes pod's node is named after the `@`. With `ip`, that part is the pod's IP address. With `dns`, it is
+   * the DNS name of that address. With `hostname`, it is the pod's host name in a StatefulSet. Default: `ip`.
    */
   readonly mode?: "ip" | "dns" | "hostname";
-  /** The service of the stateful set, for the mode `hostname`. */
+  /** The name of the Kubernetes service that governs the StatefulSet. It is used if `mode` is `hostname`. */
   readonly service?: string;
   /** URL of the API of Kubernetes; default `https://kubernetes.default.svc`. */
   readonly api?: string;
   /** The part of the other nodes' names before the `@`. By default, it is taken from this node's name. */
   readonly node_basename?: string;
   /**
-   * Time between two lookups, in ms; default 5000, and 1000 while a node that hosts saved or in-memory actors is still
-   * searching for its cluster.
+   * Time between two lookups, in ms. Default: 5000. On a node that hosts saved or in-memory actors, the default is 1000
+   * while the node is still searching for its cluster.
    */
   readonly polling_interval?: number;
 }

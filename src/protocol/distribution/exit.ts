@@ -21,8 +21,9 @@ const textCharsMax = 500;
 const stackLinesMax = 8;
 
 /**
- * Throw this to end an actor with a reason for other processes, like Erlang's `exit(Reason)`. For any other error, the
- * reason is `{{rookery_crash, <<"Error: text">>}, [<<"at …">>]}`.
+ * Throw this error in an actor to end it with an exit reason of your choice, like Erlang's `exit(Reason)`. Linked and
+ * monitoring processes receive that reason. If an actor throws any other error, they receive its message and stack, as
+ * the Erlang term `{{rookery_crash, <<"Error: text">>}, [<<"at …">>]}`.
  */
 export class ActorExit extends Error {
   override readonly name = "ActorExit";

@@ -57,11 +57,11 @@ export type FieldValues<Fields extends TermFields> = {
 
 /** The type of `t`, whose members describe the Erlang terms in the fields of events. */
 export interface TermTypes {
-  /** A binary of UTF-8: Elixir's strings. */
+  /** A UTF-8 binary (an Elixir string), as a JavaScript string. */
   readonly text: TermType<string>;
   /** An Erlang integer that is small enough for a JavaScript number to represent it exactly. */
   readonly int: TermType<number>;
-  /** A float. Also reads integers. */
+  /** An Erlang float, as a JavaScript number. An incoming integer is accepted too. */
   readonly float: TermType<number>;
   readonly bool: TermType<boolean>;
   /** The atom `nil`, as `null`. */
@@ -74,7 +74,10 @@ export interface TermTypes {
   /** One of these atoms: `t.atom("ok", "sold_out")` is `"ok" | "sold_out"`. */
   atom<const Name extends string>(...names: Name[]): TermType<Name>;
   list<Value>(of: TermType<Value>): TermType<Value[]>;
-  /** A map with atoms as keys, as an object. Further keys are ignored. */
+  /**
+   * Describes an Erlang map whose keys are atoms, and converts it to an object with the given `fields`. Keys that aren't
+   * in `fields` are ignored.
+   */
   map<Fields extends TermFields>(
     fields: Fields,
   ): TermType<FieldValues<Fields>>;
@@ -92,7 +95,10 @@ export interface TermTypes {
   ): TermType<ValueOf<Types[number]>>;
 }
 
-/** Types of terms, to describe the events that Erlang and Elixir processes exchange with actors. */
+/**
+ * Schema builders for Erlang values (terms), such as `t.int` and `t.text`. Use them to describe the events that Erlang
+ * and Elixir processes exchange with actors.
+ */
 export const t: TermTypes = {
   text: typeOf("String.t()", text, isString),
   int: typeOf("integer()", numberIn, Number.isSafeInteger),

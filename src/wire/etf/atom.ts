@@ -8,10 +8,11 @@
 export const ATOM_CHARS_MAX = 255;
 
 /**
- * An atom other than `true`, `false` and `nil`, which decode to `true`, `false` and `null`.
+ * An Erlang atom, which is a named constant such as `ok`. The atoms `true`, `false` and `nil` aren't decoded to this
+ * class, but to JavaScript's `true`, `false` and `null`.
  *
- * Atoms are ordinary objects: compare them with {@linkcode isAtom} or `equals`, not with `===`. There is no global
- * table of atoms, which untrusted data could fill.
+ * Atoms are ordinary objects: compare them with {@linkcode isAtom} or `equals`, not with `===`. Unlike Erlang, Rookery
+ * keeps no global table of atoms, so untrusted data can't exhaust such a table.
  */
 export class Atom {
   readonly name: string;

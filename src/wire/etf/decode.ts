@@ -25,7 +25,10 @@ import { TermDecoder } from "./term_decoder.ts";
 
 /** Options of {@linkcode decodeTerm}. */
 export interface DecodeOptions extends DecodeLimits {
-  /** Whether the term begins with the version byte 131; default true. Compressed terms need it. */
+  /**
+   * Whether the input begins with the format's version byte, 131. Compressed terms can be decoded only if this is true.
+   * Default: true.
+   */
   readonly version?: boolean;
   /** Counters from {@linkcode noWork}, to which the decoder adds the cost of this call. By default, the cost isn't reported. */
   readonly work?: DecodeWork;
@@ -39,7 +42,8 @@ export interface TermPrefix {
 }
 
 /**
- * Decodes the output of `term_to_binary`: one term that fills `bytes`.
+ * Decodes an Erlang value (a term) from the format that Erlang's `term_to_binary` writes. `bytes` must contain exactly
+ * one term.
  *
  * It is safe for untrusted bytes, and never throws because of them. For invalid bytes it returns an error code and the
  * offset of the error, as in `{ ok: false, error: { code: "truncated", offset: 6 } }`.

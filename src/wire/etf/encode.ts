@@ -17,16 +17,19 @@ let spare: ByteWriter | undefined;
 /** Options of {@linkcode encodeTerm}. */
 export interface EncodeOptions {
   /**
-   * Compresses with this zlib level, 0 to 9, if that saves space. Not allowed in messages of the distribution. Default: no
-   * compression.
+   * The zlib compression level, from 0 to 9. The term is compressed only if that makes it smaller. Don't compress
+   * messages for Erlang's distribution protocol, which doesn't allow it. Default: no compression.
    */
   readonly compressed?: number;
-  /** Whether to begin with the version byte 131; default true. Required for `compressed`. */
+  /**
+   * Whether the output begins with the format's version byte, 131. It must be true if you set `compressed`. Default:
+   * true.
+   */
   readonly version?: boolean;
 }
 
 /**
- * Encodes one term; OTP's `binary_to_term` reads it.
+ * Encodes a value in Erlang's external term format, which Erlang's `binary_to_term` can read.
  *
  * @example
  * ```ts
@@ -37,11 +40,10 @@ export interface EncodeOptions {
  * assert.equal(bytes.toHex(), "8374000000017704" + "6e6f6465" + "6d0000000161");
  * ```
  *
- * @throws {TypeError} If `term` contains a value that is no Erlang term, such as
- * `undefined`, a class instance, or a map with the same key twice.
- * @throws {RangeError} If a number is not finite or is a whole number too large to
- * be exact (use a `bigint` or a `Float`), if text has lone surrogates, or if terms
- * are nested more than 512 deep (a cycle?).
+ * @throws {TypeError} If `term` contains a value that has no Erlang equivalent, such as `undefined`, a class instance,
+ * or a map with the same key twice.
+ * @throws {RangeError} If a number is not finite or is a whole number too large to be exact (use a `bigint` or a
+ * `Float`), if text has lone surrogates, or if terms are nested more than 512 levels deep, as in a circular structure.
  */
 export function encodeTerm(
   term: Encodable,

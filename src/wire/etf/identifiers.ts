@@ -82,8 +82,8 @@ export class ExportFun {
 }
 
 /**
- * A closure. Only an Erlang node with the same module can call it, so its bytes are kept as they are. Two closures are
- * equal if their bytes are.
+ * An Erlang closure (an anonymous function). Only an Erlang node that has the closure's module can call it, so Rookery
+ * keeps the encoded bytes unchanged. Two closures are equal if they have the same bytes.
  */
 export class OpaqueFun {
   /** The byte that begins the encoded closure: 112 (`NEW_FUN_EXT`) or 117 (`FUN_EXT`). */

@@ -29,8 +29,8 @@ export function equals(a: Term, b: Term): boolean {
 }
 
 /**
- * Returns a string that is the same for two terms exactly if they are equal, for use as the key of a JavaScript `Map`. Don't
- * print or store it: its format may change.
+ * Returns a string that identifies a term by value, for use as the key of a JavaScript `Map`. Equal terms give the same
+ * string, and different terms give different strings. Don't print or store the string, because its format may change.
  *
  * @example
  * ```ts

@@ -46,7 +46,7 @@ export interface DecodeLimits {
    * Default: 1 MiB.
    */
   readonly inflatedBytesMax?: number;
-  /** The deepest nesting, at most 512. A deeper term fails as `too_deep`. Default: 256. */
+  /** How many levels deep a term may be nested. A deeper term fails as `too_deep`. You can set at most 512. Default: 256. */
   readonly depthMax?: number;
   /**
    * The maximum number of terms in the input, counting every element, key and value. An input with more fails as `too_many`.

@@ -23,9 +23,11 @@ import { writeIdentifier } from "./write_identifier.ts";
 import { requireExact, requireWellFormed } from "./write_scalar.ts";
 
 /**
- * Converts a value to the term that encoding and decoding it would return.
+ * Converts a JavaScript value to a `Term`. For example, a string becomes a binary (`Uint8Array`). The result is the same
+ * as if you had called `encodeTerm` and then `decodeTerm`.
  *
- * Arrays, maps and tuples are copied, byte strings are not. Equal keys of plain objects share one byte string.
+ * Arrays, maps and tuples are copied, but the result shares each `Uint8Array` with the input. If several plain objects
+ * have the same key, their maps share one `Uint8Array` for that key.
  *
  * @example
  * ```ts
