@@ -16,7 +16,7 @@ export type StoreNotification =
     /** Why the store fails, including the database's own error message. */
     readonly reason: string;
   }
-  /** The store works, but a setting is risky, or something failed that no caller waits for. */
+  /** The store works, but a setting is risky, or a background operation has failed. */
   | { readonly type: "store_warning"; readonly message: string }
   /**
    * The database has lost writes that it had acknowledged, as after a restore or the promotion of a standby that was behind.

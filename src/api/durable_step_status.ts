@@ -8,34 +8,38 @@
  * The status of one step of a function from `fromSteps`. Times are in ms since the Unix epoch. REST and `--json` write the
  * fields in snake case, such as `since_ms`.
  *
- * A step normally costs one write, when it ends. A step that runs for two seconds gets a second write, and only then can the
- * CLI and other nodes see that it is running.
+ * Other nodes and the CLI see a step as running only after it has run for two seconds, when its status is written to the
+ * store. A shorter step is written only once, when it ends.
  */
 export interface StepStatus {
   readonly name: string;
   /**
-   * The name of the step's function in `setup({ actors })`. If the function was passed directly to `node.host`, this is the
-   * name of the actor type.
+   * The name, in `setup({ actors })`, of the `fromSteps` function that contains this step. If the function was passed
+   * directly to `node.host`, this is the name of the actor type.
    */
   readonly work: string;
   readonly status: "running" | "pausing" | "failed" | "done";
-  /** The number of the running attempt or, if none is running, of the last failed one. It is absent for a finished step. */
+  /**
+   * The number of the attempt that is running. If no attempt is running, this is the number of the last failed attempt.
+   * The field is absent for a finished step.
+   */
   readonly attempt?: number;
   /** How many attempts the step's policy allows. */
   readonly attempts?: number;
   /** The text of the latest error. */
   readonly error?: string;
-  /** When the running attempt started. */
+  /** When the running attempt started, in ms since the Unix epoch. */
   readonly sinceMs?: number;
-  /** When the next attempt starts. */
+  /** When the next attempt starts, in ms since the Unix epoch. */
   readonly atMs?: number;
   /** The failure is final: the step runs again only if `retry({ step })` names it. */
   readonly isFinal?: true;
   /** Set if you can currently run this step again with `retry({ step })`. */
   readonly canRetry?: true;
   /**
-   * Set if the actor is parked (paused) because of this step: when the function was replayed with the stored copy of the
-   * step's error, it behaved differently than with the original error. `retry({ accept })` lets the function continue.
+   * Set if the actor is parked (paused) because of this step's error. When the function ran again, the step threw a stored
+   * copy of its error, and the function treated the copy differently from the original. To let the function continue
+   * anyway, call `retry({ accept: name })` with this step's name.
    */
   readonly canAccept?: true;
 }
@@ -46,13 +50,13 @@ export interface StepStatus {
  */
 export interface StepsProgress {
   /**
-   * The most relevant step, which the `text` of `waiting()` also mentions. That is a failed step if there is one, otherwise
-   * the one that has run the longest, and otherwise the one that continues next.
+   * The most relevant step, which the `text` of `waiting()` also mentions. Rookery picks a failed step if there is one,
+   * then the longest-running step, and then the step whose next attempt is due first.
    */
   readonly step?: StepStatus;
   /**
-   * Up to 200 steps. Those that have ended come first, in the order in which they ended. If there are more, the oldest
-   * finished steps are left out.
+   * The function's steps. Steps that have ended come first, in the order in which they ended. If there are more than 200
+   * steps, the oldest finished steps are left out.
    */
   readonly steps?: readonly StepStatus[];
   /** How many steps are missing from `steps`, which lists at most 200. */

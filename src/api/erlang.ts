@@ -23,19 +23,26 @@ export interface Actors {
    */
   spawn(name: string, logic: Logic, options?: SpawnOptions): LocalActor;
   /**
-   * Returns a handle for an actor on any node, whether it runs or not.
+   * Returns a handle for an actor on any node, whether or not the actor is running. `target` can be:
    *
-   * @param target A pid; a name and its node; `counter@web@10.0.0.1` for `counter` on the node `web@10.0.0.1`; or
-   * `counter@10.0.0.1` for `counter` on the only node known on that host, which is this one or a connected one.
+   * - a pid;
+   * - an object with the actor's `name` and `node`;
+   * - a string such as `counter@web@10.0.0.1`, for the actor `counter` on the node `web@10.0.0.1`;
+   * - a string such as `counter@10.0.0.1`, which names only the host. Among this node and its connected nodes, exactly one
+   *   must run on that host.
+   *
+   * @param target The actor's address, in one of the forms above.
    * @throws {ActorError} `ambiguous` if several nodes run on the host, `noconnection` if there is none, `badname` if
    * the name is invalid.
    */
   actor(target: string | NamedProcess | Pid): RemoteActor;
   /**
-   * Calls a function on another node, like Erlang's `rpc:call/4`. A Rookery node offers those given to `node.functions`.
+   * Calls a function on another node, like Erlang's `rpc:call/4`. On a Rookery node, you can call the functions that were
+   * registered with `node.functions`.
    *
    * @returns The function's result.
-   * @throws {ActorError} As {@linkcode RemoteActor.call}; `badrpc` if the function failed, with the cause in `reason`.
+   * @throws {ActorError} With the same codes as {@linkcode RemoteActor.call}, or with `badrpc` if the function failed,
+   *   with the cause in `reason`.
    */
   rpc(
     node: string,
@@ -45,8 +52,8 @@ export interface Actors {
     options?: CallOptions,
   ): Promise<Term>;
   /**
-   * Returns the process groups of a scope, compatible with OTP's `pg`. Members are visible on all nodes. The first call
-   * starts the scope.
+   * Returns the process groups of a scope, compatible with OTP's `pg`. A scope is an independent set of groups, and the
+   * default scope is `"pg"`. Members are visible on all nodes. The first call starts the scope.
    *
    * @throws {ActorError} `taken` if an actor has the scope's name.
    */
@@ -57,16 +64,20 @@ export interface Actors {
 export interface SpawnOptions {
   /** The actor's input, at its start and at every restart. */
   readonly input?: unknown;
-  /** When the actor restarts: `permanent` (default) always, `transient` after a crash, `temporary` never. */
+  /**
+   * When the actor restarts. A `permanent` actor (the default) restarts whenever it ends, a `transient` actor restarts
+   * only after a crash, and a `temporary` actor never restarts.
+   */
   readonly restart?: Restart;
   /**
-   * How often the actor may restart; default three restarts in five seconds. An actor that exceeds this limit is suspended:
-   * it restarts after one second, then after twice as long each time, up to a minute. Other actors are not affected.
+   * How often the actor may restart. Default: three restarts in five seconds. An actor that exceeds this limit is
+   * suspended: it restarts after one second, then after twice as long each time, up to a minute. Other actors are not
+   * affected.
    */
   readonly intensity?: Intensity;
   /** Groups of OTP's default scope, `pg`, that the actor belongs to while it runs. Default: none. */
   readonly groups?: readonly Encodable[];
-  /** Whether the actor receives an event when a linked process ends, instead of ending too; default false. */
+  /** Whether the actor receives an event when a linked process ends, instead of ending too. Default: false. */
   readonly trapExit?: boolean;
 }
 
@@ -96,9 +107,9 @@ export interface LocalActor {
   /** Removes the link between the actor and `other`, so that one no longer ends when the other does. */
   unlink(other: Pid | LocalActor): void;
   /**
-   * Makes the actor monitor a process. When that ends, the actor receives a `down` event.
+   * Makes the actor monitor a process. When the process ends, the actor receives a `down` event.
    *
-   * @returns The `reference` of that event.
+   * @returns A reference that identifies the monitor. The `down` event has the same value in its field `reference`.
    * @throws {ActorError} `noproc` if the actor isn't running.
    */
   monitor(target: Pid | NamedProcess | LocalActor | RemoteActor): Reference;
@@ -117,9 +128,9 @@ export interface RemoteActor {
   /**
    * Sends a message. Messages arrive in order or not at all. Connects to the node if necessary.
    *
-   * @returns Whether more may be sent at once. If not, the connection is busy, and the message waits.
+   * @returns `false` if the connection is busy. The message is then queued, and you should wait before you send more.
    * @throws {ActorError} `busy` if too many messages are waiting. Then nothing was sent.
-   * @throws {TypeError} If the message contains a value that is no Erlang term.
+   * @throws {TypeError} If the message contains a value that can't be encoded as an Erlang term.
    */
   send(message: Encodable): boolean;
   /**
@@ -131,7 +142,7 @@ export interface RemoteActor {
    * Sends a request and waits for the reply, like `GenServer.call/3`.
    *
    * @throws {ActorError} `noproc`, `noconnection`, `timeout`, `exit` if the process ended before it replied, or `busy`.
-   * @throws {TypeError} If the request contains a value that is no Erlang term.
+   * @throws {TypeError} If the request contains a value that can't be encoded as an Erlang term.
    */
   call(request: Encodable, options?: CallOptions): Promise<Term>;
   /**
@@ -145,7 +156,10 @@ export interface RemoteActor {
 
 /** Options for calls. */
 export interface CallOptions {
-  /** Time limit, in ms; default 5000. Includes the time to connect. A timeout may be reported 100 ms late. */
+  /**
+   * How long to wait for the reply, in ms, including the time to connect. A timeout may be reported up to 100 ms late.
+   * Default: 5,000.
+   */
   readonly timeoutMs?: number;
 }
 

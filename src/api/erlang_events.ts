@@ -39,23 +39,34 @@ export interface ErlangProcess<Event extends EventObject> {
    * Calls the process, like `GenServer.call/3`, and resolves to its reply. If the event's description in `node.process` has
    * no `reply`, the result is the raw Erlang term.
    *
-   * @throws {ActorError} If it doesn't answer; its `code` says why.
-   * @throws {TypeError} If the event can't be written as described, or the reply has another type.
+   * @throws {ActorError} If the process doesn't answer. The error's `code` says why.
+   * @throws {TypeError} If the event or the reply doesn't match its description in `node.process`.
    */
   ask<Type extends Event["type"]>(
     event: Written<Event, Type>,
     options?: AskOptions,
   ): Promise<Answer<Event, Type, Term>>;
-  /** Sends an event like `GenServer.cast/2`. Returns whether you may send more at once. */
+  /**
+   * Sends an event like `GenServer.cast/2`. Returns `false` if messages are queuing up, in which case you should wait
+   * before you send more.
+   */
   cast<Type extends StatementType<Event>>(event: Written<Event, Type>): boolean;
-  /** Sends an event like `send/2`: a GenServer gets it in `handle_info`. Returns whether you may send more at once. */
+  /**
+   * Sends an event like `send/2`: a GenServer gets it in `handle_info`. Returns `false` if messages are queuing up, in
+   * which case you should wait before you send more.
+   */
   send<Type extends StatementType<Event>>(event: Written<Event, Type>): boolean;
 }
 
 /**
- * The functions that Erlang and Elixir nodes may call with `rpc` and `erpc`, by module name and function name. Texts arrive
- * as strings, maps with atoms or texts as keys as objects, and other terms as `rookery/etf` represents them. The result, or
- * what a promise resolves to, becomes a term.
+ * The functions that Erlang and Elixir nodes may call with `rpc` and `erpc`, by module name and function name. The
+ * arguments are converted as follows:
+ *
+ * - Elixir strings become JavaScript strings.
+ * - Maps whose keys are atoms or strings become objects.
+ * - Other terms arrive as the values of `rookery/etf`.
+ *
+ * A function's result is awaited, and is then converted to an Erlang term.
  */
 export type FunctionModules = Readonly<
   // deno-lint-ignore no-explicit-any -- each function has parameters of its own
@@ -67,7 +78,8 @@ export interface PubSub<Received, Sent = Received> {
   /** Calls `listener` for each message on the topic, from any node. Returns a function that unsubscribes. */
   subscribe(topic: string, listener: (message: Received) => void): () => void;
   /**
-   * Sends a message to all subscribers of the topic, on all nodes. Returns whether you may send more at once.
+   * Sends a message to all subscribers of the topic, on all nodes. Returns `false` if messages are queuing up, in which
+   * case you should wait before you send more.
    *
    * @throws {TypeError} If the message can't be written as a term.
    */

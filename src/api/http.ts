@@ -8,8 +8,9 @@ import type { Endpoint } from "../ports/world.ts";
 /** The HTTP server of a node. */
 export interface HttpHandle {
   /**
-   * Handles a request without a socket, as if `peer` had sent it. By default, the request counts as coming from this host.
-   * Use it behind a server of your own, or in tests. Never rejects.
+   * Passes a request directly to the node's HTTP server, without using the network. Use this method to serve the node's
+   * routes from your own server, or in tests. `peer` is the client's address, and defaults to this computer. The promise
+   * never rejects.
    */
   fetch(request: Request, peer?: Endpoint): Promise<Response>;
 }
@@ -47,11 +48,14 @@ export type HttpNotification =
     readonly scheme: "http" | "https";
     /** SHA-256 fingerprint of the certificate, if it is self-signed. */
     readonly fingerprint?: string;
-    /** The path of the file with a login token. `rookery` commands use it when the same user runs them on this computer. */
+    /**
+     * The path of the file with a login token. The `rookery` CLI logs in with this token if it runs on the same computer,
+     * and as the same user, as the node.
+     */
     readonly tokenFile?: string;
     /**
-     * Why the node could not write the file with the login token for `rookery` commands, although the runtime permits
-     * writing it. Commands then need `--user` or `--token`.
+     * Why the node could not write the token file with which the `rookery` CLI logs in. CLI commands then need `--user` or
+     * `--token`. The field isn't set if the cause is a missing runtime permission, such as Deno's `--allow-write`.
      */
     readonly tokenRefused?: string;
   }

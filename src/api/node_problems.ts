@@ -22,7 +22,10 @@ export interface NodeProblem {
   readonly sinceMs: number;
   /** How often the problem has occurred. */
   readonly count: number;
-  /** The stack trace of an error in your code. Events omit it, because anyone with the read token can stream events. */
+  /**
+   * The stack trace of an error in your code. The node's events about a problem omit the stack trace, because anyone with
+   * read-only access to the HTTP API can stream those events.
+   */
   readonly stack?: readonly string[];
 }
 

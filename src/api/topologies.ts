@@ -15,7 +15,8 @@ export interface Topologies {
   /**
    * Starts a topology.
    *
-   * @returns Resolves once its socket is bound, or will be when a route or an interface is available.
+   * @returns Resolves once the topology's socket is bound. If a network route or interface is missing, the promise
+   *   resolves without waiting for it, and the topology keeps trying.
    * @throws {SettingsError} Lists all unknown and invalid settings.
    * @throws {TopologyError} If the name is taken or the system refuses the address. Then nothing is added.
    */
@@ -38,7 +39,7 @@ export interface Topologies {
    */
   settings(name: string): Readonly<Record<string, unknown>>;
   /**
-   * Turns a topology's heartbeat events on or off.
+   * Sets whether the node publishes `heartbeat_sent` and `heartbeat_received` events for this topology.
    *
    * @throws {TypeError} If there is no such topology.
    */

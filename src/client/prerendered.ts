@@ -15,13 +15,15 @@ import { type Snapshot, withFields } from "./snapshot.ts";
 import type { Observable, Rendered } from "./types.ts";
 
 /**
- * Returns a store that shows `snapshot` until its component has hydrated, and then follows `source`, which is an actor or
- * the result of `optimistic`. Create one store for each component, in React with `useMemo`.
+ * Returns a store for server-side rendering. The store shows `snapshot` until its component has hydrated, and then shows
+ * the live snapshots of `source`. Pass a client's actor or the result of `optimistic` as `source`. Create one store for
+ * each component, in React with `useMemo`.
  *
- * - After hydration, any view that the client has received replaces `snapshot`, even an older one.
- * - During server-side rendering, it keeps `snapshot`, and makes no request. That applies to any runtime without `document`,
- *   except React Native and tests that pass `clock` to `connect`.
- * - Without a snapshot, it always follows `source`.
+ * - After hydration, any snapshot that the client has received replaces the `snapshot` argument, even if the received
+ *   snapshot is older.
+ * - During server-side rendering, the store keeps `snapshot`, and makes no request. Any runtime without `document` counts
+ *   as a server, except React Native and tests that pass `clock` to `connect`.
+ * - If `snapshot` is undefined, the store always follows `source`.
  * - Every subscriber gets `undefined` when the user loses access, as after a logout.
  *
  * @example

@@ -31,7 +31,10 @@ export interface DeprecatedSpawned {
   readonly exit: LocalActor["exit"];
 }
 
-/** The deprecated members of the handle that `node.actor` returns for a pid or a name with a node. */
+/**
+ * The deprecated members of the handle that `node.actor` returns if you pass a pid, or an address that includes the node's
+ * name.
+ */
 export type DeprecatedRemote<Name> = unknown extends Name ? unknown
   : string extends Name ? DeprecatedProcess
   : Name extends `${string}@${string}` ? DeprecatedProcess
