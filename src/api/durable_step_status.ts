@@ -50,8 +50,9 @@ export interface StepStatus {
  */
 export interface StepsProgress {
   /**
-   * The most relevant step, which the `text` of `waiting()` also mentions. Rookery picks a failed step if there is one,
-   * then the longest-running step, and then the step whose next attempt is due first.
+   * The most relevant step, which the `text` of `waiting()` also mentions. If the function has failed, this is the step
+   * that caused the failure. Otherwise it is the longest-running step. If no step is running, it is the step whose next
+   * attempt is due first.
    */
   readonly step?: StepStatus;
   /**
