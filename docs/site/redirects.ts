@@ -28,7 +28,10 @@ export const moved: Readonly<Record<string, string>> = {
   "reference/saved": "reference/keyed",
 };
 
-/** For a page that was split, the sections that didn't go to the page in `moved`, or that have another name there. */
+/**
+ * The new place of each section that has left its page. For a page in `moved`, this lists only the sections that went
+ * elsewhere, or that have another name now.
+ */
 export const movedSections: Readonly<
   Record<string, Readonly<Record<string, string>>>
 > = {
@@ -81,6 +84,114 @@ export const movedSections: Readonly<
     "#changing-the-machine": "reference/keyed#incompatible-machines",
     "#costs-and-limits": "reference/keyed#limits",
   },
+  "reference/actors": {
+    "#typescript-types": "reference/api/rookery#startnode",
+    "#deferred-replies": "reference/api/rookery#reply-1",
+    "#possible-events": "reference/api/rookery#possibilities",
+    "#groups": "reference/api/rookery#grouphandle",
+    "#watching-a-group": "reference/api/rookery#fromgroup",
+    "#spawn": "reference/api/rookery#nodespawn",
+    "#what-nodestop-waits-for": "reference/api/rookery#nodestop",
+    "#custom-classes": "reference/api/rookery#registerclass",
+  },
+  "reference/applications": {
+    "#create": "reference/api/rookery#durablehandlecreate",
+    "#when-effectid-changes": "reference/api/rookery-durable#effectid",
+    "#lists-and-pagination": "reference/api/rookery-durable#listoptions",
+    "#order-and-fields": "reference/api/rookery-durable#listoptionsorder",
+    "#enqueue": "reference/api/rookery#durablehandleenqueue",
+  },
+  "reference/cli": {
+    "#short-forms": "reference/commands#up",
+    "#starting-a-node": "reference/commands#up",
+    "#demo": "reference/commands#demo",
+    "#new": "reference/commands#new",
+    "#doctor": "reference/commands#doctor",
+    "#inspect": "reference/commands#inspect",
+    "#overlays-members": "reference/commands#overlays",
+    "#subscribe": "reference/commands#subscribe",
+    "#publish": "reference/commands#publish",
+    "#actors": "reference/commands#actors",
+    "#chart": "reference/commands#chart",
+    "#ask-send": "reference/commands#ask",
+    "#call": "reference/commands#call",
+    "#durable": "reference/commands#durable",
+    "#completions": "reference/commands#completions",
+  },
+  "reference/durable": {
+    "#handles": "reference/api/rookery#durablehandle",
+    "#delete-actors": "reference/api/rookery#durablehandledelete",
+    "#forget-deleted-actors":
+      "reference/api/rookery-durable#hostoptionsforgetdeletedafterms",
+    "#late-lease-renewal": "internals/durable#late-lease-renewal",
+    "#what-an-actor-waits-for": "reference/api/rookery-durable#waiting",
+    "#stores": "reference/api/rookery-durable#durablestore",
+  },
+  "reference/durable_machines": {
+    "#migrate": "reference/api/rookery-durable#hostoptionsmigrate",
+  },
+  "reference/erlang": {
+    "#calls-to-elixir": "reference/api/rookery#nodeprocess",
+    "#durable-actors": "reference/api/rookery-durable#hostoptionserlang",
+    "#functions": "reference/api/rookery#nodefunctions",
+    "#when-a-process-ends": "reference/api/rookery#nodeerlang",
+  },
+  "reference/inspector": {
+    "#user-interface": "internals/inspector#user-interface",
+    "#keyboard-shortcuts": "internals/inspector#keyboard-shortcuts",
+    "#sending-events": "internals/inspector#sending-events",
+    "#actors-by-key": "internals/inspector#actors-by-key",
+    "#durable-actors": "internals/inspector#durable-actors",
+    "#recordings": "internals/inspector#recordings",
+    "#http-routes": "internals/inspector#http-routes",
+  },
+  "reference/keyed": {
+    "#options": "reference/api/rookery-durable#memoryoptions",
+    "#warnings": "reference/keyed#moves",
+  },
+  "reference/overlays": {
+    "#publish-and-subscribe": "reference/api/rookery#overlay",
+    "#methods": "reference/api/rookery#overlays",
+    "#events": "reference/api/rookery#overlaynotification",
+  },
+  "reference/serve": {
+    "#options": "reference/api/rookery-serve#serveoptions",
+    "#identify": "reference/api/rookery-serve#serveoptionsidentify",
+    "#authorize": "reference/api/rookery-serve#exposedauthorize",
+    "#view": "reference/api/rookery-serve#exposedview",
+    "#origins": "reference/api/rookery-serve#serveoptionsorigins",
+    "#logout-and-changed-roles": "reference/api/rookery-serve#reauthorize",
+    "#the-servers-log": "reference/api/rookery-serve#serveoptionsonerror",
+    "#middleware": "reference/api/rookery-serve#served",
+    "#the-client": "reference/api/rookery-client#client",
+    "#subscriptions": "reference/api/rookery-client#clientactor-1",
+    "#logs": "reference/api/rookery-client#clientlog",
+    "#error-codes": "reference/api/rookery-client#clienterrorcode",
+    "#admission-control-and-reconnect-storms":
+      "reference/api/rookery-serve#servelimitsidentifyms",
+    "#limits-of-sockets": "reference/api/rookery-serve#serveoptionssocket",
+  },
+  "reference/stores": {
+    "#crashes": "internals/durable#rare-cases-of-postgresql",
+  },
+  "reference/supervision": {
+    "#supervisors": "reference/api/rookery-otp#supervisor",
+    "#restart-budget-and-backoff":
+      "reference/api/rookery-otp#childspecintensity",
+    "#ports": "reference/api/rookery-otp#fromport",
+    "#actions-with-side-effects": "reference/api/rookery-otp#effect",
+    "#pools": "reference/api/rookery-otp#pool",
+    "#lifecycle-events": "reference/api/rookery-otp#lifecycleevent",
+    "#without-starttree": "reference/api/rookery-otp#starttree",
+  },
+  "upgrading": {
+    "#from-070": "upgrading/from_0_7#upgrading-from-070",
+    "#from-060": "upgrading/from_0_6#upgrading-from-060",
+    "#from-050": "upgrading/from_0_5#upgrading-from-050",
+    "#from-040": "upgrading/from_0_4#upgrading-from-040",
+    "#from-030": "upgrading/from_0_3#upgrading-from-030",
+    "#from-020": "upgrading/from_0_2#upgrading-from-020",
+  },
 };
 
 /** The HTML of each redirect, by its path in the site. */
@@ -91,6 +202,27 @@ export function redirects(): ReadonlyMap<string, string> {
       redirect(from, to),
     ]),
   );
+}
+
+/** For each page that still exists but has lost sections, a script for its head, by the page's path in the site. */
+export function sectionRedirects(): ReadonlyMap<string, string> {
+  return new Map(
+    Object.keys(movedSections).filter((page) => !(page in moved)).map((
+      page,
+    ) => [
+      `${page}.html`,
+      `<script>{ const to = ${
+        sectionsOf(page)
+      }[location.hash]; if (to) location.replace(to) }</script>`,
+    ]),
+  );
+}
+
+/** The new address of each of a page's moved sections, as JSON. */
+function sectionsOf(page: string): string {
+  const addresses = Object.entries(movedSections[page] ?? {})
+    .map(([hash, target]) => [hash, addressOf(target, page)]);
+  return JSON.stringify(Object.fromEntries(addresses));
 }
 
 /** The relative address of a page, or of one of its sections. */
@@ -104,13 +236,7 @@ function addressOf(target: string, from: string): string {
 /** The script keeps the section, which a refresh would drop. */
 function redirect(from: string, to: string): string {
   const address = addressOf(to, from);
-  const sections = JSON.stringify(
-    Object.fromEntries(
-      Object.entries(movedSections[from] ?? {}).map((
-        [hash, target],
-      ) => [hash, addressOf(target, from)]),
-    ),
-  );
+  const sections = sectionsOf(from);
   return `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">

@@ -2,7 +2,12 @@ import assert from "node:assert/strict";
 import { existsSync } from "node:fs";
 import config from "../../deno.json" with { type: "json" };
 import { notes, readForSite } from "../../docs/site/notes.ts";
-import { moved, movedSections, redirects } from "../../docs/site/redirects.ts";
+import {
+  moved,
+  movedSections,
+  redirects,
+  sectionRedirects,
+} from "../../docs/site/redirects.ts";
 import { anchorsOf } from "./documents.ts";
 import { root } from "./source.ts";
 
@@ -25,13 +30,14 @@ function isPage(page: string): boolean {
 
 /** Where a redirect leads with scripts, and without them. */
 function follow(from: string, hash: string): string[] {
-  const html = redirects().get(`${from}.html`)!;
+  const html = redirects().get(`${from}.html`) ??
+    sectionRedirects().get(`${from}.html`)!;
   const visited: string[] = [];
   const replace = (address: string) =>
     visited.push(new URL(address, `${site}/${from}.html`).href);
   const script = /<script>(.*)<\/script>/.exec(html)![1]!;
   new Function("location", script)({ hash, replace });
-  replace(/content="0; url=(.*?)"/.exec(html)![1]!);
+  if (from in moved) replace(/content="0; url=(.*?)"/.exec(html)![1]!);
   return visited;
 }
 
@@ -60,6 +66,16 @@ Deno.test("the sections of a page that was split lead to their new pages", () =>
         anchorsOf({ path, text: readForSite(path) }).includes(anchor),
         target,
       );
+    }
+  }
+});
+
+Deno.test("a page that has lost sections redirects none of those that it still has", () => {
+  assert(sectionRedirects().size > 0);
+  for (const file of sectionRedirects().keys()) {
+    const page = file.replace(".html", ""), path = sourceOf(page);
+    for (const anchor of anchorsOf({ path, text: readForSite(path) })) {
+      assert.deepEqual(follow(page, `#${anchor}`), [], `${page}#${anchor}`);
     }
   }
 });
