@@ -22,10 +22,15 @@ export function finalCheckOf(
     connection.remove(check);
   };
   const check: Topic = {
-    wanted: () => target,
+    wanted(): Wanted {
+      const { isDurable, version } = actor.view!;
+      return isDurable ? target : { ...target, finishedIn: version?.[0] };
+    },
     update({ snapshot }): void {
-      const { data } = actor.view!;
-      end(isFinal(snapshot) && shared(data, snapshot) !== data);
+      const { data, isDurable } = actor.view!;
+      // A deleted durable actor shows its initial state.
+      const isDeleted = isDurable && !isFinal(snapshot);
+      end(!isDeleted && shared(data, snapshot) !== data);
     },
     fail(error): void {
       if (!mayPass(error)) end(error.code === "forbidden");

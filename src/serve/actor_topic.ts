@@ -4,11 +4,13 @@
  *
  * @module
  */
+import type { Interest } from "../processes/typed/observable_handle.ts";
 import type { Observation } from "../processes/typed/observation.ts";
 import type { PresentId } from "../protocol/messaging/presence.ts";
 import type { Wanted } from "../protocol/served.ts";
 import { Access, idOf, NO_REFRESH } from "./access.ts";
 import type { Follower } from "./feeds.ts";
+import { readFinished } from "./finished_actor.ts";
 import type { Visit } from "./presence.ts";
 import { actorIn } from "./report.ts";
 import { SentView } from "./sent_view.ts";
@@ -29,10 +31,10 @@ export class ActorTopic implements Topic {
   }
 
   attempt(subscription: Subscription): Attempt {
-    const { type, key, listens } = this.#wanted;
+    const { type, key, listens, finishedIn } = this.#wanted;
     this.#sent ??= new SentView(subscription, this.#wanted);
     // The hashes leave the memory with the first view.
-    this.#wanted = { type, key, listens };
+    this.#wanted = { type, key, listens, finishedIn };
     return new ActorAttempt(subscription, this.#wanted, this.#sent);
   }
 }
@@ -73,17 +75,19 @@ class ActorAttempt implements Attempt, Follower {
       let read: Promise<Observation> | undefined;
       const verdict = await this.#access.authorize(
         reading,
-        () => read ??= feeds.read(handle, "snapshots"),
+        () => read ??= this.#read("snapshots"),
         subscription.isRefused ? NO_REFRESH : undefined,
       );
       if (verdict) this.#allowed = await read ?? "all";
+      // `authorize` may have refused only because the actor is gone.
+      else if (wanted.finishedIn !== undefined) await read;
       if (this.#isStopped()) return;
       if (!verdict) return subscription.refuse();
       this.#listens = wanted.listens === true &&
         spec.view.emitted !== undefined;
       const interest = this.#listens ? "events" : "snapshots";
       const first =
-        await (read && !this.#listens ? read : feeds.read(handle, interest));
+        await (read && !this.#listens ? read : this.#read(interest));
       if (this.#isStopped()) return;
       this.#isRewound = this.#sent.isAheadOf(first);
       this.#bePresent();
@@ -137,6 +141,15 @@ class ActorAttempt implements Attempt, Follower {
     this.#sent.pause();
     this.#unfollow?.();
     this.#visit?.end();
+  }
+
+  #read(interest: Interest): Promise<Observation> {
+    const { handle } = this.#access, { finishedIn } = this.#wanted;
+    const read = (): Promise<Observation> =>
+      this.#subscription.outlet.service.feeds.read(handle, interest);
+    return finishedIn === undefined
+      ? read()
+      : readFinished(handle, finishedIn, read);
   }
 
   #isStopped(): boolean {

@@ -12,6 +12,9 @@ const kinds = {
   "was deleted": [{}, "staff"],
   "is durable": [{}, "guest"],
   "has a name": [undefined, "staff"],
+  "is still in memory": [{ store: false, idleMs: 600_000 }, "guest"],
+  "was saved": [{ store: { everyMs: 100 }, idleMs: 1_000 }, "guest"],
+  "was saved and deleted": [{ store: { everyMs: 100 } }, "staff"],
 } as const;
 
 for (const [kind, [options, expected]] of Object.entries(kinds)) {
@@ -21,6 +24,7 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
     const node: Node = await sim.settle(
       startNode({ topologies: {}, warnings: false, durable }, host),
     );
+    const errors: unknown[] = [];
     let runs = 0, role = "staff";
     const src = fromPromise(() => {
       runs++;
@@ -41,15 +45,17 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
     node.host("inbox", createMachine({}), { store: false });
     const spec = {
       events: [],
-      authorize: () => true,
+      authorize: ({ snapshot }: { snapshot(): Promise<unknown> }) =>
+        role !== "banned" && snapshot().then(() => true, () => false),
       view: { snapshot: () => ({ role }) },
     };
     const api = serve(node, {
       job: options ? spec : { ...spec, spawned: true },
-      inbox: spec,
+      inbox: { ...spec, authorize: () => true },
     }, {
       identify: () => "ann",
       clock,
+      onError: (error) => void errors.push(error),
     });
     const client = connect("http://localhost/api", {
       clock,
@@ -60,7 +66,7 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
     const row = options ? client.actor("job", "1") : client.actor("job");
     row.subscribe(() => {});
     await sim.advanceAsync(60_000);
-    if (kind === "was deleted") {
+    if (kind.endsWith("deleted")) {
       await sim.settle(node.actor("job", "1").delete());
     }
     role = "guest";
@@ -68,6 +74,10 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
     await sim.advanceAsync(10_000);
     const shown = Object(row.getSnapshot());
     assert.deepEqual([runs, shown.status, shown.role], [1, "done", expected]);
+    role = "banned";
+    await sim.settle(reauthorize(node, "ann"));
+    await sim.advanceAsync(10_000);
+    assert.deepEqual([runs, row.getSnapshot(), errors], [1, undefined, []]);
     client.close();
     await sim.settle(node.stop());
   });

@@ -1,0 +1,44 @@
+/**
+ * Reads an actor that a client has seen finish, to give it the view of a new role. An ordinary read would start a key again
+ * that has left the memory, and so repeat its work.
+ *
+ * @module
+ */
+import { ActorError } from "../api/actor_error.ts";
+import type { Observation } from "../processes/typed/observation.ts";
+import { Refusal } from "./refusal.ts";
+
+/** Ends the subscription without a retry. The client keeps the view that it has. */
+export class Gone extends Refusal {
+  constructor() {
+    super("invalid", "The finished actor is gone");
+  }
+}
+
+/** Only an actor with a key has `exists`. */
+interface Source {
+  readonly name: string;
+  exists?(): Promise<boolean>;
+}
+
+/** @throws {Gone} If the actor that has finished in this epoch no longer exists. */
+export async function readFinished(
+  source: Source,
+  epoch: string,
+  read: () => Promise<Observation>,
+): Promise<Observation> {
+  try {
+    if (!source.exists) return await read();
+    const seen = await source.exists() && await read();
+    // Only a client that has seen the actor knows its epoch, so no other can find out which keys exist.
+    if (seen && lineageIn(seen.epoch) === lineageIn(epoch)) return seen;
+  } catch (error) {
+    if (!(error instanceof ActorError) || error.code !== "noproc") throw error;
+  }
+  throw new Gone();
+}
+
+/** The part of an epoch that stays the same when a saved key is loaded again. */
+function lineageIn(epoch: string): string {
+  return epoch.split("~")[0]!;
+}
