@@ -54,11 +54,11 @@ export interface SimHost extends UdpNetwork {
   breakSockets(port?: number): number;
   /**
    * Ends all programs on the host, as `kill -9` does: sockets disappear without calling their owners, and connections
-   * are reset. The pending timers of the host's clock never fire, and its nodes no longer reach their store, so other
+   * are reset. The pending timers of the host's clock never fire, and its nodes no longer write to their store, so other
    * nodes take over once the lease has run out. A new node can start on the host at once.
    *
    * Code that is running goes on until it waits for a timer, the network or the store. A call that you make on a killed
-   * node also runs only until such a wait. That node's `stop()` waits for no work, and only frees resources.
+   * node times out if it needs such a wait. That node's `stop()` waits for no work, and only frees resources.
    *
    * To simulate a power failure, call `setInterface("down")` first, so that peers don't notice the kill. Once the
    * interface is up again, a peer's connection is reset when the peer sends data.

@@ -67,6 +67,30 @@ for (const address of [A, B]) {
   });
 }
 
+Deno.test("calls through a killed node end, and change nothing in the store", async () => {
+  const { sim, start, kill } = cluster(), { node, did } = await start();
+  const call = (): Promise<void>[] =>
+    [
+      node.actor("job", "2").create(),
+      node.actor("nobody").ask({ type: "set" }),
+      node.actor("unhosted", "1").ask({ type: "set" }),
+      node.actor("ticker").waitFor(() => false, { timeoutMs: 1_000 }),
+    ].map((it) => assert.rejects(it, { name: "ActorError" }));
+  const earlier = call();
+  kill();
+  const { ticks } = did;
+  await sim.settle(Promise.all(earlier));
+  await sim.settle(Promise.all([
+    ...call(),
+    assert.rejects(node.actor("flag", "1").ask({ type: "set" })),
+    assert.rejects(node.actor("job", "3").enqueue({ type: "set" }), /killed/),
+  ]));
+  assert.equal((await sim.settle(node.list("job"))).actors.length, 1);
+  assert.deepEqual([did.jobs, did.ticks], [1, ticks]);
+  await node.stop();
+  assert.equal(sim.clock.timersWaiting, 0);
+});
+
 Deno.test("a killed node makes no connection", async () => {
   const sim = simulation({ seed: 1 });
   const settings = {

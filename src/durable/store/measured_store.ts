@@ -5,6 +5,8 @@
  */
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
 import type { DurableStore } from "../../ports/store.ts";
+import { callersClock, killSignalOf } from "../../ports/killable.ts";
+import type { Clock } from "../../ports/world.ts";
 
 type Method = (...given: unknown[]) => unknown;
 
@@ -17,22 +19,35 @@ const unmeasured: ReadonlySet<string> = new Set([
   "addLetterWithin",
 ]);
 
+/** The reads behind lists, counts and logs. A test may use them through a node that it has killed. */
+const reading = /^(load|list|count|findValues|readLedger|readLog)/;
+
+/** After this time, `enqueue` fails on a killed node, in ms. */
+const KILLED_MS = 5_000;
+
 /**
  * Returns a store with the same methods. Their names are the label `operation`.
  *
- * @param killed Aborts when a simulated node is killed. Its calls then neither reach the store nor end.
+ * Once a simulated node is killed, only `reading` methods reach the store. The others never end, except that of `enqueue`, which fails.
  */
 export function measuredStore(
   store: DurableStore,
   counters: DurableCounters,
-  killed?: AbortSignal,
+  clock: Clock,
 ): DurableStore {
   const methods = store as unknown as Record<string, Method>;
+  const killed = killSignalOf(clock);
+  const cutOff = (name: string): Promise<never> =>
+    new Promise((_, reject) => {
+      if (name !== "addLetter") return;
+      const error = new Error("This node was killed");
+      callersClock(clock).setTimeout(() => reject(error), KILLED_MS);
+    });
   const measured = (name: string): Method => {
     if (unmeasured.has(name)) return (...given) => methods[name]!(...given);
     const record = counters.storeCalls(name);
     return (...given) => {
-      if (killed?.aborted) return new Promise(() => {});
+      if (killed?.aborted && !reading.test(name)) return cutOff(name);
       const startMs = counters.nowMs();
       const result = methods[name]!(...given);
       Promise.resolve(result).then(
