@@ -39,8 +39,8 @@ export interface SimHost extends UdpNetwork {
    */
   deafen(): void;
   /**
-   * Makes TCP listeners stop accepting without an error, as Deno's do when the process runs out of file descriptors.
-   * They work again after they are rebound.
+   * Makes TCP listeners stop accepting without an error, as Deno's do when the process runs out of file descriptors. To
+   * recover, a program must close its listener and listen again.
    */
   deafenListeners(): void;
   /** Makes every attempt to bind a UDP or TCP socket on this host fail with `code`. Pass `null` to allow binding again. */
@@ -53,12 +53,15 @@ export interface SimHost extends UdpNetwork {
    */
   breakSockets(port?: number): number;
   /**
-   * Ends all programs on the host, as `kill -9` does: sockets disappear without calling their owners, and connections
-   * are reset. The pending timers of the host's clock never fire, and its nodes no longer write to their store, so other
-   * nodes take over once the lease has run out. A new node can start on the host at once.
+   * Ends all programs on the host, as `kill -9` does. A new node can start on the host at once.
    *
-   * Code that is running goes on until it waits for a timer, the network or the store. A call that you make on a killed
-   * node times out if it needs such a wait. That node's `stop()` waits for no work, and only frees resources.
+   * - The host's sockets close without calling their handlers, and its connections are reset.
+   * - The pending timers of the host's clock never fire.
+   * - The host's nodes can no longer write to their store, so other nodes take over their durable work after `lease_ms`.
+   *
+   * The simulation can't interrupt JavaScript, so running code continues until it waits for a timer, the network or the
+   * store. A call that you make on a killed node times out if it needs such a wait. A killed node's `stop()` only frees
+   * resources, and doesn't wait for running work.
    *
    * To simulate a power failure, call `setInterface("down")` first, so that peers don't notice the kill. Once the
    * interface is up again, a peer's connection is reset when the peer sends data.
