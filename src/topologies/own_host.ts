@@ -6,6 +6,17 @@
  */
 import { AgeMap } from "../protocol/general/age_map.ts";
 import { isLoopback } from "../wire/addresses.ts";
+import type { GossipValue } from "../wire/libcluster/codec.ts";
+
+/**
+ * A node sends this on the loopback interface when its socket there opens, since its own probe needs a network. It asks the
+ * nodes on this host for a heartbeat. libcluster ignores it, like any probe.
+ */
+export const hello = { type: "probe", id: "0".repeat(32) } as const;
+
+export function isHello(value: GossipValue | undefined): boolean {
+  return value?.type === "probe" && value.id === hello.id;
+}
 
 /** How many addresses and ids are remembered. Anyone can send probes. */
 const entriesMax = 256;
@@ -23,8 +34,9 @@ export class OwnHost {
     return isLoopback(address) || this.#addresses.get(address) === true;
   }
 
-  /** Returns whether this is the first probe of another node on this host. */
+  /** Returns whether this is a hello, or the first probe of another node on this host. */
   noteProbe(id: string, address: string): boolean {
+    if (id === hello.id) return isLoopback(address);
     if (id === this.#ownProbeId) {
       this.#addresses.set(address, true);
       return false;

@@ -35,7 +35,10 @@ Deno.test("a plain node sends as many heartbeats as libcluster, even if other no
 });
 
 for (
-  const [role, hasRoute] of [["announce", false], ["listen", true]] as const
+  const [role, hasRoute] of [["announce", false], ["listen", true], [
+    "listen",
+    false,
+  ]] as const
 ) {
   Deno.test(`a second terminal that can ${role} finds the first at once, ${hasRoute ? "with" : "without"} a network`, async () => {
     const { sim, start } = computer();
@@ -49,3 +52,16 @@ for (
     }
   });
 }
+
+Deno.test("without a network, a terminal finds the first at once, although that knows its name as alive", async () => {
+  const { sim, start } = computer();
+  sim.network.host("10.0.0.1").setInterface("down");
+  const first = await start("a", "announce");
+  // No run says goodbye, as if each had been killed.
+  for (let run = 0; run < 4; run++) {
+    await sim.advanceAsync(1_000);
+    const second = await start("b", "announce");
+    await sim.advanceAsync(150);
+    assert.deepEqual(second.peers().map(({ node }) => node), [first.name]);
+  }
+});
