@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { createCipheriv, createDecipheriv, createHash } from "node:crypto";
+import { EventIds } from "../../src/protocol/overlay/streams/event_ids.ts";
 import {
   type Fields,
   open,
@@ -61,6 +62,20 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
     events,
     join: (iv?: number) =>
       send("digest", { name, port, heartbeat, id: name, secret }, iv),
+    answer: () =>
+      send("digestAck", { name, heartbeat, reply_id: name, membership: [] }),
+    report(other: number) {
+      const heartbeat = Math.floor(sim.clock.wallMs() / 1_000);
+      const membership = [{
+        member_name: ipOf(other),
+        member_ip: ipOf(other),
+        member_port: port,
+        member_heartbeat: heartbeat,
+      }];
+      send("digestAck", { name, heartbeat, reply_id: name, membership });
+    },
+    pass: (datagram: Uint8Array) =>
+      socket.send(datagram, { address: ipOf(nodeHost), port }),
     subscribe: () =>
       send("digestSubscriptions", {
         name,
@@ -151,4 +166,94 @@ Deno.test("a daemon gets a relay of the events of a member with changing IVs", a
     await cloud.wait(200);
   }
   assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
+
+/** A node on host 0, and two daemons. The second one subscribes, and has answered the node. */
+async function hub(listens: boolean) {
+  const cloud = new Cloud(), racks = { default: [ipOf(0)] };
+  const start = (host: number) =>
+    cloud.start(host, { seeds: undefined, ip: ipOf(host), port, racks });
+  const node = await start(0);
+  if (listens) listen(node);
+  const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
+  const { join, answer, subscribe } = subscriber;
+  for (const step of [publisher.join, join, answer, subscribe]) {
+    step();
+    await cloud.wait(200);
+  }
+  const awaitRedelivery = async () => {
+    for (let second = 0; second < 7; second++) {
+      join();
+      await cloud.wait(1_000);
+    }
+  };
+  return { cloud, start, node, publisher, subscriber, awaitRedelivery };
+}
+
+Deno.test("a daemon gets a relay of only those events that it hasn't passed on itself, also in a burst", async () => {
+  const { publisher, subscriber, awaitRedelivery } = await hub(true);
+  // The first event's copies use up the daemon's rate limit.
+  for (const copies of [260, 1]) {
+    const event = seal(symmetric_key, "tick", [], "node");
+    publisher.pass(event);
+    for (let n = 0; n < copies; n++) subscriber.pass(event);
+  }
+  publisher.publish(1);
+  await awaitRedelivery();
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
+
+Deno.test("a daemon gets no relay before it has learned that the node subscribes", async () => {
+  const { node, publisher, subscriber, cloud, awaitRedelivery } = await hub(
+    false,
+  );
+  listen(node);
+  publisher.publish(1);
+  await cloud.wait(200);
+  await awaitRedelivery();
+  assert.deepEqual(subscriber.events, []);
+});
+
+for (const listens of [true, false]) {
+  Deno.test(`a daemon gets an event that a subscriber addressed to a node that ${listens ? "listens" : "doesn't listen"}`, async () => {
+    const { cloud, start, subscriber, awaitRedelivery } = await hub(listens);
+    const other = await start(3);
+    listen(other);
+    await cloud.wait(400);
+    const fields = [{ id: 1, type: "string", value: '{"n":1}' }] as const;
+    other.overlays.publish("town", "tick", fields, { address: ipOf(0), port });
+    await (listens ? awaitRedelivery() : cloud.wait(200));
+    assert.deepEqual(subscriber.events, ['{"n":1}']);
+  });
+}
+
+Deno.test("with seeds, a node takes a Rookery node's event from a daemon, but not from a node that it hasn't met", async () => {
+  const cloud = new Cloud();
+  const heard = listen(
+    await cloud.start(0, { seeds: ipOf(1), port, cipher: "aes-256-cbc" }),
+  );
+  const member = daemon(cloud, 1), stranger = daemon(cloud, 2);
+  const ids = new EventIds(() => "00000000-0000-4000-8000-000000000000", 7);
+  member.join();
+  for (let round = 0; round < 2; round++) {
+    await cloud.wait(1_000);
+    member.report(2);
+  }
+  await cloud.wait(200);
+  for (const [n, sender] of [member, stranger].entries()) {
+    const { id } = ids.eventOf("tick", new Uint8Array());
+    const fields = [{ id: 1, value: `{"n":${n}}` }];
+    sender.pass(seal(symmetric_key, "tick", fields, "node", id));
+  }
+  await cloud.wait(200);
+  assert.deepEqual(heard, [0]);
+});
+
+Deno.test("a random IV counts only with the padding of nodes, not with that of clients", async () => {
+  const { cloud, publisher, subscriber } = await hub(true);
+  subscriber.pass(seal(symmetric_key, "other", [], "client"));
+  await cloud.wait(200);
+  publisher.publish(1);
+  await cloud.wait(200);
+  assert.deepEqual(subscriber.events, []);
 });

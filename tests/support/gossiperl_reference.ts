@@ -163,6 +163,7 @@ export function seal(
   type: string,
   fields: Fields | readonly OwnField[],
   style: "client" | "node",
+  id: string = randomUUID(),
 ): Uint8Array {
   const payload = Array.isArray(fields)
     ? written((protocol) => writeOwn(protocol, fields))
@@ -172,7 +173,7 @@ export function seal(
   const envelope = {
     payload_type: type,
     bin_payload: Buffer.from(payload).toString("base64"),
-    id: randomUUID(),
+    id,
   };
   const plain = written((protocol) =>
     writeStruct(protocol, envelope, envelopeLayout)

@@ -5,7 +5,7 @@
  *     a client                  all others      yes            multicast: the group, once; unicast: each node
  *     this process              all             yes            the same
  *     the group                 all             yes            none: the group has delivered it
- *     a unicast node            all             yes            all others, except gossiperl's daemons
+ *     a unicast node            all             yes            all others; gossiperl's daemons only if they lack it
  *
  * Envelopes seen before are not forwarded. They are acknowledged, or their senders would repeat them for ever, but to
  * the group at most once a second.
