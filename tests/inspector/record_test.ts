@@ -105,3 +105,17 @@ Deno.test("a node is recorded with its actors, and other values get advice", asy
     assert.throws(() => record(value as never), /Pass a node, node.root/);
   }
 });
+
+Deno.test("an event through a handle is from the actor that delivers it, which isn't named as its sender", async () => {
+  const sim = simulation({ seed: 1 });
+  await using node = await sim.settle(
+    startNode({ topologies: {} }, sim.host("10.0.0.1")),
+  );
+  const handle = node.spawn("office", office);
+  using recorder = record(node, { clock: sim.clock });
+  await sim.settle(handle.ask({ type: "write" }));
+  const [step] = open(recorder).recording.history("actors/office").steps;
+  assert.deepEqual([step?.type, step?.sender], ["write", undefined]);
+  const relay = new RegExp(`"id":"${step?.from}"[^{}]*"name":"processes"`);
+  assert.match(recorder.text(), relay);
+});

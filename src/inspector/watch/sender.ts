@@ -1,6 +1,6 @@
 /**
  * Decides whether the source that XState reports for an event tells a reader who sent it. The page uses the same rule
- * for nodes of earlier releases.
+ * for steps without a `sender`.
  *
  * @module
  */
