@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Route } from "playwright-core";
+import { sessionMsMax } from "../../src/http/access/sessions.ts";
 import {
   noBrowser as ignore,
   openBrowser,
@@ -79,6 +80,23 @@ Deno.test({
     await logIn(page, root);
     await chartOf(page).getByRole("heading", { name: /server$/ }).waitFor();
     await waitForConnectionState(page, "live");
+  },
+});
+
+Deno.test({
+  name: "a tab doesn't renew a session that has expired",
+  ignore,
+  fn: async () => {
+    await using shown = await startInspectedNode();
+    await using visit = await browser.visit(shown.loginAddress, {
+      expectedErrors,
+    });
+    const { page } = visit;
+    await waitForConnectionState(page, "live");
+    await page.clock.setFixedTime(Date.now() + sessionMsMax);
+    // This ends the session without telling the page, as an expiry does.
+    await page.request.post(`${shown.address}inspector/logout`);
+    await page.getByRole("button", { name: "Log in" }).waitFor();
   },
 });
 
