@@ -159,6 +159,18 @@ Deno.test({ name: "the view of recent events", ignore }, async (test) => {
     assert.equal((await rowsIn(view)).length, 4);
   });
 
+  await test.step("a control character can't reverse the text after it", async () => {
+    node.actor("light", "x\u202e").send({ type: "flip\u202e", by: "\u202e" });
+    await view.getByRole("searchbox").fill("flip");
+    const row = view.getByRole("button", { name: /flip.*ignored/ });
+    await row.click();
+    for (const part of [row, detailOf(page)]) {
+      assert.match(await part.innerText(), /x\\u202e.*flip\\u202e.*"\\u202e"/s);
+    }
+    await page.getByRole("button", { name: "Close" }).click();
+    await view.getByRole("searchbox").fill("dusk");
+  });
+
   await test.step("the superuser turns all nodes off and on", async () => {
     await view.getByRole("button", { name: "Turn off" }).click();
     await page.getByRole("dialog").getByRole("button", { name: "Turn off" })

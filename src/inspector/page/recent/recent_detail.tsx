@@ -8,6 +8,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { activeStates } from "../../chart/state_tree.ts";
 import type { StateValue } from "../../watch/frame.ts";
+import { printable } from "../../watch/recent.ts";
 import { LitChart } from "../chart/chart.tsx";
 import { NoChart } from "../chart/chart_view.tsx";
 import type { Lit } from "../chart/lit.ts";
@@ -29,7 +30,9 @@ export function RecentDetail(
     <section class="recent-detail chart-pane" aria-label="Selected event">
       <header class="actor-head">
         <div>
-          <h2>{event?.actor ?? "This event is no longer listed"}</h2>
+          <h2>
+            {event ? printable(event.actor) : "This event is no longer listed"}
+          </h2>
           {event && (
             <p>
               <span>{timeText(event.atMs)} on {event.node}</span>
@@ -51,8 +54,9 @@ export function RecentDetail(
       {event && (
         <>
           <div class="recent-facts mono">
-            <strong>{eventText(event.type)}</strong> <Outcome event={event} />
-            <div class="hint">{event.payload || "No payload"}</div>
+            <strong>{printable(eventText(event.type))}</strong>{" "}
+            <Outcome event={event} />
+            <div class="hint">{printable(event.payload) || "No payload"}</div>
           </div>
           <ChartThen key={idOf(event)} event={event} />
         </>

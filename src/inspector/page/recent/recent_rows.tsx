@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { isTrouble } from "../../watch/recent.ts";
+import { isTrouble, printable } from "../../watch/recent.ts";
 import { movesOf } from "../actor/changes.ts";
 import { idText } from "../durable/ids.ts";
 import { ToneMark } from "../shell/icons.tsx";
@@ -47,12 +47,16 @@ function Fold(
       onClick={() => open(event)}
     >
       <time title={zoneText(event.atMs)}>{timeText(event.atMs)}</time>
-      <span class="recent-actor" title={`${event.actor} on ${event.node}`}>
-        {idText(event.actor)}{" "}
+      <span
+        class="recent-actor"
+        title={printable(`${event.actor} on ${event.node}`)}
+      >
+        {printable(idText(event.actor))}{" "}
         <span class="hint">on {shortName(event.node)}</span>
       </span>
-      <span class="recent-type mono" title={event.payload}>
-        {eventText(event.type)} <span class="hint">{event.payload}</span>
+      <span class="recent-type mono" title={printable(event.payload)}>
+        {printable(eventText(event.type))}{" "}
+        <span class="hint">{printable(event.payload)}</span>
       </span>
       <Outcome event={event} />
     </button>
@@ -93,7 +97,7 @@ export function Outcome({ event }: { readonly event: Found }): JSX.Element {
         : moves.length === 0 && <span class="hint">{outcome}</span>}{" "}
       {moves.map(({ from, to }) => `${from} → ${to}`).join(", ") ||
         state && `in ${state}`}
-      {reason && ` (${reason})`} {isUncommitted && (
+      {reason && ` (${printable(reason)})`} {isUncommitted && (
         <span
           class="tally"
           title="It was undone, or the store hasn't confirmed it."
