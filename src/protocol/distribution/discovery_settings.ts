@@ -40,8 +40,9 @@ export interface DiscoverySettings {
   /** The DNS domain of the Kubernetes cluster, which is used if `mode` is `dns` or `hostname`. Default: `cluster.local`. */
   readonly cluster_domain?: string;
   /**
-   * How a Kubernetes pod's node is named after the `@`. With `ip`, that part is the pod's IP address. With `dns`, it is
-   * the DNS name of that address. With `hostname`, it is the pod's host name in a StatefulSet. Default: `ip`.
+   * What follows the `@` in the names of the nodes on Kubernetes. With `ip`, it is the pod's IP address. With `dns`, it
+   * is a name such as `10-0-0-1.NAMESPACE.pod.cluster.local`. With `hostname`, for a StatefulSet, it is a name such as
+   * `web-0.SERVICE.NAMESPACE.svc.cluster.local`. Default: `ip`.
    */
   readonly mode?: "ip" | "dns" | "hostname";
   /** The name of the Kubernetes service that governs the StatefulSet. It is used if `mode` is `hostname`. */
