@@ -9,7 +9,7 @@
  * fields in snake case, such as `since_ms`.
  *
  * Other nodes and the CLI see a step as running only after it has run for two seconds, when its status is written to the
- * store. A shorter step is written only once, when it ends.
+ * store. A shorter step is normally written only once, when it ends.
  */
 export interface StepStatus {
   readonly name: string;
