@@ -21,8 +21,9 @@ import type { Observable, Rendered } from "./types.ts";
  *
  * - After hydration, any snapshot that the client has received replaces the `snapshot` argument, even if the received
  *   snapshot is older.
- * - During server-side rendering, the store keeps `snapshot`, and makes no request. Any runtime without `document` counts
- *   as a server, except React Native and tests that pass `clock` to `connect`.
+ * - On a server, the store keeps `snapshot`, and makes no request.
+ * - A runtime without `document` counts as a server, unless it is React Native. To get live snapshots in a test without
+ *   `document`, pass `clock` to `connect`.
  * - If `snapshot` is undefined, the store always follows `source`.
  * - Every subscriber gets `undefined` when the user loses access, as after a logout.
  *

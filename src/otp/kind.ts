@@ -43,12 +43,12 @@ export function marked<T extends object>(kind: OwnKind, logic: T): T {
   return logic;
 }
 
-/** Advanced. Returns the kind of an actor. */
+/** Advanced. Returns the kind of logic that an actor runs, such as `machine`, `promise` or `supervisor`. */
 export function kindOf(ref: AnyRef): LogicKind {
   return kindOfLogic(logicOf(ref));
 }
 
-/** Advanced. Returns the kind of actors that `logic` creates. */
+/** Advanced. Returns what kind of actor logic `logic` is, such as `machine`, `promise` or `supervisor`. */
 export function kindOfLogic(logic: Logic): LogicKind {
   for (
     let made: object | null = logic;
