@@ -14,8 +14,11 @@ import {
 import { type AnyTermType, t, type TermFields } from "./term_type.ts";
 
 /**
- * Describes events as Erlang tuples. For each event type, list the fields in the order in which the tuple has them. The
- * field `reply` gives the type of the answer.
+ * Describes how Erlang messages map to events. For example, `{ quote: { item: t.text, reply: t.int } }` maps the tuple
+ * `{:quote, "tea"}` to the event `{ type: "quote", item: "tea" }`, which is answered with an integer.
+ *
+ * List the fields in the tuple's order. `reply` describes the answer, and isn't part of the tuple. An event with no
+ * other fields is a plain atom, such as `:refresh`.
  */
 export type EventShapes = Readonly<Record<string, TermFields>>;
 
