@@ -39,8 +39,9 @@ export interface PortScope<TInput, TUp> {
    */
   readonly up: (event: TUp) => void;
   /**
-   * Sends `event` directly to the actor with this `systemId`, and returns whether that actor exists. The port actor
-   * appears as the sender. Does nothing before your `open` function has returned, or after the port actor has ended.
+   * Sends `event` directly to the actor with this `systemId`, with the port actor as the sender. Returns whether the
+   * event was sent. Nothing is sent if no such actor exists, if your `open` function hasn't returned yet, or if the
+   * port actor has ended.
    */
   readonly deliver: (
     systemId: string,

@@ -44,8 +44,8 @@ export interface Intensity {
 export const intensityDefault: Intensity = { restarts: 3, withinMs: 5_000 };
 
 /**
- * Advanced. Returns whether a child with the policy `restart` is restarted after it has crashed or completed, as given
- * by `ending`.
+ * Advanced. Returns whether a child that has ended is restarted. For example, `isRestarted("transient", "crashed")` is
+ * true.
  */
 export function isRestarted(restart: Restart, ending: Ending): boolean {
   return restart === "permanent" ||

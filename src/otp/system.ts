@@ -153,8 +153,8 @@ export function inputOf(ref: AnyRef): unknown {
 }
 
 /**
- * Advanced. Returns the actor's path in its tree, such as `topologies/gossip/socket`. A path joins the ids from the
- * root's child down to the actor. The path of the root itself is the root's name.
+ * Advanced. Returns the actor's path in its tree, such as `topologies/gossip/socket`: the ids of its ancestors below
+ * the root, and then its own id. For the root itself, the function returns the root's name, such as `root`.
  */
 export function pathOf(ref: AnyRef): string {
   const parent = parentOf(ref);

@@ -35,8 +35,9 @@ interface Scheduling {
 const prefix = "xstate.after.";
 
 /**
- * Advanced. Calls `listener` whenever an actor in the system of `ref` has handled a delayed (`after`) transition. If the
- * listener throws, the error escapes from the timer's callback as an uncaught error.
+ * Advanced. Measures how long the actors in the system of `ref` take to handle delayed (`after`) transitions. It reads
+ * the time from `nowMs`, and calls `listener` after each such transition. If the listener throws, the error escapes
+ * from the timer's callback as an uncaught error.
  */
 export function onTimerSteps(
   ref: AnyRef,

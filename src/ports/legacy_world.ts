@@ -7,7 +7,7 @@ import type * as ports from "./world.ts";
 
 /**
  * @deprecated Import `Clock` from `rookery/sim`, and add the method `wallMs` to your clock. If a clock has no `wallMs`,
- * the node uses `nowMs` as the date.
+ * the node treats `nowMs()` as the time since the Unix epoch.
  */
 export interface Clock extends Omit<ports.Clock, "wallMs"> {
   wallMs?(atMs?: number): number;
