@@ -21,7 +21,7 @@ export interface StepStatus {
   readonly status: "running" | "pausing" | "failed" | "done";
   /**
    * The number of the attempt that is running. If no attempt is running, this is the number of the last failed attempt.
-   * The field is absent for a finished step.
+   * The field is absent if `status` is `done`.
    */
   readonly attempt?: number;
   /** How many attempts the step's policy allows. */
@@ -30,9 +30,9 @@ export interface StepStatus {
   readonly error?: string;
   /** When the running attempt started, in ms since the Unix epoch. */
   readonly sinceMs?: number;
-  /** When the next attempt starts, in ms since the Unix epoch. */
+  /** When the next attempt starts, in ms since the Unix epoch. Set while `status` is `pausing`. */
   readonly atMs?: number;
-  /** The failure is final: the step runs again only if `retry({ step })` names it. */
+  /** Set if the step has failed, and a plain `retry()` won't repeat it. To repeat it, call `retry({ step: name })`. */
   readonly isFinal?: true;
   /** Set if you can currently run this step again with `retry({ step })`. */
   readonly canRetry?: true;
