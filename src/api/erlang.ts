@@ -75,9 +75,15 @@ export interface SpawnOptions {
    * affected.
    */
   readonly intensity?: Intensity;
-  /** Groups of OTP's default scope, `pg`, that the actor belongs to while it runs. Default: none. */
+  /**
+   * The process groups that the actor belongs to while it runs. Erlang nodes see them in `pg`'s default scope. Default:
+   * none.
+   */
   readonly groups?: readonly Encodable[];
-  /** Whether the actor receives an event when a linked process ends, instead of ending too. Default: false. */
+  /**
+   * If true, the actor receives an `exit` event when a linked process ends, instead of ending with that process. Default:
+   * false.
+   */
   readonly trapExit?: boolean;
 }
 
@@ -178,8 +184,8 @@ export interface Monitor extends Disposable {
 export interface ProcessGroups {
   readonly scope: string;
   /**
-   * Adds actors of this node to a group. Any term can name a group. An actor that joins twice must leave twice. After a
-   * restart, it is a member again before it receives its first message.
+   * Adds actors of this node to a group. Any term can name a group. An actor that joins twice must leave twice. An actor
+   * that restarts rejoins its groups automatically, before it receives its first message.
    *
    * @throws {ActorError} `noproc` if one of the actors has ended and won't restart.
    */
@@ -190,7 +196,7 @@ export interface ProcessGroups {
   members(group: Encodable): readonly Pid[];
   /** Returns the group's members that run on this node. */
   localMembers(group: Encodable): readonly Pid[];
-  /** Groups that have members. */
+  /** Returns the names of all groups in this scope that have at least one member. */
   groups(): readonly Term[];
   /** Calls `onChange` whenever processes join or leave a group. Returns a function that unsubscribes. */
   watch(onChange: (change: GroupChange) => void): () => void;

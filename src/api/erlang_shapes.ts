@@ -9,7 +9,8 @@ import type { Answer } from "./actor_types.ts";
 
 /**
  * Describes how an actor's events are written as Erlang tuples. For each event type, list the fields in the order in which
- * the tuple has them, and the type of the `reply`, if any.
+ * the tuple has them, and the type of the `reply`, if any. For example, `{ quote: { item: t.text, reply: t.int } }` turns
+ * `{:quote, "tea"}` into the event `{ type: "quote", item: "tea" }`, whose reply is an integer.
  */
 export type ErlangShapes<Event extends EventObject> = {
   readonly [One in Event as One["type"]]?: {

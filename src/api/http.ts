@@ -31,7 +31,7 @@ export interface HttpHandle {
  */
 export class HttpError extends Error {
   override readonly name = "HttpError";
-  /** A code for the cause: `stopped` if the node has stopped, or the reason why the operating system refused the address. */
+  /** A code for the cause, such as `address_in_use` from the operating system, or `stopped` if the node has stopped. */
   readonly reason: string;
 
   constructor(message: string, reason: string) {
