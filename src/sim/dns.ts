@@ -32,7 +32,7 @@ export class SimDns implements Dns {
     this.#failure = failure;
   }
 
-  /** The first address of a name. */
+  /** Returns the first address that `setName` has set for `name`, or undefined if there is none. */
   addressOf(name: string): string | undefined {
     return this.#names.get(name)?.[0];
   }

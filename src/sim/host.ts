@@ -75,7 +75,7 @@ export interface SimHost extends UdpNetwork {
  */
 export type InterfaceState = "up" | "down" | "deleted";
 
-/** An open socket. Until it is bound, the address and port are the requested ones. */
+/** An open socket of a simulated host. Until it is bound, `address` and `port` are those that the program asked for. */
 export interface OpenSocket extends Endpoint {
   /** Address of the socket's host. */
   readonly host: string;

@@ -7,8 +7,8 @@
 import type { Random } from "../ports/world.ts";
 
 /**
- * How the simulated network between two hosts loses, delays, duplicates and reorders datagrams. Rates are probabilities
- * from 0 to 1.
+ * How the simulated network between two hosts loses, delays, duplicates and reorders packets. The conditions apply to
+ * both UDP datagrams and TCP segments. Rates are probabilities from 0 to 1.
  */
 export interface LinkConditions {
   /** Share of datagrams that are lost. Default: 0. */

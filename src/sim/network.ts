@@ -104,7 +104,10 @@ export class SimNetwork {
     host.address = to;
   }
 
-  /** Changes conditions such as loss and delay between all hosts, for datagrams sent from now on. */
+  /**
+   * Changes conditions such as loss and delay between all hosts, for UDP and TCP packets sent from now on. Fields that
+   * you omit keep their values, and overrides from `setLink` still apply.
+   */
   setConditions(conditions: Partial<LinkConditions>): void {
     this.#conditions = { ...this.#conditions, ...conditions };
   }
@@ -123,8 +126,10 @@ export class SimNetwork {
   }
 
   /**
-   * Splits the network into sides that can't reach each other. The hosts that you don't list form one further side. Replaces
-   * an earlier partition. Datagrams on their way still arrive.
+   * Splits the network into sides that can't reach each other. Each side is a list of host addresses, and all unlisted
+   * hosts form one more side. So `partition([["10.0.0.1"]])` cuts one host off from the rest.
+   *
+   * Each call replaces the previous partition. Packets that are already on their way still arrive.
    */
   partition(sides: readonly (readonly string[])[]): void {
     this.#sides = new Map(

@@ -68,10 +68,11 @@ export function runOfText(text: string): Run | undefined {
 }
 
 /**
- * Returns a link that replays a run in the documentation's interactive tour. It works only for the tour's coffee shop
- * example, not for your own programs. The link doesn't record actions taken in the inspector. By default, the link
- * points to `http://localhost:4173/`, which you serve by running `deno task docs` and `deno task docs:preview` in
- * Rookery's repository. To use another copy of the documentation, pass its URL as `site`.
+ * Returns a link that replays `run` in the documentation's interactive tour. It works only for the tour's coffee shop
+ * example, not for your own programs. The link holds the first 200 `steps`, and no actions taken in the inspector.
+ *
+ * `site` is the URL of the documentation, by default `http://localhost:4173/`. To serve the documentation there, run
+ * `deno task docs` and `deno task docs:preview` in Rookery's repository.
  */
 export function runLink(run: Run, site: string = previewAddress): string {
   return `${site}#${textOfRun(run)}`;

@@ -49,7 +49,10 @@ export function atom(name: string): Atom {
   return new Atom(name);
 }
 
-/** Whether `value` is an {@linkcode Atom} and, if `name` is given, has that name. */
+/**
+ * Whether `value` is an {@linkcode Atom} and, if `name` is given, has that name. Returns false for `true`, `false` and
+ * `null`, although they are encoded as atoms.
+ */
 export function isAtom(value: unknown, name?: string): value is Atom {
   return value instanceof Atom && (name === undefined || value.name === name);
 }

@@ -52,9 +52,10 @@ export interface TermPrefix {
  * ordinary objects, so there is no atom table to exhaust. The work is proportional to the size of the input, or of the
  * data that it inflates to. To measure that work, create counters with `noWork()`, and pass them as the option `work`.
  *
- * Short binaries in the result are views of one shared `ArrayBuffer`, which is ten times as fast as a buffer for each. So
- * don't use a binary's `buffer`, and copy the binary with `slice()` before you transfer it to a worker. Maps in a list
- * may share their key objects, so don't modify a key.
+ * Short binaries in the result share one `ArrayBuffer`, which is ten times as fast as allocating a buffer for each. So
+ * don't use a binary's `buffer`, and copy the binary with `slice()` before you transfer it to a worker.
+ *
+ * Don't modify the keys of a decoded map, because several maps in a list may share the same key objects.
  *
  * @example
  * ```ts

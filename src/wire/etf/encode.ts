@@ -22,8 +22,7 @@ export interface EncodeOptions {
    */
   readonly compressed?: number;
   /**
-   * Whether the output begins with the format's version byte, 131. It must be true if you set `compressed`. Default:
-   * true.
+   * Whether the output begins with the format's version byte, 131. If false, `compressed` is ignored. Default: true.
    */
   readonly version?: boolean;
 }
