@@ -32,14 +32,10 @@ export class Replicas<Actors extends object = AnyActors>
     return node;
   }
 
-  /** Its calls of the store never end from now on, while its timers go on. */
-  cutFromStore(node: Node<Actors>): void {
-    this.#killed.add(this.#nodes.indexOf(node));
-  }
-
   kill(node: Node<Actors>): void {
-    this.cutFromStore(node);
-    this.sim.network.host(`10.0.0.${this.#nodes.indexOf(node) + 1}`).kill();
+    const at = this.#nodes.indexOf(node);
+    this.#killed.add(at);
+    this.sim.network.host(`10.0.0.${at + 1}`).kill();
   }
 
   /** The events of a type, as JSON. */
