@@ -6,6 +6,7 @@
  */
 import { ActorError } from "../api/actor_error.ts";
 import type { Observation } from "../processes/typed/observation.ts";
+import { hasLineage } from "../protocol/messaging/lineage.ts";
 import { Refusal } from "./refusal.ts";
 
 /** Ends the subscription without a retry. The client keeps the view that it has. */
@@ -15,10 +16,10 @@ export class Gone extends Refusal {
   }
 }
 
-/** Only an actor with a key has `exists`. */
+/** Only an actor with a key has `isLoaded`. */
 interface Source {
   readonly name: string;
-  exists?(): Promise<boolean>;
+  isLoaded?(): Promise<boolean>;
 }
 
 /** @throws {Gone} If the actor that has finished in this epoch no longer exists. */
@@ -27,18 +28,15 @@ export async function readFinished(
   epoch: string,
   read: () => Promise<Observation>,
 ): Promise<Observation> {
+  // A saved key is loaded in its final state, and the serving node may have no store to look for it in.
+  if (hasLineage(epoch)) return await read();
   try {
-    if (!source.exists) return await read();
-    const seen = await source.exists() && await read();
+    if (!source.isLoaded) return await read();
+    const seen = await source.isLoaded() && await read();
     // Only a client that has seen the actor knows its epoch, so no other can find out which keys exist.
-    if (seen && lineageIn(seen.epoch) === lineageIn(epoch)) return seen;
+    if (seen && seen.epoch === epoch) return seen;
   } catch (error) {
     if (!(error instanceof ActorError) || error.code !== "noproc") throw error;
   }
   throw new Gone();
-}
-
-/** The part of an epoch that stays the same when a saved key is loaded again. */
-function lineageIn(epoch: string): string {
-  return epoch.split("~")[0]!;
 }

@@ -60,8 +60,8 @@ export interface SimHost extends UdpNetwork {
    * - The host's nodes can no longer write to their store, so other nodes take over their durable work after `lease_ms`.
    *
    * The simulation can't interrupt JavaScript, so running code continues until it waits for a timer, the network or the
-   * store. A call that you make on a killed node times out if it needs such a wait. A killed node's `stop()` only frees
-   * resources, and doesn't wait for running work.
+   * store. A call that you make on a killed node times out if it needs such a wait. So does a call by one of its actors,
+   * whose error handler then runs. A killed node's `stop()` only frees resources, and doesn't wait for running work.
    *
    * To simulate a power failure, call `setInterface("down")` first, so that peers don't notice the kill. Once the
    * interface is up again, a peer's connection is reset when the peer sends data.

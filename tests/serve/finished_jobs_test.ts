@@ -5,6 +5,8 @@ import { MemoryStore } from "rookery/durable";
 import { reauthorize, serve } from "rookery/serve";
 import { simulation } from "rookery/sim";
 import { createMachine, fromPromise } from "xstate";
+import type { Observation } from "../../src/processes/typed/observation.ts";
+import { Gone, readFinished } from "../../src/serve/finished_actor.ts";
 
 /** How the job is hosted, and the role whose view the screen has in the end. */
 const kinds = {
@@ -14,16 +16,23 @@ const kinds = {
   "has a name": [undefined, "staff"],
   "is still in memory": [{ store: false, idleMs: 600_000 }, "guest"],
   "was saved": [{ store: { everyMs: 100 }, idleMs: 1_000 }, "guest"],
-  "was saved and deleted": [{ store: { everyMs: 100 } }, "staff"],
+  "was saved elsewhere": [{ store: { everyMs: 100 }, idleMs: 1_000 }, "guest"],
 } as const;
 
 for (const [kind, [options, expected]] of Object.entries(kinds)) {
   Deno.test(`after reauthorize, a finished job that ${kind} stays finished, with the view for ${expected}`, async () => {
     const sim = simulation({ seed: 1 }), host = sim.host("10.0.0.1");
     const { clock, random } = host, durable = { store: new MemoryStore() };
+    const settings = {
+      distribution: { cookie: "test" },
+      warnings: false,
+    } as const;
     const node: Node = await sim.settle(
-      startNode({ topologies: {}, warnings: false, durable }, host),
+      startNode({ ...settings, durable }, host),
     );
+    const gateway: Node = kind.endsWith("elsewhere")
+      ? await sim.settle(startNode(settings, sim.host("10.0.0.2")))
+      : node;
     const errors: unknown[] = [];
     let runs = 0, role = "staff";
     const src = fromPromise(() => {
@@ -49,7 +58,7 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
         role !== "banned" && snapshot().then(() => true, () => false),
       view: { snapshot: () => ({ role }) },
     };
-    const api = serve(node, {
+    const api = serve(gateway, {
       job: options ? spec : { ...spec, spawned: true },
       inbox: { ...spec, authorize: () => true },
     }, {
@@ -79,6 +88,16 @@ for (const [kind, [options, expected]] of Object.entries(kinds)) {
     await sim.advanceAsync(10_000);
     assert.deepEqual([runs, row.getSnapshot(), errors], [1, undefined, []]);
     client.close();
-    await sim.settle(node.stop());
+    await sim.settle(Promise.all([gateway.stop(), node.stop()]));
   });
 }
+
+Deno.test("a client that hasn't seen a key can't find out whether it is in memory", async () => {
+  const seen = { epoch: "secret" } as Observation;
+  const read = () => Promise.resolve(seen);
+  for (const isLoaded of [true, false]) {
+    const key = { name: "job/1", isLoaded: () => Promise.resolve(isLoaded) };
+    await assert.rejects(readFinished(key, "guess", read), Gone);
+    assert.equal(await readFinished(key, "saved~guess", read), seen);
+  }
+});

@@ -2,7 +2,7 @@
  * Lets the events of a client pass from one epoch of a saved actor to the next.
  *
  * A _lineage_ names the copies of a key that have followed each other without a loss, so that each has the lanes of those
- * before it. The epoch of such a copy is `lineage~own`. Servers and clients don't look into it.
+ * before it. The epoch of such a copy is `lineage~own`. Clients don't look into it.
  *
  * @module
  */
@@ -11,6 +11,11 @@ export interface Lineage {
   readonly lineage: string;
   /** Whether the row shows that this copy runs. Until then, a crash leaves no trace, and the next copy gets the same lineage. */
   readonly hasClaimed: boolean;
+}
+
+/** Whether this is the epoch of a saved actor. */
+export function hasLineage(epoch: string): boolean {
+  return epoch.includes("~");
 }
 
 export function epochIn(of: Lineage | undefined, own: string): string {
