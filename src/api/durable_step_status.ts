@@ -37,9 +37,12 @@ export interface StepStatus {
   /** Set if you can currently run this step again with `retry({ step })`. */
   readonly canRetry?: true;
   /**
-   * Set if the actor is parked (paused) because of this step's error. When the function ran again, the step threw a stored
-   * copy of its error, and the function treated the copy differently from the original. To let the function continue
-   * anyway, call `retry({ accept: name })` with this step's name.
+   * Set if you can resume the parked actor by calling `retry({ accept: name })` with this step's name.
+   *
+   * When a `fromSteps` function is replayed, a step that failed earlier throws a stored copy of its error. The copy may
+   * lack the error's class, so a test such as `error instanceof Declined` can send the function down another branch. If
+   * the function then skips a step that it called before, Rookery parks the actor. `accept` lets the function continue
+   * on the new branch.
    */
   readonly canAccept?: true;
 }

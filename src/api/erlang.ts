@@ -81,8 +81,8 @@ export interface SpawnOptions {
    */
   readonly groups?: readonly Encodable[];
   /**
-   * If true, the actor receives an `exit` event when a linked process ends, instead of ending with that process. Default:
-   * false.
+   * If true, the actor receives an `exit` event when a linked process ends. If false, the actor ends with that process,
+   * unless the exit reason is `normal`. Default: false.
    */
   readonly trapExit?: boolean;
 }
@@ -105,7 +105,9 @@ export interface LocalActor {
   /** The actor's XState snapshot, or undefined if it isn't running. */
   snapshot(): unknown;
   /**
-   * Links the actor to another process: when one ends, so does the other. A restart removes the link.
+   * Links the actor to another process: when one crashes or is stopped, the other ends too. If one exits with the reason
+   * `normal`, as a finished machine does, the other keeps running. An actor with `trapExit` receives an `exit` event in
+   * either case, and keeps running. A restart removes the link.
    *
    * @throws {ActorError} `noproc` if the actor isn't running.
    */

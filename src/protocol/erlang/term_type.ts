@@ -50,7 +50,7 @@ export type AnyTermType = TermType<any>;
 /** Names and types of fields, in the order in which a tuple has them. */
 export type TermFields = Readonly<Record<string, AnyTermType>>;
 
-/** The JavaScript object type that described fields stand for. For example, `{ price: t.int }` gives `{ price: number }`. */
+/** Infers an object type from descriptions of its fields. For example, `{ price: t.int }` gives `{ price: number }`. */
 export type FieldValues<Fields extends TermFields> = {
   -readonly [Name in keyof Fields]: ValueOf<Fields[Name]>;
 };
