@@ -114,7 +114,7 @@ export class HostClock implements Clock {
     this.#slept(true);
   }
 
-  /** Wakes the host: the interface is up, `nowMs` jumps, and timers that were due meanwhile fire. */
+  /** Wakes the host, and brings its interface up. Timers that became due meanwhile fire when the simulation next advances. */
   wake(): void {
     const missed = this.#missed ?? [];
     this.#missed = undefined;
