@@ -12,7 +12,7 @@ import {
   type OwnField,
   seal,
 } from "../support/gossiperl_reference.ts";
-import { Cloud, ipOf, listen, symmetric_key } from "./cloud.ts";
+import { Cloud, ipOf, listen, symmetric_key, town } from "./cloud.ts";
 
 const port = 6666, secret = "default-overlay-secret";
 
@@ -210,6 +210,23 @@ Deno.test("a daemon gets no relay before it has learned that the node subscribes
   listen(node);
   publisher.publish(1);
   await cloud.wait(200);
+  await awaitRedelivery();
+  assert.deepEqual(subscriber.events, []);
+});
+
+Deno.test("a node that has stopped listening doesn't relay an event that a daemon has passed on", async () => {
+  const { node, publisher, subscriber, cloud, awaitRedelivery } = await hub(
+    false,
+  );
+  const listener = town.via(node).on("tick", () => {});
+  subscriber.join();
+  await cloud.wait(200);
+  listener.unsubscribe();
+  const event = seal(symmetric_key, "tick", [], "node");
+  for (const sender of [subscriber, publisher]) {
+    sender.pass(event);
+    await cloud.wait(200);
+  }
   await awaitRedelivery();
   assert.deepEqual(subscriber.events, []);
 });
