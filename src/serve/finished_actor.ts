@@ -16,10 +16,11 @@ export class Gone extends Refusal {
   }
 }
 
-/** Only an actor with a key has `isLoaded`. */
+/** Only an actor with a key has these methods. */
 interface Source {
   readonly name: string;
   isLoaded?(): Promise<boolean>;
+  isDeleted?(): Promise<boolean>;
 }
 
 /** @throws {Gone} If the actor that has finished in this epoch no longer exists. */
@@ -28,8 +29,11 @@ export async function readFinished(
   epoch: string,
   read: () => Promise<Observation>,
 ): Promise<Observation> {
-  // A saved key is loaded in its final state, and the serving node may have no store to look for it in.
-  if (hasLineage(epoch)) return await read();
+  // A saved key is loaded in its final state, unless it was deleted.
+  if (hasLineage(epoch)) {
+    if (await source.isDeleted?.()) throw new Gone();
+    return await read();
+  }
   try {
     if (!source.isLoaded) return await read();
     const seen = await source.isLoaded() && await read();

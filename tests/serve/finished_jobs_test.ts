@@ -16,6 +16,7 @@ const kinds = {
   "has a name": [undefined, "staff"],
   "is still in memory": [{ store: false, idleMs: 600_000 }, "guest"],
   "was saved": [{ store: { everyMs: 100 }, idleMs: 1_000 }, "guest"],
+  "was saved and deleted": [{ store: { everyMs: 100 } }, "staff"],
   "was saved elsewhere": [{ store: { everyMs: 100 }, idleMs: 1_000 }, "guest"],
 } as const;
 
