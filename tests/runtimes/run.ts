@@ -25,10 +25,12 @@ const exceptionsMax = 0.05;
 /**
  * @param files Functions that load the files, by the paths of their sources.
  * @param places Selects the files to run. The others only count.
+ * @param hasAllFiles Otherwise, the exceptions for other files may match no test.
  */
 export async function run(
   files: Readonly<Record<string, () => Promise<unknown>>>,
   places: RegExp,
+  hasAllFiles: boolean,
 ): Promise<void> {
   const suites = [];
   for (const [file, load] of Object.entries(files)) {
@@ -62,7 +64,9 @@ export async function run(
   runner.test("all tests ran, with few exceptions", false, async () => {
     await Promise.resolve();
     assert.equal(awaited, 0, `${awaited} tests didn't pass`);
-    const unused = exceptionsHere.filter((each) => !found.includes(each));
+    const unused = exceptionsHere
+      .filter(({ place }) => hasAllFiles || places.test(place))
+      .filter((each) => !found.includes(each));
     assert.deepEqual(unused, [], "these exceptions match no test");
     const count = found.filter((exception) => exception !== undefined).length;
     const part = `${count} of ${found.length} tests are exceptions`;
