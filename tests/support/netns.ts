@@ -34,6 +34,9 @@ export { RunningProcess, type SpawnOptions } from "./netns_process.ts";
 /** The limit of the last byte of an address. */
 const HOSTS_MAX = 250;
 
+/** The bridge has an address only so that hosts can check their links. */
+const BRIDGE_ADDRESS = "10.77.0.251";
+
 /** A network namespace. */
 export class Host implements AsyncDisposable {
   /** Name for `ip netns`. */
@@ -118,7 +121,7 @@ export class SegmentHost extends Host {
     await this.ip("link", "set", "eth0", "down");
   }
 
-  /** Brings `eth0` up with its routes, and waits until packets can cross the bridge. */
+  /** Brings `eth0` up with its routes, and waits until a packet has crossed its link in each direction. */
   async interfaceUp(): Promise<void> {
     await this.ip("link", "set", "eth0", "up");
     await this.ip(
@@ -140,11 +143,15 @@ export class SegmentHost extends Host {
       "nodad",
     );
     // The kernel activates both ends of the link up to a second later, and drops packets until then.
-    const showPort =
-      `ip -details -n ${this.#bridge} link show port${this.#number}`;
+    const neighbour = [BRIDGE_ADDRESS, "dev", "eth0"];
     await eventually(async () => {
       assert.match(await this.ip("link", "show", "eth0"), /state UP/);
-      assert.match(await output(showPort.split(" ")), /state forwarding/);
+      // `use` sends an ARP request, and the bridge's reply makes the entry reachable.
+      await this.ip("neighbour", "replace", ...neighbour, "use");
+      assert.match(
+        await this.ip("neighbour", "show", ...neighbour),
+        /REACHABLE/,
+      );
     });
   }
 
@@ -222,6 +229,7 @@ export async function segment(count: number): Promise<Segment> {
     "mcast_snooping",
     "0",
   );
+  await bridge.ip("address", "add", `${BRIDGE_ADDRESS}/24`, "dev", "bridge");
   const hosts: SegmentHost[] = [];
   for (let number = 1; number <= count; number++) {
     const host = made.use(
