@@ -1,8 +1,8 @@
 /**
  * A node for keyed_test.ts, which hosts rooms or calls them. The `deno.json` that runs it decides which release it uses.
  *
- * Its arguments are its name, its role, the port of EPMD, and the nodes to connect to. The role is `caller`, `host`, or `saved=` or
- * `durable=` and a SQLite file. It stops on SIGTERM. SIGUSR2 pauses and resumes a caller.
+ * Its arguments are its name, its role, the port of EPMD, the number of keys, and the nodes to connect to. The role is `caller`,
+ * `host`, or `saved=` or `durable=` and a SQLite file. It stops on SIGTERM. SIGUSR2 pauses and resumes a caller.
  *
  * @module
  */
@@ -17,10 +17,16 @@ import {
 } from "rookery";
 import { assign, sendTo, setup } from "xstate";
 
-const [name, given, port, ...connect] = Deno.args as [string, string, string];
+const [name, given, port, keyCount, ...connect] = Deno.args as [
+  string,
+  string,
+  string,
+  string,
+];
 const [role, store] = given.split("=");
 const patient = { timeoutMs: 60_000 };
-const keys = Array.from({ length: 60 }, (_, key) => `${key}`);
+const numerals = (length: number) => Array.from({ length }, (_, n) => `${n}`);
+const keys = numerals(Number(keyCount));
 
 interface Add {
   readonly type: "add";
@@ -60,7 +66,7 @@ const room = setup({
   context: () => ({
     bornOn: name,
     ticks: 0,
-    board: new Map(keys.map((key, at) => [at, key.repeat(100)])),
+    board: new Map(numerals(60).map((text, at) => [at, text.repeat(100)])),
   }),
   invoke: { id: "tally", src: "tally" },
   on: { add: { actions: sendTo("tally", ({ event }) => event) } },

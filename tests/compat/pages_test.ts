@@ -6,7 +6,8 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { ClientError } from "rookery/client";
-import { fifthRelease, needsRelease } from "./checkout.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
+import { fifthRelease, needsRelease, released } from "./checkout.ts";
 import { mixedReleases } from "./mixed.ts";
 import {
   loadVersions,
@@ -193,7 +194,14 @@ for (const { release, ignore, versions, host } of hosts) {
       },
     );
   }
+}
 
+/** For the tests in which servers change. An ordinary run has today's host with the oldest release, and the latest release's own host. */
+const someHosts = hosts.filter(({ release, host }) =>
+  isFullRun || host === (release === released ? "old" : "new")
+);
+
+for (const { release, ignore, versions, host } of someHosts) {
   Deno.test(
     `pages lose nothing while each kind of server replaces each other one: host ${host}, release ${release}`,
     { ignore },
@@ -334,7 +342,7 @@ for (const { release, ignore, versions } of releases) {
   }
 }
 
-for (const { release, ignore, versions, host } of hosts) {
+for (const { release, ignore, versions, host } of someHosts) {
   Deno.test(
     `pages keep a large view through asks, changing subscriptions and draining servers: host ${host}, release ${release}`,
     { ignore },

@@ -15,7 +15,7 @@
  * @module
  */
 // deno-lint-ignore-file no-explicit-any
-import { scenario } from "../support/sim_scenario.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { type Trial, trialOf } from "./trial/rules.ts";
 import { changeAccess } from "./trial_edits/access.ts";
 import { type Cluster, clusterOf, digestOf } from "./trial_edits/cluster.ts";
@@ -42,7 +42,8 @@ const mayFail = (call: Promise<unknown>) => Promise.allSettled([call]);
 const name = "edits show at once and count once";
 const [from, to = from] = Deno.env.get("TRIAL_SEEDS")?.split("-").map(Number) ??
   [];
-if (!from) scenario(name, run, { known: [173, 255], count: 24 });
+const count = isFullRun ? 24 : 8;
+if (!from) scenario(name, run, { known: [173, 255], count });
 else {for (let seed = from; seed <= to!; seed++) {
     Deno.test(`${name}: seed ${seed}`, () => run(seed));
   }}
