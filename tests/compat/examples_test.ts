@@ -9,13 +9,7 @@ import config from "../../deno.json" with { type: "json" };
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import {
-  firstRelease,
-  programAt,
-  programs,
-  releases,
-  writePrograms,
-} from "./releases.ts";
+import { programAt, programs, releases, writePrograms } from "./releases.ts";
 // Fetches their packages: where the programs run, there is no network.
 import "../../src/cli/program.ts";
 import "rookery/compat";
@@ -204,37 +198,53 @@ for (
   });
 }
 
-/** Whether these examples differ from those of the release before. */
-function hasOwnExamples(release: string): boolean {
-  const own = new RegExp(`^${release}/examples/(counter|jobs|chat|order)/`);
-  return release !== firstRelease &&
-    programs.some(({ path }) => own.test(path));
-}
+/** `at` gives the path of one of the example's files. */
+type Check = (
+  host: Host,
+  at: (file: string) => string,
+  release: string,
+) => Promise<void>;
 
-for (const release of releases.filter(hasOwnExamples)) {
-  Deno.test(
-    `the counter, jobs, chat and shop of ${release} work`,
-    { ignore },
-    async () => {
-      await using host = await loneHost();
-      const at = (path: string) => programAt(release, `examples/${path}`);
-      const servers = await runTogether(
-        host,
-        at("counter/host.ts"),
-        at("jobs/worker.ts"),
-      );
-      await servers.waitFor(/The counter runs/);
-      await run(host, at("counter/caller.ts")).waitFor(/^5$/);
-      await run(host, at("jobs/giver.ts")).waitFor(/^2 × 2 = 4$/);
-      const chat = run(host, at("chat/chat.ts"), "ada");
-      await chat.waitFor(/^Online: ada@/);
-      await chat.writeLine("hi");
-      await chat.waitFor(/^ada: hi$/);
-      await run(host, at("order/shop.ts"), release).waitFor(
-        /^Order \w+ is paid/,
-      );
-    },
-  );
+/** By the example's folder. */
+const checks: Record<string, Check> = {
+  async counter(host, at) {
+    await run(host, at("host.ts")).waitFor(/The counter runs/);
+    await run(host, at("caller.ts")).waitFor(/^5$/);
+  },
+  async jobs(host, at, release) {
+    // The counter's line shows that the process has loaded.
+    const counter = programAt(release, "examples/counter/host.ts");
+    const servers = await runTogether(host, counter, at("worker.ts"));
+    await servers.waitFor(/The counter runs/);
+    await run(host, at("giver.ts")).waitFor(/^2 × 2 = 4$/);
+  },
+  async chat(host, at) {
+    const chat = run(host, at("chat.ts"), "ada");
+    await chat.waitFor(/^Online: ada@/);
+    await chat.writeLine("hi");
+    await chat.waitFor(/^ada: hi$/);
+  },
+  async order(host, at, release) {
+    await run(host, at("shop.ts"), release).waitFor(/^Order \w+ is paid/);
+  },
+};
+
+for (const release of releases) {
+  for (const [name, check] of Object.entries(checks)) {
+    const folder = `examples/${name}/`;
+    // A release has only the programs that differ from those of the release before.
+    if (!programs.some(({ path }) => path.startsWith(`${release}/${folder}`))) {
+      continue;
+    }
+    Deno.test(
+      `the ${name} example of ${release} works`,
+      { ignore },
+      async () => {
+        await using host = await loneHost();
+        await check(host, (file) => programAt(release, folder + file), release);
+      },
+    );
+  }
 }
 
 /** Calls the server of the expenses example, as its guide does. */
