@@ -88,6 +88,7 @@ export class Referee {
   readonly #world: World;
   readonly #working = new Set<string>();
   #lastLife = 0;
+  readonly #replacedAt = new Map<string, number>();
   #powerFailedAt = -Infinity;
 
   constructor(world: World) {
@@ -254,7 +255,16 @@ export class Referee {
         world.say(text);
         world.count(`reports of ${event.reason}`);
         this.reports.push(event);
-        if (!this.#isTrue(on, event)) world.fault("report", text);
+        if (this.#isTrue(on, event)) return;
+        // The `node_down` with the cause follows the report.
+        world.sim.clock.setTimeout(() => {
+          if (!this.#followsReplacement(on, event)) world.fault("report", text);
+        }, 0);
+        return;
+      case "node_down":
+        if (event.reason === "connection_replaced") {
+          this.#replacedAt.set(linkOf(on, event.node), world.now);
+        }
         return;
       case "actor_crashed": {
         const key = this.keys.get(event.actor.replace("keyed/", ""));
@@ -269,6 +279,16 @@ export class Referee {
       case "store_warning":
         return world.fault("settles", text);
     }
+  }
+
+  /**
+   * If two nodes dial each other at once and one handshake is retransmitted, it can replace the connection that the other has
+   * just made. Each node then reports the other as cut off. All other rules still apply, so no state may really be lost.
+   */
+  #followsReplacement(on: Member, { reason, node }: StateLost): boolean {
+    const { kind, now } = this.#world;
+    const replacedAt = this.#replacedAt.get(linkOf(on, node)) ?? -Infinity;
+    return kind === "loss" && reason === "lost" && now - replacedAt < 1_000;
   }
 
   #isTrue(on: Member, { reason, actor, message }: StateLost): boolean {
@@ -286,6 +306,10 @@ export class Referee {
     }
     return world.maySplit || world.now - this.#powerFailedAt < 2 * UNNOTICED_MS;
   }
+}
+
+function linkOf({ address }: Member, other: string): string {
+  return [`n@${address}`, other].sort().join();
 }
 
 function has({ node }: Member, id: string): boolean {
