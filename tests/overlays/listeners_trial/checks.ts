@@ -201,10 +201,12 @@ export class Listener {
     const last = this.#last.get(lane);
     // During a partition, a second copy may have got later events first.
     const isFirst = !last || n < last.n && event.previousAtMs < this.#firstAtMs;
+    // A run that is killed before its key has read them takes events and their gap with it.
+    const wasUnread = event.previousAtMs <= run.earlyKillAtMs;
     // A new state needs no gap that a lost one has had.
     const follows = known
       ? n <= known.ranges.at(-1)![1] + 1
-      : isFirst || this.#gaps !== last?.gaps || earlier ||
+      : isFirst || wasUnread || this.#gaps !== last?.gaps || earlier ||
         this.#got.has(`${lane} ${n - 1}`);
     must(follows || gaps > (known?.gaps ?? 0), `silent: ${text}`);
     this.#last.set(lane, { n, gaps: this.#gaps, run });
