@@ -14,7 +14,15 @@ const node = await startNode({
 const town = defineOverlay<{ type: "tick"; from: string; n: number }>("town")
   .via(node);
 
-town.on("tick", ({ from, n }) => console.log(`got ${from} ${n}`), {
+const listensSinceMs = performance.now(), heard = new Set<string>();
+town.on("tick", (event) => {
+  const isFirstOfOlder = event.from < from && !heard.has(event.from);
+  if (isFirstOfOlder && performance.now() - listensSinceMs > 1_000) {
+    console.log(`late ${event.from}`);
+  }
+  heard.add(event.from);
+  console.log(`got ${event.from} ${event.n}`);
+}, {
   onMissed: () => console.log("a gap"),
 });
 let n = 0;
