@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { setupMs } from "../../../actors/distribution/connection.ts";
 import type { NodeEvent } from "../../../src/api/events.ts";
 import type { StateLost } from "../../../src/api/keyed.ts";
 import type { RunningNode } from "../../../src/node.ts";
@@ -89,6 +90,7 @@ export class Referee {
   readonly #working = new Set<string>();
   #lastLife = 0;
   readonly #replacedAt = new Map<string, number>();
+  readonly #stoppedAt = new Map<string, number>();
   #powerFailedAt = -Infinity;
 
   constructor(world: World) {
@@ -261,11 +263,17 @@ export class Referee {
           if (!this.#followsReplacement(on, event)) world.fault("report", text);
         }, 0);
         return;
-      case "node_down":
-        if (event.reason === "connection_replaced") {
+      case "node_stopped":
+        this.#stoppedAt.set(event.node, world.now);
+        return;
+      case "node_down": {
+        const stoppedAt = this.#stoppedAt.get(event.node) ?? -Infinity;
+        const mayHaveOldHandshake = world.now - stoppedAt < setupMs;
+        if (event.reason === "connection_replaced" && mayHaveOldHandshake) {
           this.#replacedAt.set(linkOf(on, event.node), world.now);
         }
         return;
+      }
       case "actor_crashed": {
         const key = this.keys.get(event.actor.replace("keyed/", ""));
         if (!key || ++key.crashReports > key.crashes) {
@@ -282,8 +290,9 @@ export class Referee {
   }
 
   /**
-   * If two nodes dial each other at once and one handshake is retransmitted, it can replace the connection that the other has
-   * just made. Each node then reports the other as cut off. All other rules still apply, so no state may really be lost.
+   * A known fault: if a node stops during a handshake, TCP may retransmit its last message after the node has restarted. That
+   * handshake then replaces the connection of the new run, and each node reports the other as cut off. All other rules still
+   * apply, so no state may really be lost.
    */
   #followsReplacement(on: Member, { reason, node }: StateLost): boolean {
     const { kind, now } = this.#world;
