@@ -3,7 +3,8 @@
  *
  * - twice: No state of a key takes an event twice, and no durable key acts on one twice. Nor does a listener that stays on
  *   its box, except for the last moments before a kill, and a client's short run between two kills and two wildcards.
- * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type.
+ * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type. The exception is
+ *   a key whose box was killed while the key was waiting to start.
  * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
  * - stale: They get nothing that was published while the program was stopped.
  * - order: They get the events of a publisher in one order, across listeners and types. `scenes.ts` checks that for backlogs.
@@ -56,6 +57,8 @@ export class Listener {
   readonly #wanted: readonly string[];
   readonly #got = new Map<string, { run: Run; atMs: number }>();
   readonly #last = new Map<string, { n: number; gaps: number; run: Run }>();
+  /** The runs in which the key has got an event. */
+  readonly #keyRuns = new Set<Run>();
   #gaps = 0;
   /** When the key got its first event. It need not have earlier ones. */
   #firstAtMs: number | undefined;
@@ -201,8 +204,11 @@ export class Listener {
     const last = this.#last.get(lane);
     // During a partition, a second copy may have got later events first.
     const isFirst = !last || n < last.n && event.previousAtMs < this.#firstAtMs;
-    // A run that is killed before its key has read them takes events and their gap with it.
-    const wasUnread = event.previousAtMs <= run.earlyKillAtMs;
+    // A run acknowledges events for its other listeners. If it is killed before this key starts, the key never gets its gap.
+    const { killedEarly } = run;
+    const wasUnread = killedEarly && !this.#keyRuns.has(killedEarly) &&
+      event.previousAtMs <= killedEarly.endedAtMs;
+    this.#keyRuns.add(run);
     // A new state needs no gap that a lost one has had.
     const follows = known
       ? n <= known.ranges.at(-1)![1] + 1

@@ -17,8 +17,8 @@ export class Run {
   endedAtMs = Infinity;
   wasKilled = false;
   readonly followsKill: boolean;
-  /** When the run before was killed, if that was within the 2 s for which its singletons wait. */
-  readonly earlyKillAtMs: number = -Infinity;
+  /** The run before, if it was killed within the 2 s for which its singletons may wait. */
+  readonly killedEarly: Run | undefined;
   isStopping = false;
   /** Resolves when its cable is back. */
   cut: Promise<void> | undefined;
@@ -39,7 +39,7 @@ export class Run {
     this.startedAtMs = sim.clock.nowMs();
     this.followsKill = before?.wasKilled ?? false;
     if (before?.wasKilled && before.endedAtMs - before.startedAtMs < 2_000) {
-      this.earlyKillAtMs = before.endedAtMs;
+      this.killedEarly = before;
     }
     this.leftAtMs = before?.isStopping ? before.endedAtMs : Infinity;
     this.stops = before ? before.stops + Number(before.isStopping) : 0;
