@@ -1,5 +1,6 @@
 /**
  * A pod that publishes ten events a second, and prints those that it gets. Arguments: its number, and perhaps `ip`.
+ * It also prints when it began to listen, and each period in which its timers didn't run.
  *
  * @module
  */
@@ -14,16 +15,16 @@ const node = await startNode({
 const town = defineOverlay<{ type: "tick"; from: string; n: number }>("town")
   .via(node);
 
-const listensSinceMs = performance.now(), heard = new Set<string>();
-town.on("tick", (event) => {
-  const isFirstOfOlder = event.from < from && !heard.has(event.from);
-  if (isFirstOfOlder && performance.now() - listensSinceMs > 1_000) {
-    console.log(`late ${event.from}`);
-  }
-  heard.add(event.from);
-  console.log(`got ${event.from} ${event.n}`);
-}, {
-  onMissed: () => console.log("a gap"),
+let ranAtMs = Date.now();
+console.log(`listens ${ranAtMs}`);
+setInterval(() => {
+  const nowMs = Date.now();
+  if (nowMs - ranAtMs > 50) console.log(`stalled ${ranAtMs} ${nowMs}`);
+  ranAtMs = nowMs;
+}, 20);
+
+town.on("tick", ({ from, n }) => console.log(`got ${from} ${n}`), {
+  onMissed: () => console.log(`gap ${Date.now()}`),
 });
 let n = 0;
 const timer = setInterval(

@@ -16,6 +16,12 @@ const program = "tests/interop/seeds_pod";
 
 const replicas = isFullRun ? 3 : 2;
 
+/**
+ * A pod that needs over a second to meet the others rightly reports a gap. The test accepts that only if the pods were
+ * stalled for this long meanwhile, as on an overloaded machine. It is less than a second, since the DNS server stalls too.
+ */
+const stalledMsMin = 500;
+
 const families = [{
   name: "IPv4",
   addressOf: (subnet: number, host: number) => `10.78.${subnet}.${host}`,
@@ -87,13 +93,12 @@ async function rollOut(family: Family, commands: readonly string[][]) {
   }
   while (running.length > 0) await stopOldest(running);
 
-  // On an overloaded machine, a pod can take over a second to meet the others, and a gap is then right.
-  const hasMetLate = pods.flatMap(warningsOf).some((line) =>
-    line.startsWith("late ")
-  );
-  const isExcused = (line: string) =>
-    hasMetLate && /^late |^a gap$|missed events.* had met/.test(line);
   for (const to of pods) {
+    const gaps = timesOf(to, "gap").flat();
+    const wasStalled = gaps.length > 0 &&
+      gaps.every((atMs) => stalledMsBefore(atMs, pods) >= stalledMsMin);
+    const isExcused = (line: string) =>
+      wasStalled && /^gap |missed events.* had met/.test(line);
     assert.deepEqual(warningsOf(to).filter((line) => !isExcused(line)), []);
     for (const from of pods) {
       const got = eventsOf(from, to);
@@ -149,6 +154,25 @@ function eventsOf(from: Pod, to: Pod): number[] {
     .map((line) => Number(line.split(" ")[2]));
 }
 
+/** The sum of all pods' stalls from when the latest pod began to listen until `atMs`. */
+function stalledMsBefore(atMs: number, pods: readonly Pod[]): number {
+  const starts = pods.flatMap((pod) => timesOf(pod, "listens").flat());
+  const sinceMs = Math.max(...starts.filter((startMs) => startMs <= atMs));
+  let sumMs = 0;
+  for (const [fromMs, toMs] of pods.flatMap((pod) => timesOf(pod, "stalled"))) {
+    sumMs += Math.max(0, Math.min(toMs!, atMs) - Math.max(fromMs!, sinceMs));
+  }
+  return sumMs;
+}
+
+/** The times in each line that begins with `word`. */
+function timesOf({ process }: Pod, word: string): number[][] {
+  return process.lines.filter((line) => line.startsWith(`${word} `))
+    .map((line) => line.split(" ").slice(1).map(Number));
+}
+
 function warningsOf({ process }: Pod): string[] {
-  return process.lines.filter((line) => !/^(got|sent) /.test(line));
+  return process.lines.filter((line) =>
+    !/^(got|sent|listens|stalled) /.test(line)
+  );
 }
