@@ -18,6 +18,7 @@ export function finalCheckOf(
   connection: Connection,
 ): Topic {
   const end = (isOutdated: boolean): void => {
+    actor.mayHaveOldRole = false;
     if (isOutdated && !connection.topics.has(actor)) actor.forget();
     connection.remove(check);
   };
@@ -34,6 +35,8 @@ export function finalCheckOf(
     },
     fail(error): void {
       if (!mayPass(error)) end(error.code === "forbidden");
+      // `authorize` or `view` may throw for the new role on every attempt.
+      else if (error.code === "internal" && actor.mayHaveOldRole) end(true);
     },
     forget(): void {},
   };
