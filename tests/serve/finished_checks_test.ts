@@ -79,3 +79,12 @@ Deno.test("after a mere break, a finished actor keeps its view while authorize t
   page.openInbox();
   assert.equal(await page.roleAfter(2_000), "staff");
 });
+
+Deno.test("a finished actor loses its view if its component leaves during the check after reauthorize", async () => {
+  await using page = await openPage();
+  page.ann.role = "guest";
+  await page.reauthorize();
+  assert.equal(await page.roleAfter(100), "staff");
+  page.row.unsubscribe();
+  assert.equal(await page.roleAfter(2_000), undefined);
+});
