@@ -102,3 +102,20 @@ Deno.test("a client that hasn't seen a key can't find out whether it is in memor
     assert.equal(await readFinished(key, "saved~guess", read), seen);
   }
 });
+
+Deno.test("the epoch of a saved key doesn't reveal that a durable actor was deleted", async () => {
+  const sim = simulation({ seed: 1 }), durable = { store: new MemoryStore() };
+  const node: Node = await sim.settle(
+    startNode(
+      { topologies: {}, warnings: false, durable },
+      sim.host("10.0.0.1"),
+    ),
+  );
+  node.host("job", createMachine({}));
+  const job = node.actor("job", "1"), seen = { epoch: "" } as Observation;
+  await sim.settle(job.create());
+  await sim.settle(job.delete());
+  const read = readFinished(job, "saved~guess", () => Promise.resolve(seen));
+  assert.equal(await sim.settle(read), seen);
+  await sim.settle(node.stop());
+});
