@@ -203,6 +203,35 @@ Deno.test("a daemon gets a relay of only those events that it hasn't passed on i
   assert.deepEqual(subscriber.events, ['{"n":1}']);
 });
 
+for (const how of ["stops", "removes the overlay"]) {
+  Deno.test(`a node that ${how} sends the relays that it has held back, and nothing else`, async () => {
+    const { cloud, node, publisher, subscriber } = await hub(true);
+    const passedOn = seal(symmetric_key, "tick", [], "node");
+    publisher.pass(passedOn);
+    subscriber.pass(passedOn);
+    daemon(cloud, 3).publish(1);
+    publisher.publish(2);
+    await cloud.wait(200);
+    assert.deepEqual(subscriber.events, ['{"n":1}']);
+    await cloud.sim.settle<unknown>(
+      how === "stops" ? node.stop() : node.overlays.remove("town"),
+    );
+    await cloud.wait(200);
+    assert.deepEqual(subscriber.events, ['{"n":1}', '{"n":2}']);
+  });
+}
+
+Deno.test("a node that stops doesn't repeat a relay that it has already sent", async () => {
+  const { cloud, node, publisher, subscriber, awaitRedelivery } = await hub(
+    true,
+  );
+  publisher.publish(1);
+  await awaitRedelivery();
+  await cloud.sim.settle(node.stop());
+  await cloud.wait(200);
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
+
 Deno.test("a daemon gets no relay before it has learned that the node subscribes", async () => {
   const { node, publisher, subscriber, cloud, awaitRedelivery } = await hub(
     false,

@@ -77,6 +77,8 @@ interface Pending extends Omit<Envelope, "payload"> {
   attempts: number;
   dueAtMs: number;
   readonly waiting: Set<string>;
+  /** Members that got no first delivery, because they probably have the envelope from somebody else. */
+  heldFrom?: readonly string[];
 }
 
 /** Pending envelopes. */
@@ -158,6 +160,22 @@ export class Redelivery {
       getOrInsert(this.#bySubscription, subscription, () => new Set())
         .add(id);
     }
+  }
+
+  /** Records that a pending envelope's first delivery leaves out these members. */
+  holdBack(id: string, members: readonly string[]): void {
+    this.#pending.get(id)!.heldFrom ??= members;
+  }
+
+  /** The deliveries that were held back, and have been neither attempted nor acknowledged since. */
+  heldBack(): readonly Attempt[] {
+    return [...this.#pending.values()]
+      .filter(({ attempts }) => attempts === 0)
+      .map(({ id, bytes, waiting, heldFrom = [] }) => ({
+        id,
+        bytes,
+        members: heldFrom.filter((name) => waiting.has(name)),
+      }));
   }
 
   /** Records an acknowledgement. Returns whether the member's delivery was pending. */
