@@ -35,8 +35,6 @@ export function finalCheckOf(
     },
     fail(error): void {
       if (!mayPass(error)) end(error.code === "forbidden");
-      // `authorize` or `view` may throw for the new role on every attempt.
-      else if (error.code === "internal" && actor.mayHaveOldRole) end(true);
     },
     forget(): void {},
   };

@@ -40,14 +40,14 @@ async function openPage() {
     random,
     fetch: (url, init) => api(new Request(url, init)),
   });
-  const openInbox = () => client.actor("inbox", "ann").subscribe(() => {});
+  client.actor("inbox", "ann").subscribe(() => {});
   const report = client.actor("report", "1");
-  const inbox = openInbox(), row = report.subscribe(() => {});
+  const row = report.subscribe(() => {});
   await sim.advanceAsync(2_000);
   return {
     ann,
-    inbox,
-    openInbox,
+    client,
+    report,
     row,
     reauthorize: () => sim.settle(reauthorize(node, "ann")),
     async roleAfter(ms: number): Promise<unknown> {
@@ -61,23 +61,34 @@ async function openPage() {
   };
 }
 
-Deno.test("after reauthorize, a finished actor has no view while authorize throws", async () => {
+Deno.test("after reauthorize, a finished actor keeps its view until authorize stops throwing", async () => {
   await using page = await openPage();
   delete page.ann.role;
   await page.reauthorize();
-  assert.equal(await page.roleAfter(2_000), undefined);
+  assert.equal(await page.roleAfter(2_000), "staff");
   page.ann.role = "guest";
   assert.equal(await page.roleAfter(10_000), "guest");
 });
 
-Deno.test("after a mere break, a finished actor keeps its view while authorize throws", async () => {
+Deno.test("a finished actor keeps its view if its component leaves after the check", async () => {
   await using page = await openPage();
   await page.reauthorize();
   assert.equal(await page.roleAfter(2_000), "staff");
-  page.inbox.unsubscribe();
-  delete page.ann.role;
-  page.openInbox();
-  assert.equal(await page.roleAfter(2_000), "staff");
+  page.row.unsubscribe();
+  assert.equal(await page.roleAfter(0), "staff");
+});
+
+Deno.test("a component that takes over during the check keeps the view, and leaves the new one in the cache", async () => {
+  await using page = await openPage();
+  page.ann.role = "guest";
+  await page.reauthorize();
+  assert.equal(await page.roleAfter(100), "staff");
+  const next = page.report.subscribe(() => {});
+  page.row.unsubscribe();
+  assert.equal(await page.roleAfter(0), "staff");
+  assert.equal(await page.roleAfter(2_000), "guest");
+  next.unsubscribe();
+  assert.equal(await page.roleAfter(0), "guest");
 });
 
 Deno.test("a finished actor loses its view if its component leaves during the check after reauthorize", async () => {
@@ -87,4 +98,15 @@ Deno.test("a finished actor loses its view if its component leaves during the ch
   assert.equal(await page.roleAfter(100), "staff");
   page.row.unsubscribe();
   assert.equal(await page.roleAfter(2_000), undefined);
+});
+
+Deno.test("a finished view that was fetched after reconnect stays in the cache", async () => {
+  await using page = await openPage();
+  await page.reauthorize();
+  assert.equal(await page.roleAfter(2_000), "staff");
+  page.ann.role = "guest";
+  page.client.reconnect();
+  assert.equal(await page.roleAfter(2_000), "guest");
+  page.row.unsubscribe();
+  assert.equal(await page.roleAfter(0), "guest");
 });

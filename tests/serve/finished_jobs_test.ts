@@ -119,3 +119,29 @@ Deno.test("the epoch of a saved key doesn't reveal that a durable actor was dele
   assert.equal(await sim.settle(read), seen);
   await sim.settle(node.stop());
 });
+
+Deno.test("a deleted saved key is gone even for a node that knows no host of its type", async () => {
+  const sim = simulation({ seed: 1 }), durable = { store: new MemoryStore() };
+  const start = (ip: string): Promise<Node> =>
+    sim.settle(
+      startNode({ topologies: {}, warnings: false, durable }, sim.host(ip)),
+    );
+  const node = await start("10.0.0.1");
+  node.host(
+    "job",
+    createMachine({ initial: "a", states: { a: { on: { go: "b" } }, b: {} } }),
+    { store: { everyMs: 100 } },
+  );
+  await sim.settle(node.actor("job", "1").ask({ type: "go" }));
+  await sim.advanceAsync(1_000);
+  await sim.settle(node.actor("job", "1").delete());
+  await sim.settle(node.stop());
+  const gateway = await start("10.0.0.2");
+  const read = readFinished(
+    gateway.actor("job", "1"),
+    "saved~1",
+    () => assert.fail("It was read"),
+  );
+  await sim.settle(assert.rejects(read, Gone));
+  await sim.settle(gateway.stop());
+});
