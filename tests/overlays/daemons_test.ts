@@ -5,6 +5,8 @@
  */
 import assert from "node:assert/strict";
 import { createCipheriv, createDecipheriv, createHash } from "node:crypto";
+import { SENDS_WAITING_MAX } from "../../src/ports/udp/paced_sender.ts";
+import { Redelivery } from "../../src/protocol/overlay/redelivery.ts";
 import { EventIds } from "../../src/protocol/overlay/streams/event_ids.ts";
 import {
   type Fields,
@@ -36,13 +38,14 @@ function withIv(datagram: Uint8Array, byte: number | undefined): Uint8Array {
 }
 
 function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
-  const name = ipOf(host), events: unknown[] = [];
+  const name = ipOf(host), events: unknown[] = [], types: string[] = [];
   const options = { shared: false, broadcast: false, receiveBytesMax: 65_507 };
   const socket = sim.host(name).udp.open({ ...options, address: name, port }, {
     bound() {},
     failed: ({ message }) => assert.fail(message),
     datagram(bytes) {
       const { type, fields } = open(symmetric_key, bytes);
+      types.push(type);
       if (type === "tick") events.push(fields[1]);
     },
   });
@@ -60,6 +63,7 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
   }];
   return {
     events,
+    types,
     join: (iv?: number) =>
       send("digest", { name, port, heartbeat, id: name, secret }, iv),
     answer: () =>
@@ -220,6 +224,73 @@ for (const how of ["stops", "removes the overlay"]) {
     assert.deepEqual(subscriber.events, ['{"n":1}', '{"n":2}']);
   });
 }
+
+Deno.test("a node that stops doesn't relay an event whose copy may still be on its way", async () => {
+  const { cloud, node, publisher, subscriber } = await hub(true);
+  publisher.publish(1);
+  await cloud.wait(200);
+  const stopped = node.stop();
+  await cloud.wait(1_500);
+  publisher.publish(2);
+  await cloud.sim.settle(stopped);
+  await cloud.wait(200);
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
+
+Deno.test("a node that stops says goodbye first, and then relays only to the daemon that lacks the event", async () => {
+  const { cloud, node, publisher, subscriber } = await hub(true);
+  const other = daemon(cloud, 3);
+  const event = seal(symmetric_key, "tick", [], "node");
+  const steps = [
+    other.join,
+    other.answer,
+    other.subscribe,
+    () => publisher.pass(event),
+    () => other.pass(event),
+  ];
+  for (const step of steps) {
+    step();
+    await cloud.wait(200);
+  }
+  await cloud.stop(node);
+  await cloud.wait(200);
+  assert.deepEqual(subscriber.types.slice(-2), ["digestExit", "tick"]);
+  assert.deepEqual(other.events, []);
+});
+
+Deno.test("the last relays leave room for the goodbye in the socket's queue", () => {
+  const redelivery = new Redelivery({
+    everyMs: 5_000,
+    attemptsMax: 0,
+    ageMsMax: 0,
+  });
+  const members = ["a", "b", "c"], bytes = new Uint8Array();
+  for (let n = 0; n < SENDS_WAITING_MAX; n++) {
+    redelivery.keep({ id: `${n}`, payloadType: "tick", bytes }, members, 0);
+    redelivery.holdBack(`${n}`, members);
+  }
+  const { length } = redelivery.heldBack(2_000).flatMap((it) => it.members);
+  assert.ok(length > 0 && length <= SENDS_WAITING_MAX / 2, `${length} relays`);
+});
+
+Deno.test("a relay that is held back during a restart for new settings is sent once", async () => {
+  const { cloud, node, publisher, subscriber, awaitRedelivery } = await hub(
+    true,
+  );
+  publisher.publish(1);
+  await cloud.wait(1_500);
+  await cloud.sim.settle(
+    node.overlays.reconfigure("town", {
+      symmetric_key,
+      ip: ipOf(0),
+      port,
+      seeds: ipOf(2),
+      cipher: "aes-256-cbc",
+    }),
+  );
+  await awaitRedelivery();
+  assert.deepEqual(subscriber.events, ['{"n":1}']);
+});
 
 Deno.test("a node that stops doesn't repeat a relay that it has already sent", async () => {
   const { cloud, node, publisher, subscriber, awaitRedelivery } = await hub(

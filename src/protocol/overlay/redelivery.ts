@@ -59,6 +59,12 @@ export const pendingBytesMax = 32 * 1_024 * 1_024;
 /** Time that members have to acknowledge an envelope before it may be removed for newer ones, in ms. */
 const answerMsMax = 5_000;
 
+/** Time within which a member that has an envelope from somebody else passes it on to this node, in ms. */
+const copyMsMax = 1_000;
+
+/** Most deliveries that `heldBack` returns. A socket whose queue overflows would drop the node's goodbye. */
+const lastRelaysMax = 2_000;
+
 /** Rounds of redelivery without any acknowledgement after which a member counts as deaf. */
 const deafRounds = 4;
 
@@ -167,15 +173,16 @@ export class Redelivery {
     this.#pending.get(id)!.heldFrom ??= members;
   }
 
-  /** The deliveries that were held back, and have been neither attempted nor acknowledged since. */
-  heldBack(): readonly Attempt[] {
+  /** The latest deliveries that have been held back for at least `copyMsMax`, and are still unacknowledged. */
+  heldBack(nowMs: number): readonly Attempt[] {
     return [...this.#pending.values()]
       .filter(({ attempts }) => attempts === 0)
-      .map(({ id, bytes, waiting, heldFrom = [] }) => ({
-        id,
-        bytes,
-        members: heldFrom.filter((name) => waiting.has(name)),
-      }));
+      .filter(({ sinceMs }) => nowMs - sinceMs >= copyMsMax)
+      .flatMap(({ id, bytes, waiting, heldFrom = [] }) =>
+        heldFrom.filter((name) => waiting.has(name))
+          .map((name) => ({ id, bytes, members: [name] }))
+      )
+      .slice(-lastRelaysMax);
   }
 
   /** Records an acknowledgement. Returns whether the member's delivery was pending. */
