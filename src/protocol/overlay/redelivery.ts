@@ -62,8 +62,8 @@ const answerMsMax = 5_000;
 /** Time within which a member that has an envelope from somebody else passes it on to this node, in ms. */
 const copyMsMax = 1_000;
 
-/** Most deliveries that `heldBack` returns. A socket whose queue overflows would drop the node's goodbye. */
-const lastRelaysMax = 2_000;
+/** Most deliveries that `heldBack` returns. A closing socket has no time for many more, and a full queue would drop the goodbye. */
+const lastRelaysMax = 1_000;
 
 /** Rounds of redelivery without any acknowledgement after which a member counts as deaf. */
 const deafRounds = 4;
