@@ -9,10 +9,9 @@ import {
   childOf,
   type ChildSpec,
   intensityDefault,
-  startChild,
-  stopChild,
   supervisor,
 } from "../otp/mod.ts";
+import { startAtOnce, stopOnly } from "../otp/children.ts";
 
 export class Supervisors {
   readonly #root: AnyRef;
@@ -55,14 +54,15 @@ export class Supervisors {
       },
     });
     const spec = { id: name, logic, intensity: intensityDefault };
-    startChild(actors, spec);
+    startAtOnce(actors, spec);
     this.#specs.set(name, spec);
     return spec;
   }
 
   stop(name: string): void {
-    const actors = this.find(undefined);
-    if (this.#specs.delete(name) && actors) stopChild(actors, name);
+    const actors = this.find(undefined), spec = this.#specs.get(name);
+    this.#specs.delete(name);
+    if (spec && actors) stopOnly(actors, spec);
   }
 
   specs(): Iterable<ChildSpec> {
