@@ -12,7 +12,7 @@ import {
   DATA_FRAME_BYTES,
   RECIPIENT_BYTES,
 } from "../../../wire/gossiperl/trailer.ts";
-import type { Place, QueuedSegment, Stream } from "./stream.ts";
+import { gap, type Place, type QueuedSegment, type Stream } from "./stream.ts";
 import { timeoutMsMin } from "./window.ts";
 
 export interface TransmitterHost {
@@ -84,6 +84,13 @@ export class Transmitter {
       this.#transmit(segment, [{ stream, sequence }, ...others], manner, nowMs);
       segment.state = "retransmitted";
     }
+  }
+
+  /** Sends a gap in place of a stream's next segment, once. The stream must send nothing afterwards. */
+  sendLastGap(stream: Stream, nowMs: number): void {
+    // An unsent segment takes the path of the goodbye, which therefore doesn't overtake it.
+    const segment: QueuedSegment = { ...gap, state: "unsent" };
+    this.#transmit(segment, [{ stream, sequence: stream.next! }], plain, nowMs);
   }
 
   /** Sends a stream's next segments, also to others that are ready for them. Returns until when it waits for others. */
