@@ -8,6 +8,7 @@ import type { DurableStore } from "../../ports/store.ts";
 import { posixWord } from "../../protocol/general/posix_word.ts";
 import type { DurableRefusals } from "../watch/durable.ts";
 import { jsonOf } from "../watch/json_value.ts";
+import { withoutSecrets } from "./stored_event.ts";
 
 const countedMax = 10_000, shownMax = 20, eventCharsMax = 2_000;
 
@@ -27,7 +28,7 @@ export async function refusedAnswer(
       error,
       command: `${command} --retry --error ${posixWord(error)}`,
       events: events.map(({ id, atMs, event }) => (
-        { id, atMs, event: jsonOf(event, eventCharsMax) }
+        { id, atMs, event: jsonOf(withoutSecrets(event), eventCharsMax) }
       )),
     })),
   };
