@@ -58,3 +58,19 @@ Deno.test("neither Vue nor Svelte would wrap an actor or a log in a proxy, and t
   client.close();
   assert.deepEqual(seen, ["closed"]);
 });
+
+Deno.test("observers of the connection get each status in order, but not while a component subscribes or leaves", async () => {
+  using server = new PlayedServer();
+  const { room, client } = server, seen: string[] = [];
+  client.connection.subscribe(({ status }: any) => seen.push(status));
+  const gone = client.connection.subscribe(() => seen.push("too late"));
+  room.subscribe({}).unsubscribe();
+  const last = room.subscribe({});
+  gone.unsubscribe();
+  assert.equal(seen.length, 0);
+  await Promise.resolve();
+  assert.deepEqual(seen.splice(0), ["connecting", "idle", "connecting"]);
+  last.unsubscribe();
+  client.close();
+  assert.deepEqual(seen, ["idle", "closed"]);
+});
