@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { and, not, or } from "xstate";
 import { actionsOf, actionsText } from "../../../src/inspector/chart/action.ts";
-import { guardText } from "../../../src/inspector/chart/guard.ts";
+import { guardOf, guardText } from "../../../src/inspector/chart/guard.ts";
 import { inlineCode } from "../../../src/inspector/chart/inline_code.ts";
 
 /** From text, because each runtime formats the functions of a TypeScript file in its own way. */
@@ -36,4 +37,11 @@ Deno.test("actions and nested guards show their code, unless an earlier release 
   const guard = { type: "inline", code: "a || b" } as const;
   assert.equal(guardText({ type: "not", guard }), "not (a || b)");
   assert.equal(guardText({ type: "inline" }), "unnamed guard");
+});
+
+Deno.test("not, or and and keep their meaning after a bundler has renamed them", () => {
+  const texts = [not("a"), or(["a", "b"]), and(["a", "b"])].map((guard) =>
+    guardText(guardOf(Object.defineProperty(guard, "name", { value: "t" })))
+  );
+  assert.deepEqual(texts, ["not a", "a or b", "a and b"]);
 });

@@ -61,7 +61,7 @@ Deno.test("several transitions between two states are several arrows", async () 
     },
   });
   const { arrows } = await layout(chart);
-  assert.deepEqual(arrows.map(textOf), ["go if x", "go if y", "go"]);
+  assert.deepEqual(arrows.map(textOf), ["go 1. if x", "go 2. if y", "go else"]);
   assert.equal(
     new Set(arrows.map(({ points }) => JSON.stringify(points))).size,
     3,
@@ -71,8 +71,8 @@ Deno.test("several transitions between two states are several arrows", async () 
 Deno.test("a state has lines for its actions, its actors and the transitions that don't leave it", async () => {
   const drawing = await layout(everything);
   assert.deepEqual(rowsOf(drawing, "everything.idle"), [
-    'go if atLeast({"steps":4}) or never',
-    "go arrive, leave",
+    'go 2. if atLeast({"steps":4}) or never',
+    "go else: arrive, leave → itself",
     "note.lost",
   ]);
   assert.deepEqual(rowsOf(drawing, "everything.work").slice(0, 3), [

@@ -46,7 +46,7 @@ export function arrowsOf(
       transitions,
       from: source,
       to: target,
-      lines: transitions.length > 0 ? labelOf(transitions) : [],
+      lines: transitions.length > 0 ? labelOf(from, transitions) : [],
     });
   };
   for (const node of tree.nodes()) {

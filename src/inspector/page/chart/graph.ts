@@ -139,7 +139,7 @@ export function graphOf(
       id,
       sources: [isReversed ? target : source],
       targets: [isReversed ? source : target],
-      ...(lines.length > 0 && { labels: [labelBox(lines)] }),
+      ...(lines.length > 0 && { labels: [labelBox(lines, isReversed)] }),
     };
   }
 
@@ -189,13 +189,19 @@ function paddingOf(rows: readonly Line[], isRoot: boolean): string {
     `bottom=${inset.bottom},right=${inset.right}]`;
 }
 
-function labelBox(lines: readonly SizedLine[]): ElkLabel {
+function labelBox(lines: readonly SizedLine[], isReversed: boolean): ElkLabel {
   const { labelHeight, labelPadding } = measures;
   const width = Math.max(...lines.map((line) => line.width));
   return {
     width: Math.ceil(width) + 2 * labelPadding,
     height: labelHeight.first + (lines.length - 1) * labelHeight.more,
     text: "label",
-    layoutOptions: { "elk.edgeLabels.inline": "true" },
+    layoutOptions: {
+      "elk.edgeLabels.inline": "true",
+      // Next to the source, because the middle of a long arrow is out of view.
+      "elk.layered.edgeLabels.centerLabelPlacementStrategy": isReversed
+        ? "HEAD_LAYER"
+        : "TAIL_LAYER",
+    },
   };
 }
