@@ -59,5 +59,8 @@ jobs:
           if [ -n "$NPM_TOKEN" ]; then
             registry="$(npm config get registry)"
             npm config set "${registry#https:}:_authToken" "$NPM_TOKEN"
+            # A token may only stage a version, which a maintainer then approves.
+            npm stage publish ./dist/npm --provenance --access public
+          else
+            npm publish ./dist/npm --provenance --access public
           fi
-          npm publish ./dist/npm --provenance --access public
