@@ -20,6 +20,8 @@
  * @module
  */
 
+export { explore } from "../explore/explore.ts";
+export type * from "../explore/types.ts";
 export * from "./clock.ts";
 export type { SimDns } from "./dns.ts";
 export type { HostClock } from "./host_clock.ts";
