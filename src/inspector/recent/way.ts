@@ -46,6 +46,11 @@ export class Way {
 
   microstep(type: string, selected: readonly Transition[], to: Snapshot): void {
     const from = this.#from, isAlways = selected[0]?.eventType === "";
+    // After a change of its machine, an actor catches up through a transition that no chart has.
+    if (selected[0] && !("eventType" in selected[0])) {
+      this.#from = to;
+      return;
+    }
     if (!isAlways) this.rest();
     this.#refuse(isAlways ? "" : type, selected);
     for (const each of isAlways ? selected : winners(selected, from)) {

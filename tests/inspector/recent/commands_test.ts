@@ -33,9 +33,8 @@ Deno.test("recent switches all nodes, and prints control characters as text", as
   )
     .send({ type: "scan\x07", id: "<b>\x1b[2J\n" });
   await cluster.sim.advanceAsync(16_000);
-  const lines = (await recent("parcel")).split("\n", 3);
+  const lines = (await recent("parcel")).split("\n", 2);
   assert.deepEqual(lines.map((line) => line.replace(/^[\d:.]{12} +/, "")), [
-    "b@10.0.0.2  parcel  start       started in onBelt",
     'b@10.0.0.2  parcel  scan\\u0007  ignored in onBelt  {"id":"<b>\\u001b[2J\\u000a"}',
     "b@10.0.0.2  parcel  after 15 s  onBelt → lost",
   ]);

@@ -23,14 +23,11 @@ Deno.test("an idle stop has a row only if it discards the key's state", async ()
     await cluster.sim.advanceAsync(waitMs);
   }
   assert.deepEqual(await cluster.lines("bike"), [
-    "a bike/7 xstate.init started",
     "a bike/7 block handled",
     "a bike/7 idle stopped",
-    "a bike/7 xstate.init started",
     "a bike/7 block handled",
   ]);
   assert.deepEqual(await cluster.lines("saved"), [
-    "a saved/7 xstate.init started",
     "a saved/7 block handled",
     "a saved/7 block ignored",
   ]);

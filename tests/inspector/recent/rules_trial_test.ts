@@ -122,11 +122,7 @@ scenario(
           flip: [`${row} handled`],
           guarded: [`${row} ignored false: isAllowed`],
           unknown: [`${row} ignored`],
-          pass: [
-            `${row} handled`,
-            `b ${name} pass sent`,
-            `b ${name}/child pass idle idle ignored`,
-          ],
+          pass: [`${row} handled`, `b ${name}/child pass idle idle ignored`],
           fail: [`${row} failed broken${undoes ? " uncommitted" : ""}`],
           end: [`b ${name} end ${state} ended handled`],
           publish: [
@@ -144,9 +140,7 @@ scenario(
     }
 
     const found = async (text: string) =>
-      (await cluster.search(text)).events.filter((it) =>
-        it.outcome !== "started"
-      ).map((it) => {
+      (await cluster.search(text)).events.map((it) => {
         assert.match(
           it.payload,
           /^\{"note":"x{80}…","id":"p-\d+"(,"key":(…|Uint8Array\(6 bytes\)))?\}$/,

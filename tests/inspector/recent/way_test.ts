@@ -75,7 +75,7 @@ Deno.test("a row names the transitions that were taken and the guards that were 
     await using cluster = new Cluster(seed);
     const { sim } = cluster, { random } = sim.host("10.0.0.9");
     const node = await cluster.start({
-      recent_events: true,
+      recent_details: true,
       durable: { store: new MemoryStore() },
     });
     for (let n = 0; n < 40; n++) {

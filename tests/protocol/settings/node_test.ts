@@ -14,6 +14,7 @@ const others = {
   overlays: {},
   inspector: true,
   recent_events: false,
+  recent_details: false,
   allow_chaos: false,
   warnings: true,
   wait_for_network: false,
