@@ -29,6 +29,7 @@ const KILLED_MS = 5_000;
  * Returns a store with the same methods. Their names are the label `operation`.
  *
  * Once a simulated node is killed, only `reading` methods reach the store. The others never end, except that of `enqueue`, which fails.
+ * The same goes for any call that is under way at the kill: it may take effect, but the node never learns that.
  */
 export function measuredStore(
   store: DurableStore,
@@ -54,7 +55,11 @@ export function measuredStore(
         () => record(startMs, false),
         () => record(startMs, true),
       );
-      return result;
+      if (!killed || killed.aborted) return result;
+      return Promise.resolve(result).then(
+        (answer) => killed.aborted ? cutOff(name) : answer,
+        (error) => killed.aborted ? cutOff(name) : Promise.reject(error),
+      );
     };
   };
   // Only the first use of a method reaches the proxy, which is slow.
