@@ -1,146 +1,143 @@
 /**
- * Searches for the faults under which a test fails.
+ * Searches for the faults under which a test fails. README.md in this folder has the rules and the parts.
  *
  * @module
  */
-import { SeededRandom } from "../sim/random.ts";
-import {
-  Chooser,
-  type Fault,
-  faultsAt,
-  type Plan,
-  planOfText,
-  textOfPlan,
-} from "./plan.ts";
-import { Run, type Test } from "./run.ts";
-import { storyOf } from "./story.ts";
-import type { Explored, ExploreOptions, StartCluster } from "./types.ts";
+import { setImmediate } from "node:timers";
+import { exploreOptionsOf, type Options } from "./options.ts";
+import { type Plan, planOfText } from "./plan.ts";
+import { differenceOf, errorOf, Summary } from "./report.ts";
+import { type Outcome, Run, type Test } from "./run.ts";
+import { Search } from "./search.ts";
+import type { ExploreOptions, FaultKind, StartCluster } from "./types.ts";
 
-/** More faults would let Rookery delay an actor's work as a crash loop. */
-const faultsMax = 3;
+/** The number of runs between two lines of progress. */
+const progressRuns = 20;
 
-const advice =
-  "Create fakes inside the test, and keep real timers, I/O, Date.now() and random keys out of it.";
+/** What a test needs for the kinds of fault that can't strike at every step. */
+const needs: Partial<Record<FaultKind, string>> = {
+  partition: "two nodes that use the network",
+  outage: "a store or a call",
+  drop: "a request, a write to the store or a call",
+  delay: "a write to the store or a call",
+};
 
 /**
- * Runs `test` on a simulated cluster: first without faults, then with each fault at each step, and with random mixes. A step is
- * an event that an actor handles, a write to the store, a call of a service, or an answer to a client.
+ * Tests a program under crashes, outages and partitions. It runs `test` many times, each time with a fresh simulated cluster
+ * and store: twice without faults, and then with faults at its steps. A step is an event that an actor handles, the moment
+ * before or after a write to the store or a call of a fake service, or an answer to a client.
  *
- * @throws {Error} If a run fails. The message has the fewest faults that were needed, what happened on all nodes, and the
- * option that replays it. `cause` is the test's error.
+ * It prints its progress and a summary, and needs no permissions. The order of the search and the wording of its output can
+ * change in any release. The guide "Test under faults" has a longer example.
+ *
+ * @example A deposit that a client repeats counts once
+ * ```ts
+ * import { startNode } from "rookery";
+ * import { explore } from "rookery/sim";
+ * import assert from "node:assert/strict";
+ * import { assign, createMachine } from "xstate";
+ *
+ * const account = createMachine({
+ *   context: { cents: 0 },
+ *   on: { add: { actions: assign({ cents: ({ context }) => context.cents + 5 }) } },
+ * });
+ *
+ * await explore(async (start) => {
+ *   const cluster = await start({
+ *     async bank({ world, store }) {
+ *       const node = await startNode({ topologies: {}, durable: { store } }, world);
+ *       node.host("account", account);
+ *       return node;
+ *     },
+ *   });
+ *   await cluster.request((node) => node.actor("account", "1").ask({ type: "add" }, { id: "first" }));
+ *   await cluster.eventually(async ({ bank }) => {
+ *     assert.deepEqual((await bank.actor("account", "1").snapshot()).context, { cents: 5 });
+ *   });
+ * }, { runs: 10 });
+ * ```
+ *
+ * @throws {Error} If a run fails. The message has only the faults that the failure needs, what all nodes did, and the option
+ * that replays the run. `cause` is the test's own error.
+ * @throws {TypeError} For an invalid option, or a kind in `faults` that can't strike in this test.
  */
 export async function explore(
-  test: (start: StartCluster) => Promise<unknown>,
+  test: (start: StartCluster) => Promise<void>,
   options: ExploreOptions = {},
-): Promise<Explored> {
-  const { runs = 200, seed = 1, faultMs = 20_000, limitMs = 120_000 } = options;
-  const pass = async (plan: Plan): Promise<Run> => {
-    const run = await new Run(plan).play(test, limitMs);
+): Promise<void> {
+  const checked = exploreOptionsOf(options);
+  const { runs, seed, limitMs, replay } = checked, summary = new Summary();
+  refuseFakeEventLoop();
+  const pass = async (plan: Plan): Promise<Outcome> => {
+    const run = await new Run(plan, limitMs).play(test);
     if (run.failure) throw await explain(run, test, limitMs);
+    summary.add(run);
     return run;
   };
-  if (options.replay !== undefined) {
-    const plan = planOfText(options.replay);
-    const run = await new Run(plan).play(test, limitMs);
-    if (run.failure) throw errorOf(run);
-    const missed = plan.faults.find((fault) => !run.faults.includes(fault));
-    if (!missed) return { runs: 1, untried: 0 };
-    throw new Error(
-      `Cannot replay: no ${missed.kind} is possible ${missed.step}`,
-    );
-  }
 
+  const notes: string[] = [];
+  if (replay !== undefined) {
+    const plan = planOfText(replay);
+    notes.push(replayText(plan, await pass(plan)));
+  }
   const calm = await pass({ seed, faults: [] });
   const difference = differenceOf(calm, await pass({ seed, faults: [] }));
   if (difference) throw new Error(difference);
-  /** The run's faults, each time with one more at a later step. */
-  const extend = (
-    run: Run,
-    steps = run.steps.slice(run.stepsPassed),
-  ): Fault[][] =>
-    steps.flatMap((step) => faultsAt(step, run.processes.length, faultMs))
-      .filter(({ kind }) => options.faults?.includes(kind) ?? true)
-      .map((fault) => [...run.faults, fault]);
-  const untried = extend(calm);
-  if (untried.length === 0) {
-    throw new Error("The test has no step at which these faults can strike");
-  }
+  refuseImpossibleFaults(calm, checked);
 
-  const chooser = new Chooser(new SeededRandom(seed));
-  const known = new Set(calm.steps.map(({ label }) => label));
-  /** Random runs extend earlier ones. Of those that take the same steps, one is enough. */
-  const bases = new Map([["", extend(calm)]]);
+  console.log(`explore: passed without faults, in ${calm.steps.length} steps`);
+  const search = new Search(calm, checked);
   for (let count = 1; count <= runs; count++) {
-    const isRandom = untried.length === 0 || count % 4 === 0;
-    const faults = chooser.take(
-      isRandom ? [...chooser.pick([...bases.values()])] : untried,
-    );
-    const ms = Math.ceil(faultMs / chooser.pick([1, 4, 20]));
-    const run = await pass(
-      isRandom
-        ? {
-          seed: seed + count,
-          faults: faults.with(-1, { ...faults.at(-1)!, ms }),
-        }
-        : { seed, faults },
-    );
-    const longer = run.faults.length < faultsMax ? extend(run) : [];
-    if (longer.length === 0) continue;
-    const path = run.steps.map(({ name }) => name).sort().join();
-    if (!bases.has(path)) bases.set(path, longer);
-    if (isRandom) continue;
-    // Code that only a fault reaches, such as a refund, gets each fault too.
-    const news = run.steps.filter(({ label }) =>
-      !known.has(label) && known.add(label)
-    );
-    untried.push(...extend(run, news));
+    search.learn(await pass(search.next()));
+    if (count % progressRuns === 0 && count < runs) {
+      console.log(`explore: ${count} of ${runs} runs passed`);
+    }
   }
-  return { runs, untried: untried.length };
+  console.log([...summary.lines(runs), ...notes].join("\n  "));
 }
 
-/** Removes each fault that the failure doesn't need, and then makes sure that the run repeats. */
-async function explain(run: Run, test: Test, limitMs: number): Promise<Error> {
-  const { sim: { seed }, faults } = run;
-  for (const at of faults.keys()) {
-    const fewer = await new Run({ seed, faults: faults.toSpliced(at, 1) }).play(
-      test,
-      limitMs,
-    );
-    if (fewer.failure) return explain(fewer, test, limitMs);
+/** Removes each fault that the failure doesn't need, and returns the error for the run that remains. */
+async function explain(
+  run: Outcome,
+  test: Test,
+  limitMs: number,
+): Promise<Error> {
+  const play = (faults: Plan["faults"]): Promise<Outcome> =>
+    new Run({ seed: run.seed, faults }, limitMs).play(test);
+  for (const at of run.faults.keys()) {
+    const fewer = await play(run.faults.toSpliced(at, 1));
+    if (fewer.failure) return await explain(fewer, test, limitMs);
   }
-  const again = await new Run({ seed, faults }).play(test, limitMs);
-  return errorOf(run, differenceOf(run, again));
+  const again = await play(run.faults);
+  const calm = run.faults.length > 0 ? await play([]) : again;
+  return errorOf({ run, again, calm }, limitMs);
 }
 
-function errorOf(
-  { sim: { seed }, faults, failure, lines }: Run,
-  doubt?: string,
-): Error {
-  const cause = failure!.error;
-  const when = ["without faults", "after one fault"][faults.length] ??
-    `after ${faults.length} faults`;
-  const parts = [
-    `Failed ${when}: ${cause instanceof Error ? cause.message.trim() : cause}`,
-    storyOf(lines),
-    doubt ?? (faults.length === 0 && advice),
-    `Replay: explore(test, { replay: ${
-      JSON.stringify(textOfPlan({ seed, faults }))
-    } })`,
-  ];
-  return new Error(parts.filter(Boolean).join("\n\n"), { cause });
+/** Says whether a replay that has passed still injects its faults. */
+function replayText(plan: Plan, run: Outcome): string {
+  const missed = plan.faults.find(({ step }) =>
+    !run.faults.some((strike) => strike.step === step)
+  );
+  if (!missed) return "The replay passed.";
+  return `The replay is out of date: a step "${missed.step}" at which its ${missed.kind} can strike no longer exists.`;
 }
 
-/** Payloads aren't compared, so a random id matters only if it changes the steps. */
-function differenceOf(...runs: [Run, Run]): string | undefined {
-  const [first, second] = runs.map(({ steps, failure }) => [
-    ...steps.map((it) =>
-      `"${it.name}" on n${it.node} at ${it.atMs.toFixed(1)} ms`
-    ),
-    failure ? "a failure" : "success",
-  ]) as [string[], string[]];
-  const at = first.findIndex((text, at) => text !== second[at]);
-  if (at < 0) return undefined;
-  return `The test doesn't repeat: one run had ${first[at]}, and the next ${
-    second[at]
-  }. ${advice}`;
+function refuseImpossibleFaults({ steps }: Outcome, options: Options): void {
+  if (steps.length === 0) {
+    throw new TypeError("The test has no step for a fault. Send a request");
+  }
+  for (const kind of options.faults ?? []) {
+    if (steps.some(({ kinds }) => kinds.includes(kind))) continue;
+    const need = needs[kind];
+    throw new TypeError(`No ${kind} can strike in this test: it needs ${need}`);
+  }
+}
+
+/** A run would hang if these functions waited for the test. The fakes of Sinon, Jest and Vitest have a field `clock`. */
+function refuseFakeEventLoop(): void {
+  const needed = [setImmediate, queueMicrotask, globalThis.process?.nextTick];
+  if (!needed.some((it) => "clock" in Object(it))) return;
+  throw new TypeError(
+    "explore can't run while fake timers replace setImmediate, queueMicrotask or nextTick. Use real timers, since it simulates time itself",
+  );
 }

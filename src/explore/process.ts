@@ -1,130 +1,198 @@
 /**
- * One life of a node. Its calls wait on its host's clock, so they stand still in a pause and end with a kill.
+ * One life of a node, with its calls of the store and of fake services. These wait on the host's clock, so they stand still
+ * during a pause, and never end after a kill.
  *
  * @module
  */
 import { briefOf } from "../inspector/recent/brief.ts";
-import type { Append, DurableStore } from "../ports/store.ts";
-import type { HostWorld, Simulation } from "../sim/world.ts";
-import type { Fault } from "./plan.ts";
-import type { ExploredHost, ExploredNode } from "./types.ts";
+import type { AnyRef } from "../otp/mod.ts";
+import type { DurableStore } from "../ports/store.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
+import type { HostWorld } from "../sim/world.ts";
+import { isAssertion, SimulatedFault } from "./errors.ts";
+import type { Moment, Service } from "./plan.ts";
+import type { Line, Timeline } from "./timeline.ts";
+import type { ExploreHost } from "./types.ts";
 
-/** What a process needs of its run. */
-interface Run {
-  readonly sim: Simulation;
-  sleep(ms: number): Promise<void>;
-  note(who: string, what: string): void;
-  tell(process: Process, what: string): void;
-  isDown(service: string, process: Process): boolean;
-  step(process: Process, label: string, service: string): Fault | undefined;
+/** What the test's function for a node returns. */
+export interface TestNode {
+  readonly root: AnyRef;
+  stop(): Promise<void>;
 }
 
-/** The error that a caller gets from a fault. */
-export class SimulatedFault extends Error {
-  override readonly name = "SimulatedFault";
+/** What the faults of a run do to a message. */
+export interface Fate {
+  readonly isLost: boolean;
+  readonly delayMs?: number | undefined;
+}
+
+/** How a process meets the faults of its run. */
+export interface FaultSource {
+  /** Reports a step, at which a fault may strike. */
+  step(process: Process, moment: Moment): Fate;
+  isDown(process: Process, service: Service): boolean;
 }
 
 /** The average time to a service or back, in ms. */
 const storeMs = 1, serviceMs = 20;
 
-/** The store's methods that write for the program, with the ids of the actors. The others are no steps. */
+/** The store's methods that write for the program, and what each call writes. Other methods aren't steps. */
 const writes: Readonly<Record<string, (first: never) => string[]>> = {
-  append: (batch: Append[]) => batch.map(({ id }) => id),
+  append: (batch: { id: string }[]) => batch.map(({ id }) => id),
   writeLogs: (batch: { id: string }[]) => batch.map(({ id }) => `${id} log`),
   addLetter: ({ to }: { to: string }) => [`${to} inbox`],
 };
 
 export class Process {
   state: "starting" | "up" | "paused" | "stopping" | "dead" = "starting";
-  node: ExploredNode | undefined;
+  /** Set once the test's function has returned it. */
+  node: TestNode | undefined;
+  usesStore = false;
   readonly ended: PromiseWithResolvers<void> = Promise.withResolvers();
-  readonly number: number;
+  readonly name: string;
   readonly address: string;
   readonly world: HostWorld;
-  readonly #run: Run;
+  readonly #timeline: Timeline;
+  readonly #faults: FaultSource;
 
-  constructor(run: Run, number: number) {
-    this.#run = run;
-    this.number = number;
-    this.address = `10.0.0.${number}`;
-    this.world = run.sim.host(this.address);
+  constructor(
+    name: string,
+    address: string,
+    timeline: Timeline,
+    faults: FaultSource,
+  ) {
+    this.name = name;
+    this.address = address;
+    this.world = timeline.sim.host(address);
+    this.#timeline = timeline;
+    this.#faults = faults;
   }
 
-  host(store: DurableStore): ExploredHost {
-    // Indented lines are stacks.
+  get isDead(): boolean {
+    return this.state === "dead";
+  }
+
+  /** Returns the argument for the test's function. The node's warnings go into the story, without their indented stacks. */
+  host(store: DurableStore): ExploreHost {
     const warn = (line: string): void => {
-      if (!line.startsWith(" ")) this.#run.tell(this, line);
+      if (!line.startsWith(" ")) this.note(line);
     };
     return {
-      number: this.number,
       world: { ...this.world, warn },
-      store: this.#storeOver(store),
-      call: (service, effect) => this.#call(service, `call ${service}`, effect),
+      store: this.#linkTo(store),
+      call: (service, effect) => this.#callFake(service, effect),
     };
   }
 
+  /** JavaScript continues after a kill until it waits. A real process wouldn't, so the story leaves that part out. */
+  note(what: Line["what"], actor?: string): void {
+    if (!this.isDead) this.#timeline.note(this.name, what, actor);
+  }
+
+  step(moment: Moment): Fate {
+    return this.#faults.step(this, moment);
+  }
+
+  /** Ends the process as `kill -9` does. */
   end(): void {
     this.state = "dead";
-    this.#run.sim.network.host(this.address).kill();
+    this.#timeline.sim.network.host(this.address).kill();
     this.ended.resolve();
   }
 
+  /** Resolves after `ms`, but not during a pause, and never after a kill. */
   wait(ms: number): Promise<void> {
-    return new Promise((end) => {
-      if (this.state !== "dead") this.world.clock.setTimeout(end, ms);
+    return new Promise((resolve) => {
+      if (!this.isDead) this.world.clock.setTimeout(resolve, ms);
     });
   }
 
-  async #call<Result>(
-    service: string,
-    label: string,
-    effect: () => Result,
-  ): Promise<Awaited<Result>> {
-    const run = this.#run, isStore = service === "store";
-    const travel = async (when: "before" | "after"): Promise<void> => {
-      const fault = run.step(this, `${when} ${label}`, service);
-      const isLost = fault?.kind === "drop" || run.isDown(service, this);
-      const ms = (isStore ? storeMs : serviceMs) *
-        (0.5 + run.sim.random.next());
-      await this.wait(0);
-      // A call that has left arrives even if its sender dies.
-      await run.sleep(fault?.kind === "delay" ? fault.ms : ms);
-      if (isLost || when === "after") await this.wait(0);
-      if (!isLost) return;
-      if (!isStore) run.tell(this, `${label}: no answer`);
-      throw new SimulatedFault(`No answer from ${service}`);
-    };
-    await travel("before");
+  #callFake<T>(name: string, effect: () => T): Promise<Awaited<T>> {
+    if (typeof name !== "string" || typeof effect !== "function") {
+      throw this.#timeline.refuse("call takes a service's name and a function");
+    }
+    const service = `call ${name}` as const;
+    if (this.isDead) {
+      const text = `${service}: not sent, because its process is dead`;
+      this.#timeline.note(this.name, text);
+    }
+    return this.#call(
+      { label: service, service },
+      effect,
+      (result) => `done ${briefOf({ result })}`,
+    );
+  }
+
+  /** Runs `effect` between the two steps of a call, and adds the outcome to the story. */
+  async #call<T>(
+    call: Moment,
+    effect: () => T,
+    textOf: (result: Awaited<T>) => string,
+  ): Promise<Awaited<T>> {
+    const note = (text: string): void =>
+      this.#timeline.note(this.name, `${call.label}: ${text}`, call.actor);
+    await this.#travel("before", call);
     try {
       const result = await effect();
-      const isRefused = isStore && String(result) === "false";
-      const text = isRefused
-        ? "refused, because the state was outdated"
-        : `done ${isStore ? "" : briefOf({ result })}`;
-      run.note(`n${this.number}`, `${label}: ${text}`);
+      note(textOf(result));
       return result;
+    } catch (error) {
+      note(`failed (${reasonOf(error)})`);
+      // The program may handle the error, which would hide the assertion.
+      if (isAssertion(error)) this.#timeline.fail(error);
+      throw error;
     } finally {
-      await travel("after");
+      await this.#travel("after", call);
     }
   }
 
-  #storeOver(store: DurableStore): DurableStore {
+  /** Carries a request or its answer, and throws if a fault loses it. */
+  async #travel(when: "before" | "after", call: Moment): Promise<void> {
+    const { label, service, actor } = call, timeline = this.#timeline;
+    const fate = this.step({ ...call, label: `${when} ${label}` });
+    const meanMs = service === "store" ? storeMs : serviceMs;
+    const usualMs = meanMs * (0.5 + timeline.sim.random.next());
+    if (when === "before") await this.wait(0);
+    // A request that has left arrives even if its sender dies.
+    await timeline.sleep(fate.delayMs ?? usualMs);
+    if (fate.isLost || when === "after") await this.wait(0);
+    if (!fate.isLost) return;
+    this.note(`${label}: no answer`, actor);
+    throw new SimulatedFault(`No answer from ${service?.replace("call ", "")}`);
+  }
+
+  /** Returns the shared store as this process reaches it. */
+  #linkTo(store: DurableStore): DurableStore {
     return new Proxy(store, {
-      get: (_, name: string) => {
+      get: (_, name: string): unknown => {
         const member = Reflect.get(store, name);
         if (typeof member !== "function") return member;
-        return async (...given: never[]) => {
-          const use = (): unknown => member.apply(store, given);
-          const ids = writes[name]?.(given[0]!) ?? [];
-          if (ids.length > 0) return this.#call("store", `write ${ids}`, use);
-          if (this.state === "paused" || this.state === "dead") {
-            await this.wait(0);
-          }
-          if (!this.#run.isDown("store", this)) return use();
-          await this.wait(storeMs);
-          throw new SimulatedFault("No answer from store");
-        };
+        return (...given: never[]): Promise<unknown> =>
+          this.#callStore(
+            writes[name]?.(given[0]!) ?? [],
+            () => member.apply(store, given),
+          );
       },
     });
   }
+
+  async #callStore(written: string[], use: () => unknown): Promise<unknown> {
+    if (written.length > 0) {
+      const label = `write ${written.join(",")}`;
+      const call: Moment = { label, service: "store", actor: written[0] };
+      return await this.#call(call, use, writeText);
+    }
+    if (this.state === "paused" || this.isDead) await this.wait(0);
+    if (!this.#faults.isDown(this, "store")) return use();
+    await this.wait(storeMs);
+    throw new SimulatedFault("No answer from store");
+  }
+}
+
+/** Describes the store's answer to a write, which has an entry for each actor of a batch. */
+function writeText(answer: unknown): string {
+  const texts = [answer].flat().map((entry) =>
+    entry === false || entry === "outdated" ? "refused as outdated" : "done"
+  );
+  return new Set(texts).size === 1 ? texts[0]! : texts.join(", ");
 }

@@ -1,78 +1,117 @@
 /**
- * What has happened in a run, on all nodes and in order.
+ * Tells what has happened in a failed run, on all nodes and in order.
+ *
+ * Between two faults, a tick is shown once, with its count. If the story is still too long, so is every repeated line except
+ * a call. Only then are lines left out, beginning with the ordinary ones that are far from a fault and from the end.
  *
  * @module
  */
-import type { RecentEvents } from "../inspector/node/recent_events.ts";
 import { cut } from "../inspector/recent/brief.ts";
-import { Recording, type Row } from "../inspector/recent/recording.ts";
-import { eventOf } from "../inspector/recent/search.ts";
-import { nodeRecents } from "../inspector/watch/recent.ts";
-import type { AnyRef } from "../otp/mod.ts";
-import type { Clock } from "../ports/world.ts";
+import { eventOf, isHidden } from "../inspector/recent/search.ts";
 import { eventText } from "../protocol/event_types.ts";
-import { outcomeText } from "../protocol/recent.ts";
+import { printable } from "../protocol/general/reason.ts";
+import { actorText, outcomeText } from "../protocol/recent.ts";
+import { ticksMin, withoutIds } from "./ticks.ts";
+import type { Line } from "./timeline.ts";
 
-export interface Line {
-  readonly atMs: number;
-  readonly who: string;
-  /** A row is read last, when it knows whether it was committed. */
-  readonly what: string | Row;
+const linesMax = 54, lineCharsMax = 240;
+
+/** Each call has a line, unless this many calls with the same outcome show that the program polls. */
+const callsMin = 12;
+
+interface Entry extends Omit<Line, "what"> {
+  /** What has happened, without payloads and changes. */
+  readonly gist: string;
+  readonly text: string;
+  /** The number of faults so far. */
+  readonly chapter: number;
+  /** How many lines the entry stands for. */
+  readonly count: number;
 }
 
-/** A story keeps so many lines before and after each fault, and at its end. */
-const linesAround = 15;
-
-/** Switches the node's recent events on, and passes each of them on. */
-export function follow(
-  root: AnyRef,
-  clock: Clock,
-  tell: (what: Line["what"]) => void,
-  step: (label: string) => void,
-): void {
-  const recent = nodeRecents.get(root) as RecentEvents | undefined;
-  if (!recent) {
-    throw new TypeError("The function that starts a node must return it");
+/** `usual` has the lines of the run without faults. What differs from them is most likely to explain the failure. */
+export function storyOf(
+  lines: readonly Line[],
+  usual: readonly Line[],
+): string {
+  const all = entriesOf(lines);
+  let entries = folded(all, ticksMin);
+  if (entries.length > linesMax) entries = folded(all, 2);
+  const shown = mostTelling(entries, entriesOf(usual));
+  const width = Math.max(5, ...shown.map(({ who }) => who.length));
+  const texts = shown.map(({ atMs, who, text, count }) => {
+    const time = (atMs / 1_000).toFixed(3).padStart(9);
+    const times = count > 1 ? `  (${count} times)` : "";
+    const line = `${time}  ${who.padEnd(width)}  ${cut(text, lineCharsMax)}`;
+    return printable(line + times);
+  });
+  const missing = entries.length - shown.length;
+  if (missing > 0) {
+    texts.push(`(${missing} lines are left out. Try fewer requests.)`);
   }
-  recent.recorder = new class extends Recording {
-    override before(
-      ref: AnyRef,
-      event: unknown,
-    ): ReturnType<Recording["before"]> {
-      const begun = super.before(ref, event);
-      if (begun) tell(begun.row);
-      return begun;
-    }
-
-    override after(...given: Parameters<Recording["after"]>): void {
-      super.after(...given);
-      step(`after ${given[0].row.actor} ${eventText(given[0].row.type)}`);
-    }
-
-    override note(...given: Parameters<Recording["note"]>): Row {
-      const row = super.note(...given), [actor, type, outcome] = given;
-      // These happen within another step.
-      if (outcome === "started" || outcome === "sent") return row;
-      tell(row);
-      step(`after ${actor} ${type} ${outcome}`);
-      return row;
-    }
-  }(clock);
+  return texts.join("\n");
 }
 
-export function storyOf(lines: readonly Line[]): string {
-  const marks = [...lines.keys()].filter((at) => lines[at]!.who === "FAULT");
-  const isKept = (at: number): boolean =>
-    [...marks, lines.length].some((mark) => Math.abs(mark - at) <= linesAround);
-  return lines.flatMap(({ atMs, who, what }, at) => {
-    if (!isKept(at)) return isKept(at + 1) ? ["        …"] : [];
-    const text = cut(typeof what === "string" ? what : textOf(what), 160);
-    return `${(atMs / 1_000).toFixed(3).padStart(9)}  ${who.padEnd(5)}  ${text}`
-      .trimEnd();
-  }).join("\n");
+function entriesOf(lines: readonly Line[]): Entry[] {
+  let chapter = 0;
+  return lines
+    .filter(({ what }) => typeof what === "string" || !isHidden(what))
+    .map(({ what, ...line }) => {
+      if (line.who === "FAULT") chapter++;
+      return { ...line, ...textsOf(what), chapter, count: 1 };
+    });
 }
 
-function textOf(row: Row): string {
-  const outcome = outcomeText(eventOf(row, undefined));
-  return `${row.actor} ${eventText(row.type)}: ${outcome} ${row.payload}`;
+function textsOf(what: Line["what"]): Pick<Entry, "gist" | "text"> {
+  if (typeof what === "string") return { gist: what, text: what.trimEnd() };
+  const event = eventOf(what, undefined), { actor, type, changed } = event;
+  const gist = `${actorText(actor)} ${eventText(type)}: ${outcomeText(event)}`;
+  // The event's name already says which child has ended.
+  const payload = type.startsWith("xstate.")
+    ? event.payload.replace(/,"actorId":"[^"]*"|"actorId":"[^"]*",?/, "")
+    : event.payload;
+  // A long payload must not push the changes off the line.
+  const parts = [gist, payload !== "{}" && cut(payload, lineCharsMax / 3)];
+  if (changed) parts.push(`| set ${changed}`);
+  return { gist, text: parts.filter(Boolean).join(" ") };
+}
+
+/** Keeps only the first of the lines that occur `timesMin` times in a chapter. The ticks of similar actors share a line. */
+function folded(entries: readonly Entry[], timesMin: number): Entry[] {
+  const keyOf = (it: Entry): string => `${it.chapter} ${it.who} ${it.gist}`;
+  const repeats = Map.groupBy(entries, keyOf);
+  // The last event may be the one that broke an `always`.
+  const last = entries.findLast((it) => it.actor);
+  const groups = Map.groupBy(entries, (entry) => {
+    const times = repeats.get(keyOf(entry))!.length;
+    const isFolded = times >= (isCall(entry) ? callsMin : timesMin);
+    if (entry === last || !isFolded) return entry;
+    if (times < ticksMin || !entry.actor) return keyOf(entry);
+    return keyOf({ ...entry, gist: withoutIds(entry.gist) });
+  });
+  return [...groups.values()].map((it) => ({ ...it[0]!, count: it.length }));
+}
+
+/** Returns at most `linesMax` of the entries, in their order. */
+function mostTelling(entries: Entry[], usual: readonly Entry[]): Entry[] {
+  const usualTexts = new Set(usual.map(({ text }) => text));
+  const unusual = new Set(entries.filter(({ text }) => !usualTexts.has(text)));
+  const suspects = new Set([...unusual].flatMap(({ actor }) => actor ?? []));
+  const marks = [...entries.keys()]
+    .filter((at) => entries[at]!.who === "FAULT" || at === entries.length - 1);
+  const weightOf = (entry: Entry): number => {
+    if (unusual.has(entry)) return 32;
+    if (suspects.has(entry.actor ?? "")) return 16;
+    return isCall(entry) ? 8 : 1;
+  };
+  const ranked = entries.map((entry, at) => {
+    const distance = Math.min(...marks.map((mark) => Math.abs(mark - at)));
+    return { entry, rank: distance / weightOf(entry) };
+  }).sort((a, b) => a.rank - b.rank);
+  const kept = new Set(ranked.slice(0, linesMax).map(({ entry }) => entry));
+  return entries.filter((entry) => kept.has(entry));
+}
+
+function isCall({ actor, gist }: Entry): boolean {
+  return actor === undefined && gist.startsWith("call ");
 }

@@ -1,5 +1,5 @@
 /**
- * What a test of `explore` gets and gives.
+ * The public types of `explore`.
  *
  * @module
  */
@@ -8,15 +8,18 @@ import type { DurableStore } from "../ports/store.ts";
 import type { World } from "../ports/world.ts";
 
 /**
- * What can go wrong. A service is the store, or whatever a node reaches with {@linkcode ExploredHost.call}.
+ * A kind of fault that `explore` can inject. A service is the store, or a fake that a node reaches with
+ * {@linkcode ExploreHost.call}.
  *
- * - `kill`: one node or all end as by `kill -9`, and start again later.
- * - `redeploy`: a node stops gracefully, and starts again.
- * - `pause`: a node freezes, and then goes on.
+ * - `kill`: one node or all nodes end as by `kill -9`, and restart later.
+ * - `redeploy`: a node stops gracefully, and restarts.
+ * - `pause`: a node freezes, and later continues.
  * - `partition`: a node can't reach the other nodes.
- * - `outage`: a service fails for one node or for all.
+ * - `outage`: a service fails for one node or for all nodes.
  * - `drop`: one call or its answer is lost, and the caller gets an error.
  * - `delay`: one call or its answer is late.
+ *
+ * Later releases may add kinds, which a test gets only if it lists them in `faults`.
  */
 export type FaultKind =
   | "kill"
@@ -29,63 +32,78 @@ export type FaultKind =
 
 /** Options for `explore`. */
 export interface ExploreOptions {
-  /** The number of runs with faults. Default: 200. */
+  /** The number of runs with faults. Default: 100. */
   readonly runs?: number;
-  /** The faults that the program must survive. Default: all. */
+  /**
+   * The kinds of fault to inject. Each must be possible in the test. Default: those of `kill`, `redeploy`, `pause`,
+   * `partition`, `outage`, `drop` and `delay` that are possible.
+   */
   readonly faults?: readonly FaultKind[];
-  /** How long a fault lasts at most, in simulated ms. Default: 20,000. */
+  /**
+   * The longest duration of a fault, in simulated ms. Set it above the program's retries and timeouts together, or the
+   * code that gives up never runs. Default: 20,000.
+   */
   readonly faultMs?: number;
-  /** How long a run may take, besides its faults, in simulated ms. Default: 120,000. */
+  /**
+   * How long the test may wait, in simulated ms. The time counts from the start of the cluster, and anew from the recovery
+   * after each fault and from the beginning of each `eventually`. Default: 120,000.
+   */
   readonly limitMs?: number;
-  /** Another seed gives other runs. Default: 1. */
+  /** An integer that determines the runs. Another seed tries other faults and timings. Default: 1. */
   readonly seed?: number;
-  /** Repeats only the run that an error has named. The text may mean another run in another release. */
+  /**
+   * The text from the last line of a failure. `explore` repeats that run first, and searches as usual if it passes. So the
+   * option can stay as a regression test. After a change of the program or of Rookery, the text may mean another run.
+   */
   readonly replay?: string;
 }
 
-/** What `explore` has tried. */
-export interface Explored {
-  readonly runs: number;
-  /** The pairs of a step and a fault for which `runs` was too low. */
-  readonly untried: number;
-}
+/**
+ * Starts the cluster of one run. It takes a function for each node, by a name that you choose, and calls that function
+ * again for each restart. The function returns the node, or an object of your own that has the node's `root` and a `stop`.
+ */
+export type StartCluster = <
+  Name extends string,
+  Node extends { readonly root: AnyRef; stop(): Promise<void> },
+>(
+  nodes: Record<Name, (host: ExploreHost) => Promise<Node>>,
+) => Promise<ExploreCluster<Name, Node>>;
 
-/** The part of a node that `explore` uses. */
-export interface ExploredNode {
-  readonly root: AnyRef;
-  stop(): Promise<void>;
-}
-
-/** Starts `count` nodes. It calls `start` for each of them, and again for each restart. */
-export type StartCluster = <Node extends ExploredNode>(
-  count: number,
-  start: (host: ExploredHost) => Promise<Node>,
-) => Promise<ExploredCluster<Node>>;
-
-/** What one process has, from its start to its end. */
-export interface ExploredHost {
-  /** From 1 on. The host's address is `10.0.0.NUMBER`. */
-  readonly number: number;
-  /** The second argument of `startNode`. */
+/** The surroundings of one simulated process. A restarted process gets a new host. */
+export interface ExploreHost {
+  /** The simulated clock and network. Pass it to `startNode` as the second argument. */
   readonly world: World;
-  /** The store that all nodes share. */
+  /** The store that all nodes share. A node with the setting `durable` must use it as `durable.store`. */
   readonly store: DurableStore;
-  /** Calls a fake service, whose part is `effect`. Faults strike before and after it. A dead process calls nothing. */
-  call<Result>(service: string, effect: () => Result): Promise<Awaited<Result>>;
+  /**
+   * Calls a fake service, and resolves to the result of `effect`, which does what the service would do. Faults strike
+   * before and after `effect`, so a call that rejects may have taken effect. A dead or paused process makes no call, and
+   * gets no answer.
+   */
+  call<T>(service: string, effect: () => T): Promise<Awaited<T>>;
 }
 
-/** The nodes of one run. */
-export interface ExploredCluster<Node> {
+/** The nodes of one run, as their clients and the test's checks see them. */
+export interface ExploreCluster<Name extends string, Node> {
   /**
-   * Acts as a client behind a load balancer: runs `handle` on a node that is up, or on the node with the number `on`. If a
-   * fault leaves the client without an answer, it tries again, unless `retry` is false.
+   * Acts as a client behind a load balancer: runs `handle` on a node that is up, or on the node that `on` names.
+   *
+   * Once a fault has struck, the client retries each second after a lost answer or an error, unless `retry` is false. It
+   * never retries a failed assertion or an actor's refusal, such as an ignored event or an error that the machine throws.
    */
-  request<Result>(
-    handle: (node: Node) => Result,
-    options?: { readonly on?: number; readonly retry?: boolean },
-  ): Promise<Awaited<Result>>;
-  /** Waits in simulated time. */
+  request<T>(
+    handle: (node: Node) => T,
+    options?: { readonly on?: Name; readonly retry?: boolean },
+  ): Promise<Awaited<T>>;
+  /** Waits in simulated time. Don't use it inside a node, since it outlives a kill. */
   sleep(ms: number): Promise<void>;
-  /** Waits until the cluster has recovered from all faults, and then repeats `check` until it passes. It gets all nodes. */
-  check(check: (node: Node, ...others: Node[]) => unknown): Promise<void>;
+  /** Runs `check` after each later step. If it throws, the run fails at once. It must be synchronous. */
+  always(check: () => undefined): void;
+  /**
+   * Waits until no fault has been active for ten seconds, and then repeats `check` until it passes once. The run fails if
+   * `check` still throws after `limitMs`.
+   */
+  eventually(
+    check: (nodes: Record<Name, Node>) => void | Promise<void>,
+  ): Promise<void>;
 }

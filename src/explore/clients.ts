@@ -1,0 +1,90 @@
+/**
+ * The clients of a run, which reach the nodes through a load balancer.
+ *
+ * @module
+ */
+import { reasonOf } from "../protocol/general/reason.ts";
+import { isAssertion, isRefusal, SimulatedFault } from "./errors.ts";
+import type { Faults } from "./faults.ts";
+import type { Nodes } from "./nodes.ts";
+import { requestOptionsOf } from "./options.ts";
+import type { Process, TestNode } from "./process.ts";
+import type { Timeline } from "./timeline.ts";
+
+/** The pause between the attempts of a client, in ms. */
+const retryMs = 1_000;
+
+export class Clients {
+  readonly #timeline: Timeline;
+  readonly #nodes: Nodes;
+  readonly #faults: Faults;
+  #count = 0;
+
+  constructor(timeline: Timeline, nodes: Nodes, faults: Faults) {
+    this.#timeline = timeline;
+    this.#nodes = nodes;
+    this.#faults = faults;
+  }
+
+  /** Implements `ExploreCluster.request`. The run's deadline ends the attempts. */
+  async request<T>(
+    handle: (node: TestNode) => T,
+    options: object = {},
+  ): Promise<Awaited<T>> {
+    const timeline = this.#timeline, { on, retry } = this.#checked(options);
+    const first = this.#count++, label = `request ${this.#count}`;
+    for (let turn = first;; turn++) {
+      if (turn > first) await timeline.sleep(retryMs);
+      const up = this.#nodes.processes.filter(({ state, name }) =>
+        state === "up" && name === (on ?? name)
+      );
+      const process = up[turn % up.length];
+      if (!process) continue;
+      try {
+        const result = await attempt(process, label, handle);
+        timeline.note(process.name, `${label}: answered`);
+        timeline.obstacles.delete(label);
+        return result;
+      } catch (error) {
+        // The end of the run has killed the node. Nobody may be left to handle a rejection.
+        if (timeline.isOver) return new Promise<never>(() => {});
+        timeline.note(process.name, `${label}: ${reasonOf(error)}`);
+        timeline.obstacles.delete(label);
+        if (!retry || this.#isFinal(error)) throw error;
+        const text = `${label} kept failing: ${reasonOf(error)}`;
+        timeline.obstacles.set(label, new Error(text, { cause: error }));
+      }
+    }
+  }
+
+  /** A test may catch the errors of a request, which must not hide a wrong option. */
+  #checked(options: object): ReturnType<typeof requestOptionsOf> {
+    try {
+      return requestOptionsOf(options, this.#nodes.names);
+    } catch (error) {
+      throw this.#timeline.refuse(reasonOf(error));
+    }
+  }
+
+  /** Any other error may be a fault in disguise, such as "HTTP 503". */
+  #isFinal(error: unknown): boolean {
+    return this.#faults.strikes.length === 0 || isAssertion(error) ||
+      isRefusal(error);
+  }
+}
+
+/** Runs a handler once, and throws if its process dies or its answer is lost. */
+async function attempt<T>(
+  process: Process,
+  label: string,
+  handle: (node: TestNode) => T,
+): Promise<Awaited<T>> {
+  process.note(label);
+  const ended = process.ended.promise;
+  const result = await Promise.race([ended, handle(process.node!)]);
+  if (process.state === "paused") await process.wait(0);
+  const isLost = process.isDead ||
+    process.step({ label: `after ${label}`, service: "client" }).isLost;
+  if (isLost) throw new SimulatedFault("No answer from the node");
+  return result as Awaited<T>;
+}

@@ -1,0 +1,113 @@
+/**
+ * Follows the nodes of a run. It turns their recent events into lines and steps, and fails the run for errors that the nodes
+ * would survive: any failed assertion, and in a run without faults also any crash.
+ *
+ * @module
+ */
+import type { NodeEvent } from "../api/events.ts";
+import { failures } from "../api/failures.ts";
+import type { CreatedNode } from "../api/node_watchers.ts";
+import type { RecentEvents } from "../inspector/node/recent_events.ts";
+import type { Row } from "../inspector/recent/recording.ts";
+import { isHidden } from "../inspector/recent/search.ts";
+import { nodeRecents } from "../inspector/watch/recent.ts";
+import { eventText } from "../protocol/event_types.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
+import { isAssertion } from "./errors.ts";
+import type { Process } from "./process.ts";
+import type { Timeline } from "./timeline.ts";
+
+interface Thrown {
+  readonly row: Row;
+  readonly error: unknown;
+}
+
+export class Observer {
+  readonly #timeline: Timeline;
+  readonly #allowsCrashes: boolean;
+  /** What actors have thrown while they handled an event. */
+  readonly #thrown: Thrown[] = [];
+
+  constructor(timeline: Timeline, allowsCrashes: boolean) {
+    this.#timeline = timeline;
+    this.#allowsCrashes = allowsCrashes;
+  }
+
+  follow(process: Process, { root, events }: CreatedNode): void {
+    (nodeRecents.get(root) as RecentEvents).listen({
+      added: (row, event) => {
+        process.note(row, row.actor);
+        // An `onError` would hide an assertion in invoked work.
+        if (process.isDead || !row.type.startsWith("xstate.error.")) return;
+        const { error } = Object(event);
+        if (isAssertion(error)) this.#timeline.fail(error);
+      },
+      finished: (row, error) => {
+        if (process.isDead) return;
+        if (error !== undefined) this.#thrown.push({ row, error });
+        const label = labelOf(row);
+        if (label) process.step({ label, actor: row.actor });
+      },
+    });
+    events.listen((event) => {
+      if (event.type === "lease_revoked") {
+        process.note("revokes an expired lease, so its work runs again");
+      }
+      if (!process.isDead) this.#judge(event);
+    });
+  }
+
+  /**
+   * Returns an assertion that failed while an actor handled an event. Ask at the end of the run: a durable actor may try an
+   * event on a guessed state, and only the store's answer shows whether that attempt counts.
+   */
+  failedAssertion(): Thrown | undefined {
+    return this.#thrown.find((it) =>
+      isAssertion(it.error) && !isHidden(it.row)
+    );
+  }
+
+  #judge(event: NodeEvent): void {
+    const error = failures.get(event)?.error;
+    if (isAssertion(error)) return this.#timeline.fail(error);
+    const crash = this.#allowsCrashes ? undefined : this.#crashIn(event);
+    if (crash) this.#timeline.fail(crash);
+  }
+
+  /** Returns the error of the program that the event reports, unless a caller, `onError` or a retry of work deals with it. */
+  #crashIn(event: NodeEvent): Error | undefined {
+    const { error, isHandled, fate } = failures.get(event) ?? {};
+    const step = this.#thrown.findLast((it) =>
+      event.type === "message_dropped"
+        ? it.row.actor === event.to && it.row.type === event.event
+        : it.error === error
+    );
+    switch (event.type) {
+      case "listener_failed":
+        return failureOf("A listener", error ?? event.reason);
+      case "actor_crashed": {
+        // A saved actor has undone the step. If no caller gets the error, `message_dropped` follows.
+        const isUndone = event.keepsRunning && fate === "action" && step;
+        if (isHandled || isUndone || fate === "retry") return undefined;
+        return failureOf(event.actor, error);
+      }
+      case "actor_suspended":
+      case "message_dropped":
+        if (!step || step.row.type.startsWith("xstate.error.")) {
+          return undefined;
+        }
+        return failureOf(step.row.actor, step.error);
+    }
+  }
+}
+
+function failureOf(subject: string, cause: unknown): Error {
+  return new Error(`${subject} threw an error: ${reasonOf(cause)}`, { cause });
+}
+
+/** Names the step that ends with this row. Starts and sends have none, because they happen within another step. */
+function labelOf({ actor, type, outcome }: Row): string | undefined {
+  if (outcome === "started" || outcome === "sent") return undefined;
+  const label = `after ${actor} ${eventText(type)}`;
+  return outcome === "handled" ? label : `${label} ${outcome}`;
+}

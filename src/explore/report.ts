@@ -1,0 +1,86 @@
+/**
+ * The texts with which a search ends: the error for a failure, and the summary of a pass.
+ *
+ * @module
+ */
+import { defaultLimitMs } from "./options.ts";
+import { faultKinds, textOfPlan } from "./plan.ts";
+import type { Outcome } from "./run.ts";
+import { storyOf } from "./story.ts";
+
+const advice =
+  "Create fakes inside the test, and keep real timers, I/O, Date.now() and random keys out of it.";
+
+/** Explains the failure of `run`. `again` has repeated that run, and `calm` had no faults. */
+export function errorOf(
+  { run, again, calm }: Record<"run" | "again" | "calm", Outcome>,
+  limitMs: number,
+): Error {
+  const cause = run.failure!.error, count = run.faults.length;
+  const when = ["without faults", "after one fault"][count] ??
+    `after ${count} faults`;
+  const message = cause instanceof Error ? cause.message : String(cause);
+  const replay = JSON.stringify(textOfPlan(run));
+  const limit = limitMs === defaultLimitMs ? "" : `limitMs: ${limitMs}, `;
+  const parts = [
+    `Failed ${when}: ${message.trim()}`,
+    storyOf(run.lines, calm.lines),
+    differenceOf(run, again) ?? (count === 0 && advice),
+    `Replay: explore(test, { ${limit}replay: ${replay} })`,
+  ];
+  return new Error(parts.filter(Boolean).join("\n\n"), { cause });
+}
+
+/** Describes where two runs of one plan part. Payloads aren't compared, so a random id matters only if it changes the steps. */
+export function differenceOf(one: Outcome, other: Outcome): string | undefined {
+  const first = courseOf(one), second = courseOf(other);
+  const at = first.findIndex((text, at) => text !== second[at]);
+  if (at < 0) return undefined;
+  const both = `one run had ${first[at]}, and the next ${second[at]}`;
+  return `The test doesn't repeat: ${both}. ${advice}`;
+}
+
+function courseOf({ steps, failure }: Outcome): string[] {
+  const texts = steps.map(({ name, node, atMs }) =>
+    `"${name}" on ${node} at ${atMs.toFixed(1)} ms`
+  );
+  return [...texts, failure ? "a failure" : "success"];
+}
+
+/** Counts the faults of a search by kind and by service, so that users see what was never tested. */
+export class Summary {
+  readonly #byKind = new Map<string, number>(faultKinds.map((it) => [it, 0]));
+  readonly #byService = new Map<string, number>();
+
+  add({ faults, steps }: Outcome): void {
+    for (const { service } of steps) increase(this.#byService, service, 0);
+    for (const { kind, service } of faults) {
+      increase(this.#byKind, kind, 1);
+      increase(this.#byService, service, 1);
+    }
+  }
+
+  lines(runs: number): string[] {
+    const hasCalls = this.#byService.keys().some((it) => it.startsWith("call"));
+    return [
+      `explore: ${runs} of ${runs} runs passed. That is a sample of the possible faults, not a proof.`,
+      `Faults by kind: ${countsText(this.#byKind)}`,
+      `Outages, drops and delays by service: ${countsText(this.#byService)}`,
+      ...hasCalls
+        ? []
+        : ["No node used call(), so no fake service has failed."],
+    ];
+  }
+}
+
+function increase(
+  counts: Map<string, number>,
+  key: string | undefined,
+  by: number,
+): void {
+  if (key) counts.set(key, (counts.get(key) ?? 0) + by);
+}
+
+function countsText(counts: Map<string, number>): string {
+  return [...counts].map((entry) => entry.join(" ")).join(", ") || "none";
+}

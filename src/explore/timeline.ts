@@ -1,0 +1,85 @@
+/**
+ * The time of one run, what has happened in it, and how it ends.
+ *
+ * @module
+ */
+import type { Row } from "../inspector/recent/recording.ts";
+import { type Simulation, simulation } from "../sim/world.ts";
+
+export interface Line {
+  readonly atMs: number;
+  /** The name of a node, or `FAULT`. */
+  readonly who: string;
+  /** A row is turned into text last, when it knows whether it was committed. */
+  readonly what: string | Row;
+  /** The actor that the line is about, if any. */
+  readonly actor: string | undefined;
+}
+
+export class Timeline {
+  readonly sim: Simulation;
+  readonly lines: Line[] = [];
+  failure: { readonly error: unknown } | undefined;
+  isOver = false;
+  /** The latest error of each loop that still retries, by any key of that loop. A run that gives up fails with the first. */
+  readonly obstacles: Map<unknown, unknown> = new Map();
+  readonly #limitMs: number;
+  #deadlineMs = 0;
+  #zeroMs: number | undefined;
+
+  constructor(seed: number, limitMs: number) {
+    this.sim = simulation({ seed });
+    this.#limitMs = limitMs;
+  }
+
+  /** Whether the cluster has started, so that faults can strike. */
+  get hasBegun(): boolean {
+    return this.#zeroMs !== undefined;
+  }
+
+  /** The time since `begin`, and 0 before. */
+  get nowMs(): number {
+    return this.hasBegun ? this.sim.clock.nowMs() - this.#zeroMs! : 0;
+  }
+
+  begin(): void {
+    this.#zeroMs = this.sim.clock.nowMs();
+    this.allow(0);
+  }
+
+  /** Moves the deadline, so that the test has all of `limitMs` after a wait of `waitMs` that isn't its fault. */
+  allow(waitMs: number): void {
+    const atMs = this.sim.clock.nowMs() + waitMs + this.#limitMs;
+    this.#deadlineMs = Math.max(this.#deadlineMs, atMs);
+  }
+
+  /** Advances the clock until the run is over, or the deadline has come. */
+  async advance(): Promise<void> {
+    const { clock } = this.sim;
+    while (!this.isOver && clock.nowMs() < this.#deadlineMs) {
+      const leftMs = this.#deadlineMs - clock.nowMs();
+      await clock.runUntilAsync(() => this.isOver, leftMs);
+    }
+  }
+
+  sleep(ms: number): Promise<void> {
+    return new Promise((resolve) => this.sim.clock.setTimeout(resolve, ms));
+  }
+
+  note(who: string, what: Line["what"], actor?: string): void {
+    if (!this.isOver) this.lines.push({ atMs: this.nowMs, who, what, actor });
+  }
+
+  /** Ends the run with this error, unless it has ended already. */
+  fail(error: unknown): void {
+    if (!this.isOver) this.failure = { error };
+    this.isOver = true;
+  }
+
+  /** Returns the error for a mistake in the test. The run fails with it even if the test catches it. */
+  refuse(message: string): TypeError {
+    const error = new TypeError(message);
+    this.fail(error);
+    return error;
+  }
+}
