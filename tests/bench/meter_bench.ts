@@ -7,7 +7,7 @@
  *
  * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `keyed` and `saved`; see `meter/loads.ts`.
  * - `ONLY` is `today` or `released`.
- * - `RECENT=1` switches recent events on. Compare it with a run without, both with `ONLY=today`.
+ * - `RECENT=1` switches recent events on, and `RECENT=details` their details too. Use the latter with `ONLY=today`.
  * - `PROFILE` names a folder for profiles with the names of functions, which `callgrind_annotate` and KCachegrind read.
  *
  * @module

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import { assign, createMachine } from "xstate";
+import { ran, root } from "../cli/client_world.ts";
 import { Cluster } from "../inspector/recent/cluster.ts";
 import { needsRelease } from "./checkout.ts";
 import { withRelease } from "./released_code.ts";
@@ -32,3 +33,48 @@ Deno.test(
       assert.deepEqual(cluster.log, logged);
     }),
 );
+
+/** Version 0.9.0, which has recent events without details. */
+const withoutDetails = "6a45ccd8";
+
+for (const asked of ["old", "new"]) {
+  Deno.test(
+    `commands of both releases search nodes with and without details, through the ${asked} one`,
+    { ignore: needsRelease(withoutDetails) },
+    () =>
+      withRelease(withoutDetails, async (release, url) => {
+        await import(`${url}/src/inspector/node/inspector.ts`);
+        await import(`${url}/src/http/rest.ts`);
+        const { run } = await import(`${url}/src/cli/program.ts`);
+        await using cluster = new Cluster();
+        const counter = createMachine({
+          on: { add: { actions: assign({ sum: 1 }) } },
+        });
+        for (const name of asked === "old" ? ["old", "new"] : ["new", "old"]) {
+          const node = name === "old"
+            ? await cluster.start({ recent_events: true }, release.startNode)
+            : await cluster.start({ recent_details: true });
+          node.spawn(name, counter).send({ type: "add" });
+        }
+        const today = async (...args: string[]) =>
+          (await ran(["recent", ...args, ...root], cluster.send)).out.join(
+            "\n",
+          );
+        let earlier = "";
+        const { log } = console;
+        console.log = (text) => earlier += text;
+        try {
+          await run(["recent", ...root], cluster.send, cluster.sim.clock, () =>
+            Promise.resolve([]));
+        } finally {
+          console.log = log;
+        }
+        for (const text of [earlier, await today()]) {
+          assert.match(text, /old +add +handled/);
+          assert.match(text, /new +start +started.*new +add +handled/s);
+        }
+        assert.match(await today("sum"), /changed: sum: none → 1/);
+        assert.match(await today("--details"), /\nb@.*: on, without details/);
+      }),
+  );
+}

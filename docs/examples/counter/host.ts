@@ -8,7 +8,7 @@ const node = await startNode<Actors>({
   topologies: {}, // no discovery on the network
   distribution: { cookie: "biscuit" },
   http: { port: 8100, inspector_token: token },
-  recent_events: true, // the inspector can search what actors did
+  recent_details: true, // the inspector can search what actors did
 });
 node.spawn("counter", counter);
 console.log(`Inspector: http://127.0.0.1:8100/#token=${token}`);

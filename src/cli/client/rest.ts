@@ -192,7 +192,8 @@ export class RestClient {
 }
 
 const loginAdvice =
-  " (pass --user or --token; for your own node on this host, deno run -A is enough)";
+  " (pass --user or --token; main.ts prints them when it starts, and your own program can set http.read_token. " +
+  "A node on this host needs neither if both it and this command run on Node, or with deno run -A)";
 
 /** The `detail` of a problem document (RFC 9457). */
 function detailOf(text: string): string | undefined {

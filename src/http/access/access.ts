@@ -7,6 +7,7 @@ import type { Endpoint } from "../../ports/world.ts";
 import {
   type Credentials,
   credentialsOf,
+  isToken,
   type Principal,
   principalOf,
 } from "./credentials.ts";
@@ -82,6 +83,13 @@ export class Access {
         429,
         `Wrong user name, password or token, and too many failed logins. Try again in ${seconds} s`,
         { headers: { "retry-after": String(seconds) } },
+      );
+    }
+    const { inspector_token: token } = settings;
+    if (token && given !== "malformed" && isToken(given, token)) {
+      throw unauthorized(
+        "This is the inspector's token, which only logs in a browser. Use the read token or a user instead. " +
+          "If the node has neither, set http.read_token",
       );
     }
     throw unauthorized("Wrong user name, password or token");

@@ -19,16 +19,18 @@ import {
 const comparedMax = 200;
 
 /**
- * JavaScript can't list only some keys of a record. So one with too many isn't listed again for a step for each ten of them,
- * and hands the remaining number of steps on to the record that replaces it.
+ * For each record with too many keys, the number of steps in which its keys aren't listed again. JavaScript can only list all
+ * keys at once, which is slow. So a record of 10,000 keys, and the copies that replace it, are skipped for 1,000 steps.
  */
 const pauses = new WeakMap<object, number>();
 
 interface Found {
   text: string;
+  /** How many more fields may be compared. */
   left: number;
 }
 
+/** Undefined if the contexts are equal. */
 export function changedOf(before: unknown, after: unknown): string | undefined {
   if (Object.is(before, after)) return undefined;
   const found = { text: "", left: comparedMax };
@@ -41,6 +43,7 @@ export function changedOf(before: unknown, after: unknown): string | undefined {
   return found.text === "" ? undefined : cut(found.text);
 }
 
+/** Adds the innermost differences to `found`. Values that are too deep, too wide or no plain data are written whole. */
 function compare(
   before: unknown,
   after: unknown,

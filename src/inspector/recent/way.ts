@@ -27,12 +27,13 @@ export interface Arrow {
   readonly isAlways: boolean;
 }
 
-/** Of the taken transitions. One more is kept, to show that the list goes on. */
+/** How many taken transitions a row lists. One more is kept, to show that the list goes on. */
 export const arrowsMax = 16;
 
 const arrows = new WeakMap<Transition, Arrow>();
 const guardedMachines = new WeakMap<State, boolean>();
 
+/** The way of one step. It starts from the snapshot before that step. */
 export class Way {
   taken: readonly Arrow[] = [];
   refused: readonly Arrow[] = [];
@@ -44,6 +45,7 @@ export class Way {
     this.#from = from;
   }
 
+  /** Takes the transitions that XState has selected for an event of this type, and the snapshot that they led to. */
   microstep(type: string, selected: readonly Transition[], to: Snapshot): void {
     const from = this.#from, isAlways = selected[0]?.eventType === "";
     // After a change of its machine, an actor catches up through a transition that no chart has.
@@ -61,12 +63,12 @@ export class Way {
     this.#from = to;
   }
 
-  /** No `always` was taken after the latest microstep. */
+  /** Call it if no `always` was taken after the latest microstep, so that their guards count as false. */
   rest(): void {
     if (this.#triesAlways) this.#refuse("", []);
   }
 
-  /** Notes the innermost guards first. */
+  /** Notes the guards that XState tried before `selected`, the innermost first. The type of `always` is empty. */
   #refuse(type: string, selected: readonly Transition[]): void {
     if (!hasGuards(this.#from.machine.root)) return;
     const states = [...activeStatesOf(this.#from)!];
@@ -149,6 +151,7 @@ function winners(
   const left = new Set<State>();
   return all.filter(({ source, target, reenter }) => {
     if (!target?.length) return true;
+    // A history state stands for the states that it remembers, or for its default.
     const targets: State[] = target.flatMap((it) =>
       it.type !== "history" ? it : from.historyValue[it.id] ??
         it.parent!
@@ -156,6 +159,7 @@ function winners(
         it
     );
     const stays = targets.every((it) => it === source || isBelow(it, source));
+    // The transition leaves all active states below its domain, the closest state around its source and targets.
     let domain: State = stays && !reenter ? source : source.parent!;
     while (
       !stays && domain.parent && !targets.every((it) => isBelow(it, domain))

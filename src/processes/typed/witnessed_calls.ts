@@ -1,26 +1,39 @@
 /**
  * Shows a node's witness what an actor sends through `nodeOf`.
  *
- * A handle may be kept and used by others. So a call counts only within the actor's own step, or if it is the first one and
- * follows `nodeOf` at once.
+ * An actor can lend its handles to other code, and a wrong sender is worse than none. So a call is recorded only within the
+ * actor's own step, or if it is the first one and follows `nodeOf` without an `await`.
  *
  * @module
  */
 import type { Home } from "../../api/home.ts";
-import type { AnyRef } from "../../otp/mod.ts";
+import { type AnyRef, parentOf } from "../../otp/mod.ts";
 import { stepping } from "../../otp/stray_promises.ts";
 import type { Witness } from "../../otp/witness.ts";
 
-const methods = ["send", "ask", "enqueue", "broadcast", "create"];
+const sendingMethods: readonly unknown[] = [
+  "send",
+  "ask",
+  "enqueue",
+  "broadcast",
+  "create",
+];
 
+/** Returns the methods of `nodeOf(self)`, with handles that record their calls. */
 export function witnessedCalls(
   self: AnyRef,
   home: Home,
   witness: Witness,
 ): object {
   const during = stepping.ref;
-  let isFresh = true;
+  let isFresh = !during || !hasBorrowed(during, self);
   void Promise.resolve().then(() => isFresh = false);
+  const isOwnCall = (): boolean => {
+    const isOwn = stepping.ref === self || isFresh && stepping.ref === during;
+    isFresh = false;
+    return isOwn;
+  };
+  // Methods and getters get the plain handle, so `ref` doesn't record a `sendTo` a second time.
   const watched = (handle: object, prefix: string): object =>
     new Proxy(handle as { readonly name: string }, {
       get(plain, key): unknown {
@@ -28,17 +41,19 @@ export function witnessedCalls(
         if (typeof member !== "function" || key === "constructor") {
           return member;
         }
-        if (!methods.includes(key as string)) return member.bind(plain);
+        if (!sendingMethods.includes(key)) return member.bind(plain);
         return (...given: unknown[]): unknown => {
-          const isOwn = stepping.ref === self ||
-            isFresh && stepping.ref === during;
-          isFresh = false;
-          const result = member.apply(plain, given), [input, options] = given;
+          const [input, options] = given, { recorder } = witness;
           const event = key === "create" ? { type: key, input } : input;
-          if (isOwn) {
-            witness.recorder?.sent(self, prefix + plain.name, event, options);
+          // The row comes first, because a recipient on this node may take its step within the call.
+          const row = isOwnCall() && recorder?.hasDetails &&
+            recorder.sent(self, prefix + plain.name, event, options);
+          try {
+            return member.apply(plain, given);
+          } catch (error) {
+            if (row) row.turn = { isCommitted: false };
+            throw error;
           }
-          return result;
         };
       },
     });
@@ -46,4 +61,18 @@ export function witnessedCalls(
     actor: (name: string, key?: string) => watched(home.actor!(name, key), ""),
     group: (name: string) => watched(home.group!(name), "group "),
   };
+}
+
+/**
+ * Whether the actor that takes a step has passed another actor's `self` to `nodeOf`. The code of `self` can also run in the
+ * step of an ancestor that starts it, or of a caller from another tree.
+ */
+function hasBorrowed(stepper: AnyRef, self: AnyRef): boolean {
+  const line = lineOf(self);
+  return !line.includes(stepper) && line[0] === lineOf(stepper)[0];
+}
+
+/** An actor's ancestors and the actor itself, the root first. */
+function lineOf(ref: AnyRef | undefined): AnyRef[] {
+  return ref ? [...lineOf(parentOf(ref)), ref] : [];
 }

@@ -25,6 +25,7 @@ interface Load {
 const common = {
   topologies: {},
   ...process.env["RECENT"] === "1" && { recent_events: true },
+  ...process.env["RECENT"] === "details" && { recent_details: true },
 };
 
 export const loads: Readonly<Record<string, Load>> = {

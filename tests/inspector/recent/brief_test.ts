@@ -39,5 +39,5 @@ Deno.test("a payload is read only up to its limit, and a wide record only once",
   );
   const unread = new Proxy({}, { ownKeys: () => assert.fail() });
   assert.match(briefOf({ wide, unread }), /^.{256}…$/);
-  assert.equal(briefOf({ wide, id: 7 }), '{"wide":…,"id":7}');
+  assert.equal(briefOf({ wide, id: 7 }), '{"id":7,"wide":…}');
 });

@@ -3,6 +3,7 @@
  *
  * @module
  */
+// deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import {
   type Endpoint,
@@ -11,6 +12,7 @@ import {
   startNode,
 } from "rookery";
 import { simulation } from "rookery/sim";
+import { createMachine } from "xstate";
 // Loaded here, because simulated time would pass while a node loads them.
 import "../../../src/http/rest.ts";
 import "../../../src/inspector/node/inspector.ts";
@@ -110,4 +112,24 @@ export class Cluster {
   async [Symbol.asyncDispose](): Promise<void> {
     for (const node of this.#nodes) await this.sim.settle(node.stop());
   }
+}
+
+export const kinds = ["named", "keyed", "saved", "durable"] as const;
+
+/** Spawns a machine with this config, or hosts it and returns its key `1`. */
+export function startActor(
+  node: Node,
+  kind: typeof kinds[number],
+  name: string,
+  config: object,
+): any {
+  const machine = createMachine(config);
+  if (kind === "named") return node.spawn(name, machine);
+  const options = {
+    keyed: { store: false },
+    saved: { store: { everyMs: 1_000 } },
+    durable: {},
+  };
+  node.host(name, machine, options[kind] as any);
+  return node.actor(name, "1");
 }

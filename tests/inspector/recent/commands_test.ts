@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
-import { createMachine } from "xstate";
+import { createMachine, sendTo } from "xstate";
 import { flagsOf } from "../../../src/cli/options/up.ts";
 import { ran, root } from "../../cli/client_world.ts";
-import { Cluster } from "./cluster.ts";
+import { Cluster, superuser } from "./cluster.ts";
 
 async function output(
   cluster: Cluster,
@@ -83,5 +83,75 @@ Deno.test("commands for all nodes say that they need the inspector", async () =>
       await output(cluster, 1, ...args),
       /inspector is switched off/,
     );
+  }
+});
+
+Deno.test("recent --details reaches running actors on all nodes, and lasts until --off", async () => {
+  await using cluster = new Cluster();
+  const recent = (...args: string[]) => output(cluster, 0, "recent", ...args);
+  await cluster.start(flagsOf({ recentDetails: true }));
+  const b = await cluster.start();
+  const detailed = async () =>
+    (await cluster.search("")).nodes.map((it) => "hasDetails" in it);
+  const door = b.spawn(
+    "door",
+    createMachine({
+      id: "door",
+      invoke: { src: "bell" },
+      on: { push: { actions: sendTo("0.door", { type: "ring" }) } },
+    }, { actors: { bell: createMachine({}) } }),
+  );
+  assert.deepEqual(await detailed(), [true, false]);
+  assert.match(await recent("--details"), /\nb@10.0.0.2: on, with details$/);
+  await recent("--on");
+  door.send({ type: "push", by: "\x07" });
+  assert.match(
+    await recent("door/bell"),
+    /sent to door\/bell\n {4}while handling: push \{"by":"\\u0007"\}\n.* door\/bell +ring +ignored/,
+  );
+  await recent("--off");
+  await recent("--on");
+  assert.deepEqual(await detailed(), [false, false]);
+  for (
+    const body of [{ on: true, details: "yes" }, { on: false, details: true }]
+  ) {
+    assert.equal(
+      (await cluster.request(superuser, "recent", body)).status,
+      400,
+    );
+  }
+});
+
+Deno.test("without a match, recent says why, or shows another letter case", async () => {
+  await using cluster = new Cluster();
+  const recent = (...args: string[]) => output(cluster, 0, "recent", ...args);
+  const a = await cluster.start(), b = await cluster.start();
+  b.spawn("gate", createMachine({})).send({ type: "left", plate: "TX417" });
+  assert.match(
+    await recent("TX4"),
+    /^No matches\n.*whole words.*\n.*recent_details/,
+  );
+  assert.match(
+    await recent("tx417"),
+    /^No matches\nIn another letter case:\n.*TX417/,
+  );
+  assert.deepEqual(JSON.parse(await recent("tx417", "--json")).events, []);
+  a.spawn("till", createMachine({})).send({ type: "paid", plate: "tx417" });
+  assert.doesNotMatch(await recent("tx417", "--json"), /TX417/);
+});
+
+Deno.test("recent refuses the inspector's token, and says what to use", async () => {
+  await using cluster = new Cluster();
+  const token = "i".repeat(32);
+  await cluster.start({ http: { port: 8080, inspector_token: token } });
+  const examples = [
+    [["--token", token], /the inspector's token.*http\.read_token/],
+    [["--token", "other"], /Wrong user name, password or token$/],
+    [[], /http\.read_token.*both it and this command/],
+  ] as const;
+  for (const [login, advice] of examples) {
+    const { code, err } = await ran(["recent", ...login], cluster.send);
+    assert.equal(code, 1);
+    assert.match(err, advice);
   }
 });

@@ -19,7 +19,7 @@ const node = await startNode<Actors>({
   ...(COOKIE &&
     { distribution: { cookie: COOKIE, connect: PEERS?.split(",") } }),
   durable: { store: process.env.DATABASE_URL ?? "auction.db" },
-  recent_events: isDev, // the inspector can search what actors did
+  recent_details: isDev, // the inspector can search what actors did
 });
 let api = mount(node);
 

@@ -9,6 +9,7 @@ import { MemoryStore } from "rookery/durable";
 import { assign, createMachine, enqueueActions } from "xstate";
 import { transitionId } from "../../../src/inspector/chart/chart.ts";
 import { nodeRecents } from "../../../src/inspector/watch/recent.ts";
+import { isFullRun } from "../../support/sim_scenario.ts";
 import { Cluster } from "./cluster.ts";
 
 const types = ["a", "a.b", "c"];
@@ -70,8 +71,8 @@ function randomMachine(next: () => number) {
 }
 
 Deno.test("a row names the transitions that were taken and the guards that were false", async () => {
-  const sums = { rows: 0, taken: 0, named: 0, missed: 0, ofIgnored: 0 };
-  for (let seed = 0; seed < Number(Deno.env.get("SEEDS") ?? 2); seed++) {
+  const sums = { rows: 0, named: 0, missed: 0, ofIgnored: 0 };
+  for (let seed = 0; seed < (isFullRun ? 25 : 2); seed++) {
     await using cluster = new Cluster(seed);
     const { sim } = cluster, { random } = sim.host("10.0.0.9");
     const node = await cluster.start({
@@ -124,11 +125,9 @@ Deno.test("a row names the transitions that were taken and the guards that were 
           sums[row.outcome === "ignored" ? "ofIgnored" : "missed"]++;
         }
         sums.rows++;
-        sums.taken += taken.length;
         sums.named += row.refused?.length ?? 0;
       }
     }
   }
-  if (Deno.env.has("SEEDS")) console.log(sums);
   assert(sums.named > sums.rows && sums.missed < sums.named / 10);
 });
