@@ -64,8 +64,8 @@ function entriesOf(lines: readonly Line[]): Entry[] {
 
 function textsOf(what: Line["what"]): Pick<Entry, "gist" | "text"> {
   if (typeof what === "string") return { gist: what, text: what.trimEnd() };
-  const event = eventOf(what, undefined), { actor, type, changed } = event;
-  const gist = `${actorText(actor)} ${eventText(type)}: ${outcomeText(event)}`;
+  const event = eventOf(what, undefined), { type, changed } = event;
+  const gist = `${actorText(event)} ${eventText(type)}: ${outcomeText(event)}`;
   // The event's name already says which child has ended.
   const payload = type.startsWith("xstate.")
     ? event.payload.replace(/,"actorId":"[^"]*"|"actorId":"[^"]*",?/, "")

@@ -5,8 +5,10 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { defineOverlay, problemsOf } from "rookery";
+import { defineOverlay, problemsOf, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
+import { recentEvents } from "rookery/inspector";
+import { simulation } from "rookery/sim";
 import { assign } from "xstate";
 import { isFullRun } from "../../support/sim_scenario.ts";
 import { Cluster, kinds, startActor } from "./cluster.ts";
@@ -115,12 +117,18 @@ for (const setting of ["recent_events", "recent_details"]) {
 }
 
 Deno.test("an event that publish refuses has no row", async () => {
-  await using cluster = new Cluster();
-  const town = defineOverlay("town");
+  const sim = simulation({ seed: 1 }), town = defineOverlay("town");
   const overlays = { town: { symmetric_key: "0123456789abcdef".repeat(2) } };
-  const node = await cluster.start({ recent_events: true, overlays });
-  town.via(await cluster.start({ overlays })).on("scan", () => {});
-  await cluster.sim.advanceAsync(5_000);
+  const settings = {
+    topologies: {},
+    warnings: false,
+    recent_events: true,
+    overlays,
+  };
+  const here = sim.host("10.0.0.1"), there = sim.host("10.0.0.2");
+  const node = await sim.settle(startNode(settings, here));
+  town.via(await sim.settle(startNode(settings, there))).on("scan", () => {});
+  await sim.advanceAsync(5_000);
   let count = 0;
   assert.throws(() => {
     for (; count < 1_000; count++) {
@@ -131,8 +139,8 @@ Deno.test("an event that publish refuses has no row", async () => {
       });
     }
   }, { reason: "queue_full" });
-  assert.deepEqual(await cluster.lines(`s-${count}`), []);
-  assert.deepEqual(await cluster.lines(`s-${count - 1}`), [
-    "a overlay town scan published",
-  ]);
+  assert.match(recentEvents([node], `s-${count}`), /^No matches/);
+  assert.match(recentEvents([node], `s-${count - 1}`), /scan +published/);
+  // A clean stop would deliver all 16 MiB first.
+  for (const host of [here, there]) host.kill();
 });
