@@ -125,9 +125,12 @@ Deno.test("an event that publish refuses has no row", async () => {
     recent_events: true,
     overlays,
   };
-  const here = sim.host("10.0.0.1"), there = sim.host("10.0.0.2");
-  const node = await sim.settle(startNode(settings, here));
-  town.via(await sim.settle(startNode(settings, there))).on("scan", () => {});
+  const here = "10.0.0.1", there = "10.0.0.2";
+  const node = await sim.settle(startNode(settings, sim.host(here)));
+  town.via(await sim.settle(startNode(settings, sim.host(there)))).on(
+    "scan",
+    () => {},
+  );
   await sim.advanceAsync(5_000);
   let count = 0;
   assert.throws(() => {
@@ -142,5 +145,5 @@ Deno.test("an event that publish refuses has no row", async () => {
   assert.match(recentEvents([node], `s-${count}`), /^No matches/);
   assert.match(recentEvents([node], `s-${count - 1}`), /scan +published/);
   // A clean stop would deliver all 16 MiB first.
-  for (const host of [here, there]) host.kill();
+  for (const host of [here, there]) sim.network.host(host).kill();
 });
