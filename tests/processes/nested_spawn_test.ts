@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { crash } from "rookery/otp";
 import { createMachine, fromCallback } from "xstate";
 import { pair } from "../support/typed_pair.ts";
 
@@ -64,4 +65,71 @@ Deno.test("a stop that waits for its supervisor spares a later actor with that n
   a.spawn("owner", createMachine({ entry }));
   a.restart("actors");
   assert.equal((await settle(a.actor("worker").snapshot())).status, "active");
+});
+
+const oneJob = createMachine({
+  initial: "working",
+  states: { working: { on: { job: "done" } }, done: { type: "final" } },
+});
+
+Deno.test("an entry action can reuse the name of an actor that has just finished", async () => {
+  await using nodes = await pair();
+  const { a, settle } = nodes;
+  const entry = () => {
+    a.spawn("worker", oneJob).send({ type: "job" });
+    a.spawn("worker", oneJob);
+  };
+  a.spawn("owner", createMachine({ entry }));
+  assert.equal((await settle(a.actor("worker").snapshot())).value, "working");
+});
+
+Deno.test("an actor that finishes doesn't acknowledge the events that are left in its mailbox", async () => {
+  await using nodes = await pair();
+  const { a, settle, failure } = nodes;
+  const ask = () => a.actor("worker").ask({ type: "job" });
+  const first = ask(), second = ask();
+  a.spawn("worker", oneJob);
+  assert.equal((await failure(second)).code, "unhandled");
+  assert.equal((await settle(first)).status, "done");
+});
+
+Deno.test("a listener can host a type while the host of another type restarts", async () => {
+  await using nodes = await pair();
+  const { a, settle } = nodes, hosted: string[] = [];
+  a.host("room", oneJob, { store: false });
+  a.events.subscribe(({ type }) => {
+    if (type !== "actor_restarted") return;
+    a.host("hall", oneJob, { store: false });
+    hosted.push("hall");
+  });
+  crash(a.root.system.get("keyed/room"), new Error("jammed"));
+  assert.deepEqual(hosted, ["hall"]);
+  assert.equal(
+    (await settle(a.actor("hall", "1").snapshot())).value,
+    "working",
+  );
+});
+
+Deno.test("an actor that restarts its supervisor while it starts is started once more", async () => {
+  await using nodes = await pair();
+  const { a, settle } = nodes;
+  let starts = 0;
+  const entry = () => ++starts === 1 && a.restart("actors/team");
+  a.supervisor("team").spawn("worker", createMachine({ entry }));
+  await nodes.pass(0);
+  assert.equal(starts, 2);
+  assert.equal((await settle(a.actor("worker").snapshot())).status, "active");
+});
+
+Deno.test("a temporary actor keeps its name if it is restarted, and ends if its supervisor is", async () => {
+  await using nodes = await pair();
+  const { a } = nodes,
+    options = { restart: "temporary", groups: ["jobs"] } as const;
+  a.supervisor("team").spawn("worker", oneJob, options);
+  a.restart("actors/team/worker");
+  assert.equal(a.group("jobs").members.length, 1);
+  assert.throws(() => a.spawn("worker", oneJob), { code: "taken" });
+  a.restart("actors/team");
+  assert.equal(a.group("jobs").members.length, 0);
+  a.spawn("worker", oneJob);
 });
