@@ -63,3 +63,12 @@ Deno.test("advice never refers to a message, which its event may lack", () => {
   assert.match(adviceFor("epmd_reset"), /^EPMD on that host has just stopped/);
   assert.match(adviceFor("out_of_turn"), /out_of_turn/);
 });
+
+Deno.test("a host with only loopback learns which value its setting needs", () => {
+  for (const reason of ["no_route", "address_unknown"]) {
+    assert.match(adviceFor(reason), /set multicast_if to 127\.0\.0\.1/);
+  }
+  assert.doesNotMatch(adviceFor("no_route", { family: "ipv6" }), /127\.0/);
+  const forOverlay = adviceFor("no_route", { setting: "local_iface_address" });
+  assert.doesNotMatch(forOverlay, /multicast_if/);
+});

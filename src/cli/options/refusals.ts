@@ -56,7 +56,7 @@ export function eventWithOption(event: NodeEvent): NodeEvent {
   return event.type === "socket_refused"
     ? {
       ...event,
-      advice: event.advice.replace("multicast_if", "--multicast-if"),
+      advice: event.advice.replaceAll("multicast_if", "--multicast-if"),
     }
     : event;
 }
