@@ -47,6 +47,11 @@ export function hasFakeTimers(): boolean {
   return setTimeout === fakeSetTimeout;
 }
 
+/** Monotonic time that no fake timer moves. Undefined if a test had installed its fakes before it imported this module. */
+export function realMs(): number | undefined {
+  return isLate ? undefined : originalMs();
+}
+
 /** A test may fake only the timers, or freeze the date. A timer that fires then moves the clock to the end of its delay. */
 function catchingUp(fire: () => void, delayMs: number): () => void {
   const dueAtMs = nowMs() + delayMs, reallyDueAtMs = originalMs() + delayMs;

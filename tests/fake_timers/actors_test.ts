@@ -179,3 +179,17 @@ Deno.test("FakeTime: a tick during the search for due actors doesn't delay the n
   await nextTask();
   assert.deepEqual(entered, [0, 1]);
 });
+
+Deno.test("a local answer needs no timer after a jump of the date", async () => {
+  using time = fake("FakeTime");
+  await using node = await startNode({ topologies: {}, warnings: false });
+  const on = { renew: { actions: () => {} } };
+  const plan = node.spawn("plan", createMachine({ on }));
+  let answers = 0;
+  for (let day = 1; day <= 365; day++) {
+    time.setDate(Date.now() + 86_400_000);
+    plan.ask({ type: "renew" }).then(() => answers++);
+    for (let microtask = 0; microtask < 20; microtask++) await undefined;
+    assert.equal(answers, day);
+  }
+});

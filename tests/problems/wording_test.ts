@@ -72,6 +72,7 @@ const fields = {
   count: 3,
   isSaved: false,
   work: "charge",
+  event: "pay",
 } as const;
 
 const texts: Readonly<Record<Cause["code"], string>> = {
@@ -87,6 +88,8 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   nodes_silent:
     "this node is alone, and can't reach a@host, b@host. Check the network and distribution.connect",
   name_taken: "b@host has it",
+  ask_loop:
+    'a loop of asks has kept all timers and sockets from running for 5 s, last with "pay" for order/7. Wait before you ask again: with after in a machine, or with setTimeout in a loop',
   blocked:
     "blocked or paused for 8 s, so others may have taken this node for dead. Look for long synchronous code, or a lack of CPU",
   tls_expiring:

@@ -14,7 +14,7 @@ import assert from "node:assert/strict";
 import { type Node, type NodeEvent, startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { type AnyActorLogic, createMachine, fromCallback } from "xstate";
-import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import { scenario } from "../support/sim_scenario.ts";
 
 const names = ["a", "b", "c", "d", "e"], teamNames = ["red", "blue"];
 const strategies = ["one_for_one", "rest_for_one", "one_for_all"] as const;
@@ -54,8 +54,7 @@ class Program {
   readonly #node: Node;
   readonly #random: () => number;
   readonly #processed = new Set<number>();
-  /** The moments and calls that are on the stack. */
-  readonly #stack: string[] = [];
+  #depth = 0;
   #callsLeft = 0;
   #jobs = 0;
 
@@ -100,9 +99,9 @@ class Program {
   }
 
   #within(label: string, run: () => unknown, codes: string[] = []): void {
-    const indent = "  ".repeat(this.#stack.length);
+    const indent = "  ".repeat(this.#depth);
     this.story.push(indent + label);
-    this.#stack.push(label);
+    this.#depth++;
     try {
       run();
     } catch (error) {
@@ -110,7 +109,7 @@ class Program {
       this.story.push(`${indent}  throws ${code}`);
       if (!codes.includes(code)) this.faults.push(`${label}: ${error}`);
     }
-    this.#stack.pop();
+    this.#depth--;
   }
 
   #pick<Item>(items: readonly Item[]): Item {
@@ -201,12 +200,6 @@ class Program {
     const supervisors = ["actors", ...teamNames.map((it) => `actors/${it}`)];
     const actors = this.spawns.slice(-4).map(pathOf);
     const path = this.#pick([...supervisors, ...actors]);
-    // The reference names these two exceptions.
-    if (this.#stack.some((label) => label.startsWith("cleanup"))) {
-      if (path === "actors") return;
-      const isRestarting = this.#stack.includes("restart actors");
-      if (isRestarting && supervisors.includes(path)) return;
-    }
     this.#within(`restart ${path}`, () => this.#node.restart(path));
   }
 
@@ -303,5 +296,5 @@ async function play(seed: number): Promise<void> {
 }
 
 scenario("names, groups and the tree agree after random nested calls", play, {
-  count: isFullRun ? 1_000 : 800,
+  count: 1_000,
 });

@@ -72,6 +72,7 @@ const exceptions: readonly Exception[] = [
   },
   { place: "tests/overlays/exit_warning_test.ts", because: "they start Deno" },
   { place: "tests/problems/exit_test.ts", because: "it starts Deno" },
+  { place: "tests/problems/frozen_test.ts", because: "it starts Deno" },
   {
     place: "tests/cli/up_test.ts",
     because: "they capture what the command prints with Deno's API",
