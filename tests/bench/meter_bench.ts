@@ -5,7 +5,7 @@
  *
  * Needs Valgrind, Node 26 (`node26`) and PostgreSQL. Each figure takes up to a minute. Variables:
  *
- * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `keyed` and `saved`; see `meter/loads.ts`.
+ * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `keyed`, `saved` and `spawn`; see `meter/loads.ts`.
  * - `ONLY` is `today` or `released`.
  * - `RECENT=1` switches recent events on, and `RECENT=details` their details too. Use the latter with `ONLY=today`.
  * - `PROFILE` names a folder for profiles with the names of functions, which `callgrind_annotate` and KCachegrind read.

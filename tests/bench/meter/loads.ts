@@ -110,6 +110,20 @@ export const loads: Readonly<Record<string, Load>> = {
       return operation;
     },
   },
+  /** Spawns a named counter, asks it once, and stops it. */
+  spawn: {
+    needs: "port",
+    window: 640,
+    ms: 0.2,
+    async start() {
+      const node = await startNode(common);
+      return async (n) => {
+        const actor = node.spawn(`k${n}`, counter);
+        assert.equal(await actor.ask(add), 1);
+        actor.stop();
+      };
+    },
+  },
 };
 
 const add = { type: "add" } as const;
