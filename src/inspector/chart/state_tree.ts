@@ -32,6 +32,11 @@ export class StateTree {
     return this.#parents.get(node);
   }
 
+  /** The state that has this transition, whose id is for example `socket.open~2`. */
+  sourceOf({ id }: ChartTransition): ChartNode {
+    return this.node(id.slice(0, id.lastIndexOf("~")));
+  }
+
   targetsOf({ targets = [] }: ChartTransition): ChartNode[] {
     return targets.map((id) => this.node(id));
   }

@@ -63,11 +63,39 @@ function predict(
       value: after.value,
       fired: taken.flatMap((each) => transitionId(each) ?? []),
       actions: (actions as readonly Action[]).map(nameOf),
+      sends: (actions as readonly Action[]).flatMap((action) =>
+        sendOf(action) ?? []
+      ),
       changes: changesBetween(before.context, after.context),
     };
   } catch (error) {
     return { reason: `The event would fail: ${reasonOf(error)}` };
   }
+}
+
+/** The resolved parameters of the built-in actions that send an event. */
+interface Sending {
+  readonly event?: { readonly type: string };
+  /** The id of a child that starts in the same step, or else the recipient. */
+  readonly to?: string | { readonly id: string };
+  readonly overlay?: string;
+  readonly delay?: number;
+}
+
+/** What a built-in action would send. Other actions would have to run to reveal that. */
+function sendOf({ type, params }: Action): string | undefined {
+  const { event, to, overlay, delay }: Sending = params ?? {};
+  const recipient = new Map([
+    ["xstate.sendTo", typeof to === "string" ? to : to?.id ?? "another actor"],
+    ["xstate.raise", "itself"],
+    ["xstate.emit", "its listeners"],
+    ["publishTo", overlay && `overlay ${overlay}`],
+  ]).get(type);
+  // The timers of `after` are raised events too, but the chart shows those.
+  if (!recipient || !event || String(event.type).startsWith("xstate.after.")) {
+    return undefined;
+  }
+  return `${event.type} to ${recipient}${delay ? ` after ${delay} ms` : ""}`;
 }
 
 /** Invoked work has side effects too, so it is listed by its own name. */

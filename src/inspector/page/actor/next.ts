@@ -3,15 +3,14 @@
  *
  * @module
  */
-import { actionsText } from "../../chart/action.ts";
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
-import { guardText } from "../../chart/guard.ts";
 import type { ChartTrigger } from "../../chart/trigger.ts";
-import { activeStates } from "../../chart/state_tree.ts";
+import { activeStates, StateTree } from "../../chart/state_tree.ts";
 import type { ActorTimer, StateValue } from "../../watch/frame.ts";
 import { triggerWords } from "../chart/words.ts";
 import { delayText } from "../words/durations.ts";
 import { delayName } from "../words/event_text.ts";
+import { choiceFor, choiceOf, orElse } from "./choice.ts";
 
 export interface NextStep {
   readonly type: "event" | "timer" | "other";
@@ -31,14 +30,18 @@ export function nextSteps(
   value: StateValue | undefined,
   timers?: readonly ActorTimer[],
 ): readonly NextStep[] {
-  const transitions = enabledIn(chart, new Set(activeStates(chart, value)))
-    .filter(({ trigger }) => trigger.type !== "always");
+  const tree = new StateTree(chart), active = activeStates(chart, value);
+  const transitions = transitionsIn(chart, active).filter(({ trigger }) =>
+    trigger.type !== "always"
+  );
   const waiting = [...timers ?? []];
   const groups = [...Map.groupBy(transitions, keyOf).values()];
   const steps = groups.flatMap((ways): NextStep[] => {
     const { trigger } = ways[0]!;
     const name = triggerName(trigger);
-    const result = resultOf(ways);
+    const { text: result } = trigger.type === "event"
+      ? choiceFor(trigger.event, chart, active, tree)
+      : ways.map((way) => choiceOf(way, tree)).reduce(orElse);
     if (trigger.type === "event") {
       return [{ type: "event", name: trigger.event, result }];
     }
@@ -76,12 +79,10 @@ export function branchesOf(
   value: StateValue | undefined,
   type: string,
 ): readonly { readonly id: string; readonly text: string }[] {
-  const ways = enabledIn(chart, new Set(activeStates(chart, value)))
-    .filter(({ trigger }) =>
-      trigger.type === "event" && trigger.event === type
-    );
+  const tree = new StateTree(chart);
+  const { ways } = choiceFor(type, chart, activeStates(chart, value), tree);
   if (!ways.some(({ guard }) => guard)) return [];
-  return ways.map((way) => ({ id: way.id, text: resultOf([way]) }));
+  return ways.map((way) => ({ id: way.id, text: choiceOf(way, tree).text }));
 }
 
 /** For example `pay`, `after 4 s` or `charge done`. */
@@ -91,21 +92,14 @@ export function triggerName(trigger: ChartTrigger): string {
     : triggerWords(trigger);
 }
 
-/**
- * Transitions of the active states. As in XState, those of inner states come first. Without a guard, they hide others
- * for the same event.
- */
-function enabledIn(
+/** Transitions of the active states, with those of inner states first. */
+function transitionsIn(
   node: ChartNode,
-  active: ReadonlySet<ChartNode>,
+  active: readonly ChartNode[],
 ): readonly ChartTransition[] {
-  const inner = node.states.filter((state) => active.has(state))
-    .flatMap((state) => enabledIn(state, active));
-  const decided = new Set(
-    inner.filter(({ guard }) => !guard).map(keyOf),
-  );
-  const own = node.transitions.filter((one) => !decided.has(keyOf(one)));
-  return [...inner, ...own];
+  const inner = node.states.filter((state) => active.includes(state))
+    .flatMap((state) => transitionsIn(state, active));
+  return [...inner, ...node.transitions];
 }
 
 /** The same for all transitions for an event. Other triggers belong to one state. */
@@ -114,19 +108,4 @@ function keyOf({ id, trigger }: ChartTransition): string {
   return trigger.type === "event"
     ? name
     : `${id.slice(0, id.lastIndexOf("~"))} ${name}`;
-}
-
-function resultOf(ways: readonly ChartTransition[]): string {
-  const texts = ways.map(({ guard, targets = [], actions }) => {
-    const end = targets.length > 0
-      ? `→ ${targets.map(nameOf).join(", ")}`
-      : actionsText(actions) || "nothing";
-    return guard ? `${end} if ${guardText(guard)}` : end;
-  });
-  return [...new Set(texts)].join(", else ");
-}
-
-/** The last part of a state's id. */
-function nameOf(id: string): string {
-  return id.slice(id.lastIndexOf(".") + 1);
 }

@@ -33,8 +33,6 @@ export interface DrawnState extends Box {
   readonly rows: readonly Line[];
   /** Whether the states in it are drawn: `open`, replaced by dots: `folded`, or there are none. */
   readonly inside: "open" | "folded" | "none";
-  /** The largest font at which its name stays clear of its neighbours' names. */
-  readonly nameSizeMax?: number;
   /** Where the dot of an initial state is. */
   readonly start?: "left" | "above";
 }

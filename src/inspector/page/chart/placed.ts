@@ -25,27 +25,7 @@ export function drawingOf(
       arrowOf(graph.arrows.get(edge.id)!, edge)
     ),
   };
-  return withNameSizes(aligned(drawing, direction));
-}
-
-/** The largest font of a name from afar, in px, and the width of a letter as a share of it. */
-const farSizeMax = 48, letterWidth = 0.58;
-
-function withNameSizes(drawing: Drawing): Drawing {
-  const leaves = drawing.states.filter(({ inside }) => inside === "none");
-  const sizeBeside = (a: DrawnState, b: DrawnState): number => {
-    const letters = (a.node.key.length + b.node.key.length) / 2 + 1;
-    const dx = Math.abs(a.x + a.width / 2 - b.x - b.width / 2);
-    const dy = Math.abs(a.y + a.height / 2 - b.y - b.height / 2);
-    return a === b ? farSizeMax : Math.max(dx / letters / letterWidth, dy);
-  };
-  const states = drawing.states.map((state) =>
-    state.inside !== "none" ? state : {
-      ...state,
-      nameSizeMax: Math.min(...leaves.map((leaf) => sizeBeside(state, leaf))),
-    }
-  );
-  return { ...drawing, states };
+  return aligned(drawing, direction);
 }
 
 function* inside({ children = [] }: ElkNode): Iterable<ElkNode> {

@@ -85,11 +85,17 @@ function Branches(
   );
 }
 
+/** The moves, changes and sends of a preview, and the actions whose effects it can't know. */
 function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
-  const { value, fired, changes } = preview;
-  const actions = preview.actions.filter((name) => !name.startsWith("xstate."));
+  const { value, fired, changes, sends = [] } = preview;
+  // An older node reports no `sends`, so the actions that send are listed like those of the program.
+  const explained = preview.sends
+    ? /^xstate\.|^publishTo$/
+    : /^xstate\.(?!sendTo|emit)/;
+  const actions = preview.actions.filter((name) => !explained.test(name));
   const moves = movesOf(selectedRow.value?.value, value);
-  if (fired.length === 0) return <p>It would ignore this event.</p>;
+  const isEmpty = [moves, changes, sends, actions].flat().length === 0;
+  if (fired.length === 0 && isEmpty) return <p>It would ignore this event.</p>;
   return (
     <>
       {moves.map(({ from, to }) => (
@@ -102,14 +108,23 @@ function Effects({ preview }: { readonly preview: Preview }): JSX.Element {
           <Changed {...change} />
         </p>
       ))}
-      {actions.length > 0 && (
-        <p>
-          <ToneMark tone="troubled" /> Runs <code>{actions.join(", ")}</code>
+      {sends.map((text, at) => (
+        <p key={at}>
+          <ToneMark tone="troubled" /> Sends <code>{text}</code>
         </p>
+      ))}
+      {actions.length > 0 && (
+        <>
+          <p>
+            <ToneMark tone="troubled" /> Runs <code>{actions.join(", ")}</code>
+          </p>
+          <p class="hint">
+            The preview doesn't execute this code, so it can't show what the
+            code will send.
+          </p>
+        </>
       )}
-      {moves.length + changes.length + actions.length === 0 && (
-        <p>Nothing would change.</p>
-      )}
+      {isEmpty && <p>The state and the context would stay the same.</p>}
     </>
   );
 }
