@@ -49,6 +49,7 @@ Deno.test({
     await visit.screenshot("large_chart");
 
     await page.keyboard.press("f");
+    await page.locator(".world.overview").waitFor();
     await waitUntilEqual(page, () => hidden(page), () => []);
     await page.locator(".chart-map").waitFor({ state: "detached" });
     await page.getByLabel(/^Statechart of shop/).press("+");

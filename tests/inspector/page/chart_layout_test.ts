@@ -10,6 +10,7 @@ import type {
 } from "../../../src/inspector/page/chart/drawing.ts";
 import type { Way } from "../../../src/inspector/page/chart/graph.ts";
 import { layoutOf } from "../../../src/inspector/page/chart/layout.ts";
+import { fitted } from "../../../src/inspector/page/chart/view.ts";
 import type { Line } from "../../../src/inspector/page/chart/words.ts";
 import { allCharts } from "../chart/charts.ts";
 import { everythingMachine } from "../chart/everything.ts";
@@ -27,6 +28,26 @@ const layout = (
 const stateIn = ({ states }: Drawing, id: string) =>
   states.find(({ node }) => node.id === id)!;
 const machine = (config: unknown) => chartOf(createMachine(config as never))!;
+
+/** The pane of the chart in a window of 1366 by 768 px. */
+const laptop = { width: 760, height: 540 };
+const overview = (chart: ChartNode, elk = elkHere) =>
+  layoutOf(chart, elk, evenly, {
+    direction: "DOWN",
+    folded: new Set(),
+    overviewIn: laptop,
+  });
+const numbered = (length: number, stateAt: (at: number) => object) =>
+  Object.fromEntries(
+    Array.from({ length }, (_, at) => [`processing${at}`, stateAt(at)]),
+  );
+const ring = (length: number) => ({
+  initial: "processing0",
+  states: numbered(
+    length,
+    (at) => ({ entry: "note", on: { next: `processing${(at + 1) % length}` } }),
+  ),
+});
 
 for (const chart of await allCharts()) {
   Deno.test(`nothing covers anything else in the chart of ${chart.id}`, async () => {
@@ -214,6 +235,102 @@ Deno.test("a chart that ELK can't lay out in one direction gets the other", asyn
     }),
     /ELK cannot lay out this chart/,
   );
+});
+
+Deno.test("long actions give way to a guard, and a re-entry and an unreachable transition say so", async () => {
+  const actions = ["storeReading", "notifyOperator", "resetCounter"];
+  const drawing = await layout(machine({
+    id: "m",
+    initial: "a",
+    on: { reset: { target: ".a", reenter: true } },
+    states: {
+      a: {
+        on: {
+          read: [{ guard: "isPlausible", actions }, {
+            target: "b",
+            reenter: true,
+          }, { guard: "isLate", target: "b" }],
+        },
+      },
+      b: {},
+    },
+  }));
+  assert.match(
+    rowsOf(drawing, "m.a")[0]!,
+    /^read 1\. if isPlausible: storeReading.*…$/,
+  );
+  assert.deepEqual(drawing.arrows.map(textOf), [
+    "reset re-enters m",
+    "read else",
+    "read never taken",
+  ]);
+});
+
+Deno.test("the label of a long arrow is beside its source, whichever way the arrow points", async () => {
+  const { initial, states } = ring(8);
+  states.processing0 = { on: { next: "processing1", skip: "processing7" } };
+  const drawing = await layout(machine({ initial, states }));
+  for (const { from, label } of drawing.arrows) {
+    assert(Math.abs(label!.y - stateIn(drawing, from).y) < 120, from);
+  }
+});
+
+for (
+  const [shape, config] of Object.entries({
+    "one chain": ring(24),
+    "a nested chain": { initial: "outer", states: { outer: ring(23) } },
+    "eight regions": { type: "parallel", states: numbered(8, () => ring(2)) },
+  })
+) {
+  Deno.test(`the overview of 24 states in ${shape} has all arrows, and names of 10 px on a laptop`, async () => {
+    const chart = machine(config), drawing = await overview(chart);
+    assert(fitted(drawing, laptop).scale * 13 >= 10);
+    assert.equal(drawing.states.length, 25);
+    assert.deepEqual(
+      transitionsIn(drawing),
+      transitionsOf(new StateTree(chart)),
+    );
+    assert(drawing.arrows.every((arrow) => isConnected(drawing, arrow)));
+    assert.deepEqual(overlapsIn(drawing), []);
+  });
+}
+
+Deno.test("an overview has one arrow from a state to another, and survives a layout that fails", async () => {
+  const chart = machine({
+    initial: "a",
+    states: { a: { on: { go: "b", run: "b" } }, b: {} },
+  });
+  const fail = () => Promise.reject(new Error("no"));
+  let calls = 0;
+  const { arrows } = await overview(
+    chart,
+    (graph) => calls++ === 0 ? fail() : elkHere(graph),
+  );
+  assert.deepEqual(
+    arrows.map(({ transitions, label }) => [transitions.length, label]),
+    [[2, undefined]],
+  );
+  assert.equal(calls, 2);
+  await assert.rejects(overview(chart, fail), /cannot lay out this overview/);
+});
+
+Deno.test("only a large chart gets the cheaper placement", async () => {
+  const placements: unknown[] = [];
+  for (const length of [24, 160]) {
+    const drawing = await layoutOf(
+      machine(ring(length)),
+      (graph) => {
+        placements.push(
+          graph.layoutOptions!["elk.layered.nodePlacement.strategy"],
+        );
+        return elkHere(graph);
+      },
+      evenly,
+      { direction: "DOWN", folded: new Set() },
+    );
+    assert.deepEqual(overlapsIn(drawing), []);
+  }
+  assert.deepEqual(placements, ["NETWORK_SIMPLEX", "BRANDES_KOEPF"]);
 });
 
 /** Whether an arrow starts and ends on the borders of its states. */

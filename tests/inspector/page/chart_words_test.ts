@@ -92,9 +92,9 @@ Deno.test("a state is told in sentences", () => {
   assert.equal(
     say("everything.idle", true),
     "State idle, active, in everything, where it begins. Nothing yet. " +
-      "Tagged healthy, waiting. On go, if early and not never, to work. " +
-      'On go, if atLeast({"steps":4}) or never, stays. ' +
-      "On go, to idle, left and entered again, doing arrive, leave. " +
+      "Tagged healthy, waiting. On go, 1. if early and not never, to work. " +
+      'On go, 2. if atLeast({"steps":4}) or never, stays. ' +
+      "On go, else, to idle, left and entered again, doing arrive, leave. " +
       "On note.lost, stays. On back, to hist.",
   );
   assert.equal(

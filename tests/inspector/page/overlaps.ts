@@ -11,18 +11,23 @@ import type {
 } from "../../../src/inspector/page/chart/drawing.ts";
 import {
   inset,
+  overview,
   rowHeight,
 } from "../../../src/inspector/page/chart/measures.ts";
 
 /** Boxes that share less than this only touch, in px. */
 const touchMax = 0.5;
 
+/** Height of the name of a state with states in it, in px. */
+const headHeight = inset.top - 12;
+
 /** Describes each overlap of states, texts and arrows. */
-export function overlapsIn({ states, arrows }: Drawing): string[] {
+export function overlapsIn({ states, arrows, isOverview }: Drawing): string[] {
+  const head = isOverview ? overview.nameHeight : headHeight;
   const labelled = arrows.filter(({ label }) => label);
   return [
     ...states.flatMap((state, at) => [
-      ...isInParent(state, states)
+      ...isInParent(state, states, head)
         ? []
         : [`${state.node.id} leaves its parent`],
       ...states.slice(0, at)
@@ -42,16 +47,20 @@ export function overlapsIn({ states, arrows }: Drawing): string[] {
         .map((other) => `${nameOf(other)} over the label of ${nameOf(arrow)}`),
     ]),
     ...arrows.flatMap((arrow) =>
-      states.filter((state) => runsOver(arrow, textOf(state)))
+      states.filter((state) => runsOver(arrow, textOf(state, head)))
         .map(({ node }) => `${nameOf(arrow)} over the text of ${node.id}`)
     ),
   ];
 }
 
-function isInParent(state: DrawnState, all: readonly DrawnState[]): boolean {
+function isInParent(
+  state: DrawnState,
+  all: readonly DrawnState[],
+  head: number,
+): boolean {
   const parent = all.find(({ node }) => node === state.parent);
   return !parent ||
-    (contains(parent, state) && !overlap(textOf(parent), state));
+    (contains(parent, state) && !overlap(textOf(parent, head), state));
 }
 
 /** Whether a label is on the border of a state or on its text. */
@@ -61,11 +70,11 @@ function isOnState(label: Box, state: DrawnState): boolean {
 }
 
 /** The part of a state with its text: all of it, or the head of one with states in it. */
-function textOf(state: DrawnState): Box {
+function textOf(state: DrawnState, head: number = headHeight): Box {
   if (state.inside !== "open") return state;
   const rows = state.rows.length * rowHeight;
   // The machine itself has no visible name.
-  const height = state.parent ? inset.top - 12 + rows : rows;
+  const height = state.parent ? head + rows : rows;
   return { ...state, width: Math.min(state.width, 160), height };
 }
 

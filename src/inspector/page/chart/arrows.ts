@@ -8,7 +8,7 @@ import type { StateTree } from "../../chart/state_tree.ts";
 import { labelOf, type Line, staysIn } from "./words.ts";
 
 export interface Arrow {
-  /** Several if one of its states is folded; none from a history state to its default. */
+  /** Several in an overview, or if one of its states is folded; none from a history state to its default. */
   readonly transitions: readonly ChartTransition[];
   readonly from: ChartNode;
   readonly to: ChartNode;
@@ -21,12 +21,13 @@ interface Shown {
   readonly stateFor: (node: ChartNode) => ChartNode;
   /** Transitions that are lines in their states. */
   readonly listed: ReadonlySet<ChartTransition>;
+  readonly isOverview: boolean;
 }
 
-/** All arrows. Those between the same two states are one if either is folded. */
+/** All arrows. Those between the same two states are one if either is folded, and in an overview, where they have no label. */
 export function arrowsOf(
   tree: StateTree,
-  { stateFor, listed }: Shown,
+  { stateFor, listed, isOverview }: Shown,
 ): readonly Arrow[] {
   const merged = new Map<string, Arrow>();
   const add = (
@@ -37,7 +38,7 @@ export function arrowsOf(
     const [source, target] = [stateFor(from), stateFor(to)];
     const isFolded = source !== from || target !== to;
     if (isFolded && source === target) return;
-    const key = isFolded
+    const key = isFolded || isOverview
       ? `${source.id}\n${target.id}`
       : `${merged.size} ${from.id}`;
     const before = merged.get(key)?.transitions ?? [];
@@ -46,7 +47,9 @@ export function arrowsOf(
       transitions,
       from: source,
       to: target,
-      lines: transitions.length > 0 ? labelOf(from, transitions) : [],
+      lines: transitions.length > 0 && !isOverview
+        ? labelOf(from, transitions)
+        : [],
     });
   };
   for (const node of tree.nodes()) {

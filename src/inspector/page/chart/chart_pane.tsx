@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { useCallback, useLayoutEffect, useMemo } from "preact/hooks";
+import { useCallback, useLayoutEffect, useMemo, useRef } from "preact/hooks";
 import { prepare } from "../send/send_state.ts";
 import { addCommands } from "../shell/commands.ts";
 import { shownChart } from "./chart_map.tsx";
@@ -21,6 +21,7 @@ import { type Active, frame, reveal, update } from "./sight.ts";
 import { stateAfter } from "./state_keys.ts";
 import { ActiveStates } from "./state_list.tsx";
 import type { ChartOrigin } from "./use_chart.ts";
+import { useDrawing } from "./use_drawing.ts";
 import { Viewport } from "./viewport.tsx";
 
 interface ChartPaneProps extends ToolsProps {
@@ -32,7 +33,16 @@ interface ChartPaneProps extends ToolsProps {
 }
 
 export function ChartPane(props: ChartPaneProps): JSX.Element {
-  const { name, chartKey, tree, lit, drawing, sight, folded } = props;
+  const { name, chartKey, tree, lit, drawing: detailed, sight, folded } = props;
+  const overviewIn = sight.overviewIn.value;
+  // The detailed drawing stays until the overview is ready, and also if ELK can't lay that out.
+  const { drawing = detailed } = useDrawing(
+    tree.chart,
+    overviewIn && { direction: "DOWN", folded: folded.value, overviewIn },
+  );
+  useLayoutEffect(() => {
+    if (mode.value === "follow") sight.overviewIn.value = undefined;
+  }, [mode.value]);
   const focused = useSignal<string | undefined>(undefined);
   /** Id of the state whose neighbours are shown. */
   const selected = useSignal<string | undefined>(undefined);
@@ -43,7 +53,13 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
       drawing.states.some(({ node }) => node.id === id)
     )!.id;
   const region = useSignal<string | undefined>(undefined);
-  const regions = regionsIn(drawing, lit, sight.pane.value.width);
+  const element = useRef<HTMLDivElement>(null);
+  // The space that the send form takes from the pane counts too, because its preview can concern all regions.
+  const widthPx = Math.max(
+    sight.pane.value.width,
+    element.current?.clientWidth ?? 0,
+  );
+  const regions = drawing.isOverview ? [] : regionsIn(drawing, lit, widthPx);
   const shown = regions.find(({ node }) => node.id === region.value) ??
     regions[0];
   const active = useMemo(
@@ -62,7 +78,7 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
     [drawing, active],
   );
 
-  const tools = toolsOf(props);
+  const tools = toolsOf({ ...props, drawing });
   useLayoutEffect(() => addCommands(tools.filter(({ key }) => key)), [
     drawing,
     lit,
@@ -73,6 +89,9 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
     return () => shownChart.value = undefined;
   }, [drawing, lit]);
 
+  useLayoutEffect(() => {
+    if (drawing.isOverview) selected.value = undefined;
+  }, [drawing]);
   const near = useMemo(() => {
     const id = selected.value;
     if (id !== undefined) return neighboursOf(drawing, id);
@@ -89,8 +108,10 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
       mode.value = "follow";
       return;
     }
-    const ids = neighboursOf(drawing, id);
-    frame(sight, drawing.states.filter(({ node }) => ids.has(node.id)));
+    // A click in the overview leads to the details of that state.
+    sight.overviewIn.value = undefined;
+    const ids = neighboursOf(detailed, id);
+    frame(sight, detailed.states.filter(({ node }) => ids.has(node.id)));
   };
   const fold = ({ node: { id } }: DrawnState) => {
     const isFolded = folded.value.has(id);
@@ -141,7 +162,7 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
   ), [drawing, lit, current, near]);
 
   return (
-    <div class="chart">
+    <div class="chart" ref={element}>
       {shown && regions.length > 1 && (
         <Regions
           {...{ regions, shown, lit }}
@@ -170,7 +191,7 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
       <ActiveStates name={name} states={states} />
       <ChartTools tools={tools}>
         <ExportMenu
-          exported={{ drawing, tree, lit }}
+          exported={{ drawing: detailed, tree, lit }}
           chartKey={chartKey}
           from={props.from}
         />

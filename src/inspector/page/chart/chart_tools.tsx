@@ -69,7 +69,11 @@ export function toolsOf(
       label: isDown ? "Vertical" : "Horizontal",
       name: "Turn the chart",
       key: "d",
-      run: () => direction.value = isDown ? "RIGHT" : "DOWN",
+      run: () => {
+        // An overview chooses its own direction, so only the details can turn.
+        sight.overviewIn.value = undefined;
+        direction.value = isDown ? "RIGHT" : "DOWN";
+      },
     },
     {
       icon: "fit",

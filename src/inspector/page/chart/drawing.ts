@@ -14,6 +14,8 @@ export interface Drawing {
   /** Rings from which arrows start that leave any state in a state. */
   readonly rings: readonly Box[];
   readonly arrows: readonly DrawnArrow[];
+  /** Whether the drawing has only the names of states and the arrows between them. */
+  readonly isOverview?: boolean;
 }
 
 export interface Point {
@@ -40,7 +42,7 @@ export interface DrawnState extends Box {
 export interface DrawnArrow {
   /** Unique in the drawing. */
   readonly id: string;
-  /** Several if a state is folded; none from a history state to its default. */
+  /** Several in an overview, or if a state is folded; none from a history state to its default. */
   readonly transitions: readonly ChartTransition[];
   /** Ids of the states that it connects. */
   readonly from: string;

@@ -44,6 +44,9 @@ export function DrawingParts(props: DrawingProps): JSX.Element {
       ))}
       {arrows.map((arrow) => (
         <g key={arrow.id} class={`chart-arrow ${classesOf(arrow)}`}>
+          {props.drawing.isOverview && (
+            <title>{spokenAll(arrow.transitions, props.tree)}</title>
+          )}
           <path class="line" pathLength={1} d={linePath(arrow.points)} />
           <path class="head" d={headPath(arrow.points)} />
         </g>

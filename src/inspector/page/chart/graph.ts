@@ -20,6 +20,8 @@ export interface Way {
   readonly folded: ReadonlySet<string>;
   /** Space to leave free at the bottom of each state that shows no states in it. */
   readonly footer?: Size;
+  /** Asks for an overview, which has only names and arrows, in the shape that best fits a pane of this size. */
+  readonly overviewIn?: Size;
 }
 
 export interface Graph {
@@ -28,6 +30,7 @@ export interface Graph {
   /** What the ids in the graph stand for. */
   readonly states: ReadonlyMap<string, GraphState>;
   readonly arrows: ReadonlyMap<string, GraphArrow>;
+  readonly isOverview: boolean;
 }
 
 export interface GraphState {
@@ -50,7 +53,7 @@ const regionDistance = 9_000;
 export function graphOf(
   chart: ChartNode,
   measure: measures.Measure,
-  { direction, folded, footer = { width: 0, height: 0 } }: Way,
+  { direction, folded, overviewIn, footer = { width: 0, height: 0 } }: Way,
   listed: ReadonlySet<ChartTransition>,
 ): Graph {
   const tree = new StateTree(chart);
@@ -67,15 +70,16 @@ export function graphOf(
     }
     return shown;
   };
-  const drawn = arrowsOf(tree, { stateFor, listed });
+  const isOverview = overviewIn !== undefined;
+  const drawn = arrowsOf(tree, { stateFor, listed, isOverview });
   const root = boxOf(chart);
-  return { root, edges: drawn.map(edgeOf), states, arrows };
+  return { root, edges: drawn.map(edgeOf), states, arrows, isOverview };
 
   function boxOf(node: ChartNode): ElkNode {
     const id = `state${places.get(node)}`;
     const parent = tree.parentOf(node);
     const isFolded = node.states.length > 0 && folded.has(node.id);
-    const rows = isFolded ? [] : rowsOf(node, listed);
+    const rows = isFolded || isOverview ? [] : rowsOf(node, listed);
     const isInitial = initial.has(node.id);
     states.set(id, {
       node,
@@ -84,12 +88,19 @@ export function graphOf(
       isFolded,
       isInitial,
     });
-    const width = widthOf(node, rows, isFolded, measure);
+    const isCompact = isOverview && !isFolded;
+    const width = isCompact
+      ? Math.ceil(measure(node.key, "name")) + 2 * measures.overview.paddingX
+      : widthOf(node, rows, isFolded, measure);
     if (node.history) {
       return { id, width: measures.historySize, height: measures.historySize };
     }
     if (isFolded || node.states.length === 0) {
-      const height = isFolded ? measures.foldedHeight : heightOf(rows);
+      const height = isFolded
+        ? measures.foldedHeight
+        : isCompact
+        ? measures.overview.nameHeight
+        : heightOf(rows);
       return {
         id,
         width: Math.max(width, footer.width),
@@ -104,7 +115,7 @@ export function graphOf(
         ...node.states.map(boxOf),
       ],
       layoutOptions: {
-        "elk.padding": paddingOf(rows, !parent),
+        "elk.padding": paddingOf(rows, !parent, isOverview),
         "elk.nodeSize.constraints": "MINIMUM_SIZE",
         // ELK turns the result if the direction is RIGHT, but not this option.
         "elk.nodeSize.minimum": direction === "RIGHT"
@@ -178,9 +189,13 @@ function heightOf(rows: readonly Line[]): number {
   return nameHeight + rows.length * rowHeight + (rows.length > 0 ? 4 : 0);
 }
 
-function paddingOf(rows: readonly Line[], isRoot: boolean): string {
-  const { inset, rowHeight } = measures;
-  const height = rows.length * rowHeight;
+function paddingOf(
+  rows: readonly Line[],
+  isRoot: boolean,
+  isOverview: boolean,
+): string {
+  const { inset } = isOverview ? measures.overview : measures;
+  const height = rows.length * measures.rowHeight;
   if (isRoot) {
     const top = height === 0 ? 8 : height + 24;
     return `[top=${top},left=${inset.left},bottom=8,right=8]`;

@@ -49,6 +49,13 @@ export const ringSize = 12;
 /** Space around the states in a state. */
 export const inset = { top: 44, left: 26, bottom: 18, right: 18 } as const;
 
+/** The smaller sizes of an overview, in which a state has only its name. */
+export const overview = {
+  nameHeight: 20,
+  paddingX: 8,
+  inset: { top: 26, left: 20, bottom: 6, right: 6 },
+} as const;
+
 /** The font of a line's trigger. */
 export function triggerFont({ glyph }: Line): Font {
   return glyph === "timer" || glyph === "always" ? "timer" : "event";

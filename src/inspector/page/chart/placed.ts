@@ -13,19 +13,24 @@ export function drawingOf(
   direction: Way["direction"],
 ): Drawing {
   const boxes = [...inside(laid)];
+  const { isOverview } = graph;
+  // In an overview, a dot above a state would cover the name of its parent.
+  const start = direction === "DOWN" || isOverview ? "left" : "above";
   const drawing = {
+    isOverview,
     width: laid.width!,
     height: laid.height!,
     states: boxes.flatMap((box) => {
       const state = graph.states.get(box.id);
-      return state ? [stateOf(state, box, direction)] : [];
+      return state ? [stateOf(state, box, start)] : [];
     }),
     rings: boxes.filter(({ id }) => id.startsWith("ring")).map(boxOf),
-    arrows: laid.edges!.map((edge) =>
+    arrows: laid.edges!.filter(({ id }) => graph.arrows.has(id)).map((edge) =>
       arrowOf(graph.arrows.get(edge.id)!, edge)
     ),
   };
-  return aligned(drawing, direction);
+  // The regions of an overview may be in several rows, which aligning would move onto each other.
+  return isOverview ? drawing : aligned(drawing, direction);
 }
 
 function* inside({ children = [] }: ElkNode): Iterable<ElkNode> {
@@ -38,7 +43,7 @@ function* inside({ children = [] }: ElkNode): Iterable<ElkNode> {
 function stateOf(
   { node, parent, rows, isFolded, isInitial }: GraphState,
   box: ElkNode,
-  direction: Way["direction"],
+  start: "left" | "above",
 ): DrawnState {
   return {
     ...boxOf(box),
@@ -46,7 +51,7 @@ function stateOf(
     ...(parent && { parent }),
     rows,
     inside: isFolded ? "folded" : node.states.length > 0 ? "open" : "none",
-    ...(isInitial && { start: direction === "DOWN" ? "left" : "above" }),
+    ...(isInitial && { start }),
   };
 }
 

@@ -12,6 +12,7 @@ import {
   following,
   framed,
   isCalm,
+  isReadable,
   keptInView,
   revealing,
   type Size,
@@ -25,6 +26,8 @@ export interface Sight {
   readonly pane: Signal<Size>;
   /** Whether changes are animated. Not while somebody drags or zooms. */
   readonly isSmooth: Signal<boolean>;
+  /** Set while an overview replaces the detailed drawing: the size of the pane for which it is laid out. */
+  readonly overviewIn: Signal<Size | undefined>;
 }
 
 /** What `follow` needs to know: the active states, innermost ones only, and those around all of them. */
@@ -41,6 +44,7 @@ export function useSight(): Sight {
     view: useSignal<View>({ x: 0, y: 0, scale: 1 }),
     pane: useSignal<Size>({ width: 0, height: 0 }),
     isSmooth: useSignal(false),
+    overviewIn: useSignal<Size | undefined>(undefined),
   };
 }
 
@@ -61,11 +65,17 @@ export function update(
   view.value = following(drawing, pane.value, leaves, parts);
 }
 
-/** Shows everything. */
-export function fit(sight: Sight, drawing: Size): void {
+/** Shows everything, as an overview if the details would be too small to read. */
+export function fit(sight: Sight, drawing: Drawing): void {
+  const pane = sight.pane.value;
+  // A phone hides the pane while it shows another part of the page.
+  if (pane.width === 0) return;
   mode.value = "fit";
+  if (drawing.isOverview || !isReadable(drawing, pane)) {
+    sight.overviewIn.value = pane;
+  }
   sight.isSmooth.value = true;
-  sight.view.value = fitted(drawing, sight.pane.value);
+  sight.view.value = fitted(drawing, pane);
 }
 
 /** Moves or zooms by hand. */

@@ -5,9 +5,8 @@
  */
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
 import { actionsText, type ChartAction } from "../../chart/action.ts";
-import { guardText } from "../../chart/guard.ts";
 import type { StateTree } from "../../chart/state_tree.ts";
-import { triggerWords } from "./words.ts";
+import { conditionOf, triggerWords } from "./words.ts";
 
 /** `State open, active, compound, in socket. The world was asked for a socket. Tagged healthy. Runs udp. …` */
 export function spokenState(
@@ -31,16 +30,17 @@ export function spokenState(
 
 /** `On go, if early, to work, doing arrive`. */
 export function spokenTransition(
-  { trigger, guard, targets = [], actions, reenter, description }:
-    ChartTransition,
+  transition: ChartTransition,
   tree: StateTree,
 ): string {
+  const { trigger, targets = [], actions, reenter, description } = transition;
+  const condition = conditionOf(tree.sourceOf(transition), transition);
   const when = trigger.type === "event" ? `on ${trigger.event}` : triggerWords(
     trigger,
   );
   const text = [
     when,
-    ...guard ? [`if ${guardText(guard)}`] : [],
+    ...condition ? [condition] : [],
     targets.length > 0
       ? `to ${targets.map((id) => tree.node(id).key).join(" and ")}`
       : "stays",

@@ -9,8 +9,8 @@ import type { Drawing } from "./drawing.ts";
 import { drawingOf } from "./drawings.ts";
 import type { Way } from "./graph.ts";
 
-/** The latest drawing that is ready. After a failure, `retry` tries again. */
-export function useDrawing(chart: ChartNode, way: Way): {
+/** The latest drawing that is ready. After a failure, `retry` tries again. Without `way`, there is no drawing. */
+export function useDrawing(chart: ChartNode, way: Way | undefined): {
   readonly drawing?: Drawing;
   readonly hasFailed: boolean;
   readonly retry: () => void;
@@ -18,6 +18,7 @@ export function useDrawing(chart: ChartNode, way: Way): {
   const [drawing, setDrawing] = useState<Drawing>();
   const [failures, setFailures] = useState({ count: 0, hasFailed: false });
   useEffect(() => {
+    if (!way) return setDrawing(undefined);
     let isCurrent = true;
     drawingOf(chart, way).then(
       (ready) => isCurrent && setDrawing(ready),
@@ -26,9 +27,16 @@ export function useDrawing(chart: ChartNode, way: Way): {
         setFailures(({ count }) => ({ count, hasFailed: true })),
     );
     return () => isCurrent = false;
-  }, [chart, way.direction, way.folded, way.footer, failures.count]);
+  }, [
+    chart,
+    way?.direction,
+    way?.folded,
+    way?.footer,
+    way?.overviewIn,
+    failures.count,
+  ]);
   return {
-    ...(drawing && { drawing }),
+    ...(way && drawing && { drawing }),
     hasFailed: failures.hasFailed,
     retry: () =>
       setFailures(({ count }) => ({ count: count + 1, hasFailed: false })),

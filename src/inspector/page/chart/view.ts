@@ -35,6 +35,11 @@ export function fitted(drawing: Size, pane: Size): View {
   return framed({ x: 0, y: 0, ...drawing }, pane, scaleMin, fitScaleMax);
 }
 
+/** Whether the texts of a drawing can be read while the pane shows all of it. */
+export function isReadable(drawing: Size, pane: Size): boolean {
+  return fitted(drawing, pane).scale >= readable.all;
+}
+
 /** Shows an area in the middle, as large as possible within these limits. */
 export function framed(
   { x, y, width, height }: Box,
@@ -68,7 +73,7 @@ export function following(
   const room = roomIn(pane);
   const scaleOf = ({ width, height }: Size) =>
     Math.min(room.width / width, room.height / height);
-  if (scaleOf(drawing) >= readable.all || active.length === 0) {
+  if (isReadable(drawing, pane) || active.length === 0) {
     return fitted(drawing, pane);
   }
   // A drawing that is only too high is shown in its full width.

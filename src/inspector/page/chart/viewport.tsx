@@ -6,13 +6,13 @@
 import { useComputed } from "@preact/signals";
 import type { ComponentChildren, JSX } from "preact";
 import { useLayoutEffect, useRef } from "preact/hooks";
-import type { Point } from "./drawing.ts";
+import type { Drawing, Point } from "./drawing.ts";
 import { change, type Sight, zoom, zoomStep } from "./sight.ts";
-import { moved, pinched, type Size, zoomed } from "./view.ts";
+import { moved, pinched, zoomed } from "./view.ts";
 
 interface ViewportProps {
   readonly sight: Sight;
-  readonly drawing: Size;
+  readonly drawing: Drawing;
   readonly label: string;
   readonly children: ComponentChildren;
   /** Called after a change of the size. */
@@ -134,7 +134,9 @@ export function Viewport(
     >
       <svg class="drawing" width="100%" height="100%">
         <g
-          class={`world ${isSmooth.value ? "smooth" : ""} ${size.value}`}
+          class={`world ${isSmooth.value ? "smooth" : ""} ${
+            drawing.isOverview ? "overview" : size.value
+          }`}
           style={style.value}
         >
           {children}
