@@ -35,6 +35,9 @@ export const moved: Readonly<Record<string, string>> = {
 export const movedSections: Readonly<
   Record<string, Readonly<Record<string, string>>>
 > = {
+  "guides/durable": {
+    "#a-program": "guides/durable#persist-the-state-of-a-machine",
+  },
   "internals/keys_and_pages": {
     "#the-way-of-one-event": "internals/serve#the-way-of-one-event",
     "#the-connection": "internals/serve#the-connection",
