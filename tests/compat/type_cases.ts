@@ -161,6 +161,8 @@ function overlayUses(): string[] {
 
 function assignments(root: string, release: string): string {
   const { exports } = JSON.parse(readFileSync(`${root}/deno.json`, "utf8"));
+  // The CLI is a program, which exports no types and has no name to import it by.
+  delete exports["./cli"];
   const nameOf = (module: string, side: string): string =>
     module.replace("rookery", side).replace("/", "_");
   const imports = Object.entries<string>(exports).flatMap(([name, path]) => {
