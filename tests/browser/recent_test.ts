@@ -4,8 +4,9 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { nodeOf } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { createMachine, fromCallback, sendTo, setup } from "xstate";
+import { assign, createMachine, fromCallback, sendTo, setup } from "xstate";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
@@ -25,6 +26,7 @@ import {
   rowsIn,
   waitForRows,
 } from "../support/browser/recent.ts";
+import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
 
@@ -258,3 +260,100 @@ Deno.test(
     });
   },
 );
+
+/** Its chart is too high for the pane, and `run` passes through the first half of it. */
+const line = createMachine({
+  id: "line",
+  context: { owner: "nobody" },
+  initial: "idle",
+  states: {
+    idle: {
+      on: {
+        run: [{ guard: "isBroken", target: "s0" }, {
+          target: "s1",
+          actions: [
+            assign({ owner: markup }),
+            sendTo(({ self }) => nodeOf(self).actor("lamp").ref, {
+              type: "press",
+            }),
+          ],
+        }],
+      },
+    },
+    ...Object.fromEntries(Array.from({ length: 16 }, (_, n) => {
+      const next = `s${(n + 1) % 16}`;
+      return [`s${n}`, n < 7 ? { always: next } : { on: { next } }];
+    })),
+  },
+}, { guards: { isBroken: () => false } });
+
+Deno.test({ name: "the details of a recent event", ignore }, async (test) => {
+  await using shown = await startInspectedNode({
+    ...clusterSettings(),
+    recent_events: true,
+  });
+  const actor = shown.node.spawn("line", line);
+  shown.node.spawn("lamp", lamp).send({ type: "dusk" });
+  await using visit = await browser.visit(`${shown.loginAddress}&view=recent`);
+  const { page } = visit, view = recentOf(page);
+
+  await test.step("the page says how to turn them on, and does it", async () => {
+    await view.getByRole("button", { name: /dusk/ }).click();
+    await detailOf(page).getByText("recent_details: true").waitFor();
+    await visit.screenshot("recent-without-details");
+    const button = view.getByRole("button", { name: "Keep details" });
+    await button.click();
+    await button.waitFor({ state: "detached" });
+    await actor.ask({ type: "run", id: "TX417" }, patiently);
+  });
+
+  await test.step("a search without a match says why, or shows another letter case", async () => {
+    await view.getByRole("searchbox").fill("TX4");
+    await view.getByText("finds whole words").waitFor();
+    await view.getByRole("searchbox").fill("tx417");
+    await view.getByText("another letter case").waitFor();
+    await waitForRows(view, [
+      'line on shown run {"id":"TX417"} idle → s7',
+      "line on shown press sent to lamp",
+    ]);
+  });
+
+  await test.step("a click lists changes and sends, and brings the way into view", async () => {
+    await view.locator(".recent-row").first().click();
+    await detailOf(page).waitFor();
+    await using phone = await browser.visit(page.url(), {
+      device: "phone",
+      theme: "dark",
+      expectedErrors: /401/,
+    });
+    await logIn(phone.page, reader);
+    for (
+      const [device, each] of [["desktop", visit], ["phone", phone]] as const
+    ) {
+      const detail = detailOf(each.page);
+      const lines =
+        (await detail.getByRole("list", { name: "Details" }).innerText()).split(
+          "\n",
+        );
+      assert.deepEqual(lines.slice(1), [
+        "false: isBroken",
+        `changed: owner: "nobody" → "${markup}"`,
+        "sent: press to lamp",
+      ]);
+      await detail.locator(".chart-label.skipped").waitFor();
+      await eventually(async () => {
+        const pane = (await detail.locator(".chart").boundingBox())!;
+        const labels = await detail.locator(".chart-label:is(.taken, .skipped)")
+          .all();
+        assert.equal(labels.length, 8);
+        for (const label of labels) {
+          const { y, height } = (await label.boundingBox())!;
+          assert(y >= pane.y && y + height <= pane.y + pane.height);
+        }
+      });
+      assert.equal(await overflowPx(each.page), 0);
+      assert.deepEqual(await violations(each.page, device), []);
+      await each.screenshot(`recent-details-${device}`);
+    }
+  });
+});

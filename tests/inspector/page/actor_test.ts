@@ -71,6 +71,13 @@ Deno.test("a step moves between the innermost states, in each region", () => {
   assert.deepEqual(moves("off", { on: { band: "fm", alarm: "unset" } }), [
     "off → fm, unset",
   ]);
+  assert.deepEqual(moves({ a: { door: "idle" } }, { b: { door: "idle" } }), [
+    "a.door.idle → b.door.idle",
+  ]);
+  assert.deepEqual(
+    moves({ left: "off", right: "off" }, { left: "on", right: "off" }),
+    ["left.off → on"],
+  );
   assert.deepEqual(moves("on", "on"), []);
   assert.deepEqual(moves(undefined, "on"), []);
 });

@@ -62,3 +62,25 @@ Deno.test("folds have each event once, keep the order, and never mix results", (
     }),
   );
 });
+
+Deno.test("a listener's rows fold only together with their received", () => {
+  const received = { actor: "overlay town", outcome: "received" };
+  const answer = {
+    actor: "overlay town",
+    type: "answer",
+    outcome: "published",
+  };
+  const thrice = (...rows: Partial<Found>[]) =>
+    ["1", "2", "3"].flatMap((payload) =>
+      rows.map((it) => ({ ...it, payload }))
+    );
+  assert.equal(folded(thrice(received, {}, answer)), "0 1 2 3 4 5 6 7 8");
+  assert.equal(folded(thrice(received, {})), "024 135");
+  // Nobody has listened to the last event, which a fold would hide.
+  assert.equal(folded([...thrice(received, {}), received]), "0 1 2 3 4 5 6");
+});
+
+Deno.test("sends fold by recipient, and don't interrupt their sender's repeats", () => {
+  const [a, b] = ["a", "b"].map((to) => ({ outcome: "sent", to }));
+  assert.equal(folded([{}, a!, {}, a!, {}, a!, b!]), "024 135 6");
+});

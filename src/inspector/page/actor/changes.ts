@@ -6,7 +6,7 @@
 import { differencesWithin } from "../../watch/differences.ts";
 import type { Change, Json, StateValue, Step } from "../../watch/frame.ts";
 import { collectionOf, entriesOf } from "./json_text.ts";
-import { leavesOf } from "../words/state_text.ts";
+import { leafText, leavesOf } from "../words/state_text.ts";
 
 /** Values in a sparkline. */
 export const valuesMax = 40;
@@ -31,14 +31,15 @@ export function movesOf(
   );
   const gone = left.filter((leaf) => !now!.has(textOf(leaf)));
   const fresh = entered.filter((leaf) => !old!.has(textOf(leaf)));
-  const sameRegion = gone.flatMap(({ region, name }) => {
-    const next = fresh.find((leaf) => leaf.region === region);
-    return next ? [{ region, from: name, to: next.name }] : [];
+  const nameOf = (leaf: typeof left[number]): string => leafText(leaf, [...left, ...entered]);
+  const sameRegion = gone.flatMap((leaf) => {
+    const { region } = leaf, next = fresh.find((it) => it.region === region);
+    return next ? [{ region, from: nameOf(leaf), to: nameOf(next) }] : [];
   });
   const isMoved = ({ region }: { readonly region: string }) =>
     sameRegion.some((move) => move.region === region);
   const names = (leaves: typeof left) =>
-    leaves.filter((leaf) => !isMoved(leaf)).map(({ name }) => name).join(", ");
+    leaves.filter((leaf) => !isMoved(leaf)).map(nameOf).join(", ");
   const [from, to] = [names(gone), names(fresh)];
   return [
     ...sameRegion.map(({ from, to }) => ({ from, to })),

@@ -21,7 +21,7 @@ import { ChartPane } from "./chart_pane.tsx";
 import { mode, preview } from "./chart_state.ts";
 import { foldedFirst } from "./fold.ts";
 import type { Way } from "./graph.ts";
-import { type Lit, litOf } from "./lit.ts";
+import { type Lit, litOf, unfoldedBy } from "./lit.ts";
 import { useSight } from "./sight.ts";
 import { StateList } from "./state_list.tsx";
 import type { ChartOrigin } from "./use_chart.ts";
@@ -48,7 +48,7 @@ export function LitChart({ name, chartKey, chart, value, lit, from }: {
 }): JSX.Element {
   const tree = useMemo(() => new StateTree(chart), [chart]);
   const direction = useSignal<Way["direction"]>("DOWN");
-  const folded = useSignal(useMemo(() => foldedFirst(tree, lit.active), []));
+  const folded = useSignal(useMemo(() => foldedFirst(tree, unfoldedBy(tree, lit)), []));
   useLayoutEffect(() => {
     mode.value = "follow";
   }, []);

@@ -15,7 +15,7 @@ import type { Drawing, DrawnState } from "./drawing.ts";
 import { DrawingParts } from "./drawing_svg.tsx";
 import { domId } from "./drawn_state.tsx";
 import { ExportMenu } from "./export_menu.tsx";
-import type { Lit } from "./lit.ts";
+import { focusBoxes, type Lit } from "./lit.ts";
 import { Regions, regionsIn } from "./regions.tsx";
 import { type Active, frame, reveal, update } from "./sight.ts";
 import { stateAfter } from "./state_keys.ts";
@@ -202,14 +202,16 @@ export function ChartPane(props: ChartPaneProps): JSX.Element {
 
 /** The active states as they are drawn, only those in `region` if it is given. A folded state stands for those in it. */
 function activeIn(
-  { states }: Drawing,
-  { active }: Lit,
+  drawing: Drawing,
+  lit: Lit,
   region: DrawnState | undefined,
 ): Active {
-  const drawn = states.filter(({ node }) => active.has(node.id));
+  const drawn = drawing.states.filter(({ node }) => lit.active.has(node.id));
   const leaves = drawn.filter((state) =>
     state.inside !== "open" && (!region || isIn(state, region))
   );
+  const focus = focusBoxes(drawing, lit);
+  if (focus.length > 0) return { leaves: [...leaves, ...focus], parts: [] };
   const isAround = (outer: DrawnState) =>
     leaves.every((leaf) => isIn(leaf, outer));
   return {

@@ -12,7 +12,7 @@ import type {
   Step,
 } from "../../watch/frame.ts";
 import type { Preview } from "../../watch/source.ts";
-import type { DrawnArrow } from "./drawing.ts";
+import type { Box, Drawing, DrawnArrow } from "./drawing.ts";
 import { timersOf } from "./running_timers.ts";
 import { staysIn } from "./words.ts";
 
@@ -25,6 +25,8 @@ export interface Lit {
   readonly trail: ReadonlySet<string>;
   /** Ids of the transitions whose guards were false. */
   readonly refused?: ReadonlySet<string>;
+  /** Ids of the transitions that must be in view, besides the active states. */
+  readonly focus?: ReadonlySet<string>;
   /** The crash at the shown moment, with the name of the action that threw. */
   readonly crash?: { readonly action?: string };
   /** What an event would do: ids of transitions and of the states afterwards. */
@@ -107,6 +109,28 @@ export function arrowClasses(
     ...has(refused) ? ["skipped"] : [],
     ...isPossible ? ["possible"] : [],
   ].join(" ");
+}
+
+/** Where the transitions of `focus` are drawn: their labels and the states at their ends, or the states that list them. */
+export function focusBoxes({ states, arrows }: Drawing, { focus }: Lit): Box[] {
+  if (!focus) return [];
+  const drawn = arrows.filter((it) => it.transitions.some(({ id }) => focus.has(id)));
+  const ends = new Set(drawn.flatMap(({ from, to }) => [from, to]));
+  const involved = states.filter(({ node, inside, rows }) =>
+    inside !== "open" && ends.has(node.id) ||
+    rows.some((row) => row.transitions.some((id) => focus.has(id)))
+  );
+  return [...involved, ...drawn.flatMap(({ label }) => label ?? [])];
+}
+
+/** Ids of the states that must not be folded: the active ones, and those around the transitions of `focus`. */
+export function unfoldedBy(tree: StateTree, { active, focus }: Lit): ReadonlySet<string> {
+  const ids = new Set([...active, ...[...focus ?? []].map(sourceOf)]);
+  // Backwards, each state comes before its parent.
+  for (const node of [...tree.nodes()].reverse()) {
+    if (node.states.some(({ id }) => ids.has(id))) ids.add(node.id);
+  }
+  return ids;
 }
 
 /** The state of a transition, whose id is for example `socket.open~2`. */

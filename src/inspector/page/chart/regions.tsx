@@ -13,10 +13,11 @@ const narrowPx = 500;
 /** The outermost active regions, if the pane is too narrow for all of them. */
 export function regionsIn(
   { states }: Drawing,
-  { active }: Lit,
+  { active, focus }: Lit,
   widthPx: number,
 ): readonly DrawnState[] {
-  if (widthPx >= narrowPx) return [];
+  // The transitions in focus may lie in any region.
+  if (widthPx >= narrowPx || focus?.size) return [];
   const regions = states.filter(({ node, parent }) =>
     parent?.type === "parallel" && active.has(node.id)
   );

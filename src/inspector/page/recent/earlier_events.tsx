@@ -42,7 +42,8 @@ function Earlier({ actor }: { readonly actor: string }): JSX.Element | null {
   const watched = new Set(steps.map(({ atMs }) => Math.floor(atMs / 1_000)));
   const isLacking = (event: Found): boolean => {
     if (!isKey && event.node !== shown) return false;
-    // A stored history doesn't say which events were ignored or undone.
+    // A stored history doesn't say which events were ignored, undone or duplicates.
+    if (event.outcome === "duplicate") return true;
     if (isDurable && (isTrouble(event.outcome) || event.isUncommitted)) {
       return true;
     }

@@ -1,5 +1,5 @@
 /**
- * One recent event, with the chart of its actor in the state that the event met.
+ * One recent event, with the chart of its actor in the state that the event met, and the way that it took.
  *
  * @module
  */
@@ -8,7 +8,7 @@ import { useMemo, useState } from "preact/hooks";
 import type { ChartNode } from "../../chart/chart.ts";
 import { activeStates } from "../../chart/state_tree.ts";
 import type { StateValue } from "../../watch/frame.ts";
-import { printable } from "../../watch/recent.ts";
+import { actorText, detailLines, printable } from "../../watch/recent.ts";
 import { LitChart } from "../chart/chart.tsx";
 import { NoChart } from "../chart/chart_view.tsx";
 import type { Lit } from "../chart/lit.ts";
@@ -19,19 +19,20 @@ import { fragmentOf, type Place } from "../shell/fragment_text.ts";
 import { Icon } from "../shell/icons.tsx";
 import { timeText } from "../words/durations.ts";
 import { eventText } from "../words/event_text.ts";
+import { HowToGetDetails } from "./recent_nodes.tsx";
 import { Outcome } from "./recent_rows.tsx";
 import { type Found, idOf, openEvent } from "./recent_state.ts";
 
-/** `event` is undefined if a link names one that the search no longer finds. */
+/** `event` is undefined if a link names one that the search no longer finds. With `isBrief`, its node keeps no details. */
 export function RecentDetail(
-  { event }: { readonly event: Found | undefined },
+  { event, isBrief }: { readonly event: Found | undefined; readonly isBrief: boolean },
 ): JSX.Element {
   return (
     <section class="recent-detail chart-pane" aria-label="Selected event">
       <header class="actor-head">
         <div>
           <h2>
-            {event ? printable(event.actor) : "This event is no longer listed"}
+            {event ? printable(actorText(event)) : "This event is no longer listed"}
           </h2>
           {event && (
             <p>
@@ -57,11 +58,24 @@ export function RecentDetail(
             <strong>{printable(eventText(event.type))}</strong>{" "}
             <Outcome event={event} />
             <div class="hint">{printable(event.payload) || "No payload"}</div>
+<Details event={event} />
           </div>
+          {isBrief && <p class="recent-note hint"><HowToGetDetails /></p>}
           <ChartThen key={idOf(event)} event={event} />
         </>
       )}
     </section>
+  );
+}
+
+function Details({ event }: { readonly event: Found }): JSX.Element | null {
+  const sends = (event.sends ?? []).map((text) => `sent: ${text}`);
+  const lines = [...detailLines(event), ...sends];
+  if (lines.length === 0) return null;
+  return (
+    <ul aria-label="Details" tabIndex={0}>
+      {lines.map((line, at) => <li key={at}>{printable(line)}</li>)}
+    </ul>
   );
 }
 
@@ -92,9 +106,10 @@ function litBy(event: Found, chart: ChartNode): Lit {
   const entered = idsOf(event.afterValue).filter((id) => !active.has(id));
   return {
     active,
-    taken: none,
+    taken: new Set(event.taken),
     trail: none,
     refused: new Set(event.refused),
+    focus: new Set([...event.taken ?? [], ...event.refused ?? []]),
     next: { transitions: none, states: new Set(entered) },
     ...event.outcome === "failed" && { crash: {} },
     timers: new Map(),

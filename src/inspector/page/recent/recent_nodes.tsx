@@ -21,6 +21,11 @@ export function isOff(node: Nodes[number]): boolean {
   return "isOff" in node;
 }
 
+/** Whether a node keeps events, but not their details. */
+export function lacksDetails(node: Nodes[number]): boolean {
+  return !("unknown" in node) && !node.hasDetails;
+}
+
 export function Reach(
   { nodes, hasAdvice }: { readonly nodes: Nodes; readonly hasAdvice: boolean },
 ): JSX.Element {
@@ -53,6 +58,7 @@ function reachText(node: Nodes[number]): string {
   return [
     `since ${timeText(sinceMs)}`,
     ticksSinceMs > sinceMs && `frequent events since ${timeText(ticksSinceMs)}`,
+    !node.hasDetails && "without details",
     unlisted > 0 && `${countText(unlisted)} more left out`,
     shiftMs !== 0 && `times corrected by ${Math.round(shiftMs)} ms`,
   ].filter(Boolean).join(", ");
@@ -69,15 +75,24 @@ export function HowToTurnOn(): JSX.Element {
   );
 }
 
+export function HowToGetDetails(): JSX.Element {
+  return (
+    <span>
+      To see transitions, changes, sends and inputs, start each node with <code>recent_details: true</code> or <code>--recent-details</code>. The superuser can also press <i>Keep details</i>.
+    </span>
+  );
+}
+
 export function Switch(
   { nodes, onChange }: { readonly nodes: Nodes; readonly onChange: () => void },
 ): JSX.Element | null {
   const isAsking = useSignal(false);
   if (!about.value?.viewer.may.restart) return null;
-  const turn = async (on: boolean): Promise<void> => {
+  const turn = async (on: boolean, withDetails = false): Promise<void> => {
     isAsking.value = false;
-    const problem = await switchRecent(on);
-    announce(problem ?? `Turned recent events ${on ? "on" : "off"}`, {
+    const problem = await switchRecent(on, withDetails);
+ const what = withDetails ? "details" : "recent events";
+    announce(problem ?? `Turned ${what} ${on ? "on" : "off"}`, {
       isBad: problem !== undefined,
     });
     openEvent(undefined);
@@ -92,6 +107,11 @@ export function Switch(
           onClick={() => turn(true)}
         >
           Turn on
+        </button>
+      )}
+      {nodes.some(lacksDetails) && (
+        <button type="button" title="Every viewer can then search the values that actors overwrite." onClick={() => turn(true, true)}>
+          Keep details
         </button>
       )}
       {nodes.some((node) => !("unknown" in node)) && (

@@ -5,7 +5,7 @@
  */
 import { useSignal } from "@preact/signals";
 import type { JSX } from "preact";
-import { isTrouble, printable } from "../../watch/recent.ts";
+import { actorText, isTrouble, printable } from "../../watch/recent.ts";
 import { movesOf } from "../actor/changes.ts";
 import { idText } from "../durable/ids.ts";
 import { ToneMark } from "../shell/icons.tsx";
@@ -51,7 +51,7 @@ function Fold(
         class="recent-actor"
         title={printable(`${event.actor} on ${event.node}`)}
       >
-        {printable(idText(event.actor))}{" "}
+        {printable(idText(actorText(event)))}{" "}
         <span class="hint">on {shortName(event.node)}</span>
       </span>
       <span class="recent-type mono" title={printable(event.payload)}>
@@ -97,7 +97,8 @@ export function Outcome({ event }: { readonly event: Found }): JSX.Element {
         : moves.length === 0 && <span class="hint">{outcome}</span>}{" "}
       {moves.map(({ from, to }) => `${from} → ${to}`).join(", ") ||
         state && `in ${state}`}
-      {reason && ` (${printable(reason)})`} {isUncommitted && (
+      {event.to && `to ${printable(idText(event.to))}`}
+      {outcome !== "handled" && reason && ` (${printable(reason)})`} {isUncommitted && (
         <span
           class="tally"
           title="It was undone, or the store hasn't confirmed it."

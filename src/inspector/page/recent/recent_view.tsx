@@ -12,7 +12,7 @@ import {
   useRef,
   useState,
 } from "preact/hooks";
-import { recentTextMax } from "../../watch/recent.ts";
+import { recentTextMax, soughtText, whyNoMatch } from "../../watch/recent.ts";
 import { link } from "../model.ts";
 import { redirect } from "../shell/fragment.ts";
 import { Icon } from "../shell/icons.tsx";
@@ -20,7 +20,7 @@ import { isNarrow } from "../shell/narrow.ts";
 import { countOf } from "../words/durations.ts";
 import { foldsOf } from "./folds.ts";
 import { RecentDetail } from "./recent_detail.tsx";
-import { HowToTurnOn, isOff, Reach, Switch } from "./recent_nodes.tsx";
+import { HowToGetDetails, HowToTurnOn, isOff, lacksDetails, Reach, Switch } from "./recent_nodes.tsx";
 import { RecentRows } from "./recent_rows.tsx";
 import {
   clicked,
@@ -43,8 +43,9 @@ export function RecentView(): JSX.Element {
   const isHeld = isPointedAt.value || isScrolled.value || current !== undefined;
   const query = { text, ...onlyTroubles.value && { troubles: "true" } };
   const { answer, problem } = useRecent(query, isHeld, switches.value);
-  const { events = [], nodes = [] } = answer ?? {};
-  const folds = useMemo(() => foldsOf(events, text), [answer]);
+  const { otherCase, nodes = [] } = answer ?? {};
+  const events = otherCase ?? answer?.events ?? [];
+  const folds = useMemo(() => foldsOf(events, soughtText(text)), [answer]);
   const event = [clicked.value, ...events].find((one) =>
     one && idOf(one) === current
   );
@@ -86,6 +87,7 @@ export function RecentView(): JSX.Element {
         </header>
         <Fields />
         {problem && <p class="durable-problem" role="status">{problem}</p>}
+        {otherCase && <p class="recent-note" role="status">No event matches exactly. These match in another letter case.</p>}
         <div
           ref={list}
           class="recent-list"
@@ -105,14 +107,14 @@ export function RecentView(): JSX.Element {
                   {isAllOff ? "Recent events are off" : "No event matches"}
                 </strong>
                 {isAllOff ? <HowToTurnOn /> : text &&
-                  "The search finds whole words, and is case-sensitive."}
+                  (<><span>{whyNoMatch}</span>{nodes.some(lacksDetails) && <HowToGetDetails />}</>)}
               </div>
             )}
         </div>
         {!nodes.every(isOff) && <Reach nodes={nodes} hasAdvice={!isAllOff} />}
       </section>
       {current !== undefined && (event || answer) && (
-        <RecentDetail event={event} />
+        <RecentDetail event={event} isBrief={nodes.some((it) => it.node === event?.node && lacksDetails(it))} />
       )}
     </div>
   );

@@ -21,7 +21,20 @@ export function stateOf({ value, status, isDisconnected }: ActorRow): string {
 
 /** The innermost active states, such as `red · walk`. */
 export function innermostText(value: StateValue): string {
-  return leavesOf(value).map(({ name }) => name).join(" · ");
+  const leaves = leavesOf(value);
+  return leaves.map((leaf) => leafText(leaf, leaves)).join(" · ");
+}
+
+/** A state's name, after as many of its parents as tell it from the others, such as `left.on` beside `right.on`. */
+export function leafText({ region, name }: Leaf, all: readonly Leaf[]): string {
+  const namesakes = all.filter((it) => it.name === name && it.region !== region)
+    .map((it) => `.${it.region}.${name}`);
+  const parents = region === "" ? [] : region.split(".");
+  let text = name;
+  while (parents.length > 0 && namesakes.some((it) => it.endsWith(`.${text}`))) {
+    text = `${parents.pop()}.${text}`;
+  }
+  return text;
 }
 
 interface Leaf {
