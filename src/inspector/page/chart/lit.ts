@@ -111,20 +111,27 @@ export function arrowClasses(
   ].join(" ");
 }
 
-/** Where the transitions of `focus` are drawn: their labels and the states at their ends, or the states that list them. */
-export function focusBoxes({ states, arrows }: Drawing, { focus }: Lit): Box[] {
+/** Where the transitions of `focus` are drawn: their labels, the states that were reached, and the states that list them. */
+export function focusBoxes(
+  { states, arrows }: Drawing,
+  { focus, next }: Lit,
+): Box[] {
   if (!focus) return [];
-  const drawn = arrows.filter((it) => it.transitions.some(({ id }) => focus.has(id)));
-  const ends = new Set(drawn.flatMap(({ from, to }) => [from, to]));
+  const drawn = arrows.filter((it) =>
+    it.transitions.some(({ id }) => focus.has(id))
+  );
   const involved = states.filter(({ node, inside, rows }) =>
-    inside !== "open" && ends.has(node.id) ||
+    inside !== "open" && next?.states.has(node.id) ||
     rows.some((row) => row.transitions.some((id) => focus.has(id)))
   );
   return [...involved, ...drawn.flatMap(({ label }) => label ?? [])];
 }
 
 /** Ids of the states that must not be folded: the active ones, and those around the transitions of `focus`. */
-export function unfoldedBy(tree: StateTree, { active, focus }: Lit): ReadonlySet<string> {
+export function unfoldedBy(
+  tree: StateTree,
+  { active, focus }: Lit,
+): ReadonlySet<string> {
   const ids = new Set([...active, ...[...focus ?? []].map(sourceOf)]);
   // Backwards, each state comes before its parent.
   for (const node of [...tree.nodes()].reverse()) {
