@@ -4,6 +4,7 @@ import pg from "pg";
 import { type Append, type PostgresPool, PostgresStore } from "rookery/durable";
 import { checksUnseen } from "../../src/durable/store/append_rows.ts";
 import { openStore } from "../../src/durable/store/open_store.ts";
+import { queryWithin } from "../../src/durable/store/postgres/postgres_cancel.ts";
 import { migrate } from "../../src/durable/store/postgres/postgres_migrate.ts";
 import { explained } from "../../src/durable/store/postgres/postgres_errors.ts";
 import { findTables } from "../../src/durable/store/postgres/postgres_tables.ts";
@@ -75,6 +76,34 @@ test(
     }
   },
 );
+
+for (const isWrite of [false, true]) {
+  test(
+    `a silent connection leaves the pool of an old pg, and a ${
+      isWrite ? "write isn't" : "read is"
+    } cancelled`,
+    async (url, stack) => {
+      /** Ignores the time limit of a statement, as `pg` does before 8.13. */
+      class Client extends pg.Client {
+        query(statement: object, ...rest: unknown[]) {
+          return super.query({ ...statement, query_timeout: 0 }, ...rest);
+        }
+      }
+      const link = stack.use(await TcpLink.to(server.port));
+      const pool = poolOf(stack, withPort(url, link.port), { max: 1, Client });
+      const query = (ms: number) =>
+        queryWithin(pool, { text: "SELECT 1 AS n" }, { ms, isWrite });
+      await query(patienceMs);
+      link.swallow();
+      link.target = server.port;
+      await assert.rejects(query(50), /Query read timeout/);
+      assert.equal(pool.totalCount, 0);
+      assert.deepEqual(await query(patienceMs), [{ n: 1 }]);
+      // A request to cancel has a connection of its own.
+      assert.equal(link.accepted, isWrite ? 2 : 3);
+    },
+  );
+}
 
 test(
   "one row is one prepared statement, and behind a pooler the procedure takes over",
