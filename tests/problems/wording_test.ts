@@ -106,6 +106,8 @@ const texts: Readonly<Record<Cause["code"], string>> = {
     "lost events: a loop of this program reads them too slowly. Move slow work out of the loop",
   stopped:
     "lost events: it stopped before all members had acknowledged them. Await flush() before stopping",
+  stopped_after_flush:
+    "lost events: it stopped while a member was silent. Check that the member runs, and that nothing blocks its event loop",
   too_large:
     "lost events: a member that isn't Rookery 0.6 or later takes only about 12,000 bytes. Upgrade it, or publish smaller events",
   wrong_key:

@@ -36,7 +36,7 @@ for (
   const [reason, text] of [
     ["address_in_use", "port 8080 is already in use. Choose another with"],
     ["address_unavailable", "this host doesn't have the address 10.9.9.9."],
-    ["permission_denied", "Deno or the system denies access. Run with"],
+    ["permission_denied", "access is denied. Check the firewall"],
     ["unknown", "EODD"],
   ] as const
 ) {

@@ -1,8 +1,8 @@
 /**
  * Converts errors of the platform into the failures of `world.ts`.
  *
- * For a failed send, Deno reports `UNKNOWN` where Node reports ENETUNREACH, EHOSTUNREACH, ENODEV or EACCES. For each
- * failed join, it reports `EINVAL` (Deno 2.9.6). The table has the most likely meaning.
+ * For a failed send, Deno reports `UNKNOWN` where Node reports ENETUNREACH, EHOSTUNREACH, ENODEV, EACCES or EPERM. For
+ * each failed join, it reports `EINVAL` (Deno 2.9.6). The table has the most likely meaning.
  *
  * @module
  */
@@ -45,14 +45,19 @@ const CODES_WHILE: {
 const ADVICE: { readonly [code in NetworkFailureCode]?: string } = {
   address_in_use: "is another program using it?",
   address_unavailable: "does this host have that address?",
-  no_route: "check the routes of this host",
+  no_route: "check the routes and the firewall of this host",
   interface_gone:
     "is the interface there, and is the group a multicast address?",
-  permission_denied: "does --allow-net cover it?",
+  permission_denied: "Deno" in globalThis
+    ? "do --allow-net and the firewall permit it?"
+    : "does the firewall permit it?",
 };
 
 export const DENIED_SEND_ADVICE =
   "Deno's permissions don't cover the destination. Add its address or its subnet to --allow-net";
+
+/** Replaces the usual advice for a denied send, which names a flag of Deno. Only Node and Bun report one. */
+const firewallAdvice = "the system denies it. Check this host's firewall";
 
 /** macOS reports a denied permission as a host without a route. */
 const LOCAL_NETWORK_ADVICE =
@@ -109,10 +114,12 @@ export function networkFailure(
   const reason = advice === undefined ? `${message}` : `${message} (${advice})`;
   const mayBeDenied = system === "darwin" && during === "send" &&
     (key === "EHOSTUNREACH" || key === "UNKNOWN");
+  const isBlocked = during === "send" && code === "permission_denied";
   return {
     during,
     code,
     message: `Cannot ${during} ${what}: ${reason}`,
+    ...(isBlocked && { advice: firewallAdvice }),
     ...(mayBeDenied && { advice: LOCAL_NETWORK_ADVICE }),
   };
 }

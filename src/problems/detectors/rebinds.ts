@@ -1,22 +1,22 @@
 /**
- * A firewall lets an overlay's multicast socket bind again, and then refuses its first datagram. So that socket has
- * recovered only once it has stayed open for a moment.
+ * Decides when an overlay's multicast socket has recovered. A firewall lets the socket bind again, and then refuses its
+ * first datagram. If each bind ended the problem, the log would alternate between "Cannot send" and "works again".
  *
  * @module
  */
 import type { NodeEvent } from "../../api/events.ts";
 
-/** Time for which the socket must stay open, in ms. It greets the group at once. */
+/** Time for which the socket must stay open, in ms. A new socket sends at once, so a firewall refuses it sooner. */
 const provenMs = 1_000;
 
-/** What Deno and the other runtimes report for a firewall. */
+/** Deno reports a firewall as `no_route`, and Node and Bun as `permission_denied`. */
 const firewallReasons = ["no_route", "permission_denied"];
 
 export class Rebinds {
   /** The refused overlays, each with the time of its bind since the latest refusal, or Infinity. */
   readonly #boundAtMs = new Map<string, number>();
 
-  /** Returns whether the event is a bind that must not end its problem yet. */
+  /** Notes an event. Returns true for a bind that must not end the problem yet: `recovered` reports that overlay later. */
   holdsBack(event: NodeEvent, clock: { nowMs(): number }): boolean {
     if (event.type === "overlay_stopped") this.#boundAtMs.delete(event.overlay);
     if (!("socket" in event) || event.socket !== "multicast") return false;

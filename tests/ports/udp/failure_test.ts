@@ -2,6 +2,7 @@ import assert from "node:assert/strict";
 import { networkFailure, sendFailure } from "../../../src/ports/udp/failure.ts";
 import { udpNetwork } from "../../../src/ports/udp/network.ts";
 import type { NetworkFailure } from "../../../src/ports/world.ts";
+import { adviceFor } from "../../../src/protocol/advice.ts";
 
 const MEANINGS: readonly (readonly [
   NetworkFailure["during"],
@@ -98,4 +99,17 @@ Deno.test("only Deno can't set the TTL of IPv6 multicast", () => {
     udpNetwork.ipv6MulticastTtl,
     "Deno" in globalThis ? 1 : undefined,
   );
+});
+
+Deno.test("a send that a firewall refuses names the firewall, and no flag of Deno", () => {
+  const code = "Deno" in globalThis ? "UNKNOWN" : "EPERM";
+  const failure = networkFailure("send", "to a group", { code }, {
+    system: "linux",
+  });
+  for (
+    const text of [failure.message, failure.advice ?? adviceFor(failure.code)]
+  ) {
+    assert.match(text, /firewall/);
+    assert.doesNotMatch(text, /Deno|--allow-net/);
+  }
 });
