@@ -16,10 +16,12 @@ export function withoutSecrets(value: unknown, depth: number = 0): unknown {
   if (Array.isArray(value)) return value.map(inner);
   const { [MARK]: kind, is } = value as Record<string, unknown>;
   const [first, second] = Array.isArray(is) ? is : [];
+  // `is` has the name of the class, and the bytes in Base64.
   if (kind === "bytes") {
     const { length } = String(second).replaceAll("=", "");
     return placeholder(`${first}(${Math.floor(length * 3 / 4)} bytes)`);
   }
+  // `is` has the entries of `{ $: CLASS_MARK, name, value }`.
   if (kind === "object" && first?.[1] === CLASS_MARK) {
     const name = String(second?.[1]), known = classNamed(name);
     // This process can't tell whether a class that it hasn't registered is a secret.
