@@ -126,6 +126,33 @@ for (const framework of frameworks) {
     );
 
     await t.step(
+      "a page that shows the connection survives a first subscription and a changing key",
+      async () => {
+        await page.goto(url);
+        await page.evaluate(`globalThis.statuses = [];
+        client.connection.subscribe(({ status }) => statuses.push(status));
+        void show(early, {}, Page)`);
+        const heading = page.getByRole("heading");
+        for (const n of [1, 2, 3]) {
+          node.actor("list", `${id} ${n}`).send({
+            type: "add",
+            text: `Cake ${n}`,
+          });
+          await heading.click();
+          await expectList(page, "early", `Tea,Cake ${n},Saved`);
+          await eventually(async () =>
+            assert.equal(await heading.textContent(), `${n} connected`)
+          );
+        }
+        assert.match(
+          await page.evaluate<string>(`statuses.join(" ")`),
+          /^(connecting (connected )?idle )*connecting connected$/,
+        );
+        assert.deepEqual(problems.splice(0), []);
+      },
+    );
+
+    await t.step(
       "it hydrates without a mismatch, also after the actor has moved on",
       async () => {
         const props = {

@@ -30,6 +30,11 @@ interface Framework {
   readonly source: string;
   /** How it reads the plain `actor`, if not directly. */
   readonly reads?: string;
+  /**
+   * A page that shows the connection and counts clicks. The first click adds the list, and each further one changes its key.
+   * `NAME` stands for `name`.
+   */
+  readonly page: string;
   /** Returns the component as a TSX module. */
   compile(source: string, side: "client" | "server"): string;
   /** Defines `render(props)`, with the component `Hydrated`. */
@@ -38,9 +43,23 @@ interface Framework {
   readonly client: string;
 }
 
+const pageImports = `import List from "./plain.tsx";
+  import { client } from "./list.ts";`;
+
 const svelte: Framework = {
   name: "Svelte",
   source: blockWith("$props()"),
+  page: `<script>
+      import { useSelector } from "@xstate/svelte";
+      import { writable } from "svelte/store";
+      ${pageImports}
+      const status = useSelector(client.connection, (it) => it.status), clicks = writable(0);
+    </script>
+    <h1 onclick={() => $clicks++}>{$clicks} {$status}</h1>
+    {#if $clicks > 0}
+      {#await client.actor("list", "NAME 1").waitFor(() => true) then}{/await}
+      <List id={"NAME " + $clicks} />
+    {/if}`,
   compile: (source, generate) => compile(source, { generate }).js.code,
   server: `import * as server from "svelte/server";
     export const render = (props) => server.render(Hydrated, { props }).body;`,
@@ -53,6 +72,19 @@ export const frameworks: readonly Framework[] = [
   {
     name: "React",
     source: blockWith("@xstate/react"),
+    page: `import { useSelector } from "@xstate/react";
+    ${pageImports}
+    function Waiting({ id }) {
+      useMemo(() => client.actor("list", "NAME 1").waitFor(() => true), []);
+      return <List id={id} />;
+    }
+    export default function Page() {
+      const status = useSelector(client.connection, (it) => it.status), [clicks, setClicks] = React.useState(0);
+      return <>
+        <h1 onClick={() => setClicks(clicks + 1)}>{clicks} {status}</h1>
+        {clicks > 0 && <Waiting id={"NAME " + clicks} />}
+      </>;
+    }`,
     compile: (source) => `import React, { useMemo } from "react";\n${source}`,
     server: `import React, { Suspense } from "react";
     import { renderToString } from "react-dom/server";
@@ -68,6 +100,16 @@ export const frameworks: readonly Framework[] = [
   {
     name: "Vue",
     source: blockWith("@xstate/vue").replace('["id"]', '["id", "snapshot"]'),
+    page: `<script setup>
+      import { useSelector } from "@xstate/vue";
+      import { ref } from "vue";
+      ${pageImports}
+      const status = useSelector(client.connection, (it) => it.status), clicks = ref(0);
+    </script>
+    <template>
+      <h1 @click="clicks++">{{ clicks }} {{ status }}</h1>
+      <List v-if="clicks > 0" :id="'NAME ' + clicks" />
+    </template>`,
     compile: (source, side) =>
       compileScript(
         parse(
@@ -94,6 +136,8 @@ export const frameworks: readonly Framework[] = [
     ...svelte,
     name: "Svelte with useSelector and $state",
     reads: "prerendered(actor, undefined)",
+    // `useSelector` keeps its first store, so a new key needs a new component.
+    page: svelte.page.replace(/<List .*/, "{#key $$clicks}$&{/key}"),
     compile: (source, side) =>
       svelte.compile(
         source.replace(
@@ -107,13 +151,13 @@ export const frameworks: readonly Framework[] = [
 ];
 
 interface Built {
-  /** Sets the globals `show`, `wake`, `client` and `Direct`, which is the list without `optimistic`. */
+  /** Sets the globals `show`, `wake`, `client`, `Page` and `Direct`, which is the list without `optimistic`. */
   readonly script: Uint8Array<ArrayBuffer>;
   render(props: object): string | Promise<string>;
 }
 
 export async function build(
-  { name, source, reads = "actor", compile, server, client }: Framework,
+  { name, source, page, reads = "actor", compile, server, client }: Framework,
   folder: string,
 ): Promise<Built> {
   const hydrated = source
@@ -129,17 +173,19 @@ export async function build(
       export const listOf = (id, actor = client.actor("list", id)) => ${reads};`,
     "direct.tsx": compile(source.replace("./list.ts", "./actor.ts"), "client"),
     "plain.tsx": compile(source, "client"),
+    "page.tsx": compile(page.replaceAll("NAME", () => name), "client"),
     "hydrated.tsx": compile(hydrated, "client"),
     "rendered.tsx": compile(hydrated, "server"),
     "server.tsx": `import Hydrated from "./rendered.tsx";\n${server}`,
     "client.tsx": `import List from "./plain.tsx";
       import Hydrated from "./hydrated.tsx";
+      import Page from "./page.tsx";
       import Direct from "./direct.tsx";
       import { client, listOf } from "./list.ts";
       ${client}
       const list = listOf("${name}");
       ${blockWith("beforeunload")}
-      Object.assign(globalThis, { show, wake, client, Direct });`,
+      Object.assign(globalThis, { show, wake, client, Direct, Page });`,
   };
   for (const [file, text] of Object.entries(files)) {
     await Deno.writeTextFile(`${folder}/${file}`, text);
