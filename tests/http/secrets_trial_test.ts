@@ -17,6 +17,7 @@ import {
 import { routes } from "../../src/http/routes/mod.ts";
 import { methods } from "../../src/inspector/server/routes.ts";
 import { durableQuestions } from "../../src/inspector/watch/viewer_input.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { as, office, RestWorld, users } from "./rest_world.ts";
 
 class Password extends Secret {}
@@ -68,6 +69,11 @@ const account = createMachine({
     link: {
       actions: [
         assign({ last: ({ event }) => ({ ...event }) }),
+        // Patches and lists of changes have only what differs.
+        assign(({ context: { key, bytes } }) => ({
+          key: new Password(`${key.reveal()}!`),
+          bytes: Uint8Array.of(...bytes, 1),
+        })),
         sendTo("child", { type: "sent", ...planted }),
         raise({ type: "later", ...planted }, { delay: 3_600_000 }),
         emit({ type: "emitted", ...planted }),
@@ -92,6 +98,11 @@ const kinds = {
 } as const;
 const types = [...Object.keys(kinds), "flow"];
 const ids = types.flatMap((type) => [1, 2, 3].map((key) => `${type}/${key}`));
+
+/** The actors that a viewer selects in turn. The short run takes those that handle the program's events. */
+const watched = isFullRun
+  ? /^/
+  : /^(named|child|keyed|saved|durable|flow|processes)$|@/;
 
 /** Reads with the read token, and keeps the text of all responses. */
 class Viewer {
@@ -121,6 +132,24 @@ class Viewer {
   streamed(field: string): string[] {
     const pattern = new RegExp(`(?<="${field}":")[^"]+`, "g");
     return [...new Set(this.texts.get("/inspector/stream")!.match(pattern))];
+  }
+
+  /** The ids of the actors with a matching name, in the order of their start. */
+  idsOf(names: RegExp): string[] {
+    const rows = this.texts.get("/inspector/stream")!.matchAll(
+      /"id":"([^"]+)"[^{}]*"name":"([^"]+)","kind"/g,
+    );
+    return [
+      ...new Set(rows.filter((it) => names.test(it[2]!)).map((it) => it[1]!)),
+    ];
+  }
+
+  async select(selected: string): Promise<void> {
+    const path = `/inspector/viewers/${this.streamed("viewer")[0]}`;
+    assert.equal(
+      await this.read(path, { selected, facts: true, log: true }),
+      204,
+    );
   }
 
   async readRest(): Promise<void> {
@@ -183,13 +212,17 @@ class Viewer {
   }
 }
 
-/** Sends events that are handled, ignored, answered, dropped and published. */
-async function plant({ node, sim }: RestWorld): Promise<void> {
-  const actors = [
+function actorsOf({ node }: RestWorld) {
+  return [
     node.actor("named"),
     ...Object.keys(kinds).map((type) => node.actor(type, "1")),
   ];
-  for (const actor of actors) {
+}
+
+/** Sends events that are handled, ignored, answered, dropped and published. */
+async function plant(world: RestWorld): Promise<void> {
+  const { node, sim } = world;
+  for (const actor of actorsOf(world)) {
     for (const type of ["link", "work", "ignored"]) {
       actor.send({ type, ...planted });
     }
@@ -246,6 +279,7 @@ Deno.test("the read token sees no Secret and no bytes, in any kind of actor and 
     await sim.settle(caller.node.actor(type, "1").create(planted));
   }
   await plant(host);
+  for (const actor of actorsOf(caller)) actor.subscribe({ error() {} });
   // From now on, the node records the steps of these keys.
   await near.readKeys();
   await plant(caller);
@@ -253,12 +287,8 @@ Deno.test("the read token sees no Secret and no bytes, in any kind of actor and 
 
   // A viewer gets the payloads of the selected actor only. Rookery's own actors pass the program's events on.
   for (const viewer of [near, far]) {
-    const path = `/inspector/viewers/${viewer.streamed("viewer")[0]}`;
-    for (const selected of viewer.streamed("id")) {
-      assert.equal(
-        await viewer.read(path, { selected, facts: true, log: true }),
-        204,
-      );
+    for (const id of viewer.idsOf(watched)) {
+      await viewer.select(id);
       await plant(caller);
     }
   }
@@ -277,7 +307,14 @@ Deno.test("the read token sees no Secret and no bytes, in any kind of actor and 
     await viewer.readInspector();
     await viewer.readKeys();
   }
-  await sim.settle(Promise.all([host.node.stop(), caller.node.stop()]));
+
+  // The keys move to the other node, while a viewer there watches their new host.
+  caller.node.host("keyed", account, kinds.keyed);
+  await sim.advanceAsync(300);
+  await far.select(far.idsOf(/^keyed$/).at(-1)!);
+  await sim.settle(host.node.stop());
+  await sim.advanceAsync(1_000);
+  await sim.settle(caller.node.stop());
 
   const leaks = [...near.texts, ...far.texts].flatMap(([label, text]) => {
     const at = text.search(leak);
