@@ -30,6 +30,7 @@ export const outbox = createMachine({
   },
 });
 
+/** The log `all` has each reading once. A crash can skip `record`, as it can any custom action, so the file may lack one. */
 export const journal = createMachine({
   on: {
     "*": {

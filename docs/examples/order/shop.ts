@@ -8,7 +8,7 @@
  */
 import process from "node:process";
 import { type ByKey, startNode } from "rookery";
-import { setup } from "xstate";
+import { fromPromise, setup } from "xstate";
 
 const seconds = 1_000;
 
@@ -21,8 +21,14 @@ const order = setup({
   actions: {
     announce: ({ context: { id } }) =>
       console.log(`Order ${id} is paid. Now type: kill -9 ${process.pid}`),
-    ship: ({ context: { id } }) =>
-      console.log(`Process ${process.pid} ships order ${id}`),
+  },
+  actors: {
+    // A crash can skip an action, but invoked work runs until its result is stored.
+    // It may run twice, so give a real carrier `effectId(self)` as an idempotency key.
+    ship: fromPromise<void, { id: string }>(({ input: { id } }) => {
+      console.log(`Process ${process.pid} ships order ${id}`);
+      return Promise.resolve();
+    }),
   },
   delays: { cooling: 15 * seconds }, // three days work as well
 }).createMachine({
@@ -30,8 +36,15 @@ const order = setup({
   initial: "open",
   states: {
     open: { on: { pay: "paid" } },
-    paid: { entry: "announce", after: { cooling: "shipped" } },
-    shipped: { entry: "ship", type: "final" },
+    paid: { entry: "announce", after: { cooling: "shipping" } },
+    shipping: {
+      invoke: {
+        src: "ship",
+        input: ({ context }) => context,
+        onDone: "shipped",
+      },
+    },
+    shipped: { type: "final" },
   },
 });
 
