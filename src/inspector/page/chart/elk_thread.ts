@@ -14,8 +14,8 @@ interface Answer {
 
 type Waiting = PromiseWithResolvers<ElkNode>;
 
-/** Time limit of a layout in ms. Large charts take a second. */
-const layoutMsMax = 20_000;
+/** Time limit of a layout in ms. A thousand states take about 10 s, and longer on a busy computer. */
+const layoutMsMax = 60_000;
 
 /** A worker, which can't be used any more after an error. */
 export class ElkThread {
