@@ -5,7 +5,7 @@ import * as v from "valibot";
 import { type Catalog, type Fields, index, readCatalog } from "./catalog.ts";
 import { liveList } from "./live_list.ts";
 import { lot } from "./lot.ts";
-import { payment } from "./payment.ts";
+import { bankVia, payment } from "./payment.ts";
 import { userOf } from "./session.ts";
 
 export interface Actors {
@@ -29,8 +29,8 @@ const lotEvent = v.variant("type", [
   }),
 ]);
 
-/** A second call replaces the machines, and their actors keep their state. */
-export function mount(node: Node<Actors>) {
+/** A second call replaces the machines, and their actors keep their state. `post` sends requests to the bank. */
+export function mount(node: Node<Actors>, post: typeof fetch = fetch) {
   // Saved: bidding goes on while the database is down, but a crash loses unsaved bids.
   // Remove `store` to commit each bid before it is confirmed.
   node.host("lot", lot, {
@@ -49,7 +49,7 @@ export function mount(node: Node<Actors>) {
     replace: true,
   });
   // Durable: each step is committed, so no crash loses a charge.
-  node.host("payment", payment, {
+  node.host("payment", payment.provide({ actors: { bank: bankVia(post) } }), {
     work: { bank: { timeoutMs: 30_000 } },
     replace: true,
   });
