@@ -10,7 +10,7 @@ import {
 import { assign, createMachine } from "xstate";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { intercepted } from "./world.ts";
+import { intercepted } from "../support/store_link.ts";
 
 const task = createMachine({
   context: { owner: "José", title: "Zoë's" },

@@ -29,8 +29,9 @@ import { withStuck } from "../../src/durable/operate/stuck.ts";
 import { waitingOf } from "../../src/durable/operate/waiting.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import type { Append } from "../../src/ports/store.ts";
+import { intercepted } from "../support/store_link.ts";
 import { ModelCluster, type Mutation } from "./model_cluster.ts";
-import { intercepted, Ref, type TestNode } from "./world.ts";
+import { Ref, type TestNode } from "./world.ts";
 
 interface Context {
   /** Unique. A child's name is that of its parent, a dot and a number. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Append } from "../../src/ports/store.ts";
 import { inFullRun, scenario } from "../support/sim_scenario.ts";
+import { intercepted } from "../support/store_link.ts";
 import { childViolationsOf } from "./children_model.ts";
 import type { Mutation } from "./model_cluster.ts";
-import { intercepted } from "./world.ts";
 
 scenario(
   "durable children get their events in order, end once, and go with their parents",

@@ -31,8 +31,9 @@ import {
 import { withStuck } from "../../src/durable/operate/stuck.ts";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 const actions = (act: (given: AnyEventObject) => void) => ({
   actions: enqueueActions(act as never),

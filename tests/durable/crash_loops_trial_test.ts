@@ -6,8 +6,8 @@ import { fromCallback, setup } from "xstate";
 import { findHeldBack, retryOf } from "../../src/durable/operate/retry.ts";
 import { type RunningNode, runNode } from "../../src/node.ts";
 import { sceneSeed } from "../support/sim_scenario.ts";
+import { mortalStore } from "../support/store_link.ts";
 import { counter, keysUpTo } from "./fleet.ts";
-import { mortalStore } from "./world.ts";
 
 /** One process after the other on a store, with feeds whose work never ends. */
 class CrashLoop {

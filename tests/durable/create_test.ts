@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import type { ByKey } from "rookery";
 import { setup } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 const bill = setup({
   types: {

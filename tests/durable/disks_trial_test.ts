@@ -19,7 +19,7 @@ import {
   sendTo,
 } from "xstate";
 import { scenario } from "../support/sim_scenario.ts";
-import { intercepted } from "./world.ts";
+import { intercepted } from "../support/store_link.ts";
 
 const patient = { timeoutMs: 120_000 }, recipients = ["bill", "stock"];
 

@@ -15,7 +15,7 @@ import {
   fromPromise,
 } from "xstate";
 import { connecting } from "../support/sim_distribution.ts";
-import { intercepted, mortalStore } from "./world.ts";
+import { intercepted, mortalStore } from "../support/store_link.ts";
 
 export const counter = createMachine({
   context: { n: 0, text: "" },

@@ -11,9 +11,10 @@ import {
 } from "xstate";
 import { keyOf } from "../../src/durable/format/receipts.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
+import { intercepted } from "../support/store_link.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 const DAY_MS = 24 * 3_600_000, MINUTE_MS = 60_000;
 const forgets = { forgetDeletedAfterMs: DAY_MS };

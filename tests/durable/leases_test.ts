@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { MemoryStore } from "rookery/durable";
 import type { Append } from "rookery/durable";
 import { createMachine, forwardTo, fromCallback } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
-import { intercepted } from "./world.ts";
 
 const harmless: Record<
   string,

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import type { ByKey, Node } from "rookery";
 import type { ActorFilter, DurableStore, HostOptions } from "rookery/durable";
 import { assign, createMachine, setup } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 const order = setup({
   types: {

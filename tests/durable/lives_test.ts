@@ -4,9 +4,10 @@ import { type DurableStore, fromDurable, MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import type { Append, StoredActor } from "../../src/ports/store.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Fleet } from "./fleet.ts";
 import { RewindingStore } from "./rewinding_store.ts";
-import { intercepted, TestNode, type TypeOptions } from "./world.ts";
+import { TestNode, type TypeOptions } from "./world.ts";
 
 const order = createMachine({
   id: "order",

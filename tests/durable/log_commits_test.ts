@@ -8,9 +8,9 @@ import type { ByKey } from "rookery";
 import { type Append, fromSteps } from "rookery/durable";
 import { fromPromise, setup } from "xstate";
 import type { LoggedCommit } from "../../src/durable/format/logs.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Rig, row } from "./activation_rig.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 const machine = setup({
   actors: { think: fromPromise(() => new Promise(() => {})) },

@@ -2,8 +2,8 @@ import assert from "node:assert/strict";
 import { fromSteps, logOf } from "rookery/durable";
 import { type AnyActorRef, createMachine, fromPromise } from "xstate";
 import type { PipeBatch } from "../../src/durable/format/logs.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 /** Runs work on a store that confirms the first batch with `"b"`, and loses it. `end` gets how a call of the work has ended. */
 async function afterLoss(workOf: (end: (how: string) => void) => unknown) {

@@ -25,8 +25,9 @@ import {
 import type { LogReader } from "../../src/durable/logs/reader.ts";
 import { StoreAccess } from "../../src/durable/store/store_access.ts";
 import { connecting } from "../support/sim_distribution.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 type Work = (
   given: { self: AnyActorRef; signal: AbortSignal },

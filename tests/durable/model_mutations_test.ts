@@ -10,6 +10,7 @@ import type { MemoryStore } from "../../src/durable/store/memory/memory_store.ts
 import type { DurableStore } from "../../src/ports/store.ts";
 import type { Commit, Head } from "../../src/ports/coordination.ts";
 import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
+import { changed } from "../support/store_link.ts";
 import { violationsOf } from "./model.ts";
 import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
@@ -437,17 +438,4 @@ function forgetting(drop: (record: StoredRecord) => void): Mutation {
         return { ...actor, state: JSON.stringify(record) };
       },
     });
-}
-
-/** A store of which some methods are replaced. */
-function changed(
-  store: MemoryStore,
-  methods: Partial<DurableStore>,
-): DurableStore {
-  return new Proxy<DurableStore>(store, {
-    get: (_store, key: keyof DurableStore) => {
-      const method = methods[key] ?? (store as DurableStore)[key];
-      return typeof method === "function" ? method.bind(store) : method;
-    },
-  });
 }

@@ -5,9 +5,9 @@
  */
 import assert from "node:assert/strict";
 import type { Polled } from "../../src/ports/coordination.ts";
+import { intercepted } from "../support/store_link.ts";
 import { counter, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 class Subscribers extends Replicas {
   /** Whether the next poll says that the list was erased. */

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { DurableStore, WorkPolicy } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 const DAY = 24 * 3_600_000;
 

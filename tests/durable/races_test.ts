@@ -4,8 +4,8 @@ import { startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromCallback, fromPromise } from "xstate";
 import { patienceMs } from "../support/node_process.ts";
+import { intercepted } from "../support/store_link.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
-import { intercepted } from "./world.ts";
 
 for (const type of ["touch", "work"]) {
   Deno.test(`an event from a custom action arrives after another replica has stored "${type}"`, async () => {

@@ -3,8 +3,9 @@ import { DatabaseSync } from "node:sqlite";
 import { startNode } from "rookery";
 import { type Append, MemoryStore } from "rookery/durable";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
+import { intercepted } from "../support/store_link.ts";
 import { counter, Fleet } from "./fleet.ts";
-import { intercepted, TestNode, World } from "./world.ts";
+import { TestNode, World } from "./world.ts";
 
 /** A store with a constraint, which refuses the states that match `pattern`. */
 class Constraint {

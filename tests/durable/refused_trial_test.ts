@@ -8,9 +8,9 @@ import assert from "node:assert/strict";
 import { SeededRandom } from "rookery/sim";
 import { findRefused, readRefused } from "../../src/durable/operate/refused.ts";
 import { scenario } from "../support/sim_scenario.ts";
+import { intercepted } from "../support/store_link.ts";
 import { hostInvoices } from "./refused_shop.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 const patient = { timeoutMs: 600_000 };
 

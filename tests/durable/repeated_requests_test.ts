@@ -3,7 +3,8 @@ import { reply } from "rookery";
 import { assign, createMachine } from "xstate";
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import { VirtualClock } from "../../src/sim/mod.ts";
-import { intercepted, TestNode } from "./world.ts";
+import { intercepted } from "../support/store_link.ts";
+import { TestNode } from "./world.ts";
 
 const ticker = createMachine({
   id: "m",

@@ -6,7 +6,7 @@
 import { type AnyActors, type Node, type NodeEvent, startNode } from "rookery";
 import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
-import { mortalStore } from "./world.ts";
+import { mortalStore } from "../support/store_link.ts";
 
 export class Replicas<Actors extends object = AnyActors>
   implements AsyncDisposable {

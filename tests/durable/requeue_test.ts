@@ -7,9 +7,9 @@ import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import type { WorkPolicy } from "rookery/durable";
 import { countFailing } from "../../src/durable/operate/census.ts";
+import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Shop } from "./steps_shop.ts";
-import { intercepted } from "./world.ts";
 
 const slow = { attempts: 3, retryAfter: () => 60_000 };
 

@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
 import type { Append, DurableStore, WorkPolicy } from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted } from "./world.ts";
 
 const QUEUE = "job/run", DAY = 24 * 3_600_000;
 

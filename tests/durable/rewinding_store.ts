@@ -6,6 +6,11 @@
 import { MemoryStore } from "../../src/durable/store/memory/memory_store.ts";
 import type { LifeListener } from "../../src/durable/store/rewinds.ts";
 import type { Append, DurableStore } from "../../src/ports/store.ts";
+import {
+  hidingWriters,
+  intercepted,
+  type Interceptor,
+} from "../support/store_link.ts";
 
 type Methods = Record<string | symbol, (...given: unknown[]) => unknown>;
 
@@ -54,7 +59,7 @@ export class RewindingStore {
 
   /** A store that knows nothing of the past, like an SQLite file that is restored in place. */
   unaware(): DurableStore {
-    return this.#proxy({}, (method, given) => this.#write(method, given)[1]);
+    return this.#link({}, (method, given) => this.#write(method, given)[1]);
   }
 
   /** One process's store, which follows the rules of `rewinds.ts` as `PostgresStore` does. */
@@ -65,7 +70,7 @@ export class RewindingStore {
       listeners.push(listener);
       return Promise.resolve(listener(life, false, `${life}`));
     };
-    return this.#proxy({ watchLives }, async (method, given) => {
+    return this.#link({ watchLives }, async (method, given) => {
       if (life !== this.life) {
         const isRewound = latest?.isLost === true;
         [life, latest] = [this.life, undefined];
@@ -83,22 +88,16 @@ export class RewindingStore {
     });
   }
 
-  #proxy(
+  #link(
     added: object,
-    write: (method: string, given: unknown[]) => unknown,
+    write: (method: string, given: unknown[]) => Promise<unknown>,
   ): DurableStore {
-    const own = { ...added, watchWriters: undefined } as unknown as Methods;
-    return new Proxy({} as DurableStore, {
-      get: (_, name) => {
-        if (Object.hasOwn(own, name)) return own[name];
-        const member = (this.present as unknown as Methods)[name];
-        if (typeof member !== "function") return member;
-        return (...given: unknown[]) =>
-          writing.test(String(name))
-            ? write(String(name), given)
-            : this.#call(name, given);
-      },
-    });
+    // `goBack` replaces `present`, so each call looks it up again.
+    const around: Interceptor = (_call, method, given) =>
+      writing.test(String(method))
+        ? write(String(method), given)
+        : this.#call(method, given);
+    return hidingWriters(intercepted(this.present, around, added));
   }
 
   #write(method: string, given: unknown[]): [Write, Promise<unknown>] {

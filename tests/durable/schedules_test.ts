@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import { type DurableStore, now } from "rookery/durable";
 import { assign, createMachine, fromPromise, setup } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 const HOUR = 3_600_000, DAY = 24 * HOUR;
 const run = { type: "run" };

@@ -10,8 +10,8 @@ import type { PipeBatch } from "../../src/durable/format/logs.ts";
 import { gapsOf, GapWatch } from "../../src/durable/steps/gaps.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
 import { encodeValue } from "../../src/wire/values/encode.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Shop } from "./steps_shop.ts";
-import { intercepted } from "./world.ts";
 
 const HOUR_MS = 3_600_000;
 

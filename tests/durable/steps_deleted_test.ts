@@ -3,7 +3,7 @@ import { startNode } from "rookery";
 import { fromSteps, MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import type { Append } from "../../src/ports/store.ts";
-import { intercepted } from "./world.ts";
+import { intercepted } from "../support/store_link.ts";
 
 Deno.test("a finished step doesn't run again if a deletion empties the journal before it is read", async () => {
   const sim = simulation({ seed: 1 }), memory = new MemoryStore();

@@ -11,8 +11,8 @@ import { progressOf } from "../../src/durable/steps/statuses.ts";
 import { LogAccess } from "../../src/durable/store/log_access.ts";
 import { ran } from "../cli/client_world.ts";
 import { eventually } from "../support/eventually.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Shop } from "./steps_shop.ts";
-import { intercepted } from "./world.ts";
 
 const listed = ({ steps }: Pick<Waiting, "steps">) =>
   steps?.map(({ name, status }) => `${name} ${status}`).join(", ");

@@ -5,8 +5,8 @@
  */
 import assert from "node:assert/strict";
 import type { PipeBatch } from "../../src/durable/format/logs.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Shop } from "./steps_shop.ts";
-import { intercepted } from "./world.ts";
 
 Deno.test("a deployment may remove a step that has followed an ordinary error", async () => {
   let hasRefund = true;

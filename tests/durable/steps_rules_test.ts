@@ -7,8 +7,8 @@ import assert from "node:assert/strict";
 import { fromSteps, type StepPolicy } from "rookery/durable";
 import { createActor, setup, SimulatedClock, toPromise } from "xstate";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Shop } from "./steps_shop.ts";
-import { intercepted } from "./world.ts";
 
 const HOUR_MS = 3_600_000;
 

@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
-import { intercepted } from "./world.ts";
 
 /** Nodes whose store takes `delayMs` for each call. */
 function slowFleet(

@@ -16,7 +16,7 @@ import {
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
-import { intercepted } from "./world.ts";
+import { intercepted } from "../support/store_link.ts";
 
 const lacksPostgres = needs("postgres"),
   lacksRelease = needsRelease(fourthRelease);

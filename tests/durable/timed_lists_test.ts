@@ -2,8 +2,9 @@ import assert from "node:assert/strict";
 import type { ByKey, Node } from "rookery";
 import type { DurableStore, HostOptions, ListOptions } from "rookery/durable";
 import { assign, createMachine } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 const mail = createMachine({
   context: { owner: "" as string | number | null },

@@ -2,9 +2,10 @@ import assert from "node:assert/strict";
 import type { Node } from "rookery";
 import { type DurableStore, effectId, type WorkPolicy } from "rookery/durable";
 import { assign, fromCallback, fromPromise, setup } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { intercepted, withoutCoordination } from "./world.ts";
+import { withoutCoordination } from "./world.ts";
 
 interface Job {
   readonly key: string;

@@ -31,7 +31,10 @@ import {
   type References,
 } from "../../src/wire/values/encode.ts";
 import type { SentEvent } from "../../src/durable/format/message.ts";
+import { mortalStore } from "../support/store_link.ts";
 import { checkTransition, failTest } from "./activation_chart.ts";
+
+export { intercepted, mortalStore } from "../support/store_link.ts";
 
 export interface Event {
   readonly type: string;
@@ -217,42 +220,6 @@ export function mortalClock(clock: Clock, isUp: () => boolean): Clock {
     clearTimeout: (timer) => clock.clearTimeout(timer),
     setTimeout: (fire, ms) => clock.setTimeout(() => isUp() && fire(), ms),
   };
-}
-
-/** A node's connection to the store. After a crash, nothing gets in or out. */
-export function mortalStore(
-  store: DurableStore,
-  isUp: () => boolean,
-): DurableStore {
-  const call = async <Value>(work: () => Promise<Value>): Promise<Value> => {
-    const never = new Promise<never>(() => {});
-    if (!isUp()) return await never;
-    try {
-      return await work();
-    } finally {
-      if (!isUp()) await never;
-    }
-  };
-  return intercepted(store, call);
-}
-
-/** A store whose calls all pass through `around`. */
-export function intercepted(
-  store: DurableStore,
-  around: (
-    call: () => Promise<unknown>,
-    method: keyof DurableStore,
-    given: unknown[],
-  ) => Promise<unknown>,
-): DurableStore {
-  return new Proxy(store, {
-    get: (_store, name: keyof DurableStore) => {
-      const member = store[name];
-      if (typeof member !== "function") return member;
-      return (...given: unknown[]) =>
-        around(() => Reflect.apply(member, store, given), name, given);
-    },
-  });
 }
 
 /** A store with only the required methods. */

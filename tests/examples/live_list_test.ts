@@ -15,7 +15,7 @@ import {
 } from "../../docs/examples/auction/server/catalog.ts";
 import { liveList } from "../../docs/examples/auction/server/live_list.ts";
 import { lot } from "../../docs/examples/auction/server/lot.ts";
-import { mortalStore } from "../durable/world.ts";
+import { mortalStore } from "../support/store_link.ts";
 
 interface Actors {
   lot: ByKey<typeof lot, Fields>;

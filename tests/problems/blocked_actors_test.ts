@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { type Append, MemoryStore } from "rookery/durable";
 import { createMachine } from "xstate";
 import { DataRefused } from "../../src/durable/store/append_rows.ts";
-import { intercepted } from "../durable/world.ts";
+import { intercepted } from "../support/store_link.ts";
 import { Scene } from "./scene.ts";
 
 const timer = createMachine({

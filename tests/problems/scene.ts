@@ -11,12 +11,13 @@ import {
   setup,
 } from "xstate";
 import { defineOverlay } from "../../mod.ts";
-import { MemoryStore } from "rookery/durable";
+import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type RunningNode, runNode } from "../../src/node.ts";
 import type { NodeSettingsInput as Settings } from "../../src/protocol/settings/node.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 import type { Finding } from "../../src/problems/finding.ts";
+import { intercepted } from "../support/store_link.ts";
 
 export const A = "10.0.0.1", B = "10.0.0.2", C = "10.0.0.3";
 
@@ -100,7 +101,7 @@ export function multicast(ip: string, more: object = {}): Settings {
   };
 }
 
-export function durable(store: MemoryStore = new MemoryStore()): Settings {
+export function durable(store: DurableStore = new MemoryStore()): Settings {
   return { durable: { store } };
 }
 
@@ -175,7 +176,7 @@ export class Scene {
   async desk(
     kind: ActorKind,
     machine: AnyStateMachine,
-    store?: MemoryStore,
+    store?: DurableStore,
   ): Promise<ReturnType<RunningNode["actor"]>> {
     const isStored = kind === "saved" || kind === "durable";
     const node = await this.start(A, {
@@ -226,16 +227,10 @@ export class Scene {
   }
 
   /** A store whose matching methods fail during the incident. */
-  store(methods: RegExp, text: string): MemoryStore {
-    return new Proxy(new MemoryStore(), {
-      get: (store, name) => {
-        const value = Reflect.get(store, name);
-        if (typeof value !== "function" || name === "constructor") return value;
-        return (...given: unknown[]) =>
-          this.isBroken && methods.test(String(name))
-            ? this.call(text)
-            : value.apply(store, given);
-      },
+  store(methods: RegExp, text: string): DurableStore {
+    return intercepted(new MemoryStore(), (call, method) => {
+      const fails = this.isBroken && methods.test(String(method));
+      return fails ? this.call(text) : call();
     });
   }
 

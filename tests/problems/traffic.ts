@@ -14,6 +14,7 @@ import {
 import { reply } from "rookery";
 import { MemoryStore, type WorkPolicy } from "rookery/durable";
 import { serve } from "rookery/serve";
+import { intercepted } from "../support/store_link.ts";
 import { A, durable, hosting, ignore, room, Scene } from "./scene.ts";
 
 /** What happens when an incident begins, before each scrape, and at the repair. */
@@ -195,17 +196,10 @@ export function database(
   before: (s: Traffic, method: string) => unknown,
 ): Build {
   return async (s) => {
-    const store = new Proxy(new MemoryStore(), {
-      get(store, name: string): unknown {
-        const value = Reflect.get(store, name);
-        if (typeof value !== "function" || name === "constructor") return value;
-        return (...given: unknown[]) =>
-          s.isBroken && !/^(watch|listen|on)/.test(name)
-            ? Promise.resolve().then(() => before(s, name)).then(() =>
-              value.apply(store, given)
-            )
-            : value.apply(store, given);
-      },
+    const store = intercepted(new MemoryStore(), (call, method) => {
+      const name = String(method);
+      if (!s.isBroken || /^(watch|listen|on)/.test(name)) return call();
+      return Promise.resolve().then(() => before(s, name)).then(call);
     });
     const node = await s.start(A, durable(store));
     node.host("cart", room);

@@ -12,6 +12,7 @@ import { serve } from "rookery/serve";
 import { simulation } from "rookery/sim";
 import { assign, createMachine } from "xstate";
 import { abortable } from "../../src/client/platform.ts";
+import { mortalStore } from "../support/store_link.ts";
 
 const kinds = {
   "in memory": { store: false },
@@ -35,13 +36,7 @@ async function run(
     const address = `10.0.0.${++count}`,
       life = new AbortController(),
       { signal } = life;
-    const store = new Proxy(shared, {
-      get: (_, name) =>
-        typeof shared[name] === "function"
-          ? (...given: unknown[]) =>
-            signal.aborted ? new Promise(() => {}) : shared[name](...given)
-          : shared[name],
-    });
+    const store = mortalStore(shared, () => !signal.aborted);
     const node = await startNode<any>({
       name: `web@${address}`,
       topologies: {},

@@ -3,6 +3,7 @@ import { connectOverlay, defineOverlay, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise } from "xstate";
+import { intercepted } from "../support/store_link.ts";
 
 const A = "10.0.0.1", B = "10.0.0.2";
 
@@ -11,15 +12,9 @@ function cluster() {
   const sim = simulation({ seed: 1 }), shared = new MemoryStore();
   async function start(world = sim.host(A)) {
     const did = { ticks: 0, jobs: 0, storeCalls: 0 };
-    const store = new Proxy(shared, {
-      get(_, name) {
-        const member = Reflect.get(shared, name);
-        if (typeof member !== "function") return member;
-        return (...given: unknown[]) => {
-          did.storeCalls++;
-          return member.apply(shared, given);
-        };
-      },
+    const store = intercepted(shared, (call) => {
+      did.storeCalls++;
+      return call();
     });
     const node = await sim.settle(startNode(
       { distribution: { cookie: "test" }, durable: { store }, warnings: false },

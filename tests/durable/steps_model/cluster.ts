@@ -6,7 +6,7 @@
 import { type Node, startNode } from "rookery";
 import { type Append, MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
-import { intercepted } from "../world.ts";
+import { hang, intercepted } from "../../support/store_link.ts";
 import { dice } from "./programs.ts";
 
 export const LEASE_MS = 2_000;
@@ -73,14 +73,14 @@ export class Cluster {
   }
 
   #storeOf(replica: Omit<Replica, "node">) {
-    const never = new Promise<never>(() => {}), ms = this.#latencyMs;
+    const ms = this.#latencyMs;
     const travel = () => replica.sleep(this.#dice.below(ms + 1));
     return intercepted(this.#store, async (call, name, given) => {
       const method = String(name);
       const writes = method === "writeLogs" || method === "append";
       if (writes && ms) await travel();
       if (replica.isCut) throw new Error("unreachable");
-      if (replica.isDead) await never;
+      if (replica.isDead) await hang();
       if (method === "readLogs") this.counts.reads++;
       const result = await call();
       if (method === "append" && (result as boolean[])[0]) {
@@ -91,7 +91,7 @@ export class Cluster {
         this.written(method);
         if (ms) await travel();
       }
-      return replica.isDead ? never : result;
+      return replica.isDead ? hang() : result;
     });
   }
 }

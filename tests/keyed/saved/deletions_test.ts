@@ -9,7 +9,8 @@ import { refTo } from "rookery/durable";
 import { assign, createMachine } from "xstate";
 import { deletionOf } from "../../../src/durable/format/deletion.ts";
 import { Placement } from "../../../src/protocol/keyed/placement.ts";
-import { delayBy, failure, holdCall, intercept } from "./faults.ts";
+import { delayBy, failure } from "../../support/store_link.ts";
+import { holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const DAY_MS = 24 * 3_600_000, read = { type: "read" };
@@ -32,7 +33,7 @@ Deno.test("a key whose saves follow each other without a gap is deleted after th
   const host = await all.saving(room, { store: { everyMs: 100 } }),
     front = await all.start();
   await all.ask(front, "1", add);
-  intercept(all, "append", delayBy(all, 157), Infinity);
+  intercept(all, "append", delayBy(all.sim.clock, 157), Infinity);
   for (let ms = 0; ms < 2_000; ms += 20) {
     all.sim.clock.setTimeout(() => front.actor("room", "1").send(add), ms);
   }
@@ -74,7 +75,7 @@ for (const change of ["joins", "stops"]) {
       const keys = keysUpTo(8);
       for (const key of keys) await all.ask(stays, key, add);
       await all.pass(2_000);
-      intercept(all, slow, delayBy(all, 300), keys.length);
+      intercept(all, slow, delayBy(all.sim.clock, 300), keys.length);
       const resets = keys.map((key) => stays.actor("room", key))
         .map((each) => Promise.all([each.delete(), each.ask(add)]));
       await all.pass(20);
@@ -163,10 +164,10 @@ Deno.test("forgetDeletedAfterMs removes old deleted and unlisted rows, unless th
     node.actor("room", "running").subscribe({ error() {} });
     // This key changes and stops between the search for old rows and their removal.
     intercept(all, "findDeleted", async (call) => {
-      const page = await call();
+      const page: any = await call();
       if (!page.some(({ id }: any) => id === "room/late")) return page;
       await node.actor("room", "late").ask(add);
-      return delayBy(all, 2_000)(() => page);
+      return delayBy(all.sim.clock, 2_000)(() => page);
     }, Infinity);
     await all.sim.advanceAsync(180_000);
     const rows = await Promise.all(

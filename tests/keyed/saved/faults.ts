@@ -5,9 +5,8 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import { encodeInboxEvent } from "../../../src/durable/format/inbox_event.ts";
+import type { Fault } from "../../support/store_link.ts";
 import type { SavingNodes } from "./nodes.ts";
-
-type Fault = (call: () => Promise<any>) => Promise<any>;
 
 /** Lets `fault` make the next calls of a method. An empty append, by which a node only probes the store, doesn't count. */
 export function intercept(
@@ -37,13 +36,6 @@ export function holdAnswer(all: SavingNodes, method: string): () => void {
   intercept(all, method, (call) => call().finally(() => promise));
   return resolve;
 }
-
-export const failure: Fault = () => Promise.reject(new Error("no answer"));
-
-export const lostAnswer: Fault = (call) => call().then(failure);
-
-export const delayBy = (all: SavingNodes, ms: number): Fault => (call) =>
-  new Promise<void>((end) => all.sim.clock.setTimeout(end, ms)).then(call);
 
 /** Adds an `add` to an inbox, as a node does that takes the type for durable. */
 export const enqueue = ({ store }: SavingNodes, to: string): Promise<unknown> =>

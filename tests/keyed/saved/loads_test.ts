@@ -6,13 +6,8 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { CREATIONS } from "../../../src/durable/format/creations.ts";
-import {
-  enqueue,
-  holdAnswer,
-  holdCall,
-  intercept,
-  lostAnswer,
-} from "./faults.ts";
+import { lostAnswer } from "../../support/store_link.ts";
+import { enqueue, holdAnswer, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, SavingNodes } from "./nodes.ts";
 
 const remove = (node: any, key = "1") => node.actor("room", key).delete();

@@ -7,6 +7,11 @@
 import type { Append } from "rookery/durable";
 import { connecting } from "../../support/sim_distribution.ts";
 import { Nodes, room } from "../rooms.ts";
+import {
+  failure,
+  hidingWriters,
+  intercepted,
+} from "../../support/store_link.ts";
 import { KeepingStore } from "./keeping_store.ts";
 
 export { add, keysUpTo, room } from "../rooms.ts";
@@ -19,27 +24,19 @@ export class SavingNodes extends Nodes {
   readonly batches: (readonly Append[])[] = [];
   /** The nodes whose calls of the store fail. */
   readonly cut = new Set<unknown>();
-  /** Unlike PostgreSQL, the store then tells a node of other writers. Only with that does a lease run out by a simulated clock. */
+  /** Unlike PostgreSQL, the store then tells a node of other writers, so a node that is alone rarely polls. */
   tellsOfWriters = false;
 
   /** Starts a node with the store that hosts nothing. */
   async withStore(settings: object = {}): Promise<any> {
     const own: { node?: unknown } = {};
-    const hidden = this.tellsOfWriters ? undefined : "watchWriters";
-    const store = new Proxy({} as any, {
-      has: (_, name) => name !== hidden && name in this.store,
-      get: (_, name) => {
-        const member = name === hidden ? undefined : this.store[name];
-        if (typeof member !== "function") return member;
-        return (...given: any[]) => {
-          if (this.cut.has(own.node)) {
-            return Promise.reject(new Error("no answer from the store"));
-          }
-          if (name === "append" && given[0].length) this.batches.push(given[0]);
-          return this.store[name](...given);
-        };
-      },
+    const link = intercepted(this.store, (call, method, given) => {
+      if (this.cut.has(own.node)) return failure();
+      const batch = method === "append" ? given[0] as Append[] : [];
+      if (batch.length > 0) this.batches.push(batch);
+      return call();
     });
+    const store = this.tellsOfWriters ? link : hidingWriters(link);
     return own.node = await this.start({
       ...connecting(),
       ...settings,

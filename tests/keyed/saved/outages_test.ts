@@ -7,7 +7,8 @@
 import assert from "node:assert/strict";
 import { createMachine, fromPromise } from "xstate";
 import { Standby, STEADY_MS } from "../../../src/keyed/saved/standby.ts";
-import { failure, intercept } from "./faults.ts";
+import { failure } from "../../support/store_link.ts";
+import { intercept } from "./faults.ts";
 import { add, keysUpTo, SavingNodes } from "./nodes.ts";
 
 const keys = keysUpTo(12);
@@ -97,7 +98,7 @@ Deno.test("a write that keeps failing backs off, also under further events, and 
   const mend = intercept(
     all,
     "append",
-    (call) => (times.push(all.sim.clock.nowMs()), failure(call)),
+    () => (times.push(all.sim.clock.nowMs()), failure()),
     Infinity,
   );
   for (let second = 0; second < 50; second++) {
@@ -162,7 +163,6 @@ Deno.test("a stop with abandoned durable work keeps its rows until they have all
 
 Deno.test("keys run through an outage although hosts that have stopped in order still have leases", async () => {
   await using all = new SavingNodes();
-  all.tellsOfWriters = true;
   const { a, b, edit } = await pair(all), c = await all.saving();
   await edit(5);
   for (const node of [a, b, c]) all.cut.add(node);

@@ -19,7 +19,8 @@ import {
   Senders,
   SENDERS_MIN,
 } from "../../../src/protocol/messaging/keyed_senders.ts";
-import { failure, intercept, lostAnswer } from "./faults.ts";
+import { failure, lostAnswer } from "../../support/store_link.ts";
+import { intercept } from "./faults.ts";
 import { saved, SavingNodes } from "./nodes.ts";
 
 const shop = createMachine({
@@ -282,7 +283,7 @@ Deno.test("a save sheds its old senders", async () => {
   await all.settle(first.stop());
   const senders = Array.from({ length: 2_000 }, (_, at) => [`${at}`, 1, 59]);
   intercept(all, "load", async (call) => {
-    const row = await call(), receipts = { requests: [], senders };
+    const row: any = await call(), receipts = { requests: [], senders };
     return {
       ...row,
       state: JSON.stringify({ ...JSON.parse(row.state), receipts }),

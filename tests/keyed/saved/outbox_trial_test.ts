@@ -11,7 +11,8 @@ import { refTo } from "rookery/durable";
 import { assign, createMachine, enqueueActions } from "xstate";
 import { isFullRun, scenario } from "../../support/sim_scenario.ts";
 import { Dice } from "../moves_trial/dice.ts";
-import { delayBy, intercept } from "./faults.ts";
+import { delayBy } from "../../support/store_link.ts";
+import { intercept } from "./faults.ts";
 import { keysUpTo, SavingNodes } from "./nodes.ts";
 
 const ROUNDS = 12, KEYS = keysUpTo(4), BOOKS = ["tally", "ledger"];
@@ -58,7 +59,7 @@ scenario("events between keys arrive once and in order", async (seed) => {
     intercept(
       all,
       method,
-      (call) => delayBy(all, below(storeMs))(call),
+      (call) => delayBy(all.sim.clock, below(storeMs))(call),
       Infinity,
     );
   }

@@ -13,7 +13,8 @@ import {
   ROWS_MIN,
   SLOW_MS,
 } from "../../../src/keyed/saved/read_window.ts";
-import { delayBy, failure, holdAnswer, holdCall, intercept } from "./faults.ts";
+import { delayBy, failure } from "../../support/store_link.ts";
+import { holdAnswer, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 class Drawing {}
@@ -38,7 +39,11 @@ const board = createMachine({
 
 /** The budget applies only while the simulated clock advances, so the work lies between two timers. */
 const onClock = (all: SavingNodes, work: () => Promise<unknown>) =>
-  all.settle(delayBy(all, 1)(work).then(() => delayBy(all, 1)(async () => {})));
+  all.settle(
+    delayBy(all.sim.clock, 1)(work).then(() =>
+      delayBy(all.sim.clock, 1)(async () => {})
+    ),
+  );
 
 const addToAll = (all: SavingNodes, node: any, count: number) =>
   onClock(
@@ -90,7 +95,7 @@ Deno.test("callers on another node send nothing more while their keys load, and 
   const host = await all.saving(), caller = await all.start();
   await all.contextOf(caller, "first");
   const loads = countCalls(all, "load");
-  intercept(all, "load", delayBy(all, 900), Infinity);
+  intercept(all, "load", delayBy(all.sim.clock, 900), Infinity);
   const { router } = caller.keyed.handles, { answered } = router;
   let attempts = 0;
   router.answered = (

@@ -12,6 +12,7 @@
 import { startNode } from "rookery";
 import { simulation } from "rookery/sim";
 import { assign, enqueueActions, fromCallback, setup } from "xstate";
+import { hidingWriters, intercepted } from "../../support/store_link.ts";
 import { KeepingStore } from "./keeping_store.ts";
 import { pagesOf, QUIET_KEY } from "./trial_pages.ts";
 
@@ -161,22 +162,17 @@ export async function trial(
           else clock.setTimeout(() => resolve(answer), hop());
         }, isLate ? below(1_500) : hop());
       });
-    // Without `watchWriters`, a node on a simulated clock stays sure of its lease for ever.
-    const expires = is("split", "mixed") && seed % 2 === 1;
-    return new Proxy({}, {
-      has: (_, name) => name === "watchWriters" ? expires : name in database,
-      get(_, name) {
-        if (name === "watchWriters") {
-          return expires ? database[name].bind(database) : undefined;
-        }
-        if (typeof database[name] !== "function" || typeof name !== "string") {
-          return database[name];
-        }
-        return name === "open"
-          ? () => Promise.resolve()
-          : (...given: any[]) => call(name, given);
+    // A rewind replaces `database`, so each call looks it up again.
+    const link = intercepted(
+      database,
+      (_call, method, given) => call(String(method), given),
+      {
+        open: () => Promise.resolve(),
+        watchWriters: (...given: unknown[]) => database.watchWriters(...given),
       },
-    }) as any;
+    );
+    const tellsOfWriters = is("split", "mixed") && seed % 2 === 1;
+    return tellsOfWriters ? link : hidingWriters(link);
   }
   const storeReturns = (all: Member[]) =>
     all.forEach((on) => on.goodFrom = now() + RETURN_MS + 4 * writeMs);

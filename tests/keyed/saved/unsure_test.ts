@@ -102,7 +102,6 @@ scenario("a copy that is cut off takes no step", async (seed) => {
   // Without the store, the other host loads nothing, and the same copies continue.
   for (const isTakenOver of [true, false]) {
     await using all = new SavingNodes(seed);
-    all.tellsOfWriters = true;
     const a = await all.saving(race(all)), b = await all.saving(race(all));
     a.host("book", book);
     const keys = keysUpTo(10), expected: string[][] = [];
@@ -141,7 +140,6 @@ scenario("a copy that is cut off takes no step", async (seed) => {
 
 Deno.test("a copy that is cut off keeps a burst and a result, and reports the excess", async () => {
   await using all = new SavingNodes();
-  all.tellsOfWriters = true;
   const result = Promise.withResolvers<void>(), taken: string[] = [];
   const actions = ({ event }: any): number => taken.push(event.type);
   let send!: (event: any) => void;
@@ -215,7 +213,6 @@ for (const isClaimed of [true, false]) {
 
 Deno.test("a key that can't be stored continues under a new lease", async () => {
   await using all = new SavingNodes();
-  all.tellsOfWriters = true;
   const a = await all.saving(race(all)), b = await all.saving(race(all));
   a.host("book", book);
   const key = await all.keyOn(b), actor = b.actor("room", key);

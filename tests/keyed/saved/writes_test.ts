@@ -6,14 +6,8 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { assign, createMachine, fromCallback } from "xstate";
-import {
-  delayBy,
-  failure,
-  holdAnswer,
-  holdCall,
-  intercept,
-  lostAnswer,
-} from "./faults.ts";
+import { delayBy, failure, lostAnswer } from "../../support/store_link.ts";
+import { holdAnswer, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const rarely = { store: { everyMs: 900_000 } };
@@ -97,7 +91,7 @@ Deno.test("a stop lasts for as long as its last saves make progress", async () =
   await using all = new SavingNodes();
   const node = await all.saving(room, rarely), keys = keysUpTo(260);
   for (const _ of "12") await addToAll(all, node, keys), await all.pass(10);
-  intercept(all, "append", delayBy(all, 4_000), Infinity);
+  intercept(all, "append", delayBy(all.sim.clock, 4_000), Infinity);
   assert.ok(await all.timeOf(node.stop()) >= 8_000);
   assert.deepEqual(all.losses, []);
 });
@@ -107,7 +101,7 @@ Deno.test("hosts that stop together wait for a slow store, beside a type that is
   const nodes = [await withSave(all, rarely), await all.saving(room, rarely)];
   for (const node of nodes) node.host("hall", room, { store: false });
   await all.ask(nodes[0], "1", add);
-  intercept(all, "append", delayBy(all, 300), Infinity);
+  intercept(all, "append", delayBy(all.sim.clock, 300), Infinity);
   await all.settle(Promise.all(nodes.map((node) => node.stop())));
   assert.equal((await all.storedOf("1")).n, 2);
   assert.deepEqual([all.losses, all.seen("actor_crashed")], [[], []]);

@@ -8,6 +8,12 @@ import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { Dice } from "../moves_trial/dice.ts";
+import {
+  failure,
+  hang,
+  hidingWriters,
+  intercepted,
+} from "../../support/store_link.ts";
 import { fixedMachines, loopMachine, migrationTo } from "./fixed_machines.ts";
 import { type Outside, randomMachine } from "./random_machine.ts";
 import { Transcript } from "./transcript.ts";
@@ -162,20 +168,11 @@ export class Cluster {
     };
   }
 
-  /** Like PostgreSQL, it doesn't tell a node of other writers. */
   #storeOf(host: Host): object {
-    const database = this.#database;
-    return new Proxy({}, {
-      has: (_, name) => name !== "watchWriters" && name in database,
-      get: (_, name) => {
-        const member = name === "watchWriters" ? undefined : database[name];
-        if (typeof member !== "function") return member;
-        return (...given: unknown[]) =>
-          this.isStoreDown || host.isDead
-            ? Promise.reject(new Error("no connection"))
-            : database[name](...given);
-      },
-    });
+    return hidingWriters(intercepted(this.#database, (call) => {
+      if (host.isDead) return hang();
+      return this.isStoreDown ? failure() : call();
+    }));
   }
 
   #published(host: Host, event: any): void {

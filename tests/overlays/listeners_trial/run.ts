@@ -4,10 +4,11 @@
  * @module
  */
 import type { Node, OverlayClient } from "rookery";
-import type { MemoryStore } from "rookery/durable";
+import type { DurableStore } from "rookery/durable";
 import type { ExitingWorld } from "../../../src/overlays/exit.ts";
 import type { UdpHandlers, UdpSocket } from "../../../src/ports/world.ts";
 import type { Simulation } from "../../../src/sim/mod.ts";
+import { delayBy, hang, intercepted } from "../../support/store_link.ts";
 
 export class Run {
   node: Node | undefined;
@@ -108,23 +109,12 @@ export class Run {
   }
 
   /** The store as this run reaches it. A write takes 3 ms. */
-  view(store: MemoryStore): MemoryStore {
-    const write = () =>
-      new Promise<void>((resolve) => this.world.clock.setTimeout(resolve, 3));
-    return new Proxy(store, {
-      get: (_, key) => {
-        const member = Reflect.get(store, key);
-        if (typeof member !== "function" || key === "constructor") {
-          return member;
-        }
-        return (...given: unknown[]) => {
-          if (this.hasEnded) return new Promise(() => {});
-          const call = () => member.apply(store, given);
-          const delay = /^(append|endLease)/.test(member.name) && write();
-          const ready = this.cut ?? delay;
-          return ready ? ready.then(call) : call();
-        };
-      },
+  view(store: DurableStore): DurableStore {
+    const write = delayBy(this.world.clock, 3);
+    return intercepted(store, (call, method) => {
+      if (this.hasEnded) return hang();
+      if (this.cut) return this.cut.then(call);
+      return /^(append|endLease)/.test(String(method)) ? write(call) : call();
     });
   }
 }

@@ -8,9 +8,9 @@ import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
 import type { Append } from "../../../src/ports/store.ts";
 import type { Clock } from "../../../src/ports/world.ts";
-import { intercepted } from "../../durable/world.ts";
 import { range, secret } from "../sites.ts";
 import { today, type Version } from "../versions.ts";
+import { hang, intercepted } from "../../support/store_link.ts";
 import { hostSite } from "./application.ts";
 import type { Extra, Plan, Trouble } from "./plan.ts";
 
@@ -176,7 +176,7 @@ export class Cluster {
           this.rows.set(id, { largest, latest: length });
         }
       }
-      if (ended.aborted) await new Promise(() => {});
+      if (ended.aborted) await hang();
       if (this.trouble === "store" && site === 0) {
         throw new Error("ECONNREFUSED");
       }

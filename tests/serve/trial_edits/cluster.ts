@@ -9,6 +9,11 @@ import { MemoryStore } from "rookery/durable";
 import { serve } from "rookery/serve";
 import { assign, createMachine } from "xstate";
 import type { Trial } from "../trial/rules.ts";
+import {
+  failure,
+  hidingWriters,
+  intercepted,
+} from "../../support/store_link.ts";
 
 const SAVE_MS = 1_000;
 
@@ -94,18 +99,13 @@ export async function clusterOf(trial: Trial) {
     },
   } as any);
 
-  const store = new Proxy(new MemoryStore({ clock } as any) as any, {
-    // Like PostgreSQL, it doesn't tell a node of other writers.
-    has: (inner, name) => name !== "watchWriters" && name in inner,
-    get(inner, name) {
-      if (name === "watchWriters") return undefined;
-      if (typeof inner[name] !== "function") return inner[name];
-      return (...values: unknown[]) =>
-        clock.nowMs() < (outages.at(-1)?.[1] ?? 0)
-          ? Promise.reject(new Error("The store is down"))
-          : inner[name](...values);
-    },
-  });
+  const isStoreDown = (): boolean => clock.nowMs() < (outages.at(-1)?.[1] ?? 0);
+  const store = hidingWriters(
+    intercepted(
+      new MemoryStore({ clock } as any),
+      (call) => isStoreDown() ? failure() : call(),
+    ),
+  );
 
   async function start(isHost: boolean): Promise<any> {
     const address = `10.0.0.${nodes.length + 1}`;
