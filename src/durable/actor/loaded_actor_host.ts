@@ -1,0 +1,84 @@
+/**
+ * What a loaded actor needs from its replica, and how its machine reaches that.
+ *
+ * @module
+ */
+import { type Home, homes } from "../../api/home.ts";
+import { witnesses } from "../../otp/witness.ts";
+import type { Commit } from "../../ports/coordination.ts";
+import type { Random } from "../../ports/world.ts";
+import type { NoteEnding } from "../../problems/detectors/operations.ts";
+import type { ActorReference } from "../../processes/typed/actor_reference.ts";
+import { remember } from "../../processes/typed/own_handles.ts";
+import type { Firing } from "../../statecharts/agenda.ts";
+import type { Run, WorkEvent } from "../../statecharts/run.ts";
+import type { Ref } from "../../statecharts/xstate_internals.ts";
+import type { References } from "../../wire/values/encode.ts";
+import { partsOf } from "../format/message.ts";
+import { ActorLogs, actorLogs, type LogServices } from "../logs/actor_logs.ts";
+import type { HostedType } from "./hosted_type.ts";
+import type { Problem } from "./turn.ts";
+
+export interface LoadedActorHost {
+  readonly node: string;
+  readonly home?: Home | undefined;
+  readonly random: Random;
+  readonly references: References;
+  readonly stateBytesMax: number;
+  /** Only if the store has inboxes and receipts: whether the actors of a type are in it too. */
+  readonly sharesStore?: ((type: string) => boolean) | undefined;
+  readonly logs?: LogServices | undefined;
+  /** Running work, by effect id. It outlasts the `LoadedActor`. */
+  readonly running: Map<string, Run>;
+  /** Only if the actor has no row: the number above which it counts. */
+  readonly floor?: number | undefined;
+  wallMs(): number;
+  /** Receives events that work and actions send. Returns false if the actor has left the memory. */
+  post(event: WorkEvent): boolean;
+  /** Receives errors of actions that no machine handles. */
+  report(error: unknown): void;
+  /** Gets the warnings of `fitState`. */
+  readonly warn?: (message: string) => void;
+  durableIdOf(target: object): string | undefined;
+  /** Only with `sharesStore`. */
+  lease?(): string;
+  nextOrder?(): number;
+  ticketOrder?(): number;
+  readonly firing?: Firing;
+  /** Gets each run of the work with this name before it starts. */
+  starting?(run: Run, name: string): void;
+  /** A promise with this name has resolved, or else will be retried. */
+  attempted?(name: string, failure?: Problem): void;
+  readonly keepsRefused?: boolean | undefined;
+  /** Called after an append, with the number of events without a caller that its steps have refused. */
+  kept?(count: number): void;
+  readonly ended?: NoteEnding | undefined;
+}
+
+/** The fields of a commit that the state doesn't decide. */
+export type Signature = Pick<
+  Commit,
+  "lease" | "stamp" | "basis" | "life" | "claims" | "consumed" | "unseen"
+>;
+
+/** Returns the reference that others have for the actor with this id. */
+export function referenceTo(id: string, host: LoadedActorHost): ActorReference {
+  const [type, key] = partsOf(id);
+  return host.references.read([type, null, key]) as ActorReference;
+}
+
+/** Lets the actions of a new machine find their actor's handle, its logs and its node. Returns the logs. */
+export function attach(
+  self: Ref,
+  id: string,
+  type: HostedType,
+  host: LoadedActorHost,
+): ActorLogs {
+  remember(self, referenceTo(id, host).handle as never);
+  const logs = new ActorLogs(id, host.logs, host.running, type.logs);
+  actorLogs.set(self.system, logs);
+  homes.set(self.system, host.home);
+  const witness = host.home && witnesses.get(host.home.clock);
+  if (witness) witnesses.set(self.system, witness);
+  return logs;
+}

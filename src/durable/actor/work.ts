@@ -1,0 +1,173 @@
+/**
+ * The work of a loaded actor: when it starts and stops, how it is retried, and what the node reports about it.
+ *
+ * @module
+ */
+import { lastingMs } from "../../problems/kinds.ts";
+import type { Agenda, AgendaHost } from "../../statecharts/agenda.ts";
+import type { HeldActor } from "../../statecharts/held_actor.ts";
+import type { WorkEvent } from "../../statecharts/run.ts";
+import type { AnyEvent } from "../../statecharts/xstate_internals.ts";
+import { decodeValue } from "../../wire/values/decode.ts";
+import { OutboxFull } from "../format/outbox_room.ts";
+import type { Bookkeeping } from "../format/record.ts";
+import type { HostedType } from "./hosted_type.ts";
+import { type LoadedActorHost, referenceTo } from "./loaded_actor_host.ts";
+import { isStorageError, textOf } from "./machine_text.ts";
+import { failureNote } from "./notes.ts";
+import { policyOf, retriesOf } from "./policy.ts";
+import type { Tickets } from "./tickets.ts";
+import type { Uncommitted } from "./uncommitted.ts";
+
+/** A running machine, and the schedule of its timers and retries. */
+export interface Started {
+  readonly held: HeldActor;
+  readonly agenda: Agenda;
+}
+
+/** The members of `LoadedActor` that its work depends on. */
+interface Owner {
+  readonly type: HostedType;
+  readonly host: LoadedActorHost;
+  readonly tickets: Tickets | undefined;
+  readonly uncommitted: Uncommitted;
+  note(note: AnyEvent | undefined): void;
+}
+
+/** Connects an agenda with the actor's retry policies, limits and history. */
+export function agendaHostOf(actor: Owner): AgendaHost {
+  const { references, wallMs, running, random, firing, report } = actor.host;
+  return {
+    wallMs,
+    running,
+    firing,
+    encode: (output) => textOf(output, actor.host),
+    decode: (text) => decodeValue(text, references),
+    isLasting: isStorageError,
+    isPassing: (error) => error instanceof OutboxFull,
+    retriesOf: (name) =>
+      retriesOf(policyOf(actor.type.work, name), random, report),
+    admits: (id, name) => actor.tickets?.admits(id, name) ?? true,
+    counted: (failures) => actor.note(failureNote(failures)),
+  };
+}
+
+/** Performs the machine's effects, and stops the runs that it no longer needs. See `LoadedActor.release`. */
+export function releaseEffects(
+  { host: { running }, tickets }: Owner,
+  { held, agenda }: Started,
+  startsWork: boolean,
+  isLeaseSure: () => boolean,
+): boolean {
+  const starts = startsWork && !agenda.isParked;
+  const isPaused = (): boolean =>
+    starts && !isLeaseSure() &&
+    held.work.entries().some(([id, work]) =>
+      !running.has(id) && agenda.mayStart(id, work)
+    );
+  const isDone = held.release(
+    (id, work) => starts && agenda.mayStart(id, work),
+    isPaused,
+  );
+  // No effect stops the callbacks of a parked actor, but they must give up their places too.
+  if (isDone) tickets?.ending.forEach((id) => held.stopRun(id));
+  // After a hot reload, `migrate` may have removed work that still runs.
+  for (const id of running.keys()) {
+    if (isDone && !held.work.has(id)) held.stopRun(id);
+  }
+  return isDone;
+}
+
+/**
+ * Passes an event from work to the machine, unless it is a failure that the agenda will retry. Returns whether the machine
+ * has taken a step.
+ */
+export function deliverWorkEvent(
+  { host, uncommitted }: Owner,
+  { held, agenda }: Started,
+  input: WorkEvent,
+): boolean {
+  if (agenda.requeue(input)) return false;
+  const problem = agenda.attemptAgain(input), { run, change } = input;
+  const work = run?.isPromise && held.work.get(run.effectId);
+  if (work && (problem || change?.status === "done")) {
+    host.attempted?.(work.name, problem);
+  }
+  if (problem) {
+    uncommitted.problems.push(problem);
+    return false;
+  }
+  if (!held.deliver(input)) return false;
+  if (work && change && change.status !== "active") {
+    const { status, error } = change;
+    const failure = status === "done" ? undefined : { error };
+    uncommitted.count("work", work.name, failure);
+  }
+  return true;
+}
+
+/** Makes what has failed due again, and passes on the workflow steps that the call of `retry` has named or accepted. */
+export function applyRetry(
+  { host }: Owner,
+  agenda: Agenda,
+  { named, accepted }: NonNullable<Bookkeeping["failures"]>,
+): void {
+  const repeat = (named ?? accepted) && {
+    id: host.random.next(),
+    steps: named ?? [],
+    ...(accepted && { accepted }),
+  };
+  agenda.retry(repeat);
+}
+
+/** Yields the names of the actor's promises that have no `timeoutMs`, and have shown no progress for minutes. */
+export function* hangingWork(
+  { host, type }: Owner,
+  held: HeldActor | undefined,
+): Generator<string, void> {
+  const beforeMs = host.wallMs() - lastingMs;
+  for (const [id, run] of host.running) {
+    if ((run.steppedAtMs ?? run.startedAtMs) > beforeMs) continue;
+    if (!run.isPromise || !run.isActive || run.isPausing?.()) continue;
+    const name = held?.work.get(id)?.name;
+    if (name && !policyOf(type.work, name)?.timeoutMs) yield name;
+  }
+}
+
+/**
+ * Warns of each `fromSteps` function that is cancelled while it waits in its queue for a retry. Such a function isn't
+ * running, so it can't compensate for its finished steps. `kept` is the work that goes on.
+ */
+export function warnOfCancelled(
+  { host, uncommitted }: Owner,
+  agenda: Agenda | undefined,
+  kept?: HeldActor["work"],
+): void {
+  const failures = agenda?.failures;
+  if (!failures) return;
+  for (const [id, { name, requeued }] of Object.entries(failures)) {
+    const run = host.running.get(id), isBack = run && !run.nextAttempt;
+    if (!requeued?.finished || isBack || kept?.has(id)) continue;
+    uncommitted.warn(
+      `${name} was cancelled during a step's backoff, so no compensation runs. Finished steps: ${requeued.finished}`,
+    );
+  }
+}
+
+/** Delivers what a custom action has sent, or reports its failure, after the actor with this id was unloaded. */
+export function sendOn(
+  id: string,
+  host: LoadedActorHost,
+  { to, event, run, change }: WorkEvent,
+): void {
+  if (run) return;
+  if (change) return host.report(change.error);
+  try {
+    if (to === 0) return referenceTo(id, host).send(event);
+    throw new Error(
+      `Cannot send "${event.type}" to a child so late. Use sendTo with a delay, or invoke the work`,
+    );
+  } catch (error) {
+    host.report(error);
+  }
+}
