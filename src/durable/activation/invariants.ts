@@ -7,7 +7,7 @@
 import type { Actor } from "../actor/actor.ts";
 import type { Turn } from "../actor/turn.ts";
 import type { Mailbox } from "./mailbox.ts";
-import type { Input, State } from "./states.ts";
+import type { Input, State, Trust } from "./states.ts";
 
 export class BrokenInvariant extends Error {
   override readonly name = "BrokenInvariant";
@@ -98,6 +98,48 @@ export function checkState(state: State, actor: Actor, mailbox: Mailbox): void {
     default:
       // These must be possible whatever has gone wrong, and `stalled` only wraps a state that was checked.
       state.type satisfies "starting" | "stalled" | "giving_up" | "ended";
+  }
+}
+
+/** The fields of an activation that all its phases share. `Activation` explains each. */
+export interface Flags {
+  readonly trust: Trust;
+  readonly hasInbox: boolean;
+  readonly isAbandoned: boolean;
+}
+
+/** @throws {BrokenInvariant} Unless an activation with these flags may enter the state. */
+export function checkFlags(state: State, flags: Flags): void {
+  const { trust, hasInbox, isAbandoned } = flags;
+  // An abandoned activation must end without a pause, and the end of its lease frees the actor without an append.
+  const waits = state.type !== "ended" && takes(state, "time");
+  if (waits || state.type === "giving_up") {
+    check(state, !isAbandoned, "the activation isn't abandoned");
+  }
+  switch (state.type) {
+    case "resting":
+      // Nothing would wake the activation to make these reads.
+      check(state, !hasInbox, "the inbox has been read");
+      return check(state, trust !== "suspect", "the row isn't suspect");
+    case "loading": {
+      const { type } = state.read;
+      if (type === "row") {
+        check(state, trust === "fresh", "the row will be fresh");
+      }
+      // A wake-up may set the flag again between two attempts.
+      if (type.endsWith("inbox") && state.failures === 0) {
+        check(state, !hasInbox, "only a later wake-up asks for the inbox");
+      }
+      return;
+    }
+    case "writing":
+    case "comparing":
+    case "verifying":
+      // Otherwise the next turn could answer from this row without asking the store.
+      return check(state, trust !== "fresh", "the turn has used the read up");
+    case "backing_off":
+      // An earlier attempt of the refused append may still be stored.
+      return check(state, trust === "suspect", "the row is suspect");
   }
 }
 

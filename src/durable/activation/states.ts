@@ -110,3 +110,19 @@ export type WriteResult =
   }
   /** Also for reads. Nobody knows whether a write was stored. */
   | { readonly type: "failed"; readonly error: unknown };
+
+/**
+ * How far the row in memory can be trusted. A write checks that anyway; this decides about turns that write nothing.
+ *
+ * The race: replica A has read the row at `seq` 1. Replica B stores `seq` 2, and answers its caller, who then asks A for the
+ * snapshot. If A answered from memory, that caller would see its own write undone. A row is new enough for an item only if
+ * its read began after the item had arrived. So the trust is `fresh` from the start of a read of the row until anything else
+ * arrives or is read, or a turn has used it. Any other answer waits in `verifying` until the store has confirmed the `seq`.
+ */
+export type Trust =
+  /** It was read after all waiting items had arrived, so it is new enough for them. */
+  | "fresh"
+  /** It was right once. Answers that rest on it must be verified. */
+  | "known"
+  /** Someone may have written since, so it must be verified even without items. */
+  | "suspect";
