@@ -1,5 +1,6 @@
 /**
  * The actors of a node that have a type and a key. They are keyed or durable, and share `host` and their handles.
+ * This file connects the hosts of both kinds, and stops them in order.
  *
  * @module
  */
@@ -15,6 +16,9 @@ import { isSaved } from "../durable/actor/hosted_type.ts";
 import { type KeyedParts, NodeKeyed } from "../keyed/keyed.ts";
 import { notDurable } from "../keyed/routes.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
+import { ClusterSearch } from "../processes/cluster/search.ts";
+import type { NodeProcesses } from "../processes/processes.ts";
+import type { Doubt } from "../protocol/distribution/cluster_search.ts";
 import { Deliveries } from "./deliveries.ts";
 import { ByKeyHandle, type ByKeyHandles } from "./handle.ts";
 import { keyedType, type Options } from "./keyed_type.ts";
@@ -22,26 +26,55 @@ import { Ways } from "./ways.ts";
 import { isDeleted } from "../durable/format/deletion.ts";
 import { callersClock } from "../ports/killable.ts";
 
+/** What the hosts need from their node. */
+interface HostingParts
+  extends Pick<KeyedParts, "root" | "isDrainDefault" | "publish" | "onCrash"> {
+  readonly world: DurableParts["world"];
+  readonly settings: KeyedParts["settings"] & DurableParts["settings"];
+  /** Call `processes.start` first, since hosts need its actors and its distribution. */
+  readonly processes: NodeProcesses;
+  readonly counters: {
+    readonly keyed: KeyedParts["counters"];
+    readonly durable: DurableParts["counters"];
+  };
+}
+
 export class NodeByKey {
   readonly keyed: NodeKeyed;
   readonly durable: NodeDurable;
   readonly #handles: ByKeyHandles;
-  readonly #publish: DurableParts["publish"];
+  readonly #parts: HostingParts;
+  readonly #search: ClusterSearch;
 
-  constructor(
-    keyedParts: Omit<KeyedParts, "handleOf" | "isAwaitingHost">,
-    durableParts: Omit<DurableParts, "byKey">,
-  ) {
-    const { running: { access }, world: { clock }, publish } = durableParts;
+  constructor(parts: HostingParts) {
+    this.#parts = parts;
+    const { world, settings, root, processes, counters, publish } = parts;
+    const { actors: running, distribution, dropped } = processes;
+    const { clock } = world, { access } = running;
+    const shared = { world, settings, root, running, dropped, publish };
+    const isConnecting = (): boolean => processes.isConnecting;
+    this.#search = new ClusterSearch({
+      clock,
+      distribution,
+      isConnecting,
+      publish,
+    });
     const handleOf = (type: string, key: string): ByKeyHandle =>
       new ByKeyHandle(type, key, this.#handles);
     const keyed = this.keyed = new NodeKeyed({
-      ...keyedParts,
+      ...shared,
+      counters: counters.keyed,
+      isDrainDefault: parts.isDrainDefault,
+      onCrash: parts.onCrash,
+      search: this.#search,
+      isConnecting,
       handleOf,
       isAwaitingHost: () => ways.hasEvents,
     });
     const durable = this.durable = new NodeDurable({
-      ...durableParts,
+      ...shared,
+      counters: counters.durable,
+      connect: (node) => processes.connect(node),
       byKey: {
         handleOf,
         send: (delivery) => deliveries.send(delivery),
@@ -77,7 +110,6 @@ export class NodeByKey {
         return row !== undefined && isDeleted(row);
       },
     };
-    this.#publish = publish;
     access.handles.byKey = (type, key) => handleOf(type, key).ref;
   }
 
@@ -100,7 +132,7 @@ export class NodeByKey {
     this.#createSingleton(name, singleton, options).catch((error) => {
       if (keyed.isDraining) return;
       const message = `Cannot start ${name}/${singleton}: ${reasonOf(error)}`;
-      this.#publish({ type: "store_warning", message });
+      this.#parts.publish({ type: "store_warning", message });
     });
   }
 
@@ -112,6 +144,40 @@ export class NodeByKey {
   async count(type: string, filter?: ActorFilter): Promise<number> {
     this.#needRows("count", type);
     return await this.durable.late.pace(this.durable.count(type, filter));
+  }
+
+  /** Returns the machine with which this node hosts a type of either kind. */
+  machineOf(type: string): AnyStateMachine | undefined {
+    return this.keyed.machineOf(type) ??
+      this.durable.inspected?.types.get(type)?.machine;
+  }
+
+  /** Returns why the hosts haven't found their cluster yet, which keeps the node from being ready. */
+  doubt(): Doubt | undefined {
+    return this.#search.check();
+  }
+
+  /**
+   * Begins an orderly stop, which `close` ends. Named actors may still call keyed ones, and both may call durable ones, so
+   * each drain waits for the one before. Returns undefined if nothing has to wait, so that an idle node stops synchronously.
+   */
+  drain(): Promise<void> | undefined {
+    const { processes, settings } = this.#parts;
+    this.#search.stop();
+    const others = this.keyed.drain(processes.drain());
+    return this.durable.close(settings.drain_ms, others);
+  }
+
+  /** Ends the keyed hosts after `drain`, which has closed the durable ones. */
+  close(): void {
+    this.keyed.close();
+  }
+
+  /** Ends all hosts without a drain, because the node's root has failed. */
+  abort(): void {
+    this.#search.stop();
+    this.keyed.close();
+    void this.durable.close(0);
   }
 
   /** A durable actor keeps running once it exists, so its singleton only has to be created. */
