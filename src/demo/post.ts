@@ -6,6 +6,7 @@
  */
 import { assign, cancel, raise, setup } from "xstate";
 import type { Node } from "../api/node.ts";
+import { nodeOf } from "../processes/typed/node_of.ts";
 
 /** The first parcel that gets lost. */
 export const lostParcel = "p-1";
@@ -16,25 +17,16 @@ interface Parcel {
   readonly town: string;
 }
 
-interface DepotInput {
-  readonly send: (parcel: Parcel) => void;
-}
-
-interface CourierInput {
-  readonly confirm: (id: string) => void;
-}
-
 const depotMachine = setup({
   types: {
-    context: {} as DepotInput & { count: number },
+    context: {} as { count: number },
     events: {} as { type: "delivered" | "overdue"; id: string },
-    input: {} as DepotInput,
   },
   delays: { packing: 2_000 },
   actions: {
     countParcel: assign({ count: ({ context }) => context.count + 1 }),
-    handOver: ({ context: { count, send } }) =>
-      send({
+    handOver: ({ context: { count }, self }) =>
+      nodeOf(self).actor("courier").send({
         type: "deliver",
         id: `p-${count}`,
         town: count % 3 === 1 ? "rookham" : "Rookham",
@@ -48,7 +40,7 @@ const depotMachine = setup({
 }).createMachine({
   id: "depot",
   description: "Hands parcels to the courier on west. Some never arrive.",
-  context: ({ input }) => ({ ...input, count: 0 }),
+  context: { count: 0 },
   initial: "waiting",
   states: {
     waiting: {
@@ -71,20 +63,20 @@ const depotMachine = setup({
 
 const courierMachine = setup({
   types: {
-    context: {} as CourierInput & { id: string },
+    context: {} as { id: string },
     events: {} as Parcel,
-    input: {} as CourierInput,
   },
   delays: { ride: 1_000 },
   guards: { isOnRoute: ({ event }) => event.town === "Rookham" },
   actions: {
     takeParcel: assign({ id: ({ event }) => event.id }),
-    confirm: ({ context }) => context.confirm(context.id),
+    confirm: ({ context: { id }, self }) =>
+      nodeOf(self).actor("depot").send({ type: "delivered", id }),
   },
 }).createMachine({
   id: "courier",
   description: "Delivers the parcels of the depot on south, in Rookham.",
-  context: ({ input }) => ({ ...input, id: "" }),
+  context: { id: "" },
   initial: "ready",
   states: {
     ready: {
@@ -105,12 +97,6 @@ const courierMachine = setup({
 });
 
 export function startPost(south: Node, west: Node): void {
-  west.spawn("courier", courierMachine, {
-    input: {
-      confirm: (id) => west.actor("depot").send({ type: "delivered", id }),
-    },
-  });
-  south.spawn("depot", depotMachine, {
-    input: { send: (parcel) => south.actor("courier").send(parcel) },
-  });
+  west.spawn("courier", courierMachine);
+  south.spawn("depot", depotMachine);
 }
