@@ -9,6 +9,9 @@ import { sections } from "../page_list.ts";
 
 const pages = new URL("../dist/pages/", import.meta.url);
 
+/** Compares the numbers in names by value, so that `from_0_10` follows `from_0_9`. */
+const byName = new Intl.Collator("en", { numeric: true }).compare;
+
 export function sidebar(): DefaultTheme.SidebarItem[] {
   return [
     { text: "Start", link: "/start" },
@@ -30,7 +33,7 @@ function itemOf(text: string, link: string): DefaultTheme.SidebarItem {
   if (!existsSync(new URL(folder, pages))) return { text, ...page };
   const inside = readdirSync(new URL(folder, pages))
     .filter((name) => name.endsWith(".md") && name !== "index.md")
-    .map((name) => name.slice(0, -".md".length)).sort();
+    .map((name) => name.slice(0, -".md".length)).sort(byName);
   return {
     text,
     ...page,
