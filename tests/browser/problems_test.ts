@@ -5,7 +5,7 @@ import { defineOverlay, publishTo } from "rookery";
 import * as v from "valibot";
 import { MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise, setup } from "xstate";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
+import { needsRelease, releaseFolder } from "../compat/checkout.ts";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
@@ -295,10 +295,7 @@ Deno.test({
     "the problems of a node of 0.6.0 are unknown, and its overlays and supervisors still show",
   ignore: ignore || needsRelease(release),
   fn: async () => {
-    await using stack = new AsyncDisposableStack();
-    const folder = Deno.realPathSync(Deno.makeTempDirSync());
-    stack.defer(() => Deno.remove(folder, { recursive: true }));
-    checkOutRelease(folder, release);
+    const folder = releaseFolder(release);
     const earlier = await import(pathToFileURL(`${folder}/mod.ts`).href);
     const cluster = clusterSettings();
     await using shown = await startInspectedNode(cluster);

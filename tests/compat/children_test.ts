@@ -13,7 +13,7 @@ import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { patienceMs, RunningProcess } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
-import { checkOutRelease, needsRelease, thirdRelease } from "./checkout.ts";
+import { needsRelease, releaseFolder, thirdRelease } from "./checkout.ts";
 import { boss, worker } from "./children_replica.ts";
 
 const program = fileURLToPath(new URL("children_replica.ts", import.meta.url));
@@ -25,9 +25,7 @@ Deno.test({
   ignore: needsRelease(thirdRelease) || needs("postgres"),
 }, async () => {
   await using stack = new AsyncDisposableStack();
-  const folder = Deno.realPathSync(Deno.makeTempDirSync());
-  stack.defer(() => Deno.remove(folder, { recursive: true }));
-  checkOutRelease(folder, thirdRelease);
+  const folder = releaseFolder(thirdRelease);
   const store = await stack.use(await PostgresServer.start()).newDatabase();
   const epmd_port = freePort();
   const settingsOf = (name: string): NodeSettings => ({

@@ -7,7 +7,7 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import { fileURLToPath } from "node:url";
 import { ran } from "../cli/client_world.ts";
-import { checkOutRelease, needsRelease } from "./checkout.ts";
+import { needsRelease, releaseFolder } from "./checkout.ts";
 
 /** The last release without unlisted rows, and whose saves aren't due at their timers. */
 const release = "bfd22e3f";
@@ -22,9 +22,9 @@ Deno.test(
   },
   async () => {
     await using stack = new AsyncDisposableStack();
-    const old = await Deno.makeTempDir(), file = `${old}/lots.db`;
-    stack.defer(() => Deno.remove(old, { recursive: true }));
-    checkOutRelease(old, release);
+    const folder = await Deno.makeTempDir(), file = `${folder}/lots.db`;
+    stack.defer(() => Deno.remove(folder, { recursive: true }));
+    const old = releaseFolder(release);
     const host = (code: string, args: string): unknown =>
       JSON.parse(execFileSync(
         Deno.execPath(),

@@ -6,8 +6,8 @@ import pg from "pg";
 import { PostgresStore } from "rookery/durable";
 import { ran } from "../cli/client_world.ts";
 import {
-  checkOutRelease,
   needsRelease,
+  releaseFolder,
   thirdRelease,
 } from "../compat/checkout.ts";
 import { eventually } from "../support/eventually.ts";
@@ -21,7 +21,7 @@ const ACTORS = 1_100;
 
 /** Runs calls such as `create:a` on a node of the third release. */
 const released = `
-  import { startNode } from "./mod.ts";
+  import { startNode } from "rookery";
   import { createMachine } from "xstate";
   const [store, ...calls] = Deno.args;
   await using node = await startNode({ topologies: {}, durable: { store } });
@@ -34,8 +34,9 @@ const released = `
 async function besideRelease(store: string, folder: string): Promise<void> {
   const old = (...calls: string[]) =>
     promisify(execFile)(Deno.execPath(), [
-      ...["run", "--allow-all", "--no-check", `${folder}/calls.ts`],
-      ...[store, ...calls],
+      ...["run", "--allow-all", "--no-check"],
+      `--config=${releaseFolder(thirdRelease)}/deno.json`,
+      ...[`${folder}/calls.ts`, store, ...calls],
     ]);
   const command = (...args: string[]) =>
     ran(["durable", ...args, "--store", store], undefined as never);
@@ -105,7 +106,6 @@ for (const name of ["SQLite", "PostgreSQL"]) {
       name: "lists and forgetting cope with what the third release writes",
       ignore: needsRelease(thirdRelease),
       async fn() {
-        checkOutRelease(folder, thirdRelease);
         await Deno.writeTextFile(`${folder}/calls.ts`, released);
         await besideRelease(await newStore(), folder);
       },

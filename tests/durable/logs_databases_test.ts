@@ -8,8 +8,8 @@ import { append, logOf } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { WorkerInbox } from "../../src/durable/store/sqlite/worker_inbox.ts";
 import {
-  checkOutRelease,
   needsRelease,
+  releaseFolder,
   thirdRelease,
 } from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
@@ -25,7 +25,6 @@ let server: PostgresServer, folder: string;
 Deno.test.beforeAll(async () => {
   folder = await Deno.makeTempDir();
   if (!lacksPostgres) server = await PostgresServer.start();
-  if (!lacksRelease) checkOutRelease(`${folder}/released`, thirdRelease);
 });
 Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
@@ -100,7 +99,9 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       assert.equal(await say("a\0🐦"), "1=a\0🐦 1=o 2=k");
 
       const old = (path: string) =>
-        import(pathToFileURL(`${folder}/released/src/${path}`).href);
+        import(
+          pathToFileURL(`${releaseFolder(thirdRelease)}/src/${path}`).href
+        );
       const stores = await old("durable/mod.ts");
       await using released =
         new (stores[kind === "SQLite" ? "SqliteStore" : "PostgresStore"])(

@@ -9,9 +9,9 @@ import {
   StoreAccess,
 } from "../../src/durable/store/store_access.ts";
 import {
-  checkOutRelease,
   fourthRelease,
   needsRelease,
+  releaseFolder,
 } from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
@@ -26,7 +26,6 @@ let server: PostgresServer, folder: string;
 Deno.test.beforeAll(async () => {
   folder = await Deno.makeTempDir();
   if (!lacksPostgres) server = await PostgresServer.start();
-  if (!lacksRelease) checkOutRelease(`${folder}/released`, fourthRelease);
 });
 Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
@@ -77,7 +76,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
         drain_ms: 0,
       };
       const released = (path: string) =>
-        import(pathToFileURL(`${folder}/released/${path}`).href);
+        import(pathToFileURL(`${releaseFolder(fourthRelease)}/${path}`).href);
       const never = new Promise(() => {});
       await using reader = await startNode<Actors>(settings);
       const answer = (key: string) =>

@@ -1,15 +1,11 @@
 /**
- * Runs `tests/support/beam/gossip_peer.exs`, which behaves like a libcluster node, on a test's host.
+ * Runs `tests/support/beam/gossip_peer.ex`, which behaves like a libcluster node, on a test's host.
  *
  * @module
  */
-import { fileURLToPath } from "node:url";
+import { compiled } from "../support/beam/beam.ts";
 import type { Host, RunningProcess } from "../support/netns.ts";
 import { Transcript } from "../support/node_process.ts";
-
-const script = fileURLToPath(
-  new URL("../support/beam/gossip_peer.exs", import.meta.url),
-);
 
 /** The time at the end of each line. */
 const atMsPattern = / (\d+)$/;
@@ -25,7 +21,8 @@ export class LibclusterPeer implements AsyncDisposable {
       "elixir",
       "--erl",
       "+S 1:1 +sbwt none +sbwtdcpu none +sbwtdio none",
-      script,
+      ...["-pa", compiled("gossip_peer.ex")],
+      ...["-e", "GossipPeer.main(System.argv())", "--"],
     ];
     this.process = host.spawn([...command, ...args]);
     this.#transcript = new Transcript(this.process);

@@ -51,7 +51,7 @@ export class Beam implements AsyncDisposable {
     this.process = host.spawn([
       ...["elixir", isShort ? "--sname" : "--name", this.node],
       ...["--cookie", options.cookie ?? cookie, "--erl", flags],
-      ...(options.script ?? ["-pa", compiledPeer(), "-e", "Peer.main()"]),
+      ...(options.script ?? ["-pa", compiled("peer.ex"), "-e", "Peer.main()"]),
     ], { input: true, env: { ERL_CRASH_DUMP_SECONDS: "0" } });
     this.#transcript = new Transcript(this.process);
   }
@@ -175,11 +175,11 @@ export class Beam implements AsyncDisposable {
   }
 }
 
-/** Compiling `peer.ex` in each VM would take nearly half of its start. */
-function compiledPeer(): string {
-  const source = fileURLToPath(new URL("peer.ex", import.meta.url));
+/** The folder with the compiled modules of a file beside this one. Compiling in each VM would take nearly half of its start. */
+export function compiled(file: string): string {
+  const source = fileURLToPath(new URL(file, import.meta.url));
   return sharedFolder(
-    "beam-peer",
+    `beam-${file}`,
     (folder) => execFileSync("elixirc", ["-o", folder, source]),
   );
 }

@@ -1,6 +1,6 @@
 # A libcluster node as far as its Gossip group can see it: docs/internals/decisions/0005-interop-peers.md.
 #
-#     elixir gossip_peer.exs --node b@10.77.0.2 --group 233.252.1.32 --port 45892
+#     elixir -r gossip_peer.ex -e 'GossipPeer.main(System.argv())' -- --node b@10.77.0.2 --group 233.252.1.32 --port 45892
 #       [--if-addr 0.0.0.0] [--multicast-if ADDRESS] [--secret TEXT] [--broadcast] [--silent]
 #
 # It sends a heartbeat at once and then after random intervals of 1 to 5000 ms, and also at each SIGUSR2. With --silent,
@@ -131,5 +131,3 @@ defmodule GossipPeer do
   defp print(words, at \\ now()), do: IO.puts("#{words} #{at}")
   defp now, do: System.system_time(:millisecond)
 end
-
-GossipPeer.main(System.argv())
