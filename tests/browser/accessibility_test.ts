@@ -13,6 +13,7 @@ import {
   type PagePart,
   selectActor,
 } from "../support/browser/page.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const browser = openBrowser();
 
@@ -24,8 +25,9 @@ const partsOn: Readonly<Record<"desktop" | "phone", readonly PagePart[]>> = {
   phone: ["Actors", "Chart", "Events", "Cluster"],
 };
 
-for (const theme of themes) {
-  for (const device of ["desktop", "phone"] as const) {
+for (const device of ["desktop", "phone"] as const) {
+  // A phone shows the same colours as a desktop.
+  for (const theme of device === "phone" ? someOf("phone", themes) : themes) {
     Deno.test({
       name:
         `axe finds no violations in any part of the page, ${theme} on a ${device}`,

@@ -6,6 +6,7 @@ import {
   nextMoment,
   tourSite,
 } from "../support/browser/tour_site.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
 
 /** Functions for the page. */
 const tools = `
@@ -27,11 +28,12 @@ const tools = `
       .parentElement.textContent;
 `;
 
-Deno.test({
-  name:
-    "Firefox tells the story, with the same events as Deno, and continues in a hidden tab",
-  ignore: noFirefox,
-}, async () => {
+// In every run, tour_test.ts tells the same story in Chromium.
+const test = inFullRun(
+  "Firefox tells the story, with the same events as Deno, and continues in a hidden tab",
+);
+
+Deno.test({ ...test, ignore: test.ignore || noFirefox }, async () => {
   await using site = await tourSite();
   await using page = await openFirefox(site.url);
   const run = (script: string) =>

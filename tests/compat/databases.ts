@@ -10,6 +10,7 @@ import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { isFullRun } from "../support/sim_scenario.ts";
 import { released } from "./checkout.ts";
+import { releases } from "./releases.ts";
 
 /** `source` is the path or URL of a copy. `before` has the effect ids of the work that the release started, by label. */
 type Check = (
@@ -21,11 +22,19 @@ type Check = (
 /** The databases that an ordinary run also copies: the oldest, and one program of the latest release. */
 const alwaysCopied = ["stored/f6ccb7d9", `stored/work/${released}`];
 
-/** Declares a test for each database in a folder, and one after a copy to the other kind of database. */
+/**
+ * Declares a test for each database in a folder, and one after a copy to the other kind of database. The folder `stored`
+ * already has each release's schema, so an ordinary run takes only the oldest and the latest release from its subfolders.
+ */
 export function testDatabases(folder: string, check: Check): void {
   const parent = new URL(`${folder}/`, import.meta.url);
-  for (const { name } of Deno.readDirSync(parent)) {
-    if (!/\.(sqlite|pgdump)$/.test(name)) continue;
+  const names = [...Deno.readDirSync(parent)].map(({ name }) => name)
+    .filter((name) => /\.(sqlite|pgdump)$/.test(name));
+  for (
+    const name of isFullRun || folder === "stored"
+      ? names
+      : oldestAndLatest(names)
+  ) {
     const isDump = name.endsWith(".pgdump");
     const copies = isFullRun ||
       alwaysCopied.includes(`${folder}/${name.split(".")[0]}`);
@@ -51,6 +60,16 @@ export function testDatabases(folder: string, check: Check): void {
       });
     }
   }
+}
+
+/** The files of the first release that wrote any of them, and those of the latest release. */
+function oldestAndLatest(names: readonly string[]): readonly string[] {
+  const oldest = releases.find((release) =>
+    names.includes(`${release}.sqlite`)
+  );
+  return names.filter((name) =>
+    [oldest, released].includes(name.split(".")[0])
+  );
 }
 
 async function newPlace(

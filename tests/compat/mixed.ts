@@ -19,3 +19,8 @@ export function mixedReleases(oldest: string): readonly string[] {
     isFullRun || release === oldest || release === releases.at(-1)
   );
 }
+
+/** The same for a scenario that starts many real nodes: an ordinary run has only the latest release. */
+export function deployedReleases(oldest: string): readonly string[] {
+  return releasesSince(oldest).slice(isFullRun ? 0 : -1);
+}

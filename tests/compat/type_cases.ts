@@ -1,19 +1,19 @@
 /**
- * Programs that must pass the type check: the released examples, and assignments between the types of each release since
- * 0.4.0 and today's.
+ * Programs that must pass the type check: the released examples, and assignments between the types of releases since
+ * 0.4.0 and today's. Only a full run has the releases between that one and the latest.
  *
  * @module
  */
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { checkOutRelease, needsRelease, sixthRelease } from "./checkout.ts";
-import { releasesSince } from "./mixed.ts";
+import { mixedReleases } from "./mixed.ts";
 import { fileOf, writePrograms } from "./releases.ts";
 
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
   const paths = writePrograms(folder);
   for (
-    const release of releasesSince(sixthRelease)
+    const release of mixedReleases(sixthRelease)
   ) {
     if (needsRelease(release)) continue;
     const root = `${folder}/code/${release}`, path = `${root}_assignments.ts`;

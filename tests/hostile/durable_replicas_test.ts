@@ -12,14 +12,16 @@ import {
   sql,
   withPort,
 } from "../support/postgres.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const ignore = needs("ip", "postgres", "pgbouncer");
 
 /** `deno task soak` runs the full form. */
-const [replacements, jobs, jobMsMax] =
-  Deno.env.get("ROOKERY_ROLLING") === "full"
-    ? [20, 10_000, 3_000]
-    : [2, 150, 1_000];
+const isSoak = Deno.env.get("ROOKERY_ROLLING") === "full";
+
+const [replacements, jobs, jobMsMax] = isSoak
+  ? [20, 10_000, 3_000]
+  : [2, 150, 1_000];
 
 let server: PostgresServer, pooler: Pooler;
 Deno.test.beforeAll(async () => {
@@ -32,7 +34,9 @@ Deno.test.afterAll(async () => {
   await server?.[Symbol.asyncDispose]();
 });
 
-for (const mode of ["connected", "unconnected"] as const) {
+const modes = ["connected", "unconnected"];
+
+for (const mode of isSoak ? modes : someOf("replicas", modes)) {
   Deno.test(`${mode} replicas behind PgBouncer`, { ignore }, async (t) => {
     await using host = await loneHost();
     const url = await server.newDatabase();

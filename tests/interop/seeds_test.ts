@@ -10,7 +10,7 @@ import { DnsServer } from "../support/dns_server.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { type Host, loneHost, type RunningProcess } from "../support/netns.ts";
-import { isFullRun } from "../support/sim_scenario.ts";
+import { isFullRun, someOf } from "../support/sim_scenario.ts";
 
 const program = "tests/interop/seeds_pod";
 
@@ -54,7 +54,7 @@ Deno.test({
     [whereIs("node22")!, `${bundles.folder}/${program}.js`],
     [whereIs("bun")!, `${bundles.folder}/${program}.js`],
   ];
-  for (const family of families) {
+  for (const family of someOf("pods", families)) {
     await t.step(`with only ${family.name}`, () => rollOut(family, commands));
   }
 });

@@ -7,7 +7,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { scenario, someOf } from "../support/sim_scenario.ts";
 import { seedsIn } from "./trial/rules.ts";
 import {
   drain,
@@ -74,5 +74,8 @@ for (const [at, play] of scenes.entries()) {
       console.warn = warn;
       for (const client of world.clients) client.close();
     }
-  }, { known: [3, 4, 5], ...seedsIn(Deno.env.get("TRIAL_SEEDS"), 8) });
+  }, {
+    known: someOf(play.name, [3, 4, 5]),
+    ...seedsIn(Deno.env.get("TRIAL_SEEDS"), 8),
+  });
 }

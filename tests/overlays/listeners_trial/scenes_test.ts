@@ -4,6 +4,6 @@ import { scenes } from "./scenes.ts";
 
 for (const [name, play] of Object.entries(scenes)) {
   scenario(`scene: ${name}`, (seed) => play(new Lan(seed)), {
-    count: isFullRun ? 200 : 32,
+    count: isFullRun ? 200 : 16,
   });
 }

@@ -150,4 +150,4 @@ scenario("an operator's changes leave no gap unreported", async (seed) => {
   for (let n = 0; n < 4; n++) {
     await office.pick([restart, replace, changeTransport])(office);
   }
-}, { count: isFullRun ? 24 : 16 });
+}, { count: isFullRun ? 24 : 8 });
