@@ -1,5 +1,5 @@
 /**
- * Kills nodes of durable actors for a minute, and runs the bank of tests/chaos under faults for about seven. Then it runs all
+ * Kills and replaces nodes of durable actors for some minutes, and runs the bank of tests/chaos for about seven. Then it runs all
  * trials, simulations and properties under new random seeds until their time is up or one fails:
  * `deno task soak --minutes 30`, and `--filter overlay` for some of them. Meanwhile, a browser watches a busy
  * program. At the end, the oracle compares 100,000 machines, or `--machines N`, however long that takes.

@@ -196,9 +196,9 @@ for (const { release, ignore, versions, host } of hosts) {
   }
 }
 
-/** For the tests in which servers change. An ordinary run has today's host with the oldest release, and the latest release's own host. */
+/** For the tests in which servers change. An ordinary run has only the latest release's own host. */
 const someHosts = hosts.filter(({ release, host }) =>
-  isFullRun || host === (release === released ? "old" : "new")
+  isFullRun || (release === released && host === "old")
 );
 
 for (const { release, ignore, versions, host } of someHosts) {
