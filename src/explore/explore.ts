@@ -133,10 +133,15 @@ function refuseImpossibleFaults({ steps }: Outcome, options: Options): void {
   }
 }
 
-/** A run would hang if these functions waited for the test. The fakes of Sinon, Jest and Vitest have a field `clock`. */
+/**
+ * A run would hang if these functions waited for the test. The fakes of Sinon, Jest and Vitest have a field `clock`, and that
+ * of `node:test` is a bound private method.
+ */
 function refuseFakeEventLoop(): void {
   const needed = [setImmediate, queueMicrotask, globalThis.process?.nextTick];
-  if (!needed.some((it) => "clock" in Object(it))) return;
+  const isFake = needed.some((it) => "clock" in Object(it)) ||
+    setImmediate.name.includes("#");
+  if (!isFake) return;
   throw new TypeError(
     "explore can't run while fake timers replace setImmediate, queueMicrotask or nextTick. Use real timers, since it simulates time itself",
   );

@@ -147,7 +147,7 @@ export function hitsService(kind: FaultKind): boolean {
   return kind === "outage" || kind === "drop" || kind === "delay";
 }
 
-function hasDuration(kind: FaultKind): boolean {
+export function hasDuration(kind: FaultKind): boolean {
   return kind !== "drop" && kind !== "redeploy";
 }
 

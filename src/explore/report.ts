@@ -65,7 +65,9 @@ export class Summary {
     return [
       `explore: ${runs} of ${runs} runs passed. That is a sample of the possible faults, not a proof.`,
       `Faults by kind: ${countsText(this.#byKind)}`,
-      `Outages, drops and delays by service: ${countsText(this.#byService)}`,
+      `Outages, drops and delays by service: ${
+        countsText([...this.#byService].sort())
+      }`,
       ...hasCalls
         ? []
         : ["No node used call(), so no fake service has failed."],
@@ -81,6 +83,6 @@ function increase(
   if (key) counts.set(key, (counts.get(key) ?? 0) + by);
 }
 
-function countsText(counts: Map<string, number>): string {
+function countsText(counts: Iterable<[string, number]>): string {
   return [...counts].map((entry) => entry.join(" ")).join(", ") || "none";
 }

@@ -8,7 +8,7 @@
  * @module
  */
 import { SeededRandom } from "../sim/random.ts";
-import { hitsService } from "./faults.ts";
+import { hasDuration, hitsService } from "./faults.ts";
 import type { Options } from "./options.ts";
 import { type Fault, type Plan, type Step, victimNamed } from "./plan.ts";
 import type { Outcome } from "./run.ts";
@@ -21,6 +21,9 @@ const faultsMax = 3;
 /** Every run with a multiple of this number is a mix. */
 const mixEvery = 4;
 
+/** These mixes kill a node during another fault. That is when it holds the most that it hasn't yet sent or saved. */
+const killEvery = 3 * mixEvery;
+
 /** How many earlier runs are kept for mixes. This limits the memory of a long search. */
 const basesMax = 32;
 
@@ -29,6 +32,8 @@ interface Candidate {
   readonly faults: readonly Fault[];
   /** Equal for candidates whose last faults probably have the same effect. */
   readonly likeness: string;
+  /** The kind of the last fault, and the service of its step. */
+  readonly family: string;
   /** The number of tries with which a less promising likeness begins. */
   readonly handicap: number;
 }
@@ -67,7 +72,12 @@ export class Search {
       return { seed, faults: chosen.faults };
     }
     const base = this.#pick(this.#bases);
-    const { faults } = this.#choose(this.#candidates(base, laterSteps(base)));
+    const kills = this.#count % killEvery === 0
+      ? this.#killsDuringFaults()
+      : [];
+    const { faults } = this.#choose(
+      kills.length > 0 ? kills : this.#candidates(base, laterSteps(base)),
+    );
     const ms = Math.ceil(faultMs / this.#pick([1, 4, 20]));
     return {
       seed: seed + this.#count,
@@ -77,7 +87,7 @@ export class Search {
 
   /** Takes a run that has passed. Code that only a fault reaches, such as a refund, then gets each fault too. */
   learn(run: Outcome): void {
-    if (run.faults.length >= faultsMax) return;
+    if (run.faults.length === 0 || run.faults.length >= faultsMax) return;
     this.#keep(run);
     // With the seed of the search, the steps of a mix might not recur.
     if (run.seed !== this.#options.seed) return;
@@ -89,13 +99,27 @@ export class Search {
     this.#untried = this.#untried.concat(this.#candidates(run, news));
   }
 
-  /** Keeps a run for mixes, unless it has no room for another fault, or a kept one took the same steps. */
+  /** Keeps a run for mixes, unless it has no room for another fault, or a kept one had the same last fault and steps. */
   #keep({ faults, steps, nodes }: Outcome): void {
-    const path = steps.map(({ name }) => name).sort().join();
+    const names = steps.map(({ name }) => name).sort();
+    const path = `${faults.at(-1)?.kind} ${faults.at(-1)?.step} ${names}`;
     const base = { faults, steps, nodes, path };
     if (this.#bases.some((it) => it.path === path)) return;
     if (this.#candidates(base, laterSteps(base)).length === 0) return;
     if (this.#bases.push(base) > basesMax) this.#bases.splice(1, 1);
+  }
+
+  /** Returns the ways to kill a node at its own step, while the last fault of a kept run still lasts. */
+  #killsDuringFaults(): Candidate[] {
+    return this.#bases.slice(1).flatMap((base) => {
+      const { kind, ms, step } = base.faults.at(-1)!;
+      if (kind === "kill" || !hasDuration(kind)) return [];
+      const endMs = base.steps.find(({ name }) => name === step)!.atMs + ms;
+      const steps = laterSteps(base).filter(({ atMs }) => atMs < endMs);
+      return this.#candidates(base, steps)
+        .filter(({ likeness }) => likeness.startsWith("kill this"))
+        .map((it) => ({ ...it, likeness: `${kind}, ${it.likeness}` }));
+    });
   }
 
   /** Returns each way to add a fault to `run` at one of `steps`. */
@@ -104,32 +128,42 @@ export class Search {
     const ticks = ticksIn(run.steps), sequels = sequelsIn(run.steps);
     return steps.flatMap((step) => {
       const isTick = ticks.has(step);
-      const place = isTick ? "tick" : withoutIds(step.label);
+      const place = isTick ? "tick" : placeOf(step);
       const kinds = step.kinds
         .filter((kind) => wanted?.includes(kind) ?? true)
         .filter((kind) => hitsService(kind) || !sequels.has(step));
       return kinds.flatMap((kind) =>
         victimsOf(kind, step, run.nodes).map((victim): Candidate => {
           const isOther = victim !== "this" && victim !== "all";
+          const doubts = [
+            isOther,
+            isTick,
+            // The write that follows the event gets the same outage.
+            kind === "outage" && !step.service,
+            // A graceful stop waits for writes and calls, so its exact moment matters little.
+            kind === "redeploy" && step.service,
+            victim === "all" && run.faults.length > 0,
+          ];
           return {
             faults: [...run.faults, { kind, victim, ms, step: step.name }],
             likeness: `${kind} ${isOther ? "other" : victim} ${place}`,
-            handicap: Number(isOther) + Number(isTick),
+            family: `${kind} ${step.service}`,
+            handicap: doubts.filter(Boolean).length,
           };
         })
       );
     });
   }
 
-  /** Picks one of the least tried likenesses, and then one of its candidates. */
+  /** Picks among the least tried likenesses. Each family has the same chance, or many events would crowd out the few calls. */
   #choose(candidates: readonly Candidate[]): Candidate {
     const byTries = Map.groupBy(
       candidates,
       (it) => this.#triesByLikeness.get(it.likeness) ?? it.handicap,
     );
     const tries = Math.min(...byTries.keys());
-    const alike = Map.groupBy(byTries.get(tries)!, (it) => it.likeness);
-    const chosen = this.#pick(this.#pick([...alike.values()]));
+    const families = Map.groupBy(byTries.get(tries)!, (it) => it.family);
+    const chosen = this.#pick(this.#pick([...families.values()]));
     this.#triesByLikeness.set(chosen.likeness, tries + 1);
     return chosen;
   }
@@ -143,6 +177,12 @@ export class Search {
 function laterSteps({ steps, faults }: Base): readonly Step[] {
   const last = faults.at(-1)?.step;
   return steps.slice(steps.findIndex(({ name }) => name === last) + 1);
+}
+
+/** Equal for similar steps. A service's first call stands apart, since a fault there can also reorder it with the later ones. */
+function placeOf({ label, name, service }: Step): string {
+  const isFirstCall = service?.startsWith("call") && name.endsWith(" #1");
+  return isFirstCall ? name : withoutIds(label);
 }
 
 function victimsOf(

@@ -16,8 +16,8 @@ import type { Line } from "./timeline.ts";
 
 const linesMax = 54, lineCharsMax = 240;
 
-/** Each call has a line, unless this many calls with the same outcome show that the program polls. */
-const callsMin = 12;
+/** Each call has a line, unless the program polls: it gets the same outcome in this many different seconds. */
+const pollsMin = 10;
 
 interface Entry extends Omit<Line, "what"> {
   /** What has happened, without payloads and changes. */
@@ -82,11 +82,15 @@ function folded(entries: readonly Entry[], timesMin: number): Entry[] {
   const repeats = Map.groupBy(entries, keyOf);
   // The last event may be the one that broke an `always`.
   const last = entries.findLast((it) => it.actor);
+  const repeated = new Set(
+    [...repeats.values()].filter((alike) =>
+      isCall(alike[0]!) ? isPolling(alike) : alike.length >= timesMin
+    ),
+  );
   const groups = Map.groupBy(entries, (entry) => {
-    const times = repeats.get(keyOf(entry))!.length;
-    const isFolded = times >= (isCall(entry) ? callsMin : timesMin);
-    if (entry === last || !isFolded) return entry;
-    if (times < ticksMin || !entry.actor) return keyOf(entry);
+    const alike = repeats.get(keyOf(entry))!;
+    if (entry === last || !repeated.has(alike)) return entry;
+    if (alike.length < ticksMin || !entry.actor) return keyOf(entry);
     return keyOf({ ...entry, gist: withoutIds(entry.gist) });
   });
   return [...groups.values()].map((it) => ({ ...it[0]!, count: it.length }));
@@ -95,7 +99,12 @@ function folded(entries: readonly Entry[], timesMin: number): Entry[] {
 /** Returns at most `linesMax` of the entries, in their order. */
 function mostTelling(entries: Entry[], usual: readonly Entry[]): Entry[] {
   const usualTexts = new Set(usual.map(({ text }) => text));
-  const unusual = new Set(entries.filter(({ text }) => !usualTexts.has(text)));
+  // Successful writes differ only because their batches do.
+  const unusual = new Set(
+    entries.filter(({ text }) =>
+      !usualTexts.has(text) && !/^write .*: done$/.test(text)
+    ),
+  );
   const suspects = new Set([...unusual].flatMap(({ actor }) => actor ?? []));
   const marks = [...entries.keys()]
     .filter((at) => entries[at]!.who === "FAULT" || at === entries.length - 1);
@@ -110,6 +119,11 @@ function mostTelling(entries: Entry[], usual: readonly Entry[]): Entry[] {
   }).sort((a, b) => a.rank - b.rank);
   const kept = new Set(ranked.slice(0, linesMax).map(({ entry }) => entry));
   return entries.filter((entry) => kept.has(entry));
+}
+
+function isPolling(calls: readonly Entry[]): boolean {
+  const seconds = calls.map(({ atMs }) => Math.floor(atMs / 1_000));
+  return new Set(seconds).size >= pollsMin;
 }
 
 function isCall({ actor, gist }: Entry): boolean {

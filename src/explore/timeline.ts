@@ -7,7 +7,8 @@ import type { Row } from "../inspector/recent/recording.ts";
 import { type Simulation, simulation } from "../sim/world.ts";
 
 export interface Line {
-  readonly atMs: number;
+  /** Negative while the cluster starts. */
+  atMs: number;
   /** The name of a node, or `FAULT`. */
   readonly who: string;
   /** A row is turned into text last, when it knows whether it was committed. */
@@ -20,29 +21,29 @@ export class Timeline {
   readonly sim: Simulation;
   readonly lines: Line[] = [];
   failure: { readonly error: unknown } | undefined;
+  /** Whether the cluster has started, so that faults can strike. */
+  hasBegun = false;
   isOver = false;
   /** The latest error of each loop that still retries, by any key of that loop. A run that gives up fails with the first. */
   readonly obstacles: Map<unknown, unknown> = new Map();
   readonly #limitMs: number;
   #deadlineMs = 0;
-  #zeroMs: number | undefined;
+  #zeroMs: number;
 
   constructor(seed: number, limitMs: number) {
     this.sim = simulation({ seed });
     this.#limitMs = limitMs;
+    this.#zeroMs = this.sim.clock.nowMs();
   }
 
-  /** Whether the cluster has started, so that faults can strike. */
-  get hasBegun(): boolean {
-    return this.#zeroMs !== undefined;
-  }
-
-  /** The time since `begin`, and 0 before. */
+  /** The time since `begin`, and before that since the start of the simulation. */
   get nowMs(): number {
-    return this.hasBegun ? this.sim.clock.nowMs() - this.#zeroMs! : 0;
+    return this.sim.clock.nowMs() - this.#zeroMs;
   }
 
   begin(): void {
+    for (const line of this.lines) line.atMs -= this.nowMs;
+    this.hasBegun = true;
     this.#zeroMs = this.sim.clock.nowMs();
     this.allow(0);
   }

@@ -40,6 +40,7 @@ const partCharsMax = 16_000_000;
 /**
  * Records the states, events and crashes of all actors in the system of `actor`. It needs no server and sets no timers. If
  * an actor handles more than 200 events synchronously, with no `await` in between, only the last 200 are recorded.
+ * A node's actors with a key run in systems of their own, so their events aren't recorded.
  *
  * @param actor An XState actor, or a node.
  * @throws {TypeError} If `actor` is neither an XState actor nor a node. A handle from `node.actor` isn't accepted.

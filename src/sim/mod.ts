@@ -6,6 +6,8 @@
  * `World` to start a node with. Everything happens while time advances, in an order that depends on the seed. So the
  * seed reproduces a failure, see {@linkcode forEachSeed}. Needs no permissions.
  *
+ * {@linkcode explore} chooses the faults for you: it runs a test many times, and explains the smallest failure.
+ *
  * @example One in five datagrams is lost
  * ```ts
  * import { simulation } from "rookery/sim";

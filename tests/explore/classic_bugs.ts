@@ -242,7 +242,7 @@ export const bugs: Record<string, Program> = {
           machine({
             context: () => ({ owner }),
             on: {
-              look: { actions: reply(() => true) },
+              look: { actions: reply((): any => true) },
               book: {
                 actions: [
                   set(({ context, event }) => ({

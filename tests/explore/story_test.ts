@@ -1,0 +1,113 @@
+import assert from "node:assert/strict";
+import { assign } from "xstate";
+import { Secret } from "../../src/wire/secret.ts";
+import { failureOf, machine, played, shop, testOf } from "./shop.ts";
+
+const increase = assign(({ context }) => ({ count: context.count + 1 }));
+
+Deno.test("a story names the nodes, and ends at the step that breaks always", async () => {
+  const test = shop({
+    names: ["shop"],
+    end: ({ always }, charges) =>
+      always(() => void assert(charges.size <= 1, "Charged twice")),
+  });
+  const message = await failureOf(test, { faults: ["drop"] });
+  assert.deepEqual(
+    message.replace(/^ +[\d.]+ +/gm, "").split("\n").slice(0, -2),
+    [
+      "Failed after one fault: Charged twice",
+      "",
+      "shop   request 1",
+      "shop   order/42 start: started in open",
+      "shop   order/42 pay: open → paying",
+      "shop   write order/42: done",
+      "shop   request 1: answered",
+      "shop   call bank: done",
+      "FAULT  drop on shop, after call bank #1",
+      "shop   call bank: no answer",
+      'shop   order/42 paying failed: paying → waiting {"error":"No answer from bank"}',
+      "shop   write order/42: done",
+      "shop   order/42 after 2 s: waiting → paying",
+      "shop   write order/42: done",
+      "shop   call bank: done",
+    ],
+  );
+});
+
+Deno.test("among fifty orders, a short story keeps the one that went wrong", async () => {
+  const keys = Array.from({ length: 50 }, (_, at) => `${at}`);
+  const message = await failureOf(shop({ keys }), {
+    replay: "seed 1; drop this 1ms after call bank #20",
+  });
+  assert(message.split("\n").length <= 62, message);
+  assert.match(
+    message,
+    /FAULT[^]*no answer[^]*(order\/\d+) paying failed[^]*\1 after 2 s[^]*call bank: done[^]*\1 paying done[^]*lines are left out/,
+  );
+});
+
+Deno.test("the ticks of many actors take one line after each fault, and each call has its own", async () => {
+  const states = {
+    on: { after: { 500: { target: "on", reenter: true, actions: increase } } },
+  };
+  const test = testOf((node, { call }) => {
+    node.host(
+      "room",
+      machine({ context: { count: 0 }, initial: "on", states }),
+      { store: false },
+    );
+    node.pay = () => call("bank", () => {});
+  }, async ({ request, sleep, eventually }) => {
+    await request((node) =>
+      Promise.all([..."abcde"].map((key) => node.actor("room", key).snapshot()))
+    );
+    await sleep(5_000);
+    await request((node) => Promise.all(Array.from({ length: 8 }, node.pay)));
+    await eventually(() => {});
+  });
+  const story = await played(test, "drop this 1ms after request 2 #1");
+  assert.equal(story.match(/after 500 ms.*\(\d+ times\)/g)?.length, 2, story);
+  assert.equal(story.match(/call bank: done$/gm)?.length, 16);
+  assert(story.split("\n").length < 35, story);
+});
+
+Deno.test("a story shows changes, but no secret, no bytes and no control character", async () => {
+  const data = {
+    key: new Secret("hunter2"),
+    bytes: new Uint8Array([111, 222]),
+    text: "a\n\x1b[2J",
+  };
+  const test = testOf((node, { call }) => {
+    const actions = [
+      increase,
+      assign(() => data),
+      () => call("vault", () => data),
+    ];
+    node.spawn(
+      "x",
+      machine({ context: { count: 0 }, on: { keep: { actions } } }),
+    );
+  }, async ({ request, eventually }) => {
+    await request((node) =>
+      node.actor("x").ask({ type: "keep", bytes: data.bytes })
+    );
+    await eventually(() => {});
+  });
+  const story = await played(test);
+  assert.match(
+    story,
+    /x keep: .*count: 0 → 1[^]*call vault: done .*a\\u000a\\u001b/,
+  );
+  assert(!/hunter2|222/.test(story) && !story.includes("\x1b"), story);
+});
+
+Deno.test("a service that is polled takes one line", async () => {
+  const test = testOf((node, { call }) => {
+    const entry = () => call("sensor", () => {});
+    const on = { entry, after: { 1_000: { target: "on", reenter: true } } };
+    node.spawn("x", machine({ initial: "on", states: { on } }));
+  }, ({ eventually }) => eventually(() => {}));
+  assert.deepEqual((await played(test)).match(/-.*call sensor.*/g), [
+    "-2.977  a      call sensor: done  (13 times)",
+  ]);
+});
