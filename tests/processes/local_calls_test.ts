@@ -4,12 +4,18 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { nodeOf, reply, startNode } from "rookery";
+import { nodeOf, type Reply, reply, startNode } from "rookery";
 import { createMachine, emit, fromPromise, sendTo } from "xstate";
 import { pair } from "../support/typed_pair.ts";
 
 const alone = { topologies: {}, warnings: false };
-const bank = createMachine({ on: { charge: { actions: reply(() => true) } } });
+const types = {
+  events: {} as { type: "charge" | "buy"; reply: Reply<boolean> },
+};
+const bank = createMachine({
+  types,
+  on: { charge: { actions: reply(() => true) } },
+});
 const asking = (type: string) =>
   fromPromise(({ self }) => nodeOf(self).actor("bank").ask({ type }));
 const nextTurn = () => new Promise((resolve) => setTimeout(resolve, 0));
@@ -122,7 +128,10 @@ Deno.test("the error code of a nested call becomes that of the outer call", asyn
   const { a, b, failure } = nodes;
   const charge = () =>
     a.actor("bank").ask({ type: "charge" }, { timeoutMs: 10 });
-  a.spawn("shop", createMachine({ on: { buy: { actions: reply(charge) } } }));
+  a.spawn(
+    "shop",
+    createMachine({ types, on: { buy: { actions: reply(charge) } } }),
+  );
   const { code, message } = await failure(b.actor("shop").ask({ type: "buy" }));
   assert.equal(code, "noproc");
   assert.match(message, /^bank is not running/);

@@ -4,7 +4,6 @@
  * @module
  */
 import {
-  type AnyActor,
   type AnyActorRef,
   type AnyEventObject,
   type AnyStateMachine,
@@ -32,7 +31,7 @@ export const systems: Readonly<Record<string, () => System | Promise<System>>> =
 /** A crash ends the process, since no observer handles it. */
 function plainXState(): System {
   const machines = new Map<string, AnyStateMachine>();
-  const actors = new Map<string, AnyActor>();
+  const actors = new Map<string, AnyActorRef>();
   const ref = (type: string, id: number) => actors.get(`${type}-${id}`)!;
   function create(type: string, id: number): void {
     const actor = createActor(machines.get(type)!, { input: id });
