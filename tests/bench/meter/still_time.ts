@@ -29,6 +29,7 @@ export function stopTime(): StillTime {
   let atMs = 0;
   performance.now = () => (read(), atMs);
   Date.now = () => (now(), startMs + Math.floor(atMs));
+  AbortSignal.timeout = () => new AbortController().signal;
   Object.assign(globalThis, {
     setInterval: () => set(() => {}, neverMs),
     clearTimeout: (timer: Timer) => (pending.delete(timer), clear(timer)),
