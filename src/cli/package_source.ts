@@ -28,6 +28,17 @@ export function sourceOf(folder: string): string | undefined {
   return commit === undefined ? source : source.replace(/#.*|$/, commit);
 }
 
+/** Whether a result of `sourceOf` is a git repository. A short form such as `owner/name` ends with its commit. */
+export function isGit(source: string = ""): boolean {
+  return /^git|#/.test(source);
+}
+
+/** The `.npmrc` that a project needs, if any. By default, npm 12 installs neither from git nor from a tarball's URL. */
+export function npmrcFor(source: string = ""): Record<string, string> {
+  if (isGit(source)) return { ".npmrc": "allow-git=root\n" };
+  return /^https?:/.test(source) ? { ".npmrc": "allow-remote=root\n" } : {};
+}
+
 type Dependencies = Readonly<Record<string, string>>;
 
 interface Manifest {
