@@ -49,7 +49,8 @@ const pageImports = `import List from "./plain.tsx";
 const svelte: Framework = {
   name: "Svelte",
   source: blockWith("$props()"),
-  page: `<script>
+  page: `<svelte:options runes />
+    <script>
       import { useSelector } from "@xstate/svelte";
       import { writable } from "svelte/store";
       ${pageImports}
