@@ -3,7 +3,7 @@
  * that the read token may. It takes the routes from the server's own tables, so it reads a new route too, or fails.
  */
 import assert from "node:assert/strict";
-import { registerClass, reply, Secret } from "rookery";
+import { type Node, registerClass, reply, Secret } from "rookery";
 import { append, fromSteps, MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import {
@@ -79,7 +79,7 @@ const account = createMachine({
         emit({ type: "emitted", ...planted }),
       ],
     },
-    get: { actions: reply(() => planted) },
+    get: { actions: reply(() => planted as never) },
     write: { actions: append("notes", () => planted) },
     fail: { actions: assign(fail) },
     close: ".closed",
@@ -261,7 +261,7 @@ Deno.test("the read token sees no Secret and no bytes, in any kind of actor and 
   for (const [type, options] of Object.entries(kinds)) {
     host.node.host(type, account, options);
   }
-  host.node.host("flow", flow);
+  (host.node as Node).host("flow", flow);
   host.node.overlays.subscribe("office", ["news"]);
 
   using near = new Viewer(host), far = new Viewer(caller);
