@@ -36,6 +36,16 @@ export const toolFiles: Readonly<Record<string, string>> = {
   "cluster.js": cluster,
   "app.js": `import { count } from "./cluster.js";
     count(process.argv[2]).then(console.log);`,
+  "door.js": `import { startNode } from "rookery";
+    import { recentEvents } from "rookery/inspector";
+    import { and, not, or, setup } from "xstate";
+    const guards = { isLocked: () => true, hasKey: () => false, hasCode: () => false };
+    const guard = or([not("isLocked"), and(["hasKey", "hasCode"])]);
+    const door = setup({ guards }).createMachine({ on: { open: { guard, actions: "swing" } } });
+    const node = await startNode({ topologies: {}, recent_events: true, warnings: false });
+    await node.spawn("door", door).ask({ type: "open" }).catch(({ code }) => console.log(code));
+    console.log(recentEvents([node], "door"));
+    await node.stop();`,
   "cluster.test.js": `import { count } from "./cluster.js";
     test("counts without warnings", async () => {
       const warnings = [];
