@@ -71,6 +71,24 @@ for (const setting of ["recent_events", "recent_details"]) {
     }
   });
 
+  Deno.test(`with ${setting}, a repeated request whose id is a number gets its answer`, async () => {
+    await using cluster = new Cluster();
+    const node = await start(cluster);
+    // Types don't catch this, since the body of a webhook is `any`.
+    const { id } = JSON.parse('{"id":7}');
+    for (const kind of ["keyed", "saved", "durable"] as const) {
+      const actor = startActor(node, kind, kind, wallet);
+      for (let attempt = 0; attempt < 2; attempt++) {
+        await cluster.sim.settle(actor.ask({ type: "spend", bill: 1 }, { id }));
+      }
+      const found = await cluster.search("duplicate", { actor: actor.name });
+      assert.deepEqual(
+        found.events.map((it) => it.requestId),
+        [setting === "recent_details" ? "7" : undefined],
+      );
+    }
+  });
+
   Deno.test(`with ${setting}, a new request that throws is a failure and a problem`, async () => {
     await using cluster = new Cluster();
     const { sim } = cluster, node = await start(cluster);
