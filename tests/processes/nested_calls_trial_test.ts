@@ -296,5 +296,6 @@ async function play(seed: number): Promise<void> {
 }
 
 scenario("names, groups and the tree agree after random nested calls", play, {
+  known: [914],
   count: 1_000,
 });

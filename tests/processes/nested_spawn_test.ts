@@ -133,3 +133,28 @@ Deno.test("a temporary actor keeps its name if it is restarted, and ends if its 
   assert.equal(a.group("jobs").members.length, 0);
   a.spawn("worker", oneJob);
 });
+
+for (const path of ["actors/team", "actors"]) {
+  Deno.test(`if a listener of actor_restarted restarts ${path}, the next event reaches the new actor`, async () => {
+    await using nodes = await pair();
+    const { a } = nodes, log: string[] = [];
+    const worker = a.supervisor("team").spawn(
+      "worker",
+      createMachine({
+        entry: () => log.push("start"),
+        on: {
+          jam: { actions: () => assert.fail("jammed") },
+          job: { actions: () => log.push("job") },
+        },
+      }),
+    );
+    a.events.subscribe(({ type }) => {
+      if (type === "actor_restarted") a.restart(path);
+      if (type === "actor_crashed") log.push("crash");
+    });
+    worker.send({ type: "jam" });
+    worker.send({ type: "job" });
+    await nodes.pass(0);
+    assert.deepEqual(log, ["start", "crash", "start", "job"]);
+  });
+}
