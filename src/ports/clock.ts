@@ -47,9 +47,11 @@ export function hasFakeTimers(): boolean {
   return setTimeout === fakeSetTimeout;
 }
 
-/** Monotonic time that no fake timer moves. Undefined if a test had installed its fakes before it imported this module. */
+/** Monotonic time that no fake timer moves. Undefined if a test's fakes leave no such time, as when it installed them first. */
 export function realMs(): number | undefined {
-  return isLate ? undefined : originalMs();
+  // The fake timers of Bun also move the original `performance.now`. This property marks them.
+  const isMoved = "Bun" in globalThis && Reflect.get(setTimeout, "clock");
+  return isLate || isMoved ? undefined : originalMs();
 }
 
 /** A test may fake only the timers, or freeze the date. A timer that fires then moves the clock to the end of its delay. */

@@ -17,20 +17,25 @@ const asksPerLook = 16;
 /** The most that the time between two looks counts, in ms. More points to a computation or a debugger, not to asks. */
 const gapMsMax = 1_000;
 
-/** Delay of the timer that shows whether the event loop runs, in ms. */
+/** Shortest time between two probes, in ms. A probe is a callback that shows whether the event loop runs. */
 const probeMs = 250;
 
-/** Aborts if timers run. Unlike `setTimeout`, it keeps no program alive, and tests don't count it among their timers. */
-let probe: AbortSignal | undefined;
+/**
+ * Taken before a test can replace it. A timer would not do: the fake timers of Bun capture every kind, and a captured
+ * probe never returns. Browsers lack this function.
+ */
+const { setImmediate: inNextTurn } = globalThis as {
+  readonly setImmediate?: (run: () => void) => unknown;
+};
 
 let asks = 0, lookedAtMs = 0;
 
-/** For how long `probe` has been overdue, in ms. */
-let blockedMs = 0;
+/** For how long a probe has waited, in ms. Undefined if none waits. */
+let blockedMs: number | undefined;
 
 /** Whether asks have blocked the event loop for five seconds, and it hasn't run since. */
 export function isFrozen(): boolean {
-  return blockedMs >= frozenMs && !probe?.aborted;
+  return blockedMs !== undefined && blockedMs >= frozenMs;
 }
 
 /** Counts an ask that has ended. Returns true once for each freeze, as soon as {@linkcode isFrozen} holds. */
@@ -38,11 +43,13 @@ export function countAsk(): boolean {
   if (++asks < asksPerLook) return false;
   asks = 0;
   const nowMs = realMs();
-  if (nowMs === undefined || isFrozen()) return false;
-  if (!probe || probe.aborted) {
-    probe = AbortSignal.timeout(probeMs);
-    blockedMs = -probeMs;
-  } else blockedMs += Math.min(nowMs - lookedAtMs, gapMsMax);
+  if (nowMs === undefined || !inNextTurn || isFrozen()) return false;
+  const gapMs = nowMs - lookedAtMs;
+  if (gapMs < probeMs) return false;
   lookedAtMs = nowMs;
+  if (blockedMs === undefined) {
+    blockedMs = 0;
+    inNextTurn(() => blockedMs = undefined);
+  } else blockedMs += Math.min(gapMs, gapMsMax);
   return isFrozen();
 }
