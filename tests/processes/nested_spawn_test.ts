@@ -158,3 +158,50 @@ for (const path of ["actors/team", "actors"]) {
     assert.deepEqual(log, ["start", "crash", "start", "job"]);
   });
 }
+
+Deno.test("a supervisor that a listener has replaced starts no actor in the rest of its step", async () => {
+  await using nodes = await pair();
+  const { a } = nodes;
+  let starts = 0;
+  const logic = createMachine({ entry: () => starts++ });
+  const worker = a.supervisor("team").spawn("worker", logic);
+  a.events.subscribe(({ type }) => {
+    if (type !== "actor_restarted") return;
+    worker.stop();
+    a.restart("actors/team");
+  });
+  crash(a.root.system.get("actors/team/worker"), new Error("jammed"));
+  assert.equal(starts, 1);
+});
+
+Deno.test("two restarts that wait for the same supervisor restart it once", async () => {
+  await using nodes = await pair();
+  const { a } = nodes;
+  let starts = 0;
+  const entry = () => {
+    if (++starts > 1) return;
+    a.restart("actors/team");
+    a.restart("actors/team");
+  };
+  a.supervisor("team").spawn("worker", createMachine({ entry }));
+  await nodes.pass(0);
+  assert.equal(starts, 2);
+});
+
+Deno.test("the name of a supervisor is taken until its stop has happened", async () => {
+  await using nodes = await pair();
+  const { a } = nodes, team = a.supervisor("team");
+  const entry = () => {
+    team.stop();
+    assert.throws(() => a.supervisor("team"), { code: "taken" });
+  };
+  a.spawn("owner", createMachine({ entry }));
+  a.supervisor("team");
+});
+
+Deno.test("spawn throws stopped if the actor stops its supervisor while it starts", async () => {
+  await using nodes = await pair();
+  const team = nodes.a.supervisor("team");
+  const logic = createMachine({ entry: () => team.stop() });
+  assert.throws(() => team.spawn("worker", logic), { code: "stopped" });
+});
