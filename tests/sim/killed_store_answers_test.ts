@@ -62,3 +62,19 @@ for (const [slow, reactions] of usual) {
     assert.deepEqual(await reactionsTo(slow, true), []);
   });
 }
+
+Deno.test("a list that is under way at a kill still ends", async () => {
+  const sim = simulation({ seed: 1 });
+  const store = new MemoryStore(), list = store.list.bind(store);
+  const settings = { topologies: {}, durable: { store } };
+  const node = await sim.settle(startNode(settings, sim.host("10.0.0.1")));
+  node.host("order", createMachine({}));
+  await sim.settle(node.actor("order", "1").create());
+  store.list = (query) =>
+    list(query).finally(() => sim.network.host("10.0.0.1").kill());
+  assert.match(
+    JSON.stringify(await sim.settle(node.list("order"))),
+    /"key":"1"/,
+  );
+  await sim.settle(node.stop());
+});

@@ -22,6 +22,9 @@ const unmeasured: ReadonlySet<string> = new Set([
 /** The reads behind lists, counts and logs. A test may use them through a node that it has killed. */
 const reading = /^(load|list|count|findValues|readLedger|readLog)/;
 
+/** Of those, the ones behind `node.list` and `node.count`, which have no time limit. */
+const listing = /^(list|count|findValues)/;
+
 /** After this time, `enqueue` fails on a killed node, in ms. */
 const KILLED_MS = 5_000;
 
@@ -29,7 +32,7 @@ const KILLED_MS = 5_000;
  * Returns a store with the same methods. Their names are the label `operation`.
  *
  * Once a simulated node is killed, only `reading` methods reach the store. The others never end, except that of `enqueue`, which fails.
- * The same goes for any call that is under way at the kill: it may take effect, but the node never learns that.
+ * The same goes for a call that is under way at the kill, except `listing`: it may take effect, but the node never learns that.
  */
 export function measuredStore(
   store: DurableStore,
@@ -55,7 +58,7 @@ export function measuredStore(
         () => record(startMs, false),
         () => record(startMs, true),
       );
-      if (!killed || killed.aborted) return result;
+      if (!killed || killed.aborted || listing.test(name)) return result;
       return Promise.resolve(result).then(
         (answer) => killed.aborted ? cutOff(name) : answer,
         (error) => killed.aborted ? cutOff(name) : Promise.reject(error),
