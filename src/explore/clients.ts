@@ -39,7 +39,11 @@ export class Clients {
         state === "up" && name === (on ?? name)
       );
       const process = up[turn % up.length];
-      if (!process) continue;
+      if (!process && retry) continue;
+      if (!process) {
+        timeline.note("", `${label}: no node is up`);
+        throw new SimulatedFault("No node is up");
+      }
       try {
         const result = await attempt(process, label, handle);
         timeline.note(process.name, `${label}: answered`);

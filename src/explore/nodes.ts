@@ -24,8 +24,8 @@ export class Nodes {
   /** The latest process of each node. */
   readonly processes: Process[] = [];
   readonly #store = new MemoryStore();
-  /** The nodes of all processes so far, as `startNode` made them. */
-  readonly #created: TestNode[] = [];
+  /** The original `stop` of each node so far. The test may replace that method. */
+  readonly #stops: (() => Promise<void>)[] = [];
   /** What the test's functions have returned, until its `stop` is called. */
   readonly #unstopped = new Set<TestNode>();
   readonly #timeline: Timeline;
@@ -84,7 +84,9 @@ export class Nodes {
     for (const process of this.processes) process.end();
     // The test's own `stop` may free more. On a dead process it can hang or fail, which says nothing about the program.
     void Promise.allSettled([...this.#unstopped].map((it) => this.stop(it)));
-    await Promise.all(this.#created.map((node) => node.stop()));
+    await Promise.all(this.#stops.map((stop) => stop()));
+    // Lets pending promises settle without firing a timer, so that none of them outlasts the run.
+    await this.#timeline.sim.clock.runUntilAsync(() => true, 0);
   }
 
   /** Calls the test's function for a node, and refuses a node that faults couldn't reach. */
@@ -95,7 +97,7 @@ export class Nodes {
     this.processes[index] = process;
     const host = process.host(this.#store), roots = new Set<unknown>();
     nodeWatchers.set(host.world, (node, { durable }) => {
-      this.#created.push(node);
+      this.#stops.push(node.stop.bind(node));
       roots.add(node.root);
       this.#observer.follow(process, node);
       process.usesStore ||= Boolean(durable);

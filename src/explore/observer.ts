@@ -5,7 +5,7 @@
  * @module
  */
 import type { NodeEvent } from "../api/events.ts";
-import { failures } from "../api/failures.ts";
+import { failures, isBug } from "../api/failures.ts";
 import type { CreatedNode } from "../api/node_watchers.ts";
 import type { RecentEvents } from "../inspector/node/recent_events.ts";
 import type { Row } from "../inspector/recent/recording.ts";
@@ -23,6 +23,8 @@ interface Thrown {
 }
 
 export class Observer {
+  /** The first error that looks like a mistake in the code. It fails no run, since `fetch` throws a `TypeError` too. */
+  bug: unknown;
   readonly #timeline: Timeline;
   readonly #allowsCrashes: boolean;
   /** What actors have thrown while they handled an event. */
@@ -70,6 +72,7 @@ export class Observer {
   #judge(event: NodeEvent): void {
     const error = failures.get(event)?.error;
     if (isAssertion(error)) return this.#timeline.fail(error);
+    if (isBug(error)) this.bug ??= error;
     const crash = this.#allowsCrashes ? undefined : this.#crashIn(event);
     if (crash) this.#timeline.fail(crash);
   }

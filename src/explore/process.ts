@@ -6,6 +6,7 @@
  */
 import { briefOf } from "../inspector/recent/brief.ts";
 import type { AnyRef } from "../otp/mod.ts";
+import { killable } from "../ports/killable.ts";
 import type { DurableStore } from "../ports/store.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
 import type { HostWorld } from "../sim/world.ts";
@@ -78,7 +79,8 @@ export class Process {
       if (!line.startsWith(" ")) this.note(line);
     };
     return {
-      world: { ...this.world, warn },
+      // A killed node's asks normally time out, for the test's sake. Here no timer may wake a dead process.
+      world: killable({ ...this.world, warn }),
       store: this.#linkTo(store),
       call: (service, effect) => this.#callFake(service, effect),
     };

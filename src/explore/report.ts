@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { reasonOf } from "../protocol/general/reason.ts";
 import { defaultLimitMs } from "./options.ts";
 import { faultKinds, textOfPlan } from "./plan.ts";
 import type { Outcome } from "./run.ts";
@@ -25,7 +26,8 @@ export function errorOf(
   const parts = [
     `Failed ${when}: ${message.trim()}`,
     storyOf(run.lines, calm.lines),
-    differenceOf(run, again) ?? (count === 0 && advice),
+    differenceOf(run, again) ??
+      (count === 0 && `Does the test pass outside explore? ${advice}`),
     `Replay: explore(test, { ${limit}replay: ${replay} })`,
   ];
   return new Error(parts.filter(Boolean).join("\n\n"), { cause });
@@ -51,9 +53,16 @@ function courseOf({ steps, failure }: Outcome): string[] {
 export class Summary {
   readonly #byKind = new Map<string, number>(faultKinds.map((it) => [it, 0]));
   readonly #byService = new Map<string, number>();
+  #warning: string | undefined;
 
-  add({ faults, steps }: Outcome): void {
-    for (const { service } of steps) increase(this.#byService, service, 0);
+  add(run: Outcome): void {
+    const { faults, services, bug } = run;
+    if (bug) {
+      this.#warning ??= `The program threw "${reasonOf(bug)}" in the run "${
+        textOfPlan(run)
+      }".`;
+    }
+    for (const service of services) increase(this.#byService, service, 0);
     for (const { kind, service } of faults) {
       increase(this.#byKind, kind, 1);
       increase(this.#byService, service, 1);
@@ -68,6 +77,7 @@ export class Summary {
       `Outages, drops and delays by service: ${
         countsText([...this.#byService].sort())
       }`,
+      ...this.#warning ? [this.#warning] : [],
       ...hasCalls
         ? []
         : ["No node used call(), so no fake service has failed."],

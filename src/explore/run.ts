@@ -3,8 +3,11 @@
  *
  * @module
  */
+import { takeRejections } from "../ports/rejections.ts";
+import { reasonOf } from "../protocol/general/reason.ts";
 import { Checks } from "./checks.ts";
 import { Clients } from "./clients.ts";
+import { isAssertion } from "./errors.ts";
 import { Faults, type Strike } from "./faults.ts";
 import { Nodes, type Starters, worldAdvice } from "./nodes.ts";
 import { Observer } from "./observer.ts";
@@ -21,6 +24,10 @@ export interface Outcome extends Plan {
   readonly faults: readonly Strike[];
   readonly nodes: readonly string[];
   readonly steps: readonly Step[];
+  /** Includes the services that were called only before the first step. */
+  readonly services: ReadonlySet<Service>;
+  /** The first `TypeError` or `ReferenceError` that a node has survived. */
+  readonly bug: unknown;
   readonly lines: readonly Line[];
   readonly failure: Timeline["failure"];
 }
@@ -39,6 +46,7 @@ export class Run implements FaultSource {
   readonly #faults: Faults;
   readonly #checks: Checks;
   readonly #steps: Step[] = [];
+  readonly #services = new Set<Service>();
   /** The number of steps with each label. */
   readonly #counts = new Map<string, number>();
 
@@ -54,17 +62,20 @@ export class Run implements FaultSource {
   async play(test: Test): Promise<Outcome> {
     const timeline = this.#timeline;
     const fail = (error: unknown): void => timeline.fail(error);
+    const release = takeRejections((error) => this.#rejected(error));
     timeline.allow(startMs);
     this.#perform(test).catch(fail);
     // The clock throws what a timer of the program throws.
     await timeline.advance().catch(fail);
     if (!timeline.isOver) this.#giveUp();
-    await this.#nodes.end();
+    await this.#nodes.end().finally(release);
     return {
       seed: this.#plan.seed,
       faults: this.#faults.strikes,
       nodes: this.#nodes.names,
       steps: this.#steps,
+      services: this.#services,
+      bug: this.#observer.bug,
       lines: timeline.lines,
       failure: this.#observer.failedAssertion() ?? timeline.failure,
     };
@@ -72,6 +83,7 @@ export class Run implements FaultSource {
 
   step(process: Process, moment: Moment): Fate {
     const timeline = this.#timeline, { label, service } = moment;
+    if (service) this.#services.add(service);
     if (!timeline.isOver) this.#checks.checkInvariants();
     if (!timeline.hasBegun || timeline.isOver || process.isDead) {
       return { isLost: false };
@@ -124,13 +136,23 @@ export class Run implements FaultSource {
     };
   }
 
+  /** An unhandled rejection would end a real node. After the run, it is expected: stopping the nodes rejects their open calls. */
+  #rejected(cause: unknown): void {
+    const error = new Error(`Unhandled rejection: ${reasonOf(cause)}`, {
+      cause,
+    });
+    this.#timeline.fail(error);
+    // A check that lacks an `await` can fail just after the test has returned.
+    if (isAssertion(cause)) this.#timeline.failure ??= { error };
+  }
+
   /** Fails the run at its deadline, with the best available reason. */
   #giveUp(): void {
     const timeline = this.#timeline, [obstacle] = timeline.obstacles.values();
     const late = this.#nodes.processes.find((it) => it.state === "starting");
     const reason = late
       ? `The node ${late.name} didn't start. ${worldAdvice}`
-      : "The test still waits";
+      : "The test still waits. Simulated time doesn't wait for real timers or I/O";
     timeline.note("", "gave up. If the program needs more time, raise limitMs");
     timeline.fail(obstacle ?? new Error(reason));
   }

@@ -1,7 +1,7 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { assign } from "xstate";
-import { failureOf, machine, played, testOf } from "./shop.ts";
+import { failureOf, machine, outputOf, played, testOf } from "./shop.ts";
 
 const passes = () => {};
 const fail = (message: string) => () => {
@@ -120,10 +120,13 @@ Deno.test("a paused node answers only after the pause", async () => {
 
 Deno.test("a request may still be under way when the test ends", async () => {
   const test = testOf(setUp, async ({ request, eventually }) => {
-    request(() => new Promise(passes));
+    request((node) => {
+      node.actor("memory", "1").waitFor(() => false, { timeoutMs: 60_000 });
+      return new Promise(passes);
+    });
     await eventually(passes);
   });
-  assert.match(await played(test), /request 1$/);
+  assert.doesNotMatch(await played(test), /request 1:/);
 });
 
 Deno.test("a node whose start fails during an outage starts later", async () => {
@@ -166,4 +169,72 @@ Deno.test("each eventually has all of limitMs", async () => {
     }
   }));
   assert.equal(checks, 150);
+});
+
+Deno.test("a client that doesn't retry fails while no node is up", async () => {
+  const test = testOf(setUp, async ({ request, eventually }) => {
+    await request(passes);
+    await assert.rejects(request(passes, { retry: false }), /No node is up/);
+    await eventually(passes);
+  });
+  await played(test, "kill this 5000ms after request 1 #1");
+});
+
+Deno.test("the asks of a dead process never time out", async () => {
+  let failures = 0;
+  const test = testOf(setUp, async ({ request, eventually }) => {
+    await request((node) =>
+      ask("durable", "add")(node).catch(() => failures++)
+    );
+    await eventually(() => assert.equal(failures, 0));
+  });
+  await played(test, "kill this 20000ms before write durable/1 #1");
+});
+
+Deno.test("a run ends although the program's stop waits for a call", async () => {
+  const test = testOf((node, { call }) => {
+    node.stop = () => call("registry", passes);
+  }, ({ eventually }) => eventually(passes));
+  assert.equal(await played(test), "");
+});
+
+/** A test whose request runs one action. */
+const acting = (act: (call: any) => unknown) =>
+  testOf((node, { call }) => {
+    node.spawn("x", machine({ on: { go: { actions: () => act(call) } } }));
+  }, async ({ request, eventually }) => {
+    await request((node) => void node.actor("x").send({ type: "go" }));
+    await eventually(passes);
+  });
+
+Deno.test("an unhandled rejection fails the search with a story", async () => {
+  const test = acting((call) => void call("mail", passes));
+  assert.match(
+    await failureOf(test, { faults: ["outage"] }),
+    /one fault: Unhandled rejection: No answer from mail[^]*FAULT/,
+  );
+});
+
+Deno.test("the summary reports a TypeError that only a fault reaches", async () => {
+  const test = acting((call) =>
+    call("mail", passes).catch((error: any) => error.response.status)
+  );
+  assert.match(
+    await outputOf(test, { faults: ["outage"], runs: 2 }),
+    /The program threw ".*status.*" in the run "seed 1; outage/,
+  );
+});
+
+Deno.test("the summary lists a service that is called only at the start", async () => {
+  const test = testOf(
+    (_, { call }) => call("vault", passes),
+    async ({ request, eventually }) => {
+      await request(passes);
+      await eventually(passes);
+    },
+  );
+  assert.match(
+    await outputOf(test, { faults: ["drop"], runs: 1 }),
+    /call vault 0, client 1$/,
+  );
 });

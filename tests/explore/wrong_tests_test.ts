@@ -65,6 +65,13 @@ const wrongEnds: Record<string, [(cluster: any) => unknown, RegExp]> = {
     await it.eventually(passes);
     it.eventually(boom);
   }, /Add await/],
+  "lacks an await inside its check": [
+    (it) =>
+      it.eventually(({ a }: any) =>
+        void a.actor("order", "42").snapshot().then(boom)
+      ),
+    /Unhandled rejection: BOOM/,
+  ],
   "adds a failing always last": [async (it) => {
     await it.eventually(passes);
     it.always(boom);
