@@ -38,7 +38,7 @@ export function namesOf(owner: AnyRef | string): Names {
 }
 
 /** Invoked work is named after its state, as in its `done` event. If the machine itself invokes it, its `src` says more. */
-function childName({ id, src }: AnyRef): string {
+function childName({ id, src }: AnyRef & { readonly src?: unknown }): string {
   const hasSource = typeof src === "string" && !src.startsWith("xstate.");
   return hasSource && /^\d\.[^.\d][^.]*$/.test(id) ? src : childText(id);
 }
