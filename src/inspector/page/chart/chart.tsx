@@ -48,7 +48,9 @@ export function LitChart({ name, chartKey, chart, value, lit, from }: {
 }): JSX.Element {
   const tree = useMemo(() => new StateTree(chart), [chart]);
   const direction = useSignal<Way["direction"]>("DOWN");
-  const folded = useSignal(useMemo(() => foldedFirst(tree, unfoldedBy(tree, lit)), []));
+  const folded = useSignal(
+    useMemo(() => foldedFirst(tree, unfoldedBy(tree, lit)), []),
+  );
   useLayoutEffect(() => {
     mode.value = "follow";
   }, []);
