@@ -31,7 +31,8 @@ export function movesOf(
   );
   const gone = left.filter((leaf) => !now!.has(textOf(leaf)));
   const fresh = entered.filter((leaf) => !old!.has(textOf(leaf)));
-  const nameOf = (leaf: typeof left[number]): string => leafText(leaf, [...left, ...entered]);
+  const nameOf = (leaf: typeof left[number]): string =>
+    leafText(leaf, [...left, ...entered]);
   const sameRegion = gone.flatMap((leaf) => {
     const { region } = leaf, next = fresh.find((it) => it.region === region);
     return next ? [{ region, from: nameOf(leaf), to: nameOf(next) }] : [];

@@ -49,18 +49,25 @@ export function foldsOf(events: readonly Found[], text: string): Found[][] {
 }
 
 /** Leaves out the runs that would part a listener's row from its `received`. */
-function unparted(runs: readonly Found[][], events: readonly Found[]): Found[][] {
-  const runOf = new Map(runs.flatMap((run) => run.map((it) => [it, run] as const)));
+function unparted(
+  runs: readonly Found[][],
+  events: readonly Found[],
+): Found[][] {
+  const runOf = new Map(
+    runs.flatMap((run) => run.map((it) => [it, run] as const)),
+  );
   const sources = sourcesOf(events);
   /** The run of the `received` that a listener's row belongs to. */
-  const sourceRunOf = (row: Found): Found[] | undefined => runOf.get(sources.get(row)!);
+  const sourceRunOf = (row: Found): Found[] | undefined =>
+    runOf.get(sources.get(row)!);
   const parted = new Set<Found[] | undefined>();
   for (const [received, rows] of Map.groupBy(sources.keys(), sourceRunOf)) {
     const heard = [...new Set(rows.map((row) => runOf.get(row)))];
     const isInStep = heard.every((run) =>
-      run && run.length === received?.length && run.every((row) => sourceRunOf(row) === received)
+      run && run.length === received?.length &&
+      run.every((row) => sourceRunOf(row) === received)
     );
-    if (!isInStep) for (const run of [received, ...heard]) parted.add(run);
+    if (!isInStep) { for (const run of [received, ...heard]) parted.add(run); }
   }
   return runs.filter((run) => !parted.has(run));
 }
@@ -98,5 +105,15 @@ function runsOf(
 
 function resultOf(event: Found): string {
   const { node, type, outcome, before, after, reason, isUncommitted } = event;
-  return [node, type, outcome, before, after, reason, isUncommitted, event.to, event.way].join("\n");
+  return [
+    node,
+    type,
+    outcome,
+    before,
+    after,
+    reason,
+    isUncommitted,
+    event.to,
+    event.way,
+  ].join("\n");
 }

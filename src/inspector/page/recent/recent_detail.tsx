@@ -25,14 +25,19 @@ import { type Found, idOf, openEvent } from "./recent_state.ts";
 
 /** `event` is undefined if a link names one that the search no longer finds. With `isBrief`, its node keeps no details. */
 export function RecentDetail(
-  { event, isBrief }: { readonly event: Found | undefined; readonly isBrief: boolean },
+  { event, isBrief }: {
+    readonly event: Found | undefined;
+    readonly isBrief: boolean;
+  },
 ): JSX.Element {
   return (
     <section class="recent-detail chart-pane" aria-label="Selected event">
       <header class="actor-head">
         <div>
           <h2>
-            {event ? printable(actorText(event)) : "This event is no longer listed"}
+            {event
+              ? printable(actorText(event))
+              : "This event is no longer listed"}
           </h2>
           {event && (
             <p>
@@ -58,9 +63,13 @@ export function RecentDetail(
             <strong>{printable(eventText(event.type))}</strong>{" "}
             <Outcome event={event} />
             <div class="hint">{printable(event.payload) || "No payload"}</div>
-<Details event={event} />
+            <Details event={event} />
           </div>
-          {isBrief && <p class="recent-note hint"><HowToGetDetails /></p>}
+          {isBrief && (
+            <p class="recent-note hint">
+              <HowToGetDetails />
+            </p>
+          )}
           <ChartThen key={idOf(event)} event={event} />
         </>
       )}

@@ -78,7 +78,10 @@ export function HowToTurnOn(): JSX.Element {
 export function HowToGetDetails(): JSX.Element {
   return (
     <span>
-      To see transitions, changes, sends and inputs, start each node with <code>recent_details: true</code> or <code>--recent-details</code>. The superuser can also press <i>Keep details</i>.
+      To see transitions, changes, sends and inputs, start each node with{" "}
+      <code>recent_details: true</code> or{" "}
+      <code>--recent-details</code>. The superuser can also press{" "}
+      <i>Keep details</i>.
     </span>
   );
 }
@@ -91,7 +94,7 @@ export function Switch(
   const turn = async (on: boolean, withDetails = false): Promise<void> => {
     isAsking.value = false;
     const problem = await switchRecent(on, withDetails);
- const what = withDetails ? "details" : "recent events";
+    const what = withDetails ? "details" : "recent events";
     announce(problem ?? `Turned ${what} ${on ? "on" : "off"}`, {
       isBad: problem !== undefined,
     });
@@ -110,7 +113,11 @@ export function Switch(
         </button>
       )}
       {nodes.some(lacksDetails) && (
-        <button type="button" title="Every viewer can then search the values that actors overwrite." onClick={() => turn(true, true)}>
+        <button
+          type="button"
+          title="Every viewer can then search the values that actors overwrite."
+          onClick={() => turn(true, true)}
+        >
           Keep details
         </button>
       )}

@@ -98,7 +98,8 @@ export function Outcome({ event }: { readonly event: Found }): JSX.Element {
       {moves.map(({ from, to }) => `${from} → ${to}`).join(", ") ||
         state && `in ${state}`}
       {event.to && `to ${printable(idText(event.to))}`}
-      {outcome !== "handled" && reason && ` (${printable(reason)})`} {isUncommitted && (
+      {outcome !== "handled" && reason && ` (${printable(reason)})`}{" "}
+      {isUncommitted && (
         <span
           class="tally"
           title="It was undone, or the store hasn't confirmed it."

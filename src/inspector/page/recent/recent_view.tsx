@@ -20,7 +20,14 @@ import { isNarrow } from "../shell/narrow.ts";
 import { countOf } from "../words/durations.ts";
 import { foldsOf } from "./folds.ts";
 import { RecentDetail } from "./recent_detail.tsx";
-import { HowToGetDetails, HowToTurnOn, isOff, lacksDetails, Reach, Switch } from "./recent_nodes.tsx";
+import {
+  HowToGetDetails,
+  HowToTurnOn,
+  isOff,
+  lacksDetails,
+  Reach,
+  Switch,
+} from "./recent_nodes.tsx";
 import { RecentRows } from "./recent_rows.tsx";
 import {
   clicked,
@@ -87,7 +94,11 @@ export function RecentView(): JSX.Element {
         </header>
         <Fields />
         {problem && <p class="durable-problem" role="status">{problem}</p>}
-        {otherCase && <p class="recent-note" role="status">No event matches exactly. These match in another letter case.</p>}
+        {otherCase && (
+          <p class="recent-note" role="status">
+            No event matches exactly. These match in another letter case.
+          </p>
+        )}
         <div
           ref={list}
           class="recent-list"
@@ -107,14 +118,24 @@ export function RecentView(): JSX.Element {
                   {isAllOff ? "Recent events are off" : "No event matches"}
                 </strong>
                 {isAllOff ? <HowToTurnOn /> : text &&
-                  (<><span>{whyNoMatch}</span>{nodes.some(lacksDetails) && <HowToGetDetails />}</>)}
+                  (
+                    <>
+                      <span>{whyNoMatch}</span>
+                      {nodes.some(lacksDetails) && <HowToGetDetails />}
+                    </>
+                  )}
               </div>
             )}
         </div>
         {!nodes.every(isOff) && <Reach nodes={nodes} hasAdvice={!isAllOff} />}
       </section>
       {current !== undefined && (event || answer) && (
-        <RecentDetail event={event} isBrief={nodes.some((it) => it.node === event?.node && lacksDetails(it))} />
+        <RecentDetail
+          event={event}
+          isBrief={nodes.some((it) =>
+            it.node === event?.node && lacksDetails(it)
+          )}
+        />
       )}
     </div>
   );

@@ -31,7 +31,9 @@ export function leafText({ region, name }: Leaf, all: readonly Leaf[]): string {
     .map((it) => `.${it.region}.${name}`);
   const parents = region === "" ? [] : region.split(".");
   let text = name;
-  while (parents.length > 0 && namesakes.some((it) => it.endsWith(`.${text}`))) {
+  while (
+    parents.length > 0 && namesakes.some((it) => it.endsWith(`.${text}`))
+  ) {
     text = `${parents.pop()}.${text}`;
   }
   return text;
