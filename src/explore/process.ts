@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { underWay } from "../durable/store/legacy/copied_appends.ts";
 import { briefOf } from "../inspector/recent/brief.ts";
 import type { AnyRef } from "../otp/mod.ts";
 import { killable } from "../ports/killable.ts";
@@ -169,11 +170,14 @@ export class Process {
       get: (_, name: string): unknown => {
         const member = Reflect.get(store, name);
         if (typeof member !== "function") return member;
-        return (...given: never[]): Promise<unknown> =>
-          this.#callStore(
+        return (...given: never[]): Promise<unknown> => {
+          // After a kill, the batch would stay there for ever. Only stores that copy their appends need it.
+          if (name === "append") underWay.delete(given[0]!);
+          return this.#callStore(
             writes[name]?.(given[0]!) ?? [],
             () => member.apply(store, given),
           );
+        };
       },
     });
   }

@@ -238,3 +238,35 @@ Deno.test("the summary lists a service that is called only at the start", async 
     /call vault 0, client 1$/,
   );
 });
+
+Deno.test("a node that is killed during a redeploy restarts once", async () => {
+  let starts = 0;
+  const test = testOf(({ root }, { call }) => {
+    starts++;
+    return { root, stop: () => call("registry", passes) };
+  }, async ({ request, eventually }) => {
+    await request(passes);
+    await eventually(passes);
+  });
+  await played(
+    test,
+    "redeploy this 1ms after request 1 #1",
+    "kill this 5000ms after call registry #1",
+  );
+  assert.equal(starts, 2);
+});
+
+Deno.test("an assertion that fails during a restart isn't retried", async () => {
+  let starts = 0;
+  const test = testOf(
+    () => assert.notEqual(++starts, 2, "BOOM"),
+    async ({ request, eventually }) => {
+      await request(passes);
+      await eventually(passes);
+    },
+  );
+  await assert.rejects(
+    played(test, "kill this 1ms after request 1 #1"),
+    /can't start: BOOM/,
+  );
+});

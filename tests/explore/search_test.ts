@@ -1,10 +1,11 @@
 import assert from "node:assert/strict";
 import { startNode } from "../../mod.ts";
+import { underWay } from "../../src/durable/store/legacy/copied_appends.ts";
 import { exploreOptionsOf } from "../../src/explore/options.ts";
 import { planOfText, textOfPlan, victimNamed } from "../../src/explore/plan.ts";
 import { Run, type Test } from "../../src/explore/run.ts";
 import { Search } from "../../src/explore/search.ts";
-import { failureOf, machine, outputOf, shop } from "./shop.ts";
+import { failureOf, machine, outputOf, played, shop } from "./shop.ts";
 
 const lostAnswer = "seed 1; drop this 20000ms after call bank #1";
 
@@ -148,4 +149,28 @@ Deno.test("a step that only a fault reaches gets a fault in the next run", async
     textOfPlan(search.next()),
     /^seed 1; drop .*; kill this 20000ms after order\/42 (paying failed|after 2 s) #1$/,
   );
+});
+
+Deno.test("mixes have up to three faults, and some kill a node during another fault", async () => {
+  const calm = await new Run({ seed: 1, faults: [] }, 60_000).play(shop());
+  const search = new Search(calm, exploreOptionsOf({}));
+  const plans = Array.from({ length: 600 }, () => {
+    const { seed, faults } = search.next();
+    // As if each fault had struck, and changed no step.
+    const strikes = faults.map((it) => ({ ...it, service: undefined }));
+    search.learn({ ...calm, seed, faults: strikes });
+    return faults.map(({ kind }) => kind);
+  });
+  assert.deepEqual(new Set(plans.map((it) => it.length)), new Set([1, 2, 3]));
+  for (let run = 12; run <= 120; run += 12) {
+    assert.match(plans[run - 1]!.join(), /(pause|outage|delay),kill$/);
+  }
+});
+
+Deno.test("a run leaves no write of a killed node in memory", async () => {
+  const before = underWay.size;
+  for (const step of ["after order/42 pay", "after write order/42"]) {
+    await played(shop({ isFixed: true }), `kill this 1ms ${step} #1`);
+    assert.equal(underWay.size, before, step);
+  }
 });
