@@ -160,7 +160,7 @@ export function* checkLastStates(
   }
 }
 
-/** More late events in a row than faults can explain. */
+/** More late events in a row than faults can explain. An overloaded machine can cause as many, without any repetition. */
 const lateTicksMax = 6;
 
 /** The schedule sends one event for each occurrence, until `stoppedAtMs`. Clocks may differ by `skewMs`. */
@@ -188,7 +188,7 @@ export function* checkSchedule(
     if (late === lateTicksMax) {
       yield `schedule: an occurrence after ${
         new Date(atMs).toISOString()
-      } came twice`;
+      } came twice, or ${lateTicksMax} events in a row were late`;
     }
   }
 }
