@@ -124,7 +124,9 @@ Deno.test({
 
     await test.step("publishTo shows its overlay and type, also a computed one", async () => {
       await chartShown(page);
-      await chartOf(page).getByText("publishTo(town, ticket)").first()
+      await chartOf(page).getByText("publishTo(town, ticket)").filter({
+        visible: true,
+      }).first()
         .waitFor();
       await serving.ask({ type: "say", what: "paid" }, patiently);
       await panelOf(page).getByText("published paid to town").waitFor();
