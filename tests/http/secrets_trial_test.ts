@@ -249,7 +249,7 @@ Deno.test("the read token sees no Secret and no bytes, in any kind of actor and 
     RestWorld.start(users, sim, address, {}, {
       name: `${name}@${address}`,
       warnings: false,
-      recent_events: true,
+      recent_details: true,
       distribution: { cookie: "biscuit" },
       durable: { store },
       overlays: { office: { ...office, member_name: name } },
