@@ -39,5 +39,13 @@ Deno.test("a payload is read only up to its limit, and a wide record only once",
   );
   const unread = new Proxy({}, { ownKeys: () => assert.fail() });
   assert.match(briefOf({ wide, unread }), /^.{256}…$/);
-  assert.equal(briefOf({ wide, id: 7 }), '{"id":7,"wide":…}');
+  assert.equal(briefOf({ wide, id: 7 }), '{"wide":…,"id":7}');
+});
+
+Deno.test("a payload keeps the order of its fields, so later texts don't cut off a nested id", () => {
+  const text = "x".repeat(80);
+  assert.match(
+    briefOf({ order: { id: "o-9" }, url: text, agent: text, note: text }),
+    /^\{"order":\{"id":"o-9"\},"url"/,
+  );
 });
