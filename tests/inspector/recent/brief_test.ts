@@ -49,3 +49,22 @@ Deno.test("a payload keeps the order of its fields, so later texts don't cut off
     /^\{"order":\{"id":"o-9"\},"url"/,
   );
 });
+
+Deno.test("texts and numbers that a long list pushes beyond the limit follow the cut", () => {
+  const text = "x".repeat(80), lines = Array(8).fill(text);
+  const rest = (event: object) => briefOf(event).slice(256);
+  assert.equal(
+    rest({ tags: [], shop: 1, lines, type: "buy", id: "o-9", more: {}, n: 2n }),
+    '…,"id":"o-9","n":2n',
+  );
+  assert.equal(rest({ lines, a: text, b: text, c: text }).length, 130);
+  assert.equal(rest({ a: text, b: text, c: text, id: 7 }), "…");
+  // The limit may fall anywhere within the id.
+  for (let length = 50; length <= 80; length++) {
+    const lines = [text, text, "y".repeat(length)];
+    assert.equal(
+      briefOf({ lines, id: 12345, z: text }).split("12345").length,
+      2,
+    );
+  }
+});
