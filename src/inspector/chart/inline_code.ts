@@ -26,7 +26,11 @@ export function inlineCode(fn: unknown): { readonly code?: string } {
   const original = originals.get(fn as object) ?? fn;
   const source = Function.prototype.toString.call(original).replace(
     hidden,
-    (_, gap?: string, quote = "") => gap ? " " : `${quote}${omitted}${quote}`,
+    (literal, gap?: string, quote = "") => {
+      if (gap) return " ";
+      // An empty string is no secret, and would look like one with content.
+      return literal === quote + quote ? literal : `${quote}${omitted}${quote}`;
+    },
   );
   const code = afterParameters(source).replace(/^ ?(=>)? ?/, "")
     .replace(/^\{ ?(?:return\b ?)?(.*?);? ?\}?$/, "$1");

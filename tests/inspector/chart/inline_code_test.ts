@@ -18,6 +18,7 @@ Deno.test("an anonymous function is labelled with its body, without literals", (
     ["(a) => a === 'x \\' // y' || b", "a === '…' || b"],
     ['(a1) => f(a1, "it\'s", 1234, 0xff, .5, 1_0n)', 'f(a1, "…", …, …, …, …)'],
     ["(a) => { return a && /'/.test('pin'); }", "a && …"],
+    [`(a) => a !== "" && a !== " "`, 'a !== "" && a !== "…"'],
     ["(a) => a === `x${`pin`}`", "a === …"],
     ["(a = /pin/) => a", undefined],
     [`() => ${"a".repeat(500)}`, `${"a".repeat(159)}…`],
