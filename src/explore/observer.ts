@@ -108,9 +108,9 @@ function failureOf(subject: string, cause: unknown): Error {
   return new Error(`${subject} threw an error: ${reasonOf(cause)}`, { cause });
 }
 
-/** Names the step that ends with this row. Starts and sends have none, because they happen within another step. */
+/** Names the step that ends with this row. Starts, sends and stops have none, because no actor handles an event in them. */
 function labelOf({ actor, type, outcome }: Row): string | undefined {
-  if (outcome === "started" || outcome === "sent") return undefined;
+  if (["started", "sent", "stopped"].includes(outcome)) return undefined;
   const label = `after ${actor} ${eventText(type)}`;
   return outcome === "handled" ? label : `${label} ${outcome}`;
 }

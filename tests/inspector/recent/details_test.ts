@@ -12,6 +12,7 @@ import {
   assign,
   cancel,
   createMachine,
+  fromCallback,
   fromPromise,
   raise,
   sendTo,
@@ -307,3 +308,47 @@ Deno.test("changes name the innermost fields, hide secrets, and run no code", ()
     assert.equal(changedOf({ a: before }, { a: after }), text);
   }
 });
+
+for (const kind of kinds) {
+  Deno.test(`work of a ${kind} actor has a row if a step cancels it, and none if it has ended`, async () => {
+    await using cluster = new Cluster();
+    const node = await cluster.start(detailed());
+    const endless = fromPromise(() => new Promise(() => {}));
+    const order = startActor(node, kind, "order", {
+      initial: "open",
+      invoke: { id: "watch", src: endless },
+      states: {
+        open: { on: { pay: "checking" } },
+        checking: {
+          invoke: { src: fromPromise(async () => {}), onDone: "trying" },
+        },
+        trying: {
+          invoke: {
+            src: fromPromise(() => Promise.reject(new Error("no"))),
+            onError: "paying",
+          },
+        },
+        paying: {
+          invoke: [{ id: "charge", src: endless }, {
+            src: fromCallback(() => {}),
+          }],
+          on: { again: { target: "paying", reenter: true }, expire: "expired" },
+        },
+        expired: {},
+      },
+    });
+    for (const type of ["pay", "again", "expire"]) {
+      await cluster.sim.settle(order.ask({ type }));
+      await cluster.sim.advanceAsync(2_000);
+    }
+    const { events } = await cluster.search("cancelled");
+    assert.deepEqual(
+      events.map((it) => [it.actor.replace("/1", ""), it.type, it.outcome]),
+      [["order/charge", "again", "stopped"], [
+        "order/charge",
+        "expire",
+        "stopped",
+      ]],
+    );
+  });
+}
