@@ -58,8 +58,8 @@ export interface SimHost extends UdpNetwork {
    * - The host's sockets close without calling their handlers, and its connections are reset.
    * - The pending timers of the host's clock never fire.
    * - The host's nodes can no longer write to their store, so other nodes take over their durable work after `lease_ms`.
-   * - A call of the store that is under way may still take effect, but its node gets no answer. Only `list` and
-   *   `count` still work, so that a test can use them.
+   * - A call of the store that is under way may still take effect, but its node gets no answer. Only `list`, `count`
+   *   and reads of logs still work, so that a test can use them.
    *
    * The simulation can't interrupt JavaScript, so running code continues until it waits for a timer, the network or the
    * store. A call that you make on a killed node times out if it needs such a wait. So does a call by one of its actors,

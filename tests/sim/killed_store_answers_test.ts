@@ -78,3 +78,19 @@ Deno.test("a list that is under way at a kill still ends", async () => {
   );
   await sim.settle(node.stop());
 });
+
+Deno.test("a test can read logs through a node that was killed while it read one", async () => {
+  const sim = simulation({ seed: 1 });
+  const store = new MemoryStore(), readLogs = store.readLogs.bind(store);
+  store.readLogs = (...given) =>
+    readLogs(...given).finally(() => sim.network.host("10.0.0.1").kill());
+  const settings = { topologies: {}, durable: { store } };
+  const node = await sim.settle(startNode(settings, sim.host("10.0.0.1")));
+  node.host("order", createMachine({}));
+  await sim.settle(node.actor("order", "1").create());
+  // deno-lint-ignore no-explicit-any
+  const log = (node.actor("order", "1") as any).log("notes");
+  const duringKill = await sim.settle(log.read());
+  assert.deepEqual(await sim.settle(log.read()), duringKill);
+  await sim.settle(node.stop());
+});

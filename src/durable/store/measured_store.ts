@@ -23,8 +23,11 @@ const unmeasured: ReadonlySet<string> = new Set([
 /** The reads behind lists, counts and logs. A test may use them through a node that it has killed. */
 const reading = /^(load|list|count|findValues|readLedger|readLog)/;
 
-/** Of those, the ones behind `node.list` and `node.count`, which have no time limit. */
-const listing = /^(list|count|findValues)/;
+/**
+ * Of those, the ones that a kill doesn't cut off. `node.list` and `node.count` have no time limit, and a read of a log that
+ * never ended would block the node's later reads.
+ */
+const listing = /^(list|count|findValues|readLedger|readLog)/;
 
 /** After this time, `enqueue` fails on a killed node, in ms. */
 const KILLED_MS = 5_000;
