@@ -70,7 +70,7 @@ export async function explore(
   refuseFakeEventLoop();
   const pass = async (plan: Plan): Promise<Outcome> => {
     const run = await new Run(plan, limitMs).play(test);
-    if (run.failure) throw await explain(run, test, limitMs);
+    if (run.failure) throw await explain(run, test, checked);
     summary.add(run);
     return run;
   };
@@ -100,17 +100,17 @@ export async function explore(
 async function explain(
   run: Outcome,
   test: Test,
-  limitMs: number,
+  options: Options,
 ): Promise<Error> {
   const play = (faults: Plan["faults"]): Promise<Outcome> =>
-    new Run({ seed: run.seed, faults }, limitMs).play(test);
+    new Run({ seed: run.seed, faults }, options.limitMs).play(test);
   for (const at of run.faults.keys()) {
     const fewer = await play(run.faults.toSpliced(at, 1));
-    if (fewer.failure) return await explain(fewer, test, limitMs);
+    if (fewer.failure) return await explain(fewer, test, options);
   }
   const again = await play(run.faults);
   const calm = run.faults.length > 0 ? await play([]) : again;
-  return errorOf({ run, again, calm }, limitMs);
+  return errorOf({ run, again, calm }, options);
 }
 
 /** Says whether a replay that has passed still injects its faults. */

@@ -23,6 +23,8 @@ export const worldAdvice =
 export class Nodes {
   /** The latest process of each node. */
   readonly processes: Process[] = [];
+  /** The name of a node that the others can't connect to, because it has a loopback address. */
+  unreachable: string | undefined;
   readonly #store = new MemoryStore();
   /** The original `stop` of each node so far. The test may replace that method. */
   readonly #stops: (() => Promise<void>)[] = [];
@@ -96,7 +98,12 @@ export class Nodes {
     const process = new Process(name, address, timeline, this.#faults);
     this.processes[index] = process;
     const host = process.host(this.#store), roots = new Set<unknown>();
-    nodeWatchers.set(host.world, (node, { durable }) => {
+    nodeWatchers.set(host.world, (node, settings) => {
+      const { durable, distribution } = settings;
+      const isLoopback = /@(127\.|localhost$)/.test(settings.name ?? "");
+      if (distribution && isLoopback && this.names.length > 1) {
+        this.unreachable ??= settings.name;
+      }
       this.#stops.push(node.stop.bind(node));
       roots.add(node.root);
       this.#observer.follow(process, node);

@@ -24,6 +24,7 @@ export function exploreOptionsOf(given: ExploreOptions): Options {
     limitMs: v.optional(positive, defaultLimitMs),
     seed: v.optional(v.pipe(v.number(), v.safeInteger()), 1),
     replay: v.optional(v.string()),
+    wholeStory: v.optional(v.boolean()),
   });
 }
 

@@ -4,10 +4,10 @@
  * @module
  */
 import { reasonOf } from "../protocol/general/reason.ts";
-import { defaultLimitMs } from "./options.ts";
+import { defaultLimitMs, type Options } from "./options.ts";
 import { faultKinds, textOfPlan } from "./plan.ts";
 import type { Outcome } from "./run.ts";
-import { storyOf } from "./story.ts";
+import { storyOf, wholeStoryOf } from "./story.ts";
 
 const advice =
   "Create fakes inside the test, and keep real timers, I/O, Date.now() and random keys out of it.";
@@ -15,7 +15,7 @@ const advice =
 /** Explains the failure of `run`. `again` has repeated that run, and `calm` had no faults. */
 export function errorOf(
   { run, again, calm }: Record<"run" | "again" | "calm", Outcome>,
-  limitMs: number,
+  { limitMs, wholeStory }: Options,
 ): Error {
   const cause = run.failure!.error, count = run.faults.length;
   const when = ["without faults", "after one fault"][count] ??
@@ -25,7 +25,7 @@ export function errorOf(
   const limit = limitMs === defaultLimitMs ? "" : `limitMs: ${limitMs}, `;
   const parts = [
     `Failed ${when}: ${message.trim()}`,
-    storyOf(run.lines, calm.lines),
+    wholeStory ? wholeStoryOf(run.lines) : storyOf(run.lines, calm.lines),
     differenceOf(run, again) ??
       (count === 0 && `Does the test pass outside explore? ${advice}`),
     `Replay: explore(test, { ${limit}replay: ${replay} })`,
@@ -54,9 +54,12 @@ export class Summary {
   readonly #byKind = new Map<string, number>(faultKinds.map((it) => [it, 0]));
   readonly #byService = new Map<string, number>();
   #warning: string | undefined;
+  #unreachable: string | undefined;
 
+  /** Counts a run that has passed, and keeps its warnings. */
   add(run: Outcome): void {
     const { faults, services, bug } = run;
+    this.#unreachable ??= run.unreachable;
     if (bug) {
       this.#warning ??= `The program threw "${reasonOf(bug)}" in the run "${
         textOfPlan(run)
@@ -69,6 +72,7 @@ export class Summary {
     }
   }
 
+  /** The counts, followed by the reasons to distrust the pass. */
   lines(runs: number): string[] {
     const hasCalls = this.#byService.keys().some((it) => it.startsWith("call"));
     return [
@@ -78,6 +82,11 @@ export class Summary {
         countsText([...this.#byService].sort())
       }`,
       ...this.#warning ? [this.#warning] : [],
+      ...this.#unreachable
+        ? [
+          `Other nodes can't connect to ${this.#unreachable}. Each node has a host of its own, so leave out the setting name.`,
+        ]
+        : [],
       ...hasCalls
         ? []
         : ["No node used call(), so no fake service has failed."],

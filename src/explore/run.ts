@@ -23,6 +23,7 @@ export interface Outcome extends Plan {
   /** The planned faults that did strike. */
   readonly faults: readonly Strike[];
   readonly nodes: readonly string[];
+  readonly unreachable: Nodes["unreachable"];
   readonly steps: readonly Step[];
   /** Includes the services that were called only before the first step. */
   readonly services: ReadonlySet<Service>;
@@ -73,6 +74,7 @@ export class Run implements FaultSource {
       seed: this.#plan.seed,
       faults: this.#faults.strikes,
       nodes: this.#nodes.names,
+      unreachable: this.#nodes.unreachable,
       steps: this.#steps,
       services: this.#services,
       bug: this.#observer.bug,
@@ -152,7 +154,7 @@ export class Run implements FaultSource {
     const late = this.#nodes.processes.find((it) => it.state === "starting");
     const reason = late
       ? `The node ${late.name} didn't start. ${worldAdvice}`
-      : "The test still waits. Simulated time doesn't wait for real timers or I/O";
+      : "The test still waits. Simulated time doesn't wait for real timers or I/O, and a node that you use outside request may be dead";
     timeline.note("", "gave up. If the program needs more time, raise limitMs");
     timeline.fail(obstacle ?? new Error(reason));
   }

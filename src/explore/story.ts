@@ -27,6 +27,8 @@ interface Entry extends Omit<Line, "what"> {
   readonly chapter: number;
   /** How many lines the entry stands for. */
   readonly count: number;
+  /** Whether those lines differ. A plain count would then look like a duplicate delivery. */
+  readonly isMixed?: boolean;
 }
 
 /** `usual` has the lines of the run without faults. What differs from them is most likely to explain the failure. */
@@ -38,18 +40,32 @@ export function storyOf(
   let entries = folded(all, ticksMin);
   if (entries.length > linesMax) entries = folded(all, 2);
   const shown = mostTelling(entries, entriesOf(usual));
-  const width = Math.max(5, ...shown.map(({ who }) => who.length));
-  const texts = shown.map(({ atMs, who, text, count }) => {
-    const time = (atMs / 1_000).toFixed(3).padStart(9);
-    const times = count > 1 ? `  (${count} times)` : "";
-    const line = `${time}  ${who.padEnd(width)}  ${cut(text, lineCharsMax)}`;
-    return printable(line + times);
-  });
-  const missing = entries.length - shown.length;
-  if (missing > 0) {
-    texts.push(`(${missing} lines are left out. Try fewer requests.)`);
+  const texts = textLines(shown);
+  if (shown.length < entries.length || shown.some(({ isMixed }) => isMixed)) {
+    const count = all.length - shown.length;
+    texts.push(
+      `(${count} lines are left out. To see them, add wholeStory: true to the replay.)`,
+    );
   }
   return texts.join("\n");
+}
+
+/** Folds nothing, and leaves out no line. */
+export function wholeStoryOf(lines: readonly Line[]): string {
+  return textLines(entriesOf(lines)).join("\n");
+}
+
+/** Writes the time, the node and the text of each entry in columns. */
+function textLines(entries: readonly Entry[]): string[] {
+  const width = entries.reduce((max, { who }) => Math.max(max, who.length), 5);
+  return entries.map(({ atMs, who, text, count, isMixed }) => {
+    const time = (atMs / 1_000).toFixed(3).padStart(9);
+    const line = `${time}  ${who.padEnd(width)}  ${cut(text, lineCharsMax)}`;
+    const times = isMixed
+      ? `first of ${count} similar lines`
+      : `${count} times`;
+    return printable(count > 1 ? `${line}  (${times})` : line);
+  });
 }
 
 function entriesOf(lines: readonly Line[]): Entry[] {
@@ -93,7 +109,11 @@ function folded(entries: readonly Entry[], timesMin: number): Entry[] {
     if (alike.length < ticksMin || !entry.actor) return keyOf(entry);
     return keyOf({ ...entry, gist: withoutIds(entry.gist) });
   });
-  return [...groups.values()].map((it) => ({ ...it[0]!, count: it.length }));
+  return [...groups.values()].map((group) => ({
+    ...group[0]!,
+    count: group.length,
+    isMixed: group.some(({ text }) => text !== group[0]!.text),
+  }));
 }
 
 /** Returns at most `linesMax` of the entries, in their order. */

@@ -56,6 +56,8 @@ export interface ExploreOptions {
    * option can stay as a regression test. After a change of the program or of Rookery, the text may mean another run.
    */
   readonly replay?: string;
+  /** Lists every line of a failed run. By default, a story is folded and cut to about 60 lines. */
+  readonly wholeStory?: boolean;
 }
 
 /**
@@ -78,7 +80,7 @@ export interface ExploreHost {
   /**
    * Calls a fake service, and resolves to the result of `effect`, which does what the service would do. Faults strike
    * before and after `effect`, so a call that rejects may have taken effect. A dead or paused process makes no call, and
-   * gets no answer.
+   * gets no answer. A story shows the result, but not what `effect` was given, so include an idempotency key in it.
    */
   call<T>(service: string, effect: () => T): Promise<Awaited<T>>;
 }

@@ -1,7 +1,10 @@
 import assert from "node:assert/strict";
 import { assign } from "xstate";
+import { startNode } from "../../mod.ts";
+import type { Test } from "../../src/explore/run.ts";
+import type { ExploreHost } from "../../src/sim/mod.ts";
 import { Secret } from "../../src/wire/secret.ts";
-import { failureOf, machine, played, shop, testOf } from "./shop.ts";
+import { failureOf, machine, outputOf, played, shop, testOf } from "./shop.ts";
 
 const increase = assign(({ context }) => ({ count: context.count + 1 }));
 
@@ -66,7 +69,11 @@ Deno.test("the ticks of many actors take one line after each fault, and each cal
     await eventually(() => {});
   });
   const story = await played(test, "drop this 1ms after request 2 #1");
-  assert.equal(story.match(/after 500 ms.*\(\d+ times\)/g)?.length, 2, story);
+  assert.equal(
+    story.match(/after 500 ms.*\(first of \d+ similar lines\)/g)?.length,
+    2,
+    story,
+  );
   assert.equal(story.match(/call bank: done$/gm)?.length, 16);
   assert(story.split("\n").length < 35, story);
 });
@@ -110,4 +117,44 @@ Deno.test("a service that is polled takes one line", async () => {
   assert.deepEqual((await played(test)).match(/-.*call sensor.*/g), [
     "-2.977  a      call sensor: done  (13 times)",
   ]);
+});
+
+Deno.test("different events never read as one that was repeated, and wholeStory lists them all", async () => {
+  const test = testOf((node) => {
+    node.spawn("x", machine({ on: { "*": { actions() {} } } }));
+  }, async ({ request }) => {
+    await request(async (node) => {
+      for (let n = 1; n <= 70; n++) {
+        await node.actor("x").ask({ type: "add", n });
+      }
+      await node.actor("x").ask({ type: "end" });
+    });
+    assert.fail("Wrong sum");
+  });
+  const short = await failureOf(test);
+  assert.match(short, /\{"n":1\} +\(first of 70 similar lines\)[^]*wholeStory/);
+  const whole = await failureOf(test, { wholeStory: true });
+  assert.equal(whole.match(/x add: handled \{"n":\d+\}$/gm)?.length, 70);
+  assert.doesNotMatch(whole, /wholeStory/);
+});
+
+/** Two nodes that try to connect. */
+function pair(nameOf: (id: string) => object): Test {
+  return async (start) => {
+    const boot = (id: string) => ({ world }: ExploreHost) =>
+      startNode({ ...nameOf(id), distribution: { cookie: "biscuit" } }, world);
+    const cluster = await start({ a: boot("a"), b: boot("b") });
+    await cluster.request(() => {});
+    await cluster.eventually(() => {});
+  };
+}
+
+Deno.test("the summary warns of nodes that have a loopback name", async () => {
+  const summaryOf = (nameOf: (id: string) => object) =>
+    outputOf(pair(nameOf), { runs: 1 });
+  assert.match(
+    await summaryOf((id) => id === "b" ? { name: "b@127.0.0.1" } : {}),
+    /Other nodes can't connect to b@127\.0\.0\.1\./,
+  );
+  assert.doesNotMatch(await summaryOf(() => ({})), /can't connect/);
 });
