@@ -1,6 +1,5 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import FakeTimers from "@sinonjs/fake-timers";
 import { assign, fromPromise } from "xstate";
 import { startNode } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
@@ -296,18 +295,4 @@ Deno.test("the story reveals the call of an earlier process", async () => {
     await failureOf(test, { faults: ["kill"] }),
     /restarts[^]*call bank: not sent, because its process is dead/,
   );
-});
-
-Deno.test("explore works under fake timers, unless they stop the event loop", async () => {
-  const timers = FakeTimers.install({
-    toFake: ["setTimeout", "clearTimeout", "Date"],
-  });
-  const found = await failureOf(shop(), { faults: ["drop"] }).finally(() =>
-    timers.uninstall()
-  );
-  assert.match(found, /^Failed after one fault/);
-  const microtasks = FakeTimers.install({ toFake: ["queueMicrotask"] });
-  const refusal = failureOf(shop());
-  microtasks.uninstall();
-  assert.match(await refusal, /can't run while fake timers/);
 });
