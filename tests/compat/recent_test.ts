@@ -74,7 +74,12 @@ for (const asked of ["old", "new"]) {
           assert.match(text, /new +start +started.*new +add +handled/s);
         }
         assert.match(await today("sum"), /changed: sum: none → 1/);
-        assert.match(await today("--details"), /\nb@.*: on, without details/);
+        assert.match(
+          await today("--details"),
+          asked === "old"
+            ? /\nb@.*: on\. The node at --url is too old/
+            : /\nb@.*: on, without details/,
+        );
       }),
   );
 }

@@ -127,14 +127,15 @@ Deno.test("without a match, recent says why, or shows another letter case", asyn
   const recent = (...args: string[]) => output(cluster, 0, "recent", ...args);
   const a = await cluster.start(), b = await cluster.start();
   b.spawn("gate", createMachine({})).send({ type: "left", plate: "TX417" });
-  assert.match(
-    await recent("TX4"),
-    /^No matches\n.*whole words.*\n.*recent_details/,
-  );
-  assert.match(
-    await recent("tx417"),
-    /^No matches\nIn another letter case:\n.*TX417/,
-  );
+  const hints = [
+    ["TX4", /^.*whole words.*\n.*recent_details/],
+    ["tx417", /^In another letter case:\n.*TX417/],
+  ] as const;
+  for (const [text, hint] of hints) {
+    const { out, err } = await ran(["recent", text, ...root], cluster.send);
+    assert.match(out.join("\n"), /^No matches(\n\S+: since \S+){2}$/);
+    assert.match(err, hint);
+  }
   assert.deepEqual(JSON.parse(await recent("tx417", "--json")).events, []);
   a.spawn("till", createMachine({})).send({ type: "paid", plate: "tx417" });
   assert.doesNotMatch(await recent("tx417", "--json"), /TX417/);
