@@ -69,7 +69,11 @@ function predict(
       changes: changesBetween(before.context, after.context),
     };
   } catch (error) {
-    return { reason: `The event would fail: ${reasonOf(error)}` };
+    // XState's `transition` runs the machine without a parent, so `sendParent` throws only here.
+    const reason = reasonOf(error).includes("'#_parent'")
+      ? "The actor would send to its parent, which a dry run can't reach"
+      : `The event would fail: ${reasonOf(error)}`;
+    return { reason };
   }
 }
 
@@ -86,7 +90,7 @@ interface Sending {
 function sendOf({ type, params }: Action): string | undefined {
   const { event, to, overlay, delay }: Sending = params ?? {};
   const recipient = new Map([
-    ["xstate.sendTo", typeof to === "string" ? to : to?.id ?? "another actor"],
+    ["xstate.sendTo", recipientOf(to)],
     ["xstate.raise", "itself"],
     ["xstate.emit", "its listeners"],
     ["publishTo", overlay && `overlay ${overlay}`],
@@ -96,6 +100,15 @@ function sendOf({ type, params }: Action): string | undefined {
     return undefined;
   }
   return `${event.type} to ${recipient}${delay ? ` after ${delay} ms` : ""}`;
+}
+
+/**
+ * Leaves out generated ids such as `x:7`. A dry run has an actor system of its own, so `self`, `system.get()` and new
+ * children give ids that no real actor has.
+ */
+function recipientOf(to: Sending["to"]): string {
+  const id = typeof to === "string" ? to : to?.id;
+  return typeof id === "string" && !/^x:\d+$/.test(id) ? id : "an actor";
 }
 
 /** Invoked work has side effects too, so it is listed by its own name. */

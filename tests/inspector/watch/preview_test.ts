@@ -1,6 +1,13 @@
 import assert from "node:assert/strict";
 import { defineOverlay, publishTo } from "rookery";
-import { createActor, createMachine, emit, raise, sendTo } from "xstate";
+import {
+  createActor,
+  createMachine,
+  emit,
+  raise,
+  sendParent,
+  sendTo,
+} from "xstate";
 import { previewOf } from "../../../src/inspector/watch/preview.ts";
 
 Deno.test("a preview lists what built-in actions would send, but not the timers of states", () => {
@@ -39,4 +46,25 @@ Deno.test("a preview lists what built-in actions would send, but not the timers 
     "begun to its listeners",
     "noise to overlay house",
   ]);
+});
+
+Deno.test("a preview invents neither a recipient nor a failure for actors that it can't reach", () => {
+  const machine = createMachine({
+    on: {
+      log: {
+        actions: sendTo(({ system }) => system.get("audit"), { type: "note" }),
+      },
+      report: { actions: sendParent({ type: "note" }) },
+    },
+  });
+  const state = createActor(machine).getSnapshot();
+  const said = (type: string): unknown => {
+    const preview = previewOf(machine, state, { type }, undefined);
+    return "reason" in preview ? preview.reason : preview.sends;
+  };
+  assert.deepEqual(said("log"), ["note to an actor"]);
+  assert.equal(
+    said("report"),
+    "The actor would send to its parent, which a dry run can't reach",
+  );
 });
