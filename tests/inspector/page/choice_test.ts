@@ -50,6 +50,14 @@ for (
       go: [guarded("#out"), "done"],
     }, move]],
     ["→ done", [{ "*": "#out", "go.*": "done", "going.*": "#out" }], leave],
+    ["→ done if isOk, else note if XState ≥ 5.32.2, else → off", [{
+      go: guarded("done"),
+      "*": { actions: "note" },
+    }], leave],
+    ["→ done if isOk, else → off if isOk and XState ≥ 5.32.2", [{
+      go: guarded("done"),
+      "*": guarded("#out"),
+    }]],
   ] as const
 ) {
   Deno.test(`Next says "${text}"`, () => {

@@ -6,7 +6,7 @@
  */
 import { actionsText } from "../../chart/action.ts";
 import type { ChartNode, ChartTransition } from "../../chart/chart.ts";
-import { guardText } from "../../chart/guard.ts";
+import { type ChartGuard, guardText } from "../../chart/guard.ts";
 import type { StateTree } from "../../chart/state_tree.ts";
 
 export interface Choice {
@@ -17,6 +17,7 @@ export interface Choice {
 }
 
 const none: Choice = { ways: [], text: "" };
+const exactRank: number = Number.MAX_SAFE_INTEGER;
 
 /** What `node` and the active states inside it may do with an event of this type. */
 export function choiceFor(
@@ -29,9 +30,22 @@ export function choiceFor(
     .map((state) => choiceFor(type, state, active, tree))
     .filter(({ ways }) => ways.length > 0)
     .reduce((first, second) => together(first, second, node, tree), none);
+  const isExact = (way: ChartTransition): boolean =>
+    rankOf(way, type) === exactRank;
+  const hasExact = node.transitions.some(isExact);
   return node.transitions.filter((way) => rankOf(way, type) > 0)
     .sort((a, b) => rankOf(b, type) - rankOf(a, type))
+    .map((way) => hasExact && !isExact(way) ? asFallback(way) : way)
     .map((way) => choiceOf(way, tree)).reduce(orElse, inner);
+}
+
+/** Older versions of XState try no wildcard of a state that has the exact type. A chart doesn't tell the version. */
+function asFallback(way: ChartTransition): ChartTransition {
+  const isNew: ChartGuard = { type: "named", name: "XState ≥ 5.32.2" };
+  const guard: ChartGuard = way.guard
+    ? { type: "and", guards: [way.guard, isNew] }
+    : isNew;
+  return { ...way, guard };
 }
 
 /** A single transition, for example `→ paid if isEnough`. */
@@ -92,7 +106,7 @@ function together(
 function rankOf({ trigger }: ChartTransition, type: string): number {
   if (trigger.type !== "event") return 0;
   const { event } = trigger;
-  if (event === type) return Number.MAX_SAFE_INTEGER;
+  if (event === type) return exactRank;
   const isWildcard = event === "*" || event.endsWith(".*");
   return isWildcard && `${type}.`.startsWith(event.slice(0, -1))
     ? event.length
