@@ -7,7 +7,7 @@ import {
 import type { ActorRow } from "../../../src/inspector/watch/frame.ts";
 import { groupsOf } from "../../../src/inspector/page/chart/child_states.ts";
 import { layoutOf } from "../../../src/inspector/page/chart/layout.ts";
-import { litOf } from "../../../src/inspector/page/chart/lit.ts";
+import { arrowClasses, litOf } from "../../../src/inspector/page/chart/lit.ts";
 import { spokenState } from "../../../src/inspector/page/chart/spoken.ts";
 import { stateAfter } from "../../../src/inspector/page/chart/state_keys.ts";
 import { staysIn } from "../../../src/inspector/page/chart/words.ts";
@@ -154,4 +154,15 @@ Deno.test("children are counted by the states that they are in, most of them fir
     { state: "away", tone: "troubled", count: 1, first: "a" },
     { state: "crashed", tone: "crashed", count: 1, first: "d" },
   ]);
+});
+
+Deno.test("an arrow that was taken isn't drawn as skipped, even if its guard was also false once", () => {
+  const transitions = [...tree.nodes()].flatMap((node) => node.transitions);
+  const ids = new Set([transitions[0]!.id]), none = new Set<string>();
+  const lit = { active: none, trail: none, refused: ids, timers: new Map() };
+  assert.equal(arrowClasses({ transitions }, { ...lit, taken: ids }), "taken");
+  assert.equal(
+    arrowClasses({ transitions }, { ...lit, taken: none }),
+    "skipped",
+  );
 });

@@ -106,7 +106,8 @@ export function arrowClasses(
   return [
     ...has(taken) ? ["taken"] : has(trail) ? ["trail"] : [],
     ...has(next?.transitions) ? ["next"] : [],
-    ...has(refused) ? ["skipped"] : [],
+    // Both hold in a loop of `always`, and for an arrow that stands for several transitions.
+    ...has(refused) && !has(taken) ? ["skipped"] : [],
     ...isPossible ? ["possible"] : [],
   ].join(" ");
 }
