@@ -6,12 +6,14 @@ import {
   openBrowser,
 } from "../support/browser/browser.ts";
 import {
+  assertWithin,
   chartOf,
   chartShown,
   downloadFrom,
   panelOf,
   resize,
   selectActor,
+  waitForBoxes,
   waitUntilEqual,
 } from "../support/browser/page.ts";
 import { Program } from "../support/browser/program.ts";
@@ -93,6 +95,17 @@ Deno.test({ name: "charts on a laptop", ignore }, async (test) => {
       async () => (await readable(page))[0],
       () => names[0],
     );
+  });
+
+  await test.step("a second press shows the whole chart with its details", async () => {
+    await page.locator(".tool-fit").click();
+    await overview.waitFor();
+    await page.keyboard.press("f");
+    await overview.waitFor({ state: "detached" });
+    await waitForBoxes([
+      page.locator(".chart .world"),
+      page.locator(".chart-viewport"),
+    ], assertWithin);
   });
 
   await test.step("a row of a parent state lights up", async () => {

@@ -65,15 +65,17 @@ export function update(
   view.value = following(drawing, pane.value, leaves, parts);
 }
 
-/** Shows everything, as an overview if the details would be too small to read. */
+/** Shows everything, as an overview if the details would be too small to read. A second call shows the details anyway. */
 export function fit(sight: Sight, drawing: Drawing): void {
   const pane = sight.pane.value;
   // A phone hides the pane while it shows another part of the page.
   if (pane.width === 0) return;
+  // An overview that was moved or zoomed first comes back into view.
+  const wantsOverview = drawing.isOverview
+    ? mode.value !== "fit"
+    : !isReadable(drawing, pane);
+  sight.overviewIn.value = wantsOverview ? pane : undefined;
   mode.value = "fit";
-  if (drawing.isOverview || !isReadable(drawing, pane)) {
-    sight.overviewIn.value = pane;
-  }
   sight.isSmooth.value = true;
   sight.view.value = fitted(drawing, pane);
 }
