@@ -5,7 +5,7 @@
  * 1. A call fails only because its name is taken, its supervisor was stopped, or the new actor crashed.
  * 2. Once the node is at rest, names, groups and the tree list the same actors, and each of them runs exactly once.
  * 3. An actor runs unless the program has ended it, and an actor that was stopped doesn't run.
- * 4. No actor acknowledges an event that it didn't process.
+ * 4. No actor acknowledges an event that it didn't process, unless the answer shows that the actor has finished.
  * 5. Nothing crashes, unless the program has made it crash.
  *
  * @module
@@ -79,12 +79,13 @@ class Program {
     this.#at(event.type);
   }
 
-  /** Resolves to whether the job was acknowledged. */
+  /** Resolves to whether a running actor has acknowledged the job. */
   askJob(
     target: { ask(event: { type: string; id: number }): Promise<unknown> },
   ): Promise<boolean> {
     const id = ++this.#jobs;
-    return target.ask({ type: "job", id }).then(() => {
+    return target.ask({ type: "job", id }).then((snapshot) => {
+      if ((snapshot as { status: string }).status === "done") return false;
       if (!this.#processed.has(id)) this.faults.push(`job ${id} wasn't done`);
       return true;
     }, () => false);
