@@ -297,6 +297,6 @@ async function play(seed: number): Promise<void> {
 }
 
 scenario("names, groups and the tree agree after random nested calls", play, {
-  known: [914],
+  known: [914, 3461045021],
   count: 1_000,
 });
