@@ -205,3 +205,22 @@ Deno.test("spawn throws stopped if the actor stops its supervisor while it start
   const logic = createMachine({ entry: () => team.stop() });
   assert.throws(() => team.spawn("worker", logic), { code: "stopped" });
 });
+
+for (const [when, crashes] of [["at once", 1], ["late", 2]] as const) {
+  Deno.test(`a listener can replace an actor that restarts ${when}, and the new one starts only once`, async () => {
+    await using nodes = await pair();
+    const { a } = nodes, intensity = { restarts: 1, withinMs: 5_000 };
+    const worker = a.spawn("worker", oneJob, { intensity });
+    let restarts = 0, starts = 0;
+    a.events.subscribe(({ type }) => {
+      if (type !== "actor_restarted" || ++restarts < crashes) return;
+      worker.stop();
+      a.spawn("worker", createMachine({ entry: () => starts++ }));
+    });
+    for (let count = 0; count < crashes; count++) {
+      crash(a.root.system.get("actors/worker"), new Error("jammed"));
+    }
+    await nodes.pass(2_000);
+    assert.equal(starts, 1);
+  });
+}
