@@ -75,7 +75,12 @@ class Program {
   onEvent(event: NodeEvent): void {
     const text = JSON.stringify(event);
     const isFailure = ["actor_crashed", "listener_failed"].includes(event.type);
-    if (isFailure && !text.includes("jammed")) this.faults.push(text);
+    // A permanent actor that finishes also counts towards its team's limit of restarts, and has no error to name.
+    const isIntended = text.includes("jammed") ||
+      /(red|blue) gave up: \w needed more than 3 restarts within 5000 ms"/.test(
+        text,
+      );
+    if (isFailure && !isIntended) this.faults.push(text);
     this.#at(event.type);
   }
 
@@ -297,6 +302,6 @@ async function play(seed: number): Promise<void> {
 }
 
 scenario("names, groups and the tree agree after random nested calls", play, {
-  known: [914, 3461045021],
+  known: [914, 3461045021, 664561470],
   count: 1_000,
 });
