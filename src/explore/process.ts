@@ -6,6 +6,7 @@
  */
 import { underWay } from "../durable/store/legacy/copied_appends.ts";
 import { briefOf } from "../inspector/recent/brief.ts";
+import { stateText } from "../inspector/watch/frame.ts";
 import type { AnyRef } from "../otp/mod.ts";
 import { killable } from "../ports/killable.ts";
 import type { DurableStore } from "../ports/store.ts";
@@ -182,16 +183,39 @@ export class Process {
     });
   }
 
+  /** A write has two steps and a line in the story. Other calls only wait during a pause, or fail during an outage. */
   async #callStore(written: string[], use: () => unknown): Promise<unknown> {
     if (written.length > 0) {
       const label = `write ${written.join(",")}`;
       const call: Moment = { label, service: "store", actor: written[0] };
-      return await this.#call(call, use, writeText);
+      const from = this.#timeline.lines.length;
+      return await this.#call(
+        call,
+        use,
+        (answer) => writeText(answer) + this.#unwrittenText(written, from),
+      );
     }
     if (this.state === "paused" || this.isDead) await this.wait(0);
     if (!this.#faults.isDown(this, "store")) return use();
     await this.wait(storeMs);
     throw new SimulatedFault("No answer from store");
+  }
+
+  /** A saved actor goes on during its write. The write's line follows those changes, and would seem to have saved them. */
+  #unwrittenText(written: readonly string[], fromLine: number): string {
+    const changes = this.#timeline.lines.slice(fromLine).filter((
+      { who, what },
+    ) =>
+      who === this.name && typeof what !== "string" &&
+      written.includes(what.actor) &&
+      (what.changed ||
+        stateText(what.before ?? "") !== stateText(what.after ?? ""))
+    );
+    if (changes.length === 0) return "";
+    const counts = [...Map.groupBy(changes, ({ actor }) => actor)].map((
+      [actor, { length }],
+    ) => `${length} of ${actor}`);
+    return `, without the changes since it began (${counts.join(", ")})`;
   }
 }
 

@@ -158,3 +158,23 @@ Deno.test("the summary warns of nodes that have a loopback name", async () => {
   );
   assert.doesNotMatch(await summaryOf(() => ({})), /can't connect/);
 });
+
+Deno.test("a write says that it lacks the changes that came after it began", async () => {
+  const test = testOf((node) => {
+    const on = { add: { actions: increase }, look: { actions() {} } };
+    node.host("x", machine({ context: { count: 0 }, on }), {
+      store: { everyMs: 100 },
+    });
+  }, async ({ request, sleep, eventually }) => {
+    for (const type of ["add", "add", "look", "add"]) {
+      await request((node) => node.actor("x", "1").ask({ type }));
+      await sleep(200);
+    }
+    await eventually(() => {});
+  });
+  assert.doesNotMatch(await played(test), /without/);
+  const story = await played(test, "delay this 2000ms before write x/1 #2");
+  assert.deepEqual(story.match(/write.*without.*/g), [
+    "write x/1: done, without the changes since it began (2 of x/1)",
+  ], story);
+});
