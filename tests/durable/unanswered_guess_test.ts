@@ -78,23 +78,24 @@ Deno.test("a repeated request logs no error if the store's answer is lost", asyn
   assert.equal(await reportsOf("old", "another replica writes"), 0);
 });
 
-Deno.test("a repeated request logs no error if the read after its rejected write fails", async () => {
-  const sim = simulation({ seed: 1 }), lines: string[] = [];
-  const store = new MemoryStore(), { load } = store;
-  const node = await sim.settle(startNode(
-    { topologies: {}, durable: { store } },
-    { ...sim.host("10.0.0.1"), warn: (line) => void lines.push(line) },
-  ));
-  node.host("wallet", wallet);
-  const spend = (cents: number, id: string) =>
-    node.actor("wallet", "1").ask({ type: "spend", cents }, { id });
-  await sim.settle(spend(80, "old"));
-  await sim.settle(spend(1, "second"));
-  store.load = () => Promise.reject(new Error("Connection lost"));
-  const ended = Promise.allSettled([spend(80, "old")]);
-  await sim.advanceAsync(10);
-  await sim.settle(node.stop());
-  store.load = load;
-  await sim.settle(ended);
-  assert.deepEqual(lines.filter((line) => line.includes("overdrawn")), []);
-});
+for (const read of ["load", "readReceipts"] as const) {
+  Deno.test(`a repeated request logs no error if ${read} fails after its rejected write`, async () => {
+    const sim = simulation({ seed: 1 }), lines: string[] = [];
+    const store = new MemoryStore();
+    const node = await sim.settle(startNode(
+      { topologies: {}, durable: { store } },
+      { ...sim.host("10.0.0.1"), warn: (line) => void lines.push(line) },
+    ));
+    node.host("wallet", wallet);
+    const spend = (cents: number, id: string) =>
+      node.actor("wallet", "1").ask({ type: "spend", cents }, { id });
+    await sim.settle(spend(80, "old"));
+    await sim.settle(spend(1, "second"));
+    store[read] = () => Promise.reject(new Error("Connection lost"));
+    const ended = Promise.allSettled([spend(80, "old")]);
+    await sim.advanceAsync(10);
+    await sim.settle(node.stop());
+    await sim.settle(ended);
+    assert.deepEqual(lines.filter((line) => line.includes("overdrawn")), []);
+  });
+}
