@@ -3,6 +3,8 @@
  *
  * @module
  */
+import { killSignalOf } from "../../ports/killable.ts";
+import type { Clock } from "../../ports/world.ts";
 import { STEPS_PREFIX } from "../format/logs.ts";
 import type { ActorLogs } from "../logs/actor_logs.ts";
 import type { Pipe } from "../logs/pipe.ts";
@@ -33,6 +35,9 @@ export class Journal {
     const name = STEPS_PREFIX + effectId;
     const entries = await logs.reader<Entry>(name)
       .read({ timeoutMs: Infinity, signal: ended });
+    // Reads of logs outlast the kill of a simulated node, which must not go on to run steps.
+    const killed = killSignalOf(logs.services.clock as Clock);
+    if (killed?.aborted) await new Promise(() => {});
     const journal = new Journal(logs.continuePipe(name, ended));
     for (const { value } of entries) journal.record.add(value);
     return journal;
