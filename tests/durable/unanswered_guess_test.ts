@@ -91,7 +91,7 @@ for (const read of ["load", "readReceipts"] as const) {
       node.actor("wallet", "1").ask({ type: "spend", cents }, { id });
     await sim.settle(spend(80, "old"));
     await sim.settle(spend(1, "second"));
-    store[read] = () => Promise.reject(new Error("Connection lost"));
+    store[read] = () => Promise.reject<never>(new Error("Connection lost"));
     const ended = Promise.allSettled([spend(80, "old")]);
     await sim.advanceAsync(10);
     await sim.settle(node.stop());
