@@ -39,6 +39,8 @@ export class ObservedRun {
   readonly #observed: Observed[] = [];
   readonly #got: Got[] = [];
   readonly #originals = new Set<unknown>();
+  /** By step: the failures that its call has followed while the replica was cut off from the store. */
+  readonly #unstored = new Map<string, string[]>();
   /** The failure that it has just got. */
   #turnOf: Got | undefined;
   #calls = 0;
@@ -141,7 +143,14 @@ export class ObservedRun {
       each.isAnswered = true;
       each.mayGo = false;
       // A step that had finished before has no effect now.
-      if (each.hasFailed && !finished.has(name)) followed.add(each.name);
+      if (!each.hasFailed || finished.has(name)) continue;
+      // No later run can know of a call that wasn't stored, so it counts only if its step starts.
+      if (this.#replica.isCut) {
+        this.#unstored.set(name, [
+          ...this.#unstored.get(name) ?? [],
+          each.name,
+        ]);
+      } else followed.add(each.name);
     }
   }
 
@@ -159,6 +168,9 @@ export class ObservedRun {
     const fails = step.fails === BROKEN ? !stage.isMended : before < step.fails;
     this.#log(`starts ${text}`);
     const attempt = oracle.start(name, step, number, replica, signal);
+    for (const failed of this.#unstored.get(name) ?? []) {
+      oracle.followed.add(failed);
+    }
     started?.();
     const end = (outcome: Attempt["outcome"]) =>
       attempt.outcome ??
