@@ -78,7 +78,12 @@ export async function startInspectedDemo(): Promise<InspectedDemo> {
     signal: new AbortController().signal,
   });
   const { nodes, nodes: [node] } = demo;
-  const stop = () => demo[Symbol.asyncDispose]();
+  const stop = async () => {
+    await demo[Symbol.asyncDispose]();
+    // The demo may send through a node that has just stopped. Reporting that drop keeps a timer for a second, which Deno
+    // would take for a leak.
+    await new Promise((resolve) => setTimeout(resolve, 1_100));
+  };
   return {
     node,
     nodes,
