@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
-import { assign } from "xstate";
+import { assign, fromPromise } from "xstate";
 import { startNode } from "../../mod.ts";
-import type { Test } from "../../src/explore/run.ts";
+import { Run, type Test } from "../../src/explore/run.ts";
 import type { ExploreHost } from "../../src/sim/mod.ts";
 import { Secret } from "../../src/wire/secret.ts";
 import { failureOf, machine, outputOf, played, shop, testOf } from "./shop.ts";
@@ -177,4 +177,29 @@ Deno.test("a write says that it lacks the changes that came after it began", asy
   assert.deepEqual(story.match(/write.*without.*/g), [
     "write x/1: done, without the changes since it began (2 of x/1)",
   ], story);
+});
+
+Deno.test("a start and cancelled work have a line, but are no steps", async () => {
+  const invoke = {
+    id: "charge",
+    src: fromPromise(() => new Promise(() => {})),
+  };
+  const states = { paying: { invoke, on: { expire: "expired" } }, expired: {} };
+  const test = testOf(() => {}, async ({ request, eventually }) => {
+    await request((node) =>
+      node.spawn("x", machine({ initial: "paying", states })).ask({
+        type: "expire",
+      })
+    );
+    await eventually(() => {});
+  });
+  assert.match(
+    await played(test),
+    /x start[^]*x\/charge expire: stopped \(cancelled/,
+  );
+  const { steps } = await new Run({ seed: 1, faults: [] }, 60_000).play(test);
+  assert.deepEqual(steps.map(({ label }) => label), [
+    "after x expire",
+    "after request 1",
+  ]);
 });

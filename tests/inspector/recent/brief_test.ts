@@ -68,3 +68,9 @@ Deno.test("texts and numbers that a long list pushes beyond the limit follow the
     );
   }
 });
+
+Deno.test("nothing follows the cut of a list, or a payload that is hidden", () => {
+  assert.equal(briefOf([Array(8).fill("x".repeat(80)), 7]).length, 257);
+  const error = Object.assign(new Error("no"), { request: {}, pin: 1234 });
+  assert.equal(briefOf(error), '"no"');
+});
