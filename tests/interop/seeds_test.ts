@@ -145,7 +145,16 @@ async function stopOldest(running: Pod[]) {
   const [, last] = (await process.waitFor(/^sent /)).split(" ");
   assert.equal((await process.status).code, 0);
   for (const other of running) {
-    await other.process.waitFor((line) => line === `got ${id} ${last}`);
+    // `waitFor` skips the lines before its previous match, but this event may precede the last one of the previous pod.
+    await eventually(() => {
+      const got = eventsOf({ id, process }, other).at(-1);
+      assert.equal(
+        got,
+        Number(last),
+        `${other.id} lacks the last event of ${id}`,
+      );
+      return Promise.resolve();
+    });
   }
 }
 
