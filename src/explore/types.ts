@@ -80,7 +80,7 @@ export interface ExploreHost {
   /**
    * Calls a fake service, and resolves to the result of `effect`, which does what the service would do. Faults strike
    * before and after `effect`, so a call that rejects may have taken effect. A dead or paused process makes no call, and
-   * gets no answer. A story shows the result, but not what `effect` was given, so include an idempotency key in it.
+   * gets no answer. A story shows only the result of `effect`. To see an idempotency key there, return the key too.
    */
   call<T>(service: string, effect: () => T): Promise<Awaited<T>>;
 }
