@@ -98,6 +98,7 @@ const argumentsOf = new Map(
     "<Room, { events: ['press'] }>": "ContractOf",
     "<Actors, string>": "Exposure",
     "<Actors, Lamp>": "SpawnOptions",
+    "<'a', { stop(): Promise<void> }>": "ExploreCluster",
     "<'a@b'>": "DeprecatedRemote",
     "<Actors>": "Node WorkIn",
     "<Contract>": "ClientSnapshot ClientActor OptimisticActor Prediction",
