@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { publishedStart } from "../../.ci/release.ts";
+import { publishedStart } from "../../.ci/publication.ts";
 import { root } from "./source.ts";
 
 const read = (path: string) => Deno.readTextFileSync(new URL(path, root));
