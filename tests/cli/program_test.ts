@@ -35,6 +35,17 @@ Deno.test("--help lists the options", async () => {
   assert.match(out, /Examples:\n {2}deno run -A main\.ts demo/);
 });
 
+Deno.test("--help says what Rookery does, and lists the commands before the options", async () => {
+  const { out } = await ran("--help");
+  assert.match(out, /^Usage: .*\n\nRookery runs XState actors /);
+  for (const help of [out, (await ran("durable", "--help")).out]) {
+    assert.deepEqual(
+      help.match(/(?<=[^\n]\n\n)(Commands|Options):$/gm),
+      ["Commands:", "Options:"],
+    );
+  }
+});
+
 Deno.test("`up` is the default command", async () => {
   assert.deepEqual(await ran("up", "--help"), await ran("--help"));
 });

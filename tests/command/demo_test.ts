@@ -30,7 +30,7 @@ Deno.test({
     !isGuest(path)
   );
   assert.equal(up.length, 2);
-  assert.match(demo.text, /^Three nodes have found each other with Gossip/);
+  assert.match(demo.text, /^These nodes find each other with Gossip/);
   const stateOf = (path: string) =>
     actors.find((actor) => actor.path === `topologies/gossip/${path}`)?.state;
   await eventually(async () => {
@@ -175,7 +175,7 @@ Deno.test({
   assert.doesNotMatch(demo.text, /doorbell/);
   const actors = await actorsOf(host, demo);
   assert(actors.some(({ path }) => path === "overlays/town/unicast"));
-  assert.match(demo.text, /^Multicast doesn't work .*\n.* connected directly/);
+  assert.match(demo.text, /^Multicast doesn't work .*\n.* connect directly/);
   assert(!actors.some(({ path }) => path.startsWith("topologies/")));
   assert.equal(
     actors.filter(({ path, state }) => state === "up.ready" && !isGuest(path))

@@ -174,7 +174,8 @@ export class RestClient {
     const reason = reasonOf(cause);
     const advice = /certificate/i.test(reason)
       ? "Use --insecure to accept a self-signed certificate"
-      : "Check that it is running, and check --url";
+      : "Check that it is running, and check --url. " +
+        "Without --url, this command finds a node on another port only if both run on Node, or with deno run -A";
     return this.#failed(`${reason}. ${advice}`, cause);
   }
 

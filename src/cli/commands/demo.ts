@@ -99,10 +99,10 @@ function* hints(
 ): Generator<string, void, void> {
   const { nodes: [north, south, west], epmdPort, withoutGossip } = running;
   if (withoutGossip === undefined) {
-    yield "Three nodes have found each other with Gossip on the loopback interface:";
+    yield "These nodes find each other with Gossip on the loopback interface:";
   } else {
     yield `Multicast doesn't work on the loopback interface: ${withoutGossip}.`;
-    yield "So three nodes have connected directly, without Gossip:";
+    yield "So these nodes connect directly, without Gossip:";
   }
   yield "";
   yield `  ${north.name}  counter, lights, oven (crashes now and then), station`;
