@@ -5,7 +5,7 @@ import { spawnSync } from "node:child_process";
 import { needs } from "../support/needs.ts";
 
 Deno.test(
-  "promtool fires the guide's rules for a node that is cut off, and not before",
+  "promtool fires the guide's rules, with the job for Kubernetes, for a node that is cut off, and not before",
   { ignore: needs("promtool") },
   async () => {
     const s = new Scene(),
@@ -19,7 +19,8 @@ Deno.test(
     const before = meter.text();
     s.sim.network.partition([[A], [B, C]]);
     await s.pass(340);
-    const labels = 'job="web",instance="a"';
+    const [, job] = /job_name: (\S+)/.exec(await guideOf("kubernetes"))!;
+    const labels = `job="${job}",instance="a"`;
     const tests = [before, meter.text()].map((text, isBad) => ({
       interval: "1m",
       input_series: [
@@ -30,7 +31,7 @@ Deno.test(
             values: `${value}x10`,
           }),
         ),
-        { series: 'up{job="web",instance="b"}', values: `${1 - isBad}x10` },
+        { series: `up{job="${job}",instance="b"}`, values: `${1 - isBad}x10` },
       ],
       promql_expr_test: [{
         expr: 'count by (alertname) (ALERTS{alertstate="firing"})',
@@ -48,7 +49,7 @@ Deno.test(
         exp_alerts: isBad
           ? [{
             exp_labels: {
-              job: "web",
+              job,
               instance: "a",
               kind: "alone",
               severity: "critical",
@@ -115,9 +116,7 @@ async function checkRules(tests: readonly object[]): Promise<void> {
   await using stack = new AsyncDisposableStack();
   const cwd = await Deno.makeTempDir();
   stack.defer(() => Deno.remove(cwd, { recursive: true }));
-  const guide = await Deno.readTextFile(
-    new URL("../../docs/guides/observing.md", import.meta.url),
-  );
+  const guide = await guideOf("observing");
   const groups = Array.from(
     guide.matchAll(/```yaml\ngroups:(.*?)```/gs),
     ([, group]) => group,
@@ -133,4 +132,10 @@ async function checkRules(tests: readonly object[]): Promise<void> {
     "test.yml",
   ], { cwd, encoding: "utf8" });
   assert.equal(status, 0, stdout + stderr);
+}
+
+function guideOf(name: string): Promise<string> {
+  return Deno.readTextFile(
+    new URL(`../../docs/guides/${name}.md`, import.meta.url),
+  );
 }
