@@ -1,5 +1,5 @@
 /**
- * Tests that don't run on Node and Bun.
+ * The one list of tests that don't run on Node and Bun: neither with the runner's `--node`, nor in `units_test.ts`.
  *
  * @module
  */
@@ -9,15 +9,20 @@ interface Exception {
   readonly place: string;
   /** Selects tests by their name. Default: all. */
   readonly tests?: RegExp;
-  /** Default: both runtimes. */
-  readonly runtime?: "Bun";
+  /** Limits the exception to Bun, or to the bundles of `units_test.ts`, which can't start other programs of the project. */
+  readonly only?: "Bun" | "bundles";
   readonly because: string;
 }
 
-const exceptions: readonly Exception[] = [
+export const exceptions: readonly Exception[] = [
   {
     place: "tests/architecture/",
     because: "they check texts",
+  },
+  {
+    place: "tests/command/start_test.ts",
+    tests: /only the permission/,
+    because: "only Deno has permissions",
   },
   {
     place: "tests/cost/",
@@ -40,15 +45,14 @@ const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/durable/",
-    tests:
-      /^SQLite: kill -9|read-only|permission of Deno|needs only --allow-net/,
-    because: "they start Deno, or need its permissions",
+    tests: /permission of Deno|needs only --allow-net/,
+    because: "only Deno has permissions",
   },
   {
-    place: "tests/durable/steps_model_test.ts",
-    tests: /keeps? the rules of steps/,
-    because:
-      "their runners fail on the rejections that Rookery ignores; steps_test.ts here checks those",
+    place: "tests/durable/",
+    tests: /^SQLite: kill -9|read-only/,
+    only: "bundles",
+    because: "they start a program",
   },
   {
     place: "tests/inspector/page/bundles_test.ts",
@@ -68,11 +72,24 @@ const exceptions: readonly Exception[] = [
   {
     place: "tests/cli/durable_test.ts",
     tests: /^durable check finds/,
+    only: "bundles",
     because: "it loads machines whose import of XState only Deno resolves",
   },
-  { place: "tests/overlays/exit_warning_test.ts", because: "they start Deno" },
-  { place: "tests/problems/exit_test.ts", because: "it starts Deno" },
-  { place: "tests/problems/frozen_test.ts", because: "it starts Deno" },
+  {
+    place: "tests/overlays/exit_warning_test.ts",
+    only: "bundles",
+    because: "they start a program",
+  },
+  {
+    place: "tests/problems/exit_test.ts",
+    only: "bundles",
+    because: "it starts a program",
+  },
+  {
+    place: "tests/problems/frozen_test.ts",
+    only: "bundles",
+    because: "it starts a program",
+  },
   {
     place: "tests/cli/up_test.ts",
     because: "they capture what the command prints with Deno's API",
@@ -104,42 +121,48 @@ const exceptions: readonly Exception[] = [
   {
     place: "tests/processes/typed/cluster_test.ts",
     tests: /error that an actor replies with/,
+    only: "bundles",
     because: "it looks for the sources' names in stacks, which bundles lack",
   },
   {
     place: "tests/processes/typed/requests_test.ts",
     tests: /leave no memory behind/,
-    runtime: "Bun",
+    only: "Bun",
     because: "it calls V8's garbage collector",
   },
   {
     place: "tests/protocol/age_map_test.ts",
     tests: /doesn't grow/,
-    runtime: "Bun",
+    only: "Bun",
     because: "it calls V8's garbage collector",
   },
   {
     place: "tests/ports/http/server_test.ts",
     tests: /a body waits at its sender/,
-    runtime: "Bun",
+    only: "Bun",
     because: "Bun takes the whole body meanwhile, also without TLS",
   },
   {
     place: "tests/ports/tcp/fairness_test.ts",
     tests: /its share of a turn/,
-    runtime: "Bun",
+    only: "Bun",
     because: "Bun reads up to 1 MiB at once",
   },
 ];
 
-/** Those of the runtime that runs this. */
-export const exceptionsHere = exceptions.filter(({ runtime }) =>
-  runtime === undefined || runtime in globalThis
-);
+/** Those that apply to this process. */
+export function exceptionsHere(isBundled: boolean): readonly Exception[] {
+  const applies = { Bun: "Bun" in globalThis, bundles: isBundled };
+  return exceptions.filter(({ only }) => only === undefined || applies[only]);
+}
 
-/** Why a test doesn't run here. */
-export function exceptionOf(file: string, name: string) {
-  return exceptionsHere.find(({ place, tests }) =>
+/** Why a test doesn't run, if it is among `exceptions`. */
+export function exceptionOf(
+  exceptions: readonly Exception[],
+  file: string,
+  name: string,
+): Exception | undefined {
+  return exceptions.find(({ place, tests }) =>
     file.startsWith(place) && (tests?.test(name) ?? true)
   );
 }

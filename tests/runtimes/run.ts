@@ -1,20 +1,32 @@
 /**
- * Runs files of tests with the runner of Node or Bun, without the exceptions.
+ * Runs files of tests on Node or Bun, without the exceptions, and reports as `deno test` does. Unlike Deno, it finds no leaks.
+ * The runtimes' own runners would fail on the rejections that Rookery ignores.
  *
  * @module
  */
 import "./built_ins.ts";
-import assert from "node:assert/strict";
+import process from "node:process";
 import fc from "fast-check";
 import { propertySeed } from "../support/sim_scenario.ts";
 import { takeTests } from "./deno_api.ts";
 import { exceptionOf, exceptionsHere } from "./exceptions.ts";
 
+export interface RunOptions {
+  /** Whether the files are bundles, as for Node 22 and Bun, and not the sources. */
+  readonly isBundled: boolean;
+  /** Selects the files to run. The others are only loaded, to check the exceptions. Default: all. */
+  readonly places?: RegExp;
+  /** Selects tests by their name. Default: all. */
+  readonly names?: RegExp;
+  /** Whether `files` are all unit tests, so that the exceptions must be a small part of them. */
+  readonly hasAllFiles?: boolean;
+}
+
 // Deno checks the same properties more often.
 fc.configureGlobal({ numRuns: 10, seed: propertySeed });
 
-/** Tests of the command line replace it. */
-const { log } = console;
+/** Tests replace these. */
+const { log } = console, { setTimeout, clearTimeout } = globalThis;
 
 /** Deno has no limit. This one is for tests that hang. */
 const patienceMs = 600_000;
@@ -22,78 +34,94 @@ const patienceMs = 600_000;
 /** The largest part of the tests that may be exceptions. */
 const exceptionsMax = 0.05;
 
+const counts = { passed: 0, failed: 0, ignored: 0 };
+
+/** The name of the test or hook that is running. */
+let running: string | undefined;
+
 /**
+ * Ends the process, with the code 1 if a test has failed.
+ *
  * @param files Functions that load the files, by the paths of their sources.
- * @param places Selects the files to run. The others only count.
- * @param hasAllFiles Otherwise, the exceptions for other files may match no test.
  */
 export async function run(
   files: Readonly<Record<string, () => Promise<unknown>>>,
-  places: RegExp,
-  hasAllFiles: boolean,
-): Promise<void> {
+  { isBundled, places = /^/, names = /^/, hasAllFiles = false }: RunOptions,
+): Promise<never> {
+  // An uncaught error ends the process, and so does a promise that nothing can settle.
+  process.on("exit", () => running && log(`Ended during: ${running}`));
+  const exceptions = exceptionsHere(isBundled);
   const suites = [];
   for (const [file, load] of Object.entries(files)) {
     await load();
     const { tests, ...hooks } = takeTests();
     const all = tests.map((test) => ({
       ...test,
-      exception: exceptionOf(file, test.name),
+      exception: exceptionOf(exceptions, file, test.name),
     }));
     suites.push({ file, tests: all, ...hooks });
   }
-  const runner = await runnerHere();
-  let awaited = 0;
+
   for (const { file, tests, before, after } of suites) {
-    if (!places.test(file)) continue;
-    runner.describe(file, () => {
-      for (const hook of before) runner.before(hook);
-      for (const hook of after) runner.after(hook);
-      for (const { name, ignore, exception, run } of tests) {
-        const skip = ignore || exception !== undefined;
-        if (!skip) awaited++;
-        runner.test(name, skip, async () => {
-          await run();
-          awaited--;
-        });
+    const chosen = tests.filter(({ name }) => names.test(name));
+    if (!places.test(file) || chosen.length === 0) continue;
+    log(`running ${chosen.length} tests from ${file}`);
+    for (const hook of before) await passes(`beforeAll of ${file}`, hook);
+    for (const { name, ignore, exception, run } of chosen) {
+      const startedAtMs = performance.now();
+      if (ignore || exception) {
+        counts.ignored++;
+        log(`${name}${ignore ? "" : " [needs Deno]"} ... ignored`);
+      } else if (await passes(name, run)) {
+        counts.passed++;
+        log(
+          `${name} ... ok (${Math.round(performance.now() - startedAtMs)}ms)`,
+        );
       }
-    });
+    }
+    for (const hook of after) await passes(`afterAll of ${file}`, hook);
   }
+
   const found = suites.flatMap(({ tests }) => tests)
     .map(({ exception }) => exception);
-  runner.test("all tests ran, with few exceptions", false, async () => {
-    await Promise.resolve();
-    assert.equal(awaited, 0, `${awaited} tests didn't pass`);
-    const unused = exceptionsHere
-      .filter(({ place }) => hasAllFiles || places.test(place))
-      .filter((each) => !found.includes(each));
-    assert.deepEqual(unused, [], "these exceptions match no test");
-    const count = found.filter((exception) => exception !== undefined).length;
-    const part = `${count} of ${found.length} tests are exceptions`;
-    assert(count <= exceptionsMax * found.length, part);
-    log(part);
-  });
+  for (
+    const { place, tests } of exceptions.filter((it) => !found.includes(it))
+  ) {
+    if (place in files || hasAllFiles && place.endsWith("/")) {
+      fail(`the exception ${tests ?? ""} for ${place}`, "It matches no test");
+    }
+  }
+  const excepted = found.filter((exception) => exception !== undefined).length;
+  if (hasAllFiles && excepted > exceptionsMax * found.length) {
+    fail("few exceptions", `${excepted} of ${found.length} tests are excepted`);
+  }
+
+  const summary = Object.entries(counts).map(([name, n]) => `${n} ${name}`);
+  log([counts.failed > 0 ? "FAILED" : "ok", ...summary].join(" | "));
+  process.exit(counts.failed > 0 ? 1 : 0);
 }
 
-async function runnerHere() {
-  if ("Bun" in globalThis) {
-    const { describe, test, beforeAll, afterAll } = await import(
-      "bun:test" as string
-    );
-    return {
-      describe,
-      before: (hook: () => unknown) => beforeAll(hook, patienceMs),
-      after: (hook: () => unknown) => afterAll(hook, patienceMs),
-      test: (name: string, skip: boolean, fn: () => Promise<void>) =>
-        (skip ? test.skip : test)(name, fn, patienceMs),
-    };
+/** Calls a test or a hook, and reports its failure. */
+async function passes(name: string, fn: () => unknown): Promise<boolean> {
+  const late = Promise.withResolvers<never>();
+  const hangs = () => late.reject(new Error(`No end after ${patienceMs} ms`));
+  const timer = setTimeout(hangs, patienceMs);
+  timer.unref();
+  running = name;
+  try {
+    await Promise.race([fn(), late.promise]);
+    return true;
+  } catch (error) {
+    fail(name, error);
+    return false;
+  } finally {
+    running = undefined;
+    clearTimeout(timer);
   }
-  const { describe, test, before, after } = await import("node:test");
-  return {
-    describe,
-    before,
-    after,
-    test: (name: string, skip: boolean, fn: () => Promise<void>) =>
-      void test(name, { skip, timeout: patienceMs }, fn),
-  };
+}
+
+function fail(name: string, error: unknown): void {
+  counts.failed++;
+  log(`${name} ... FAILED`);
+  log(error);
 }

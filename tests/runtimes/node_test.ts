@@ -1,0 +1,24 @@
+/**
+ * Runs the gate's sample of tests on Node 26, as the runner's `--node` does with all that a release runs there.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { runJob } from "../runner/jobs.ts";
+import { nodeSample } from "../runner/on_node.ts";
+import { needs } from "../support/needs.ts";
+
+const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
+
+for (const path of nodeSample) {
+  Deno.test(`${path} passes on Node`, { ignore: needs("node26") }, async () => {
+    const { passed, failed, output } = await runJob(
+      { name: path, tier: "rest", paths: [path], isOnNode: true },
+      [],
+      isStrict,
+      // The other seeds have run on Deno.
+      { ROOKERY_SEEDS: "1" },
+    );
+    assert(passed > 0 && failed === 0, output);
+  });
+}
