@@ -55,15 +55,8 @@ export function ActorActions(
   { row }: { readonly row: ActorRow },
 ): JSX.Element | null {
   const asked = useSignal<Action | undefined>(undefined);
-  const path = pathOf(row.id);
-  const possible = actionsFor(row, path);
+  const possible = actionsFor(row, pathOf(row.id));
   if (possible.length === 0) return null;
-  const perform = async (action: Action) => {
-    asked.value = undefined;
-    const outcome = await act({ action, id: row.id });
-    if (outcome.ok) announce(`${path} ${texts[action].done}.`);
-    else announce(`${path}: ${outcome.reason}`, { isBad: true });
-  };
   return (
     <div class="actions">
       {possible.map((action) => (
@@ -78,21 +71,46 @@ export function ActorActions(
         </button>
       ))}
       {asked.value && (
-        <Confirmation
-          title={texts[asked.value].question}
-          about={path}
-          warning={texts[asked.value].warning}
-          verb={texts[asked.value].label}
-          confirm={() => perform(asked.value!)}
-          cancel={() => asked.value = undefined}
+        <ActionQuestion
+          action={asked.value}
+          row={row}
+          close={() => asked.value = undefined}
         />
       )}
     </div>
   );
 }
 
+/** Asks whether to take an action, takes it, and announces the outcome. */
+export function ActionQuestion(
+  { action, row, close }: {
+    readonly action: Action;
+    readonly row: ActorRow;
+    readonly close: () => void;
+  },
+): JSX.Element {
+  const path = pathOf(row.id);
+  const { question, warning, label, done } = texts[action];
+  const perform = async () => {
+    close();
+    const outcome = await act({ action, id: row.id });
+    if (outcome.ok) announce(`${path} ${done}.`);
+    else announce(`${path}: ${outcome.reason}`, { isBad: true });
+  };
+  return (
+    <Confirmation
+      title={question}
+      about={path}
+      warning={warning}
+      verb={label}
+      confirm={perform}
+      cancel={close}
+    />
+  );
+}
+
 /** Actions that the viewer may take. Recordings can't be changed, and only supervisors restart actors. */
-function actionsFor(row: ActorRow, path: string): Action[] {
+export function actionsFor(row: ActorRow, path: string): Action[] {
   const may = about.value?.viewer.may;
   if (!may || past.value || link.value !== "live") return [];
   const parent = moment.value.actors.get(row.parent ?? "");

@@ -8,7 +8,9 @@ import { useEffect, useRef } from "preact/hooks";
 import { useChart } from "../chart/use_chart.ts";
 import { Logs } from "../durable/logs.tsx";
 import { selectedPath, selectedRow } from "../model.ts";
+import { Later } from "../shell/later.tsx";
 import { part } from "../shell/places.ts";
+import { showsSubtree } from "../subtree/subtree_state.ts";
 import { crashShown } from "../timeline/steps.ts";
 import { ActorHead } from "./actor_head.tsx";
 import { Context } from "./context.tsx";
@@ -28,8 +30,10 @@ export function ActorPanel(): JSX.Element {
       <div class="story-top" ref={top}>
         {crash
           ? <CrashCard crash={crash} chart={chart ?? undefined} />
+          : showsSubtree.value
+          ? <Later name="SubtreePanel" isQuiet />
           : row && chart && <NextList row={row} chart={chart} />}
-        {row && <Context row={row} />}
+        {row && !showsSubtree.value && <Context row={row} />}
         <Logs />
       </div>
       <EventList chart={chart ?? undefined} />

@@ -115,7 +115,8 @@ export function ChartTools(
   );
 }
 
-function showFullScreen(): void {
+/** Gives the whole screen to the chart or the subtree, or takes it back. */
+export function showFullScreen(): void {
   const pane = document.querySelector(".chart");
   if (document.fullscreenElement) document.exitFullscreen();
   else pane?.requestFullscreen();

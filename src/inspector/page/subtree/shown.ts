@@ -1,0 +1,51 @@
+/**
+ * The subtree of the selected actor at the shown moment, which the drawing and the panel beside it share.
+ *
+ * @module
+ */
+import { batch, computed, type ReadonlySignal } from "@preact/signals";
+import { moment, node, past, selected, selectPath } from "../model.ts";
+import { nowSlow } from "../shell/ticks.ts";
+import { recording } from "../timeline/playhead.ts";
+import { goToCrash, history } from "../timeline/steps.ts";
+import { pathIn } from "../world.ts";
+import { type Branch, branchOf } from "./branches.ts";
+import { type Crash, crashesOf, marksOf } from "./marks.ts";
+
+const lifecycle = () => (past.value ?? recording.value).lifecycle;
+
+/** The latest crash at each path of the system, oldest first. */
+export const crashes: ReadonlySignal<readonly Crash[]> = computed(() =>
+  crashesOf(moment.value, lifecycle())
+);
+
+let previous: { readonly place: string; readonly top: Branch } | undefined;
+
+/** Undefined while no actor is selected. */
+export const subtree: ReadonlySignal<Branch | undefined> = computed(() => {
+  const now = moment.value, id = selected.value;
+  if (id === undefined) return undefined;
+  const nowMs = past.value?.atMs ?? Math.max(now.atMs, nowSlow.value);
+  const marks = marksOf(crashes.value, lifecycle(), nowMs);
+  const place = `${node.value} ${pathIn(now, id)}`;
+  const before = previous?.place === place ? previous.top : undefined;
+  previous = { place, top: branchOf(now, id, marks, nowMs, before) };
+  return previous.top;
+});
+
+/** Forgets the places of the cards, so that the next drawing starts without those that are gone. */
+export function forgetPlaces(): void {
+  previous = undefined;
+}
+
+/** Selects the actor at a path, and shows the moment before its latest crash, if the node has kept a report. */
+export function explainCrash(path: string): void {
+  const untilMs = (past.peek()?.atMs ?? Infinity) + 1;
+  batch(() => {
+    selectPath(path);
+    const crash = history.peek()?.crashes.findLast(({ atMs }) =>
+      atMs < untilMs
+    );
+    if (crash) goToCrash(crash);
+  });
+}
