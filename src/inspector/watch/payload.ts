@@ -16,13 +16,19 @@ const typeCharsMax = 200;
 export function payloadOf(
   event: unknown,
 ): { readonly type: string; readonly payload?: Json } {
-  const { type, ...rest } = (event ?? {}) as Record<string, unknown>;
+  const { type: _, ...rest } = (event ?? {}) as Record<string, unknown>;
   return {
-    type: typeof type === "string"
-      ? type.slice(0, typeCharsMax)
-      : "event without a type",
+    type: typeOf(event),
     ...(Object.keys(rest).length > 0 && {
       payload: jsonOf(rest, payloadCharsMax),
     }),
   };
+}
+
+/** The type of an event, as viewers see it. Only a string is shown, so a `Secret` in its place stays hidden. */
+export function typeOf(event: unknown): string {
+  const { type } = (event ?? {}) as Record<string, unknown>;
+  return typeof type === "string"
+    ? type.slice(0, typeCharsMax)
+    : "event without a type";
 }

@@ -15,6 +15,7 @@ import {
   systemIdOf,
   timersOf,
 } from "../../otp/mod.ts";
+import { contextOf } from "../../otp/children.ts";
 import type { Charts } from "../chart/charts.ts";
 import type { ActorDetail, ActorRow, StateValue } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
@@ -67,12 +68,14 @@ export class WatchedActor {
     if (isSame) return false;
     const tags = isMachine ? [...state?.tags ?? []] : [];
     const summary = summaryOf(this.#kind, state, value);
+    const strategy = contextOf(this.ref)?.strategy;
     const { restarts, crash } = troubleOf(this.path);
     const row: ActorRow = {
       id: this.id,
       ...(this.parent !== undefined && { parent: this.parent }),
       name: this.parent === undefined ? this.path : this.ref.id,
       kind: this.#kind,
+      ...(strategy !== undefined && { strategy }),
       ...(this.#chart !== undefined && { chart: this.#chart }),
       status: state?.status ?? "active",
       ...(value !== undefined && { value }),
