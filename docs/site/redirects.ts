@@ -5,6 +5,9 @@
  */
 import { posix } from "node:path";
 
+/** The minor versions that had a page of upgrade steps each, such as `upgrading/from_0_7`. */
+const mergedUpgrades: readonly number[] = [1, 2, 3, 4, 5, 6, 7, 8, 9];
+
 /** By former page, the one that has its subject now. */
 export const moved: Readonly<Record<string, string>> = {
   "examples/restaurant": "examples/building",
@@ -20,12 +23,17 @@ export const moved: Readonly<Record<string, string>> = {
   "reference/operating": "guides/operating",
   "reference/streams": "reference/durable",
   "reference/typed_events": "reference/overlays",
-  "reference/upgrading_from_0_1": "upgrading/from_0_1",
+  "reference/upgrading_from_0_1": "upgrading/steps",
   "reference/logs": "reference/durable",
   "reference/steps": "reference/durable_machines",
   "reference/etf": "reference/api/rookery-etf",
   "reference/realtime": "reference/serve",
   "reference/saved": "reference/keyed",
+  ...Object.fromEntries(
+    mergedUpgrades.map((
+      minor,
+    ) => [`upgrading/from_0_${minor}`, "upgrading/steps"]),
+  ),
 };
 
 /**
@@ -188,14 +196,34 @@ export const movedSections: Readonly<
     "#without-starttree": "reference/api/rookery-otp#starttree",
   },
   "upgrading": {
-    "#from-070": "upgrading/from_0_7#upgrading-from-070",
-    "#from-060": "upgrading/from_0_6#upgrading-from-060",
-    "#from-050": "upgrading/from_0_5#upgrading-from-050",
-    "#from-040": "upgrading/from_0_4#upgrading-from-040",
-    "#from-030": "upgrading/from_0_3#upgrading-from-030",
-    "#from-020": "upgrading/from_0_2#upgrading-from-020",
+    "#from-070": "upgrading/steps#from-070",
+    "#from-060": "upgrading/steps#from-060",
+    "#from-050": "upgrading/steps#from-050",
+    "#from-040": "upgrading/steps#from-040",
+    "#from-030": "upgrading/steps#from-030",
+    "#from-020": "upgrading/steps#from-020",
   },
+  ...Object.fromEntries(
+    mergedUpgrades.map((
+      minor,
+    ) => [`upgrading/from_0_${minor}`, upgradeSections(minor)]),
+  ),
 };
+
+/** Leads a former upgrade page, and the headings that several of them shared, to the section of that page's release. */
+function upgradeSections(minor: number): Record<string, string> {
+  const hashes = [
+    "",
+    `#upgrading-from-0${minor}0`,
+    "#before-you-upgrade",
+    "#behaviour-that-changed",
+    "#while-both-releases-run",
+    "#beside-nodes-of-090",
+  ];
+  return Object.fromEntries(
+    hashes.map((hash) => [hash, `upgrading/steps#from-0${minor}0`]),
+  );
+}
 
 /** The HTML of each redirect, by its path in the site. */
 export function redirects(): ReadonlyMap<string, string> {

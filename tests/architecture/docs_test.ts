@@ -30,7 +30,7 @@ Deno.test("docs/README.md lists every page, so that the menu of the site does to
   const missing = all.map(({ path }) => path).filter((path) =>
     /^docs\/(?!examples\/)/.test(path) && path !== index.path &&
     !listed.some((link) =>
-      // The menu shows the folder `upgrading` below the page `upgrading.md`.
+      // Only the page `upgrading.md` links to the steps in the folder `upgrading`.
       path === link || path.startsWith(link.replace(/\.md$/, "/"))
     )
   );
