@@ -6,27 +6,27 @@
 import type * as ports from "./world.ts";
 
 /**
- * @deprecated Import `Clock` from `rookery/sim`, and add the method `wallMs` to your clock. If a clock has no `wallMs`,
+ * @ignore @deprecated Import `Clock` from `rookery/sim`, and add the method `wallMs` to your clock. If a clock has no `wallMs`,
  * the node treats `nowMs()` as the time since the Unix epoch.
  */
 export interface Clock extends Omit<ports.Clock, "wallMs"> {
   wallMs?(atMs?: number): number;
 }
 
-/** @deprecated Import `TcpSocket` from `rookery/sim`, and add the method `prove` to your socket. */
+/** @ignore @deprecated Import `TcpSocket` from `rookery/sim`, and add the method `prove` to your socket. */
 export interface TcpSocket extends Omit<ports.TcpSocket, "prove"> {
   prove?(): void;
 }
 
-/** @deprecated Import `TcpListener` from `rookery/sim`, and add the method `probe` to your listener. */
+/** @ignore @deprecated Import `TcpListener` from `rookery/sim`, and add the method `probe` to your listener. */
 export interface TcpListener extends Omit<ports.TcpListener, "probe"> {
   probe?(accepted: () => void): void;
 }
 
-/** @deprecated Import `HttpListener` from `rookery/sim`, and add the method `probe` to your listener. */
+/** @ignore @deprecated Import `HttpListener` from `rookery/sim`, and add the method `probe` to your listener. */
 export type HttpListener = TcpListener;
 
-/** @deprecated Import `TcpListenHandlers` from `rookery/sim`. */
+/** @ignore @deprecated Import `TcpListenHandlers` from `rookery/sim`. */
 export interface TcpListenHandlers
   extends Omit<ports.TcpListenHandlers, "accepted"> {
   accepted(
@@ -36,7 +36,7 @@ export interface TcpListenHandlers
   ): ports.TcpAcceptedHandlers | undefined;
 }
 
-/** @deprecated Import `TcpNetwork` from `rookery/sim`. */
+/** @ignore @deprecated Import `TcpNetwork` from `rookery/sim`. */
 export interface TcpNetwork
   extends Omit<ports.TcpNetwork, "connect" | "listen"> {
   connect(
@@ -49,7 +49,7 @@ export interface TcpNetwork
   ): TcpListener;
 }
 
-/** @deprecated Import `HttpNetwork` from `rookery/sim`. */
+/** @ignore @deprecated Import `HttpNetwork` from `rookery/sim`. */
 export interface HttpNetwork extends Omit<ports.HttpNetwork, "listen"> {
   listen(
     options: ports.HttpListenOptions,

@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { documentationOf } from "../../docs/site/deno_doc.ts";
 import { documents } from "./documents.ts";
 import { root } from "./source.ts";
 
@@ -25,7 +26,7 @@ const modules = [
   "src/otp/mod.ts",
   "src/serve/mod.ts",
 ];
-const { nodes } = JSON.parse((await deno("doc", "--json", ...modules)).stdout);
+const documentation = documentationOf<{ symbols: Export[] }>(modules);
 const deprecated = exportsOf("src/compat/exports.ts").map(({ name }) => name);
 const current = exportsOf("mod.ts").filter(({ name }) =>
   !deprecated.includes(name)
@@ -37,6 +38,26 @@ Deno.test("docs/reference/api.md lists what rookery exports", () => {
     /^## What `rookery` exports\n\n([^]*?)\n\n/m.exec(text) ?? [];
   const listed = [...list.matchAll(/`(\w+)`/g)].map(([, name]) => name).sort();
   assert.deepEqual(listed, current.map(({ name }) => name).sort());
+});
+
+Deno.test("deprecated exports name their replacement, and only our own documentation lists them", async () => {
+  assert(deprecated.length > 100);
+  const unexplained = exportsOf("src/compat/exports.ts").filter((
+    { declarations },
+  ) =>
+    !declarations[0]!.jsDoc?.tags?.some(({ kind, doc }) =>
+      kind === "deprecated" && doc
+    )
+  );
+  assert.deepEqual(unexplained.map(({ name }) => name), []);
+
+  // JSR's pages show what `deno doc` finds in the sources as they are.
+  const { nodes } = JSON.parse((await deno("doc", "--json", "mod.ts")).stdout);
+  const shown: Export[] = nodes[new URL("mod.ts", root).href].symbols;
+  assert.deepEqual(
+    shown.map(({ name }) => name).sort(),
+    current.map(({ name }) => name).sort(),
+  );
 });
 
 Deno.test("each current function and class of rookery, serve and client has an example that uses it", () => {
@@ -113,7 +134,7 @@ function declares(file: URL, name: string): boolean {
 }
 
 function exportsOf(path: string): readonly Export[] {
-  return nodes[new URL(path, root).href].symbols;
+  return documentation.get(path)!.symbols;
 }
 
 /** Runs a command of Deno that must succeed. */
