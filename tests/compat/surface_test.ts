@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { fileOf, firstRelease, releases } from "./releases.ts";
+import { fileOf, firstRelease, surfaceReleases } from "./releases.ts";
 import { entriesIn, type Entry, surfaceOf, textOf } from "./surface.ts";
 
 Deno.test("exports, members, events, settings, flags, routes and metrics only grow", async (t) => {
@@ -15,7 +15,7 @@ Deno.test("exports, members, events, settings, flags, routes and metrics only gr
     assert(gone === "", `Keep these, as deprecated if need be:\n${gone}`);
   }
 
-  for (const release of releases) {
+  for (const release of surfaceReleases) {
     await t.step(release, () => {
       const entries = entriesIn(fileOf(release, "surface.txt"));
       if (release !== firstRelease) return assertPresent(entries);

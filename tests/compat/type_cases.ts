@@ -7,7 +7,7 @@
 import { globSync, readFileSync, writeFileSync } from "node:fs";
 import { checkOutRelease, needsRelease, sixthRelease } from "./checkout.ts";
 import { mixedReleases } from "./mixed.ts";
-import { fileOf, writePrograms } from "./releases.ts";
+import { fileOf, surfaceReleases, writePrograms } from "./releases.ts";
 
 /** Writes them below `folder`. Returns the files to check, with the `deno.json` of this repository. */
 export function writeTypeCases(folder: string): string[] {
@@ -30,7 +30,8 @@ function exported(
   release: string,
   kind: "types" | "values",
 ): [module: string, name: string][] {
-  const lines = fileOf(release, "surface.txt").matchAll(
+  const file = surfaceReleases.includes(release) ? "surface.txt" : "names.txt";
+  const lines = fileOf(release, file).matchAll(
     new RegExp(`^(rookery\\S*) ${kind}: (.*)`, "gm"),
   );
   return [...lines].flatMap(([, module, names]) =>
@@ -38,8 +39,8 @@ function exported(
   );
 }
 
-/** Event types and error codes, to which a release may add, as docs/upgrading.md says. surface_test.ts checks that they lose nothing. */
-const growing = /(Notification|ErrorCode)$/;
+/** Event types, error codes and kinds of faults, to which a release may add, as docs/upgrading.md says. surface_test.ts checks that they lose nothing. */
+const growing = /(Notification|ErrorCode|FaultKind)$/;
 
 const actorTypes = import.meta.resolve("../../src/api/actor_types.ts");
 
