@@ -130,6 +130,98 @@ Deno.test("a mistake doesn't become the name of a new file", () => {
   }
 });
 
+Deno.test("what a console or a secret manager left in the setting is refused with its cause", () => {
+  const causes = {
+    "an unresolved reference": [
+      "@Microsoft.KeyVault(VaultName=shop;SecretName=database-url)",
+      "@Microsoft.KeyVault(SecretUri=https://shop.vault.azure.net/secrets/db/)",
+      "@Microsoft.AppConfiguration(Endpoint=https://shop.azconfig.io; Key=db)",
+      "secretref:database-url",
+      "arn:aws:secretsmanager:eu-west-1:123456789012:secret:db-AbCdEf",
+      "{{resolve:secretsmanager:db:SecretString:url}}",
+      "op://shop/db/url",
+      "vault:secret/data/db#url",
+    ],
+    "JSON": ['{"username":"app","password":"marlin"}', '{\n  "host": "db"\n}'],
+    "encrypted or in Base64": [
+      btoa("postgres://app:marlin@db/shop"),
+      btoa("postgresql://app:marlin@db/shop"),
+      "ENC[AES256_GCM,data:abc=,type:str]",
+    ],
+    "the mask": ["********", "[REDACTED]", "(sensitive value)"],
+    "a command": [
+      "psql -h db.example -p 5432 -U app shop",
+      "psql 'postgresql://app:marlin@db/shop'",
+      "gcloud sql connect shop --user=app",
+    ],
+    "only the name of a server": [
+      "shop.example.eu-west-1.rds.amazonaws.com",
+      "shop.example.eu-west-1.rds.amazonaws.com:5432",
+      "shop.postgres.database.azure.com",
+      "c-shop.example.postgres.cosmos.azure.com",
+      "example.europe-west1.sql.goog.",
+      "ep-example.eu-central-1.aws.neon.tech",
+      "db.example.supabase.co",
+      "shop-do-user-1-0.b.db.ondigitalocean.com",
+    ],
+    "Cloud SQL": ["my-project:europe-west1:shop"],
+  };
+  for (const [cause, texts] of Object.entries(causes)) {
+    for (const text of texts) {
+      const explains = ({ message }: Error): boolean =>
+        message.includes(cause) && !message.includes("marlin");
+      assert.throws(() => placeOf(text), explains, text);
+    }
+  }
+});
+
+Deno.test("a text that could be a path is only doubted, and not if it is plainly one", () => {
+  const doubted = [
+    "projects/p/secrets/db",
+    "projects/1/locations/eu/secrets/db/versions/latest",
+    "@database-url",
+    "/cloudsql/my-project:europe-west1:shop",
+    "10.0.0.5",
+    "postgres.railway.internal",
+    "db.default.svc.cluster.local",
+    "shop.example.eu-west-1.rds.amazonaws.com/shop",
+  ];
+  for (const text of doubted) assert.ok("doubt" in placeOf(text), text);
+  const plain = [
+    "projects/p/secrets/orders.db",
+    "./projects/p/secrets/db",
+    "./shop.example.eu-west-1.rds.amazonaws.com",
+    "shop.example.eu-west-1.rds.amazonaws.com.db",
+    "psql.db",
+    "secrets/db",
+    "[shop]",
+  ];
+  for (const file of plain) assert.deepEqual(placeOf(file), { file });
+  assert.deepEqual(placeOf("sqlite:10.0.0.5"), { file: "10.0.0.5" });
+});
+
+Deno.test("a doubtful path explains a failure, and warns only while its file is new", async () => {
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir(), before = Deno.cwd();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  Deno.chdir(folder);
+  stack.defer(() => Deno.chdir(before));
+  const warningsOf = async (text: string): Promise<string> => {
+    await using store = await openStore(text);
+    return store.openWarnings!.join("\n");
+  };
+  const name = "projects/p/secrets/db",
+    doubt = /looks like the name of a secret/;
+  await assert.rejects(warningsOf(name), doubt);
+  await Deno.mkdir("projects/p/secrets", { recursive: true });
+  assert.match(await warningsOf(name), doubt);
+  assert.doesNotMatch(await warningsOf(name), doubt);
+
+  const host = "shop.example.eu-west-1.rds.amazonaws.com";
+  await warningsOf(`./${host}`);
+  assert.deepEqual(placeOf(host), { file: host });
+});
+
 Deno.test("a file that exists opens, whatever its name is", async () => {
   await using stack = new AsyncDisposableStack();
   const folder = await Deno.makeTempDir();
