@@ -23,16 +23,32 @@ interface BuiltIn {
   readonly guards?: readonly Implementation[];
 }
 
+interface Problem {
+  /** The place, the problem, and what to write instead. */
+  readonly text: string;
+  /** Set if the problem is a name without an implementation, such as `guard "isPaid"`. */
+  readonly missing?: string;
+}
+
 /** Lists all problems, each with its place and what to write instead. */
 export function problemsOf(machine: AnyStateMachine): readonly string[] {
-  return nodesOf(machine).flatMap((node) => problemsIn(machine, node));
+  return nodesOf(machine).flatMap((node) => problemsIn(machine, node))
+    .map(({ text }) => text);
+}
+
+/** Lists only the names without an implementation, which are also a mistake in a machine that isn't stored. */
+export function missingNamesOf(
+  machine: AnyStateMachine,
+): readonly Required<Problem>[] {
+  return nodesOf(machine).flatMap((node) => problemsIn(machine, node))
+    .filter((it): it is Required<Problem> => it.missing !== undefined);
 }
 
 function problemsIn(
   machine: AnyStateMachine,
   node: MachineNode,
-): readonly string[] {
-  const found: string[] = [];
+): readonly Problem[] {
+  const found: Problem[] = [];
   const { actions, actors, delays, guards } = machine.implementations;
   const named = {
     action: actions,
@@ -42,11 +58,14 @@ function problemsIn(
   };
   const check = (place: string, kind: Kind, name: unknown) => {
     if (typeof name !== "string" || name in named[kind]) return;
-    found.push(
-      `${place}: the ${kind} "${name}" is not implemented. Add it to setup({ ${kind}s })`,
-    );
+    const missing = `${kind} "${name}"`;
+    const text =
+      `${place}: the ${missing} is not implemented. Add it to setup({ ${kind}s })`;
+    found.push({ text, missing });
   };
   const checkAction = (place: string, action: Implementation) => {
+    // A wrong import leaves `undefined` in a list of actions.
+    action ??= String(action);
     if (typeof action !== "function") {
       const name = typeof action === "string" ? action : action.type;
       check(place, "action", name);
@@ -57,20 +76,20 @@ function problemsIn(
     if (type === "xstate.spawnChild") {
       if (typeof src === "string") check(place, "actor", src);
       else if (nameOf(machine, src) === undefined) {
-        found.push(
-          `${place}: spawnChild needs the name of an actor. Add it to setup({ actors })`,
-        );
+        const text =
+          `${place}: spawnChild needs the name of an actor. Add it to setup({ actors })`;
+        found.push({ text });
       }
     }
     if (type === "xstate.sendTo" && to === "#_parent") {
-      found.push(
-        `${place}: a durable actor has no parent in its own process. Use sendTo with the \`ref\` of an actor, or with the \`self\` that a durable parent passes in the input`,
-      );
+      const text =
+        `${place}: a durable actor has no parent in its own process. Use sendTo with the \`ref\` of an actor, or with the \`self\` that a durable parent passes in the input`;
+      found.push({ text });
     }
     check(place, "delay", delay);
   };
   const checkGuard = (place: string, guard: Implementation | undefined) => {
-    if (guard === undefined) return;
+    if (guard === undefined || guard === null) return;
     for (const inner of (guard as BuiltIn).guards ?? []) {
       checkGuard(place, inner);
     }
