@@ -75,6 +75,7 @@ export function record(
 
 class SystemRecorder implements Recorder {
   readonly #title: string;
+  readonly #rootId: string;
   readonly #wallMs: () => number;
   readonly #charts = new Charts();
   readonly #watch: Watch;
@@ -91,6 +92,7 @@ class SystemRecorder implements Recorder {
   constructor(root: AnyRef, wallMs: () => number) {
     const lives = lifecycle(root);
     this.#title = pathOf(root);
+    this.#rootId = sessionIdOf(root);
     this.#wallMs = wallMs;
     this.#crashes = new Crashes(lives);
     const watch = this.#watch = new Watch({
@@ -102,6 +104,7 @@ class SystemRecorder implements Recorder {
       ownPath: undefined,
     });
     watch.steps.select({ has: () => true });
+    watch.countMessages(new Set([this.#rootId]));
     while (!watch.actors.isComplete) watch.actors.discover();
     this.#unsubscribes = [
       onInspection(root, ({ actorRef }) => this.#touch(actorRef)),
@@ -148,12 +151,15 @@ class SystemRecorder implements Recorder {
     this.#add(this.#wallMs(), `"all":[${all}]`);
   }
 
+  /** Writes what has happened since the last call as frames. */
   #flush(): void {
     const { actors, steps } = this.#watch;
     const atMs = this.#wallMs();
     // Actors that have ended are removed last, so that their steps are kept.
     const changed = actors.writeRows();
     steps.flush();
+    this.#watch.flushMessages();
+    const messages = this.#watch.messages(this.#rootId);
     const entries = this.#entries.splice(0);
     const crashes = this.#crashes.since(
       (entries[0]?.sequence ?? Infinity) - 1,
@@ -167,6 +173,7 @@ class SystemRecorder implements Recorder {
       `"rows":[${[...actors.texts(changed)]}]`,
       `"lifecycle":${JSON.stringify(entries)}`,
       `"crashes":${JSON.stringify(crashes)}`,
+      ...messages ? [`"messages":${JSON.stringify(messages)}`] : [],
     );
     for (const id of new Set([...changed, ...this.#active])) {
       this.#addActor(id, atMs);
