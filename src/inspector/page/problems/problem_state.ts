@@ -6,9 +6,10 @@
 import { computed, type ReadonlySignal, signal } from "@preact/signals";
 import type { NodeProblems } from "../../watch/problems.ts";
 import { useUpdates } from "../durable/updates.ts";
-import { about, link } from "../model.ts";
+import { about, link, node } from "../model.ts";
 import { askForProblems } from "../requests.ts";
 import { openFirst } from "../shell/fragment.ts";
+import { isSilent } from "../silence.ts";
 
 /** In ms. */
 const pauseMs = 3_000;
@@ -21,6 +22,9 @@ export const tables: ReadonlySignal<readonly NodeProblems[]> = computed(() =>
     ? []
     : link.value === "lost"
     ? outdated("The inspector has lost its connection")
+    // The server collects the problems, and itself reports which other nodes don't respond.
+    : isSilent.value && node.value === undefined
+    ? outdated("The inspector's node doesn't respond")
     : latest.value
 );
 

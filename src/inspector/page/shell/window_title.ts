@@ -5,6 +5,7 @@
  */
 import { effect } from "@preact/signals";
 import { about, link, moment, node } from "../model.ts";
+import { isSilent } from "../silence.ts";
 import { isTroubled } from "../words/tone.ts";
 
 /** Keeps the title up to date: the node, and how many actors need attention. */
@@ -21,6 +22,8 @@ export function keepTitle(): void {
     }
     const mark = link.value === "lost"
       ? "(lost) "
+      : isSilent.value
+      ? "(silent) "
       : troubled > 0
       ? `(${troubled}▲) `
       : "";

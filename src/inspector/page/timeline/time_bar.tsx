@@ -9,6 +9,7 @@ import { useRef } from "preact/hooks";
 import { link, selectedPath, stored } from "../model.ts";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
 import { nowFast, nowSlow } from "../shell/ticks.ts";
+import { isSilent } from "../silence.ts";
 import {
   clockText,
   millisText,
@@ -169,7 +170,12 @@ function LiveButton(): JSX.Element {
     );
   }
   const isLive = playhead.value === undefined;
-  const name = link.value === "lost" ? "Offline" : isLive ? "Live" : "Go live";
+  const liveName = isSilent.value ? "Silent" : "Live";
+  const name = link.value === "lost"
+    ? "Offline"
+    : isLive
+    ? liveName
+    : "Go live";
   return (
     <button
       type="button"
