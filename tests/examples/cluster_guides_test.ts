@@ -15,7 +15,7 @@ import { greetEachOther } from "./town.ts";
 // Loads the command's dependencies, which the hosts can't download.
 import "../support/node_process.ts";
 
-const ignore = needs("ip", "sh", "curl");
+const ignore = needs("ip", "ss", "sh", "curl");
 const clone = fileURLToPath(root);
 
 /** The only code block of a page that contains `text`. */
@@ -66,8 +66,8 @@ Deno.test({
   }
   const withPorts = "deno run --allow-net docs/examples/first/overlay.ts";
   assert.equal(await terminal.run(host, withPorts), "hello\n");
-  for (const linked of ["typed", "moving"]) {
-    const command = `deno run --allow-net docs/examples/first/${linked}.ts`;
+  for (const name of ["typed", "moving"]) {
+    const command = `deno run --allow-net docs/examples/first/${name}.ts`;
     assert.equal(await terminal.run(host, command), "paid\n");
   }
   assert.equal(await terminal.run(host, durable!), "open\n");
@@ -119,28 +119,43 @@ Deno.test({
   assert.equal(await terminal.run(host, command!), "2\n");
 });
 
-Deno.test({
-  name: "the README's two terminals find each other, and connect with a cookie",
-  ignore,
-}, async () => {
-  await using terminal = await terminals();
-  await using host = await loneHost();
-  const { text } = documents().find(({ path }) => path === "README.md")!;
-  const [, command] = /^\$ (deno .+)$/m.exec(text)!;
-  const [, cookie] = /`(--cookie .+?)`/.exec(text)!;
-  for (
-    const [options, report] of [["", / is reachable at /], [
-      cookie,
-      / is up$/,
-    ]] as const
-  ) {
-    const nodes = [1, 2].map(() =>
-      terminal.spawn(host, `${command} ${options}`)
-    );
-    for (const node of nodes) await node.waitFor(report);
-    for (const node of nodes) await node.stop();
-  }
-});
+for (const network of ["on a LAN", "offline"]) {
+  Deno.test({
+    name:
+      `${network}, the README's nodes find each other, connect with a cookie, and call an order`,
+    ignore,
+  }, async () => {
+    await using terminal = await terminals();
+    await using lan = await segment(1);
+    const host = lan.host(0);
+    if (network === "offline") await host.deleteInterface();
+    const { text } = documents().find(({ path }) => path === "README.md")!;
+    const [, command] = /^\$ (deno .+)$/m.exec(text)!;
+    const [, cookie] = /`(--cookie .+?)`/.exec(text)!;
+    const [, offline] = /Offline,\s+pass\s+`(.+?)`\s+together/.exec(text)!;
+    const connecting = network === "offline" ? `${cookie} ${offline}` : cookie;
+    for (
+      const [options, report] of [
+        ["", / is reachable at /],
+        [connecting, / is up$/],
+      ] as const
+    ) {
+      const nodes = [1, 2].map(() =>
+        terminal.spawn(host, `${command} ${options}`)
+      );
+      for (const node of nodes) await node.waitFor(report);
+      for (const node of nodes) await node.stop();
+    }
+
+    const [shop, till] = text.match(/^deno run .*\/(shop|till)\.ts$/gm)!;
+    await terminal.spawn(host, shop).waitFor(/^The order is open/);
+    assert.equal(await terminal.run(host, till!), "paid\n");
+    // The README's cookie is public, so the shop must not listen on the LAN.
+    const listening = await host.run(["ss", "-Hltn"]);
+    assert.match(listening, / 127\.0\.0\.1:/);
+    assert.doesNotMatch(listening, /^(?!(\S+\s+){3}(127\.|\[::1\]))./m);
+  });
+}
 
 Deno.test({
   name:
