@@ -59,7 +59,7 @@ export const otherQueries: Queries = {
   "hot reload": /#hot-reload/,
   "how do I retry": /applications#retr/,
   "how many nodes": /lan#cluster-size/,
-  "installation": /start#1-install/,
+  "installation": /install#/,
   "job queue": /applications#concurrency/,
   "JWT": /browser#authentication/,
   "k8s": /kubernetes#/,
