@@ -8,6 +8,7 @@ import {
   httpListenerMachine,
   type HttpListenerNotification,
 } from "../../actors/http_listener.ts";
+import { addBranch, type Branch, type BranchSpec } from "../../actors/root.ts";
 import {
   HttpError,
   type HttpHandle,
@@ -20,13 +21,7 @@ import { LazyRest } from "./lazy_rest.ts";
 import type { NodeMeter } from "../metrics/node_meter.ts";
 import type { LazyInspector } from "../inspector/node/lazy_inspector.ts";
 import type { Node } from "../api/node.ts";
-import {
-  type AnyRef,
-  type ChildSpec,
-  type Logic,
-  startChild,
-  stopChild,
-} from "../otp/mod.ts";
+import { type AnyRef, type Logic, startChild, stopChild } from "../otp/mod.ts";
 import { httpListenerPort } from "../ports/http/port.ts";
 import type { Endpoint, HttpCertificate, World } from "../ports/world.ts";
 import { adviceFor, refusalText } from "../protocol/advice.ts";
@@ -38,7 +33,7 @@ import {
   isBoundAnew,
   type ResolvedHttp,
 } from "../protocol/settings/http.ts";
-import { Readiness } from "./readiness.ts";
+import { type Hosts, Readiness } from "./readiness.ts";
 import {
   SocketChanges,
   type SocketRefusal,
@@ -92,7 +87,7 @@ class RunningHttp implements HttpHandle {
     if (areOthers) this.#rest.dismissReaders();
   }
 
-  get child(): ChildSpec {
+  get child(): BranchSpec {
     const { world, ambient, connections } = this.#parts;
     const settings = this.#settings;
     const { address, port } = settings;
@@ -184,15 +179,16 @@ class RunningHttp implements HttpHandle {
 
 /** Manages the HTTP server of a node, which settings can add and remove. */
 export function nodeHttp(
-  { settings, reported, ...parts }:
+  { settings, reported, hosts, ...parts }:
     & Omit<HttpTreeParts, "settings" | "readiness">
-    & Pick<NodeHttpParts, "settings" | "reported">,
+    & Pick<NodeHttpParts, "settings" | "reported">
+    & { readonly hosts: () => Hosts | undefined },
 ): NodeHttp {
-  const { events, topologies } = parts.node;
+  const { node, ambient } = parts;
   const announces = (name: string): boolean =>
-    topologies.names().includes(name) &&
-    topologies.settings(name).announce === true;
-  const readiness = new Readiness(events, parts.ambient, announces);
+    node.topologies.names().includes(name) &&
+    node.topologies.settings(name).announce === true;
+  const readiness = new Readiness(node.events, ambient, announces, hosts);
   const make = (settings: ResolvedHttp) =>
     new RunningHttp({ ...parts, settings, readiness });
   return new NodeHttp({
@@ -221,7 +217,7 @@ interface NodeHttpParts {
 }
 
 /** The listening actor's system id. */
-const path = "http";
+const path: Branch = "http";
 
 export class NodeHttp {
   readonly #parts: NodeHttpParts;
@@ -245,7 +241,7 @@ export class NodeHttp {
   /** Starts to listen, if there is a server. */
   start(): void {
     const spec = this.#running?.child;
-    if (spec) this.#parts.root.send({ type: "child.start", spec });
+    if (spec) addBranch(this.#parts.root, spec);
   }
 
   /** Call when the listening actor has started. */

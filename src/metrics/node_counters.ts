@@ -15,8 +15,8 @@ const perSecond = 1_000;
 export class NodeCounters {
   readonly durable: DurableCounters;
   readonly keyed: KeyedCounters = new KeyedCounters();
-  /** Requests to spawned actors, by outcome. */
-  asks: Readonly<Record<string, number>> = {};
+  /** Returns the numbers of requests to spawned actors, by outcome. */
+  asks: () => Readonly<Record<string, number>> = () => ({});
   readonly datagrams: Counter = new Counter({
     name: "rookery_datagrams_total",
     help: "Datagrams received and sent.",
@@ -107,7 +107,7 @@ export class NodeCounters {
         help: "Requests to spawned actors and groups.",
         type: "counter",
         labels: ["outcome"],
-        samples: Object.entries(this.asks).map(([outcome, value]) => ({
+        samples: Object.entries(this.asks()).map(([outcome, value]) => ({
           labels: [outcome],
           value,
         })),
