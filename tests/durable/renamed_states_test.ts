@@ -1,7 +1,8 @@
 /** Lists and `rookery durable check` while a state is renamed, as in docs/guides/durable_machines.md. */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { type Node, startNode } from "rookery";
+import { type ByKey, type Node, startNode } from "rookery";
+import { setup } from "xstate";
 import { ran } from "../cli/client_world.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -77,6 +78,22 @@ Deno.test({
 }, async () => {
   await using server = await PostgresServer.start();
   await rename(await server.newDatabase());
+});
+
+Deno.test("the types refuse an old name, and accept the guide's cast", async () => {
+  const guest = setup({}).createMachine({
+    initial: "resting",
+    states: { resting: {} },
+  });
+  await using all = new Replicas<{ guest: ByKey<typeof guest> }>();
+  const node = await all.start();
+  node.host("guest", guest, { migrate: (stored) => stored });
+  const counts = Promise.all([
+    // @ts-expect-error: The machine has no such state.
+    node.count("guest", { state: "waiting" }),
+    node.count("guest", { state: "waiting" as "resting" }),
+  ]);
+  assert.deepEqual(await all.sim.settle(counts), [0, 0]);
 });
 
 Deno.test("a saved type with migrate can be listed by a name that no actor has", async () => {

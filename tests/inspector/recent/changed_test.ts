@@ -45,6 +45,14 @@ Deno.test("a change that the comparisons of a Map don't reach is marked", () => 
   check([[before, after, "a.player-0.score.0: 0 → -1, …"]]);
 });
 
+Deno.test("large maps don't use up the comparisons of later fields", () => {
+  const contextOf = (size: number) => {
+    const [a, b, c] = range(3).map(() => players(size));
+    return { a, b, c, size };
+  };
+  assert.match(changedOf(contextOf(70), contextOf(71))!, /, size: 70 → 71$/);
+});
+
 Deno.test("a shifted list names the items that came and went", () => {
   check([
     [range(50), range(49, 1), "a: removed [0] at 0"],
