@@ -10,15 +10,12 @@
 import { fileURLToPath } from "node:url";
 import { needs } from "../support/needs.ts";
 import { benchmarks } from "./savina/benchmarks.ts";
-import { deno, median, type Row, selected } from "./table.ts";
+import { deno, median, roundsOr, type Row, selected } from "./table.ts";
 
 const erlang = fileURLToPath(new URL("savina/savina.erl", import.meta.url));
 
 export async function run(): Promise<readonly Row[]> {
-  const rounds = Number(Deno.env.get("ROUNDS") ?? 3);
-  if (!Number.isInteger(rounds) || rounds < 1) {
-    throw new Error("ROUNDS must be a whole number of at least 1");
-  }
+  const rounds = roundsOr(3);
   const rows: Row[] = [];
   for (const name of selected("LOADS", Object.keys(benchmarks))) {
     const add = (what: string, value: number, unit = ""): void =>
@@ -38,7 +35,7 @@ export async function run(): Promise<readonly Row[]> {
   return rows;
 }
 
-/** After a run that lets V8 compile, each round runs a tenth of the size and then the whole. */
+/** After the program's warm-up, each round runs a tenth of the size and then the whole. */
 async function measure(
   system: string,
   name: string,
@@ -47,7 +44,7 @@ async function measure(
   const { size } = benchmarks[name]!;
   const sizes = Array.from({ length: rounds }, () => [size / 10, size]).flat();
   const command = [...deno("savina/program.ts"), system, name];
-  const [, ...times] = await timesOf(command, [size, ...sizes]);
+  const times = await timesOf(command, sizes);
   const msAt = (wanted: number): number =>
     median(times.filter((_, index) => sizes[index] === wanted));
   return { ms: msAt(size), growth: msAt(size) / msAt(size / 10) };

@@ -45,3 +45,10 @@ export function selected(
   if (given.every((name) => all.includes(name))) return given;
   throw new Error(`${variable}=${given}: choose from ${all.join(", ")}`);
 }
+
+/** The number of rounds that the variable `ROUNDS` asks for. */
+export function roundsOr(byDefault: number): number {
+  const rounds = Number(Deno.env.get("ROUNDS") ?? byDefault);
+  if (Number.isInteger(rounds) && rounds >= 1) return rounds;
+  throw new Error("ROUNDS must be a whole number of at least 1");
+}
