@@ -7,6 +7,23 @@
  * Each message carries a batch of packets. The state changes with the first event after a pause, and then at most four
  * times a second. The events themselves outlive this actor, and their senders retransmit what a crash interrupts.
  *
+ *     receives           from                sent in
+ *     batch.received     bridge, multicast   `react` in effects.ts
+ *     events.queued      bridge, multicast   `react` in effects.ts
+ *                        its driver          src/overlays/stream_driver.ts
+ *     frames.send        its driver          src/overlays/stream_driver.ts
+ *     envelope.routed    its driver          src/overlays/stream_driver.ts
+ *     streams.run        the node            `leave` in src/overlays/overlay.ts
+ *
+ *     sends              to                  sent in
+ *     frames.send        bridge, multicast   `receive` and `sendFrames` in this file
+ *     envelope.send      bridge, multicast   `sendEnvelope` in effects.ts
+ *     member.alive, …    members             `reportToMembers` in effects.ts
+ *     streams.run        its driver          `run` in this file
+ *     streams.watch      its driver          `watch` in this file
+ *
+ * In a unicast overlay, `unicast` takes the place of both `bridge` and `multicast`.
+ *
  * @module
  */
 import { type AnyActorLogic, assertEvent, assign, sendTo, setup } from "xstate";

@@ -16,7 +16,9 @@ Deno.test("the charts beside the machines are current", async () => {
 Deno.test("every chart is valid", async () => {
   for (const [name, text] of await drawings()) {
     const diagrams = [...text.matchAll(/^```mermaid\n([^]*?)^```/gm)];
-    assert.equal(diagrams.length, name === "actors/README.md" ? 0 : 1, name);
+    assert.equal(diagrams.length, 1, name);
+    // The index has a sequence diagram, which tests/actors/overlay/sequence_test.ts checks.
+    if (name === "actors/README.md") continue;
     for (const [, diagram] of diagrams) readDiagram(diagram!);
   }
 });

@@ -5,6 +5,7 @@
  * @module
  */
 import { posix } from "node:path";
+import { branches, rootStrategy } from "../../../actors/root.ts";
 import { type ChartNode, chartOf } from "../../../src/inspector/chart/chart.ts";
 import { guardText } from "../../../src/inspector/chart/guard.ts";
 import { triggerText } from "../../../src/inspector/chart/trigger.ts";
@@ -76,6 +77,38 @@ const parts: Readonly<Record<string, string>> = {
   durable: "Durable actors",
 };
 
+/** `tests/actors/overlay/sequence_test.ts` compares its arrows with a run. */
+const wayOfAnEvent = `sequenceDiagram
+  participant publisher as client
+  box Node A
+    participant bridgeA as bridge
+    participant streamsA as streams
+    participant multicastA as multicast
+  end
+  box Node B
+    participant multicastB as multicast
+    participant streamsB as streams
+    participant bridgeB as bridge
+  end
+  participant subscriber as client
+  publisher-->>bridgeA: datagram over loopback
+  bridgeA->>streamsA: batch.received
+  streamsA->>multicastA: frames.send
+  multicastA-->>multicastB: datagram to the group
+  multicastB->>streamsB: batch.received
+  streamsB->>bridgeB: frames.send
+  bridgeB-->>subscriber: datagram over loopback`;
+
+/** Draws the root, and a line for each branch with when it exists and what it does. */
+function rootTree(): string {
+  const entries = Object.entries(branches);
+  const lines = entries.map(([id, { exists, job }], at) => {
+    const twig = at === entries.length - 1 ? "└──" : "├──";
+    return `${twig} ${id.padEnd(14)}${job} (${exists})`;
+  });
+  return ["root".padEnd(18) + rootStrategy, ...lines].join("\n");
+}
+
 function indexPage(drawn: readonly Drawn[]): string {
   const byPart = Map.groupBy(
     drawn.filter((machine) => !isOnlyDrawn(machine)),
@@ -85,7 +118,28 @@ function indexPage(drawn: readonly Drawn[]): string {
     .map((part) => `- **${part}:** ${linksTo(byPart.get(part)!)}`);
   return `${notice}# The machines
 
-A node runs these machines. Its [supervision tree](../docs/internals/architecture.md#the-supervision-tree) shows their places and jobs.
+## The tree
+
+A node is a supervision tree. [root.ts](root.ts) declares its branches, and
+[Architecture](../docs/internals/architecture.md#the-supervision-tree) shows the actors in each.
+
+\`\`\`text
+${rootTree()}
+\`\`\`
+
+## The way of an event
+
+A client publishes an event in a multicast overlay, and a client of another node receives it. Solid arrows are messages
+between actors. Dotted ones are UDP datagrams, which reach an actor as \`frames.received\`. Acknowledgements are left out.
+
+\`\`\`mermaid
+${wayOfAnEvent}
+\`\`\`
+
+[bridge](overlay/bridge.md), [streams](overlay/streams.md) and [multicast](overlay/multicast.md) each list all their messages,
+and the functions that send them.
+
+## The charts
 
 ${lines.join("\n")}
 
