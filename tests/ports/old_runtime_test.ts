@@ -1,7 +1,7 @@
 import assert from "node:assert/strict";
 import { type NodeEvent, startNode } from "rookery";
 import { simulation } from "rookery/sim";
-import { problemOfDeno } from "../../src/ports/old_runtime.ts";
+import { isDenoSince, problemOfDeno } from "../../src/ports/old_runtime.ts";
 
 Deno.test("versions of Deno before 2.7.14 are too old", () => {
   for (const version of ["1.46.3", "2.4.4", "2.6.8", "2.7.1", "2.7.9"]) {
@@ -16,6 +16,14 @@ Deno.test("versions of Deno before 2.7.14 are too old", () => {
   ) {
     assert.equal(problemOfDeno(version), undefined, version);
   }
+});
+
+Deno.test("versions of Deno are compared as numbers, and Node is none", () => {
+  const isDeno = "Deno" in globalThis;
+  assert.deepEqual(
+    ["2.9.6", "2.8.10", "2.100.0", "10.0.0"].map(isDenoSince),
+    [isDeno, isDeno, false, false],
+  );
 });
 
 Deno.test("a node on an old runtime says so before anything else, and starts", async () => {
