@@ -1,5 +1,7 @@
 /** Follows the manual's procedures for certificates, with real TLS on loopback. */
 import assert from "node:assert/strict";
+import { once } from "node:events";
+import { get } from "node:https";
 import { setTimeout as sleep } from "node:timers/promises";
 import { startNode } from "rookery";
 import { add, room } from "../keyed/room.ts";
@@ -91,14 +93,7 @@ Deno.test(
         key,
       ],
     ]);
-    const serves = (ca: string) =>
-      eventually(async () => {
-        using client = Deno.createHttpClient({ caCerts: [ca] });
-        const response = await fetch(`https://${address}:${port}/livez`, {
-          client,
-        });
-        assert(response.ok, await response.text());
-      });
+    const serves = (ca: string) => eventually(() => checkLiveness(port, ca));
     await node.waitFor(/generated for this run/);
     await Deno.writeTextFile(cert, next.cert);
     node.kill("SIGHUP");
@@ -145,12 +140,14 @@ Deno.test(
     await Deno.writeTextFile(`${folder}/key.pem`, next.key);
     node.kill("SIGHUP");
     await node.waitFor(/needs a restart/);
-    await eventually(async () => {
-      using client = Deno.createHttpClient({ caCerts: [next.ca] });
-      const response = await fetch(`https://${address}:${port}/livez`, {
-        client,
-      });
-      assert(response.ok, await response.text());
-    });
+    await eventually(() => checkLiveness(port, next.ca));
   },
 );
+
+/** Rejects unless a new connection gets a certificate from this authority, and the status 200. */
+async function checkLiveness(port: number, ca: string): Promise<void> {
+  const url = `https://${address}:${port}/livez`;
+  const [response] = await once(get(url, { ca, agent: false }), "response");
+  await once(response.resume(), "close");
+  assert.equal(response.statusCode, 200);
+}

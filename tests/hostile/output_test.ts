@@ -4,11 +4,13 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { setTimeout as sleep } from "node:timers/promises";
 import { fileURLToPath } from "node:url";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { eventually } from "../support/eventually.ts";
 import { patienceMs } from "../support/node_process.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
 
 const main = fileURLToPath(new URL("../../main.ts", import.meta.url));
 
@@ -122,6 +124,82 @@ Deno.test("a program that uses the library continues while its standard error is
   assert.equal(code, 7);
 });
 
+Deno.test("a burst of output passes a pipe as fast as its reader takes it", async () => {
+  // A pause of a second for each full pipe would take longer than the test waits.
+  const count = 2 * patienceMs / 1_000;
+  const program = `
+    import process from "node:process";
+    import { outputOf } from "${new URL(
+    "../../src/ports/output.ts",
+    import.meta.url,
+  )}";
+    // On Node, the first use of the stream makes the pipe non-blocking.
+    void process.stdout.writable;
+    const output = outputOf("stdout");
+    output.line("x".repeat(${count * pipeBytes - 1}));
+    setTimeout(() => {}, ${patienceMs});`;
+  await using folder = await Folder.make();
+  const pipe = await folder.pipe();
+  using _ = pipe.file;
+  await using _writer = new Deno.Command("sh", {
+    args: [
+      "-c",
+      `exec "$@" >${pipe.path}`,
+      "sh",
+      Deno.execPath(),
+      "eval",
+      program,
+    ],
+  }).spawn();
+  let received = 0;
+  const parts = pipe.file.readable.pipeThrough(new TextDecoderStream(), {
+    signal: AbortSignal.timeout(patienceMs),
+  });
+  for await (const part of parts) {
+    received += part.length;
+    if (received >= count * pipeBytes) break;
+    await sleep(5);
+  }
+  assert.equal(received, count * pipeBytes);
+});
+
+// A node waits only a second for its output at the end, and on an overloaded machine that may be too short.
+Deno.test(
+  inFullRun("a stop loses no line of a pipe that is still being read"),
+  async () => {
+    const firstPort = freePort();
+    const overlays = Array.from({ length: 200 }, (_, n) => {
+      const settings = {
+        ip: "127.0.0.1",
+        port: firstPort + n,
+        symmetric_key: "correct horse battery staple",
+      };
+      return `--overlay=o${n}=${JSON.stringify(settings)}`;
+    });
+    await using child = new Deno.Command("sh", {
+      args: [
+        ...["-c", 'exec "$@" 2>&1', "sh"],
+        ...[Deno.execPath(), "run", "--allow-net", main, ...overlays],
+        ...["--json", "--no-gossip", "--no-http", "--log=debug", "--log-json"],
+      ],
+      stdout: "piped",
+    }).spawn();
+    let text = "", isStopping = false;
+    for await (
+      const part of child.stdout.pipeThrough(new TextDecoderStream())
+    ) {
+      text += part;
+      if (!isStopping && text.includes('"node_started"')) {
+        isStopping = true;
+        child.kill("SIGTERM");
+      }
+      await sleep(20);
+    }
+    // Once as an event, and once in the log.
+    assert.equal(text.match(/"node_stopped"/g)?.length, 2, text.slice(-500));
+  },
+);
+
 /** A node started by a shell script, which contains its command as `"$@"`. */
 class Node implements AsyncDisposable {
   readonly #child: Deno.ChildProcess;
@@ -177,7 +255,11 @@ class Node implements AsyncDisposable {
 }
 
 class Folder implements AsyncDisposable {
-  private constructor(readonly path: string) {}
+  readonly path: string;
+
+  private constructor(path: string) {
+    this.path = path;
+  }
 
   static async make(): Promise<Folder> {
     return new Folder(await Deno.makeTempDir());

@@ -136,7 +136,7 @@ async function checkRollback(old: Version, store: string): Promise<void> {
 }
 
 const folder = Deno.realPathSync(Deno.makeTempDirSync());
-addEventListener("unload", () => Deno.removeSync(folder, { recursive: true }));
+Deno.test.afterAll(() => Deno.removeSync(folder, { recursive: true }));
 
 for (const kind of ["SQLite", "PostgreSQL"]) {
   Deno.test({

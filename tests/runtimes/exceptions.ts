@@ -25,6 +25,20 @@ export const exceptions: readonly Exception[] = [
     because: "only Deno has permissions",
   },
   {
+    place: "tests/command/settings_file_test.ts",
+    tests: /^an unreadable or missing file/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/command/open_telemetry_test.ts",
+    tests: /OTEL_DENO/,
+    because: "only Deno has an exporter of its own",
+  },
+  {
+    place: "tests/durable/promises_test.ts",
+    because: "it counts promises with `Deno.internal`",
+  },
+  {
     place: "tests/cost/",
     because: "it counts what runs, with the profiler of Deno",
   },

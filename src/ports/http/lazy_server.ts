@@ -4,6 +4,7 @@
  *
  * @module
  */
+import { tcpFailure } from "../tcp/failure.ts";
 import type { StoredAccess, World } from "../world.ts";
 import type { HttpListener, HttpNetwork } from "./world.ts";
 
@@ -29,7 +30,11 @@ export const httpNetwork: HttpNetwork = {
     void (async () => {
       const { httpNetwork } = parts ?? await load();
       if (!isClosed) listener = httpNetwork.listen(options, handlers);
-    })();
+    })().catch((error) => {
+      // For example, file descriptors have run out. The listener's machine tries again.
+      const where = `${options.address}:${options.port}`;
+      if (!isClosed) handlers.failed(tcpFailure("listen", where, error));
+    });
     return {
       probe: (accepted) => listener?.probe(accepted),
       close() {

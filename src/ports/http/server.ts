@@ -38,6 +38,9 @@ import { listenerTls } from "../tcp/tls.ts";
 import type { Endpoint, IncomingConnection, TcpFailure } from "../world.ts";
 import { endpointText } from "../../wire/endpoint_text.ts";
 
+/** Connections that may wait to be accepted: as many as Linux allows by default. With Node's 511, a burst of them got resets. */
+const backlog = 4_096;
+
 /** Limits of a listener; tests lower them. */
 export interface HttpLimits {
   /** Largest request header. Rookery's own have a few hundred bytes. */
@@ -145,7 +148,7 @@ class NodeHttpListener implements HttpListener {
       this.#report(tcpFailure(during, this.#where, error));
     });
     server.once("listening", () => this.#listening(server, fingerprint));
-    server.listen({ host: address, port, exclusive: port === 0 });
+    server.listen({ host: address, port, exclusive: port === 0, backlog });
   }
 
   /** Creates the server. Returns undefined if its certificate or key is invalid. */
