@@ -16,6 +16,7 @@ import {
   type PeerInput,
   peerMachine,
 } from "../../actors/topology/peer.ts";
+import type { ViewerOptions } from "../../src/inspector/watch/frame.ts";
 import { flushMs, Hub } from "../../src/inspector/watch/hub.ts";
 import {
   type AnyRef,
@@ -100,15 +101,13 @@ function startPeers(hasHub: boolean): PeerPool {
 
 /** Opens a viewer that reads each frame at once. Returns a function that closes it. */
 function openViewer(
-  { hub, pool, clock }: PeerPool,
-  isSelecting: boolean,
+  { hub, clock }: PeerPool,
+  chosen: ViewerOptions,
 ): () => Promise<void> {
   const viewing = hub!.open();
   // The hub adds a few members at a time.
   while (hub!.watched < members) clock.pass(0);
-  if (isSelecting) {
-    viewing.configure({ selected: sessionIdOf(membersOf(pool).get("n7")!) });
-  }
+  viewing.configure(chosen);
   let frames = 0;
   const read = async () => {
     while (await viewing.next() !== undefined) frames++;
@@ -142,8 +141,10 @@ async function costs(): Promise<Row[]> {
     left: [left, leftToo],
   }, () => unwatched);
   // Compare the cases with the same actors.
-  const viewers = { unwatched, watched, selected };
-  const pools = { unwatched: [left], watched: [left], selected: [left] };
+  const viewers = { unwatched, watched, selected, tree, poolChart, poolTree };
+  const pools = Object.fromEntries(
+    Object.keys(viewers).map((name) => [name, [left]]),
+  ) as Record<keyof typeof viewers, PeerPool[]>;
   const together = await compare(pools, (name) => viewers[name]);
   for (const { tree } of [never, left, leftToo, neverToo]) tree.stop();
   const more = (what: string, value: number): Row => ({
@@ -166,6 +167,16 @@ async function costs(): Promise<Row[]> {
       "with a viewer that selected a member",
       ratio(together.selected, together.unwatched),
     ),
+    {
+      name: "heartbeat, root's tree viewed, against a member's chart",
+      value: ratio(together.tree, together.selected),
+      unit: "times",
+    },
+    {
+      name: "heartbeat, pool's tree viewed, against the pool's states",
+      value: ratio(together.poolTree, together.poolChart),
+      unit: "times",
+    },
   ];
 }
 
@@ -173,8 +184,18 @@ async function costs(): Promise<Row[]> {
 type Viewer = (peers: PeerPool) => () => Promise<void>;
 
 const unwatched: Viewer = () => () => Promise.resolve();
-const watched: Viewer = (peers) => openViewer(peers, false);
-const selected: Viewer = (peers) => openViewer(peers, true);
+const watched: Viewer = (peers) => openViewer(peers, {});
+const selected: Viewer = (peers) =>
+  openViewer(peers, {
+    selected: sessionIdOf(membersOf(peers.pool).get("n7")!),
+  });
+const tree: Viewer = (peers) =>
+  openViewer(peers, { selected: sessionIdOf(peers.tree.root), messages: true });
+// A pool's own events are recorded while it is selected, whichever view is open.
+const poolChart: Viewer = (peers) =>
+  openViewer(peers, { selected: sessionIdOf(peers.pool) });
+const poolTree: Viewer = (peers) =>
+  openViewer(peers, { selected: sessionIdOf(peers.pool), messages: true });
 
 /** µs per heartbeat, by name and round. */
 async function compare<Name extends string>(
@@ -224,7 +245,7 @@ function busyUs(): number {
 /** Measures how much the heap grows while a viewer reads the frames of an hour. */
 async function memory(): Promise<Row[]> {
   const peers = startPeers(true);
-  const closeViewer = openViewer(peers, true);
+  const closeViewer = selected(peers);
   const pass = async (flushes: number) => {
     for (let flush = 0; flush < flushes; flush++) {
       sendHeartbeats(peers, hourEventsPerFlush);

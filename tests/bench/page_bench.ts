@@ -42,7 +42,8 @@ export async function run(): Promise<readonly Row[]> {
   ];
 }
 
-async function usageOf(
+/** The CPU time of the page's main thread so far, and the time now, in seconds. */
+export async function usageOf(
   cdp: CDPSession,
 ): Promise<{ threadTime: number; atSeconds: number }> {
   const { metrics } = await cdp.send("Performance.getMetrics");

@@ -93,7 +93,8 @@ export class SubtreeMessages {
    */
   #idOf(actor: WatchedActor): string | undefined {
     if (actor.id === this.#top) return actor.id;
-    if (this.#ids.has(actor)) return this.#ids.get(actor);
+    const known = this.#ids.get(actor);
+    if (known !== undefined || this.#ids.has(actor)) return known;
     const parent = this.#actors.get(actor.parent ?? "");
     let id = parent && this.#idOf(parent);
     if (parent && id === parent.id) {
