@@ -33,7 +33,7 @@ function existing(...conditions: readonly string[]): string[] {
 const http: HttpNetwork = {
   listen({ address, port }, { listening }) {
     queueMicrotask(() => listening({ address, port }));
-    return { close() {} };
+    return { close() {}, probe: (accepted) => accepted() };
   },
 };
 
