@@ -4,41 +4,63 @@
  * @module
  */
 
+/** The first match of a pattern, and what replaces it. */
+type Replacement = readonly [string | RegExp, string];
+
+const npmInstall: Replacement = [
+  "npm install --allow-git=root git+URL",
+  "npm install rookery",
+];
+
+const denoAdd = "`deno add jsr:@rookery/rookery npm:xstate@5`";
+
+/** By document. None of the patterns matches a rewritten text, so a release that failed can start again. */
+const replacements: Readonly<Record<string, readonly Replacement[]>> = {
+  "README.md": [[
+    paragraph("Rookery isn't on JSR or npm yet"),
+    `Install it with \`npm install rookery xstate@5\`, or follow [Start](docs/start.md).\n\n`,
+  ]],
+  "docs/start.md": [
+    [/ Rookery isn't on JSR.*?\n\n/s, "\n\n"],
+    [
+      "git clone URL rookery && deno run -A rookery/main.ts",
+      "deno run -A jsr:@rookery/rookery/cli",
+    ],
+    npmInstall,
+    [" The build takes a minute or two.", ""],
+    ["../rookery/main.ts", "jsr:@rookery/rookery/cli"],
+  ],
+  "docs/install.md": [
+    [paragraph("Rookery isn't on JSR or npm yet"), ""],
+    [paragraph("Run `git clone URL"), `Run ${denoAdd} in your project.\n\n`],
+    npmInstall,
+    [paragraph("Installing from git builds"), ""],
+    ['"./$(npm pack --silent --allow-git=all git+URL)"', "rookery"],
+    [paragraph("Bun doesn't build git dependencies"), ""],
+  ],
+  "CHANGELOG.md": [[paragraph("Nothing has been published yet"), ""]],
+};
+
 /** Rewrites the documents of the checkout at `root` for the publication of `version`, and returns their paths. */
 export async function rewriteForPublication(
   root: URL,
   version: string,
 ): Promise<readonly string[]> {
   const today = new Date().toISOString().slice(0, 10);
-  const edits: Record<string, (text: string) => string> = {
-    "docs/start.md": publishedStart,
-    "CHANGELOG.md": (text) =>
-      text.replace(
-        `\n## [${version}] - unreleased\n`,
-        `\n## [${version}] - ${today}\n`,
-      ),
-  };
-  for (const [path, edit] of Object.entries(edits)) {
+  const date: Replacement = [
+    `\n## [${version}] - unreleased\n`,
+    `\n## [${version}] - ${today}\n`,
+  ];
+  for (const [path, own] of Object.entries(replacements)) {
     const file = new URL(path, root);
-    await Deno.writeTextFile(file, edit(await Deno.readTextFile(file)));
+    let text = await Deno.readTextFile(file);
+    for (const [from, to] of [...own, date]) text = text.replace(from, to);
+    await Deno.writeTextFile(file, text);
   }
-  return Object.keys(edits);
+  return Object.keys(replacements);
 }
 
-/** Replaces the installation from git, which people need until the package is on npm. */
-export function publishedStart(start: string): string {
-  return start
-    .replace(
-      /JSR has no release yet, so .*?\n\n/s,
-      "In an existing Deno project, run `deno add jsr:@rookery/rookery npm:xstate`, and\nimport `@rookery/rookery` where the examples import `rookery`.\n\n",
-    )
-    .replace(/Nothing is published on npm or JSR yet.*?\n\n/s, "")
-    .replace(
-      "git clone URL rookery && deno run -A rookery/main.ts",
-      "deno run -A jsr:@rookery/rookery/cli",
-    )
-    .replace("../rookery/main.ts", "jsr:@rookery/rookery/cli")
-    .replace("npm install --allow-git=root git+URL", "npm install rookery")
-    .replace(/(\*\*Bun\*\* [\d.]+ or later) doesn't build .*/, "With $1:")
-    .replace('"./$(npm pack --silent --allow-git=all git+URL)"', "rookery");
+/** Matches the paragraph that begins with these words, and the empty line after it. */
+function paragraph(start: string): RegExp {
+  return new RegExp(`^${start}.*?\\n\\n`, "ms");
 }
