@@ -195,6 +195,16 @@ export const movedSections: Readonly<
     "#lifecycle-events": "reference/api/rookery-otp#lifecycleevent",
     "#without-starttree": "reference/api/rookery-otp#starttree",
   },
+  "start": {
+    "#1-install": "install#install",
+    "#2-define-an-actor": "start#start",
+    "#3-run-it": "start#run-it",
+    "#4-call-it-from-another-process": "start#call-it-from-another-process",
+    "#5-look-inside": "start#look-inside",
+    "#6-use-several-computers": "start#use-several-computers",
+    "#7-publish-and-subscribe": "start#further-reading",
+    "#bundlers-and-test-runners": "install#bundlers-and-test-runners",
+  },
   "upgrading": {
     "#from-070": "upgrading/steps#from-070",
     "#from-060": "upgrading/steps#from-060",
