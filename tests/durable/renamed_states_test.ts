@@ -2,7 +2,9 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { type ByKey, type Node, startNode } from "rookery";
-import { setup } from "xstate";
+import { createMachine, setup } from "xstate";
+import { hostedType } from "../../src/durable/actor/hosted_type.ts";
+import { checkStored } from "../../src/durable/operate/stored_check.ts";
 import { ran } from "../cli/client_world.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -78,6 +80,30 @@ Deno.test({
 }, async () => {
   await using server = await PostgresServer.start();
   await rename(await server.newDatabase());
+});
+
+Deno.test("the check doesn't take a removed region for a renamed state", async () => {
+  await using all = new Replicas();
+  const node = await all.start();
+  node.host("order", orderOf("1", "cooking"));
+  await all.sim.settle(node.actor("order", "a").create());
+  const { music: _, ...states } = orderOf("2", "cooking").config.states!;
+  const type = hostedType(
+    "order",
+    createMachine({ version: "2", type: "parallel", states }),
+    {
+      migrate: (stored) => ({
+        ...stored,
+        value: { meal: "cooking", bill: "open" },
+      }),
+    },
+  );
+  const { actors, misfits, warnings } = await checkStored(
+    all.store,
+    "order",
+    type,
+  );
+  assert.deepEqual([actors, misfits, warnings], [1, 0, undefined]);
 });
 
 Deno.test("the types refuse an old name, and accept the guide's cast", async () => {

@@ -53,6 +53,17 @@ Deno.test("large maps don't use up the comparisons of later fields", () => {
   assert.match(changedOf(contextOf(70), contextOf(71))!, /, size: 70 → 71$/);
 });
 
+Deno.test("a full line has no room for a detail", () => {
+  const contextOf = (length: number) => {
+    const text = `${length}`.repeat(27);
+    return { ids: new Set(range(length)), a: text, b: text };
+  };
+  assert.match(
+    changedOf(contextOf(20), contextOf(30))!,
+    /^ids: replaced, a: .*, b: .*"$/,
+  );
+});
+
 Deno.test("a shifted list names the items that came and went", () => {
   check([
     [range(50), range(49, 1), "a: removed [0] at 0"],
