@@ -35,6 +35,7 @@ const http: HttpNetwork = {
     queueMicrotask(() => listening({ address, port }));
     return { close() {}, probe: (accepted) => accepted() };
   },
+  settled: () => Promise.resolve(),
 };
 
 Deno.test("a node with every part has the branches of the table, in its order", async () => {
