@@ -85,6 +85,35 @@ Deno.test(
 );
 
 Deno.test(
+  "PostgreSQL: an ask to a large actor is one round trip, also after a step of its own",
+  { ignore },
+  async () => {
+    await using stack = new AsyncDisposableStack();
+    const { node, statements, settle } = await countingNode(stack);
+    const src = fromPromise(() => Promise.resolve());
+    node.host(
+      "cart",
+      createMachine({
+        context: { note: "x".repeat(50_000) },
+        initial: "open",
+        states: {
+          open: { on: { add: "pricing" } },
+          pricing: { invoke: { src, onDone: "open" } },
+        },
+      }),
+    );
+    const cart = node.actor("cart", "counted");
+    for (let n = 0; n < 3; n++) {
+      statements.length = 0;
+      await settle(cart.ask({ type: "add" }));
+      await settle(cart.waitFor(({ value }) => value === "open"));
+    }
+    // Nothing is read before the event is appended.
+    assert.match(statements[0]!, /durable_append/);
+  },
+);
+
+Deno.test(
   "PostgreSQL: a step of limited work is two round trips",
   { ignore },
   async () => {
