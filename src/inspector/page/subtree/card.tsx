@@ -76,7 +76,6 @@ export function CardView(props: CardProps): JSX.Element {
       role="treeitem"
       class={`subtree-card kind-${kind} is-${look}`}
       data-key={key}
-      aria-label={label}
       aria-description={description}
       aria-level={card.level}
       aria-selected={listedKey.value === key}
@@ -87,7 +86,8 @@ export function CardView(props: CardProps): JSX.Element {
       }%`}
       onClick={() => open(card)}
     >
-      <div class="subtree-face" title={titleOf(card, label)}>
+      <span class="unseen">{label}</span>
+      <div class="subtree-face" title={titleOf(card, label)} aria-hidden="true">
         {mark
           ? <Icon name={markLooks[mark].icon} />
           : icon
@@ -95,14 +95,14 @@ export function CardView(props: CardProps): JSX.Element {
           : <ToneMark tone={toneOf(row)} isBusy={isBusy} />}
         <b>{name}</b>
         <span>{state}</span>
+        {unhealthy > 0 && !(count && isTroubled(row)) && (
+          <span class="tally look">
+            <ToneMark tone="troubled" />
+            {countText(unhealthy)}
+          </span>
+        )}
+        {!count && <Restarts {...row} />}
       </div>
-      {unhealthy > 0 && !(count && isTroubled(row)) && (
-        <span class="tally look">
-          <ToneMark tone="troubled" />
-          {countText(unhealthy)}
-        </span>
-      )}
-      {!count && <Restarts {...row} />}
       {card.helpers.filter((one) => !one.isGone || isFault(one.mark))
         .map((one) => <Helper key={one.key} {...{ one, tabIndex }} />)}
       {!count && !isGone && row.status === "active" && row.parent &&

@@ -11,11 +11,13 @@ import { budgetText } from "../actor/actor_head.tsx";
 import { detail, moment, select } from "../model.ts";
 import { Icon, ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
+import { recording } from "../timeline/playhead.ts";
 import { Restarts, shortState } from "../tree/tree_row.tsx";
-import { agoText, countText } from "../words/durations.ts";
+import { agoText, countOf, countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
 import { type Branch, flat } from "./branches.ts";
 import { markLooks, nameOf } from "./card.tsx";
+import { flowMs } from "./flows.ts";
 import { isWithin } from "./marks.ts";
 import { crashes, explainCrash, subtree } from "./shown.ts";
 import { listedKey } from "./subtree_state.ts";
@@ -43,22 +45,33 @@ export function SubtreePanel(): JSX.Element | null {
     <>
       <Strategy top={top} />
       <Crashes top={top} />
-      <section class="panel-part subtree-legend" aria-label="Legend">
-        <p>
-          {Object.entries(markLooks).map(([mark, { icon, text }]) => (
-            <span key={mark}>
-              <i class={`subtree-card is-${mark}`}>
-                <Icon name={icon} />
-              </i>
-              {text}
-            </span>
-          ))}
-        </p>
-        <p class="hint">
-          Point at a card to see its messages of the last 10 s.
-        </p>
-      </section>
+      <Legend top={top} />
     </>
+  );
+}
+
+/** Explains only the marks that the drawing has now, so that a healthy tree has nothing red beside it. */
+function Legend({ top }: { readonly top: Branch }): JSX.Element {
+  const marks = new Set<string | undefined>(flat(top).map(({ mark }) => mark));
+  const dropped = recording.value.between(nowSlow.value - flowMs, nowSlow.value)
+    .reduce((sum, { frame }) => sum + (frame.messages?.dropped ?? 0), 0);
+  return (
+    <section class="panel-part subtree-legend" aria-label="Legend">
+      {Object.entries(markLooks).map(([mark, { icon, text }]) =>
+        marks.has(mark) && (
+          <span key={mark}>
+            <i class={`subtree-card is-${mark}`}>
+              <Icon name={icon} />
+            </i>
+            {text}
+          </span>
+        )
+      )}
+      <p class="hint">
+        Point at a card to see its messages of the last 10 s.
+        {dropped > 0 && ` The arrows leave out ${countOf(dropped, "event")}.`}
+      </p>
+    </section>
   );
 }
 
