@@ -66,6 +66,7 @@ export function CardView(props: CardProps): JSX.Element {
     unhealthy > 0 && `${countText(unhealthy)} unhealthy`,
     !count && row.restarts > 0 && `restarted ${countOf(row.restarts, "time")}`,
   ].filter(Boolean).join(", ");
+  const extent = `--share:${shareOf(card)}%;--fold:${card.foldPx ?? 0}px`;
   const kind = count ? "count" : row.kind;
   const look = mark ?? (isGone ? "gone" : toneOf(row));
   const icon = type
@@ -74,16 +75,16 @@ export function CardView(props: CardProps): JSX.Element {
   return (
     <div
       role="treeitem"
-      class={`subtree-card kind-${kind} is-${look}`}
+      class={`subtree-card kind-${kind} is-${look} ${
+        card.foldPx ? "is-folded" : ""
+      }`}
       data-key={key}
       aria-description={description}
       aria-level={card.level}
       aria-selected={listedKey.value === key}
       aria-disabled={isGone && !isFault(mark)}
       tabIndex={tabIndex}
-      style={`left:${x}px;top:${y}px;width:${width}px;height:${height}px;--share:${
-        shareOf(card)
-      }%`}
+      style={`left:${x}px;top:${y}px;width:${width}px;height:${height}px;${extent}`}
       onClick={() => open(card)}
     >
       <span class="unseen">{label}</span>
@@ -114,6 +115,8 @@ export function CardView(props: CardProps): JSX.Element {
           tabIndex={tabIndex}
           onClick={(event) => {
             event.stopPropagation();
+            // The dialog gives the focus back, and this button is hidden by then.
+            event.currentTarget.parentElement!.focus();
             crash(row);
           }}
         >

@@ -68,7 +68,9 @@ function Legend({ top }: { readonly top: Branch }): JSX.Element {
         )
       )}
       <p class="hint">
-        Point at a card to see its messages of the last 10 s.
+        {top.row.kind === "supervisor" && !top.row.strategy
+          ? "This comes from an earlier release, which doesn't count messages."
+          : "Point at a card to see its messages of the last 10 s."}
         {dropped > 0 && ` The arrows leave out ${countOf(dropped, "event")}.`}
       </p>
     </section>
@@ -83,7 +85,7 @@ function Strategy({ top: { row } }: { readonly top: Branch }): JSX.Element {
       <h2>Restarts</h2>
       <p>
         {row.kind === "pool"
-          ? "When a member crashes, the others keep running."
+          ? "When a member crashes, the others keep running, unless the pool runs out of restarts."
           : strategies.get(strategy) ??
             "It starts its children, and restarts them when they crash."}
       </p>
