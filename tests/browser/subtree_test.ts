@@ -174,7 +174,11 @@ Deno.test({
       await page.getByRole("button", { name: "Go live" }).click();
       assert.fail("no backoff is drawn");
     });
-    await eventually(() => assert.equal(realTree(at(top)).length, 4));
+    await waitUntilEqual(
+      page,
+      () => Promise.resolve(4),
+      () => realTree(at(top)).length,
+    );
     assert.deepEqual(await drawnMarks(page, top), waiting);
     assert.deepEqual(await violations(page, "backoff"), []);
     await page.getByRole("button", { name: "Go live" }).click();

@@ -30,8 +30,12 @@ import type { ActorRow } from "../../../src/inspector/watch/frame.ts";
 import { entryOf } from "../../../src/inspector/watch/lifecycle_entry.ts";
 import {
   type ChildSpec,
+  crash,
+  type Lifecycle,
+  parentOf,
   restartChild,
   startTree,
+  type Strategy,
   supervisor,
 } from "../../../src/otp/mod.ts";
 import { tries } from "../../support/sim_scenario.ts";
@@ -56,7 +60,17 @@ const owner = createMachine({
   ],
 });
 
-/** A real supervisor `team` with the children `a`, `b` and `c`. Its lifecycle has a fixed time. */
+/** The marks at `nowMs`, if all in the lifecycle had happened at the time 0. */
+function marksIn(lifecycle: Lifecycle, nowMs: number): Record<string, Mark> {
+  const entries = lifecycle.recent().map((event) => ({
+    ...entryOf(event),
+    atMs: 0,
+  }));
+  const crashes = crashesOf(momentOf(rowOf("root")), entries);
+  return Object.fromEntries(marksOf(crashes, entries, nowMs));
+}
+
+/** A real supervisor `team` with the children `a`, `b` and `c`. */
 function startTeam(restarts: number, a: Partial<ChildSpec> = {}) {
   const logic = supervisor({
     id: "team",
@@ -74,12 +88,7 @@ function startTeam(restarts: number, a: Partial<ChildSpec> = {}) {
     children: [{ id: "team", logic }],
   }));
   const at = (id: string) => tree.root.system.get(id);
-  const marksAt = (nowMs: number) => {
-    const entries = tree.lifecycle.recent()
-      .map((event) => ({ ...entryOf(event), atMs: 0 }));
-    const crashes = crashesOf(momentOf(rowOf("root")), entries);
-    return Object.fromEntries(marksOf(crashes, entries, nowMs));
-  };
+  const marksAt = (nowMs: number) => marksIn(tree.lifecycle, nowMs);
   return { at, marksAt, [Symbol.dispose]: () => tree.stop() };
 }
 
@@ -129,6 +138,78 @@ Deno.test("a row's crash is marked although the lifecycle has dropped it", () =>
   const crash = { atMs: 5, causes: ["boom"] };
   const now = momentOf(rowOf("root"), rowOf("a", "root", { crash }));
   assert.deepEqual([...marksOf(crashesOf(now, []), [], 6)], [["a", "crashed"]]);
+});
+
+Deno.test("after any crash or restart by hand, exactly the actors that were replaced get a new mark, which says why", () => {
+  const strategies = fc.constantFrom(
+    "one_for_one",
+    "rest_for_one",
+    "one_for_all" as const,
+  );
+  const paths = [
+    "a",
+    "in",
+    "in/a",
+    "in/deep",
+    "in/deep/a",
+    "in/deep/z",
+    "in/z",
+    "z",
+  ];
+  const acts = fc.array(fc.tuple(fc.constantFrom(...paths), fc.boolean()), {
+    maxLength: 12,
+  });
+  const rule = fc.property(
+    strategies,
+    strategies,
+    strategies,
+    acts,
+    (outer, inner, deep, acts) => {
+      const level = (
+        strategy: Strategy,
+        restarts: number,
+        middle?: ChildSpec,
+      ) =>
+        supervisor({
+          id: "level",
+          strategy,
+          intensity: { restarts, withinMs: 600_000 },
+          children: [{ id: "a", logic: worker }, ...middle ? [middle] : [], {
+            id: "z",
+            logic: worker,
+          }],
+        });
+      const logic = level(inner, 2, { id: "deep", logic: level(deep, 1) });
+      const tree = startTree(level(outer, 100, { id: "in", logic }));
+      using _ = { [Symbol.dispose]: () => tree.stop() };
+      const at = (path: string) => tree.root.system.get(path);
+      const expected: Record<string, Mark> = {};
+      const ends = new Map<string, Mark>();
+      tree.lifecycle.subscribe(({ type, path }) => {
+        if (type === "gave_up") ends.set(path, "gave-up");
+      });
+      for (const [target, isByHand] of acts) {
+        const before = paths.map(at);
+        ends.clear();
+        if (isByHand) restartChild(parentOf(at(target))!, at(target).id);
+        else {
+          ends.set(target, "crashed");
+          crash(at(target), new Error(`error ${tree.lifecycle.count}`));
+        }
+        for (const path of paths.filter((path, i) => at(path) !== before[i])) {
+          expected[path] = isByHand ? "renewed" : ends.get(path) ?? "restarted";
+        }
+        assert.deepEqual(marksIn(tree.lifecycle, 0), expected);
+      }
+    },
+  );
+  fc.assert(rule, { numRuns: tries(150) });
+});
+
+Deno.test("a restart is marked although the lifecycle has dropped its starts", () => {
+  const entry = { sequence: 1, atMs: 0, path: "a", siblings: ["b"] };
+  const marks = marksOf([], [{ ...entry, type: "restarted" }], 0);
+  assert.deepEqual([...marks], [["a", "restarted"], ["b", "restarted"]]);
 });
 
 const noMarks: ReadonlyMap<string, Mark> = new Map();

@@ -4,7 +4,7 @@
  * @module
  */
 import type { Locator, Page } from "playwright-core";
-import { createMachine, sendTo } from "xstate";
+import { type AnyEventObject, createMachine, enqueueActions } from "xstate";
 import type { Node } from "../../../mod.ts";
 import {
   type AnyRef,
@@ -18,6 +18,7 @@ import {
 
 /** Throws on `boom`, and passes `tell` on to the actor with the system id `to`. */
 export const worker = createMachine({
+  types: { events: {} as AnyEventObject },
   id: "worker",
   initial: "idle",
   states: {
@@ -32,10 +33,9 @@ export const worker = createMachine({
       },
     },
     tell: {
-      actions: sendTo(
-        ({ system, event }) => system.get(event.to),
-        ({ event }) => ({ type: event.what }),
-      ),
+      actions: enqueueActions(({ enqueue, system, event }) => {
+        enqueue.sendTo(system.get(event.to), { type: event.what });
+      }),
     },
   },
 });

@@ -32,7 +32,7 @@ export const markLooks: Readonly<
   Record<Mark, { readonly icon: IconName; readonly text: string }>
 > = {
   crashed: { icon: "crash", text: "crashed" },
-  restarted: { icon: "restart", text: "restarted with a crash" },
+  restarted: { icon: "restart", text: "restarted with the crashed one" },
   "gave-up": { icon: "lost", text: "gave up" },
   backoff: { icon: "timer", text: "in backoff" },
   held: { icon: "pause", text: "waits for a sibling" },

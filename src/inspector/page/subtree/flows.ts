@@ -44,7 +44,7 @@ export function flowsOf(
     for (const sent of frame.messages?.counts ?? []) {
       const from = sent.from && cardOf(sent.from), to = cardOf(sent.to);
       if (to) receivedAtMs.set(to, atMs);
-      if (!from || !to || from === to) continue;
+      if (!from || !to || from === to || sent.type === "xstate.init") continue;
       const key = `${from.key}\n${to.key}`;
       const flow = flows.get(key) ?? {
         from,
