@@ -81,6 +81,14 @@ export class Nodes {
     await node.stop();
   }
 
+  /** Returns a stored actor that has a timer or a retry ahead, even if no node has loaded it. */
+  async dueActor(): Promise<string | undefined> {
+    const nowMs = this.#timeline.sim.clock.wallMs();
+    const all = await this.#store.due(Infinity, Infinity);
+    // An actor whose work is under way has been due since that work began.
+    return all.find(({ dueAtMs }) => dueAtMs > nowMs)?.id;
+  }
+
   /** Kills all processes, and frees what they hold. */
   async end(): Promise<void> {
     for (const process of this.processes) process.end();

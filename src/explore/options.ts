@@ -4,7 +4,7 @@
  * @module
  */
 import * as v from "valibot";
-import { faultKinds } from "./plan.ts";
+import { faultKinds, limitInReplay } from "./plan.ts";
 import type { ExploreOptions } from "./types.ts";
 
 export type Options =
@@ -17,11 +17,12 @@ export const defaultLimitMs = 120_000;
 export function exploreOptionsOf(given: ExploreOptions): Options {
   const positive = v.pipe(v.number(), v.finite(), v.minValue(1));
   const kinds = v.pipe(v.array(v.picklist(faultKinds)), v.minLength(1));
+  const limitMs = limitInReplay(String(given?.replay)) ?? defaultLimitMs;
   return parsed("explore", given, {
     runs: v.optional(v.pipe(positive, v.integer()), 100),
     faults: v.optional(kinds),
     faultMs: v.optional(positive, 20_000),
-    limitMs: v.optional(positive, defaultLimitMs),
+    limitMs: v.optional(positive, limitMs),
     seed: v.optional(v.pipe(v.number(), v.safeInteger()), 1),
     replay: v.optional(v.string()),
     wholeStory: v.optional(v.boolean()),

@@ -1,5 +1,5 @@
 /**
- * How many of the classic bugs `explore` finds with its default options, how fast it runs, and whether its memory grows.
+ * How many of the classic bugs `explore` finds with its default options or the kinds that a bug needs, how fast it runs, and whether its memory grows.
  * `EXPLORE_PARTS=bugs,twins,memory` chooses the parts.
  *
  * @module
@@ -9,7 +9,7 @@ import process from "node:process";
 import { setFlagsFromString } from "node:v8";
 import { runInNewContext } from "node:vm";
 import type { Test } from "../../src/explore/run.ts";
-import { bugs } from "../explore/classic_bugs.ts";
+import { bugs, faultsByBug } from "../explore/classic_bugs.ts";
 import { outputOf, shop } from "../explore/shop.ts";
 import { type Row, selected } from "./table.ts";
 
@@ -28,19 +28,21 @@ export async function run(): Promise<readonly Row[]> {
 }
 
 async function searches(subject: string, seeds: number[]): Promise<Row[]> {
-  const programs = Object.values(bugs), before = process.cpuUsage();
+  const programs = Object.entries(bugs), before = process.cpuUsage();
   let runs = 0, alarms = 0;
-  for (const program of programs) {
+  for (const [bug, program] of programs) {
     const test: Test = (start) => {
       runs++;
       return program(start, subject !== "bugs");
     };
     for (const seed of seeds) {
-      await outputOf(test, { seed }).catch(({ message }) => {
-        assert.match(message, /^Failed after/);
-        if (subject !== "bugs") console.error(message);
-        alarms++;
-      });
+      await outputOf(test, { seed, faults: faultsByBug[bug] }).catch(
+        ({ message }) => {
+          assert.match(message, /^Failed after/);
+          if (subject !== "bugs") console.error(message);
+          alarms++;
+        },
+      );
     }
   }
   const { user, system } = process.cpuUsage(before);

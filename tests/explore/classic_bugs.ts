@@ -1,5 +1,6 @@
 /**
- * Small programs that pass without faults. Each has a classic bug, which `fixed` takes out. Twins share their check.
+ * Small programs that pass without faults. Each has a classic bug, which `fixed` takes out. Twins share their check. Where
+ * a comment names a source, the pattern comes from there, and the program is our own.
  *
  * @module
  */
@@ -7,7 +8,7 @@
 import assert from "node:assert/strict";
 import { defineOverlay, reply, startNode } from "rookery";
 import { effectId, fromSteps, now, refTo } from "rookery/durable";
-import type { ExploreHost, StartCluster } from "rookery/sim";
+import type { ExploreHost, FaultKind, StartCluster } from "rookery/sim";
 import { assign, createMachine, fromPromise, sendTo } from "xstate";
 
 export type Program = (start: StartCluster, fixed: boolean) => Promise<void>;
@@ -47,6 +48,12 @@ const account = machine({
     },
   },
 });
+
+/** The bugs that only kinds outside the default ones reveal. */
+export const faultsByBug: Record<string, FaultKind[]> = {
+  webhook_order: ["jitter"],
+  future_token: ["skew"],
+};
 
 export const bugs: Record<string, Program> = {
   /** Work makes up its own idempotency key. */
@@ -497,5 +504,167 @@ export const bugs: Record<string, Program> = {
         (await stateOf(node, "trip")).output,
       )
     );
+  },
+
+  /** The older of two webhooks arrives last, and wins. Source: github.com/laravel/cashier-stripe/issues/1201. */
+  async webhook_order(start, fixed) {
+    const subscription = machine({
+      context: { status: "none", at: 0 },
+      on: {
+        hook: {
+          actions: set(({ context, event: { status, at } }) =>
+            fixed && at < context.at ? {} : { status, at }
+          ),
+        },
+      },
+    });
+    const { a } = pair(replica, (node) => node.host("plan", subscription));
+    const { request, eventually } = await start({ a });
+    await Promise.all(
+      ["incomplete", "active"].map((status, at) =>
+        request((node) =>
+          node.actor("plan", "1").ask({ type: "hook", status, at }, {
+            id: status,
+          })
+        )
+      ),
+    );
+    await eventually(async ({ a: node }) =>
+      assert.equal((await stateOf(node, "plan")).context.status, "active")
+    );
+  },
+
+  /** A node refuses a token that seems to come from the future. Source: github.com/guardian/csnx/pull/694. */
+  async future_token(start, fixed) {
+    const { request, eventually } = await start(
+      pair(replica, (node, { world: { clock } }) => {
+        node.logIn = () => clock.wallMs();
+        node.accepts = (issuedMs: number) =>
+          issuedMs <= clock.wallMs() + (fixed ? 300_000 : 0);
+      }),
+    );
+    const token = await request((node) => node.logIn());
+    const isAccepted = await request((node) => node.accepts(token));
+    await eventually(() => assert(isAccepted, "A fresh token was refused"));
+  },
+
+  /** An invalidation overtakes the read that fills a cache. Source: github.com/redis/lettuce/issues/3481. */
+  async stale_fill(start, fixed) {
+    let price = 1;
+    const bus = defineOverlay<{ type: "changed" }>("bus");
+    async function shop({ world, call }: ExploreHost) {
+      const node = await startNode({
+        topologies: {},
+        overlays: { bus: { symmetric_key: "a secret for this test" } },
+      }, world);
+      let cached: number | undefined, changes = 0;
+      const forget = () => {
+        cached = undefined;
+        changes++;
+      };
+      bus.via(node).on("changed", forget, { onMissed: forget });
+      return {
+        root: node.root,
+        stop: () => node.stop(),
+        async read() {
+          if (cached) return cached;
+          const before = changes, value = await call("db", () => price);
+          if (!fixed || before === changes) cached = value;
+          return value;
+        },
+        async write(value: number) {
+          await call("db", () => price = value);
+          bus.via(node).publish({ type: "changed" });
+          const silent = await bus.via(node).flush();
+          if (silent.length > 0) throw new Error("HTTP 503");
+        },
+      };
+    }
+    const { request, eventually } = await start({ a: shop, b: shop });
+    await Promise.all([
+      request((it) => it.read()),
+      request((it) => it.write(2)),
+    ]);
+    await eventually(async ({ a, b }) =>
+      assert.deepEqual([await a.read(), await b.read()], [2, 2])
+    );
+  },
+
+  /** A deployment renames a step of a running workflow. Source: github.com/temporalio/sdk-rust/issues/443. */
+  async renamed_step(start, fixed) {
+    const charges = new Set<string>(), parcels = new Set<string>();
+    const version = (name: string) =>
+      pair(replica, (node, { call }) => {
+        const order = fromSteps(async ({ step }) => {
+          await step(
+            name,
+            ({ id }) => call("bank", () => charges.add(id).size),
+          );
+          await step(
+            "ship",
+            ({ id }) => call("post", () => parcels.add(id).size),
+          );
+        });
+        node.host("order", order);
+      }).a;
+    const v1 = version("charge"), v2 = version(fixed ? "charge" : "pay");
+    let starts = 0;
+    const { request, always, eventually } = await start({
+      old: (host) => (starts++ ? v2 : v1)(host),
+      next: v2,
+    });
+    always(() => void assert(charges.size <= 1, "Charged twice"));
+    await request((node) => node.actor("order", "1").create());
+    await eventually(() => assert.equal(parcels.size, 1));
+  },
+
+  /** An upload checks its account, which is deleted before the image is stored. Source: Coyote's sample ImageGallery. */
+  async orphan(start, fixed) {
+    const accounts = new Set(["ada"]), images = new Set<string>();
+    const { request, eventually } = await start(
+      pair(replica, (node, { call }) => {
+        const exists = () => call("accounts", () => accounts.has("ada"));
+        const wipe = () => call("images", () => images.clear());
+        node.upload = async () => {
+          if (await exists()) {
+            await call("images", () => images.add("cat").size);
+          }
+          if (fixed && !await exists()) await wipe();
+        };
+        node.leave = async () => {
+          await call("accounts", () => accounts.delete("ada"));
+          await wipe();
+        };
+      }),
+    );
+    await Promise.all([
+      request((it) => it.upload()),
+      request((it) => it.leave()),
+    ]);
+    await eventually(() => assert.equal(images.size, 0, "An image remains"));
+  },
+
+  /** A row disappears between an update's check and its write. Source: Coyote's sample AccountManager, loosely. */
+  async update_deleted(start, fixed) {
+    let exists = true;
+    const { a } = pair(replica, (node, { call }) => {
+      node.update = async () => {
+        if (!await call("db", () => exists)) return 404;
+        if (await call("db", () => exists)) return 200;
+        return fixed ? 404 : 500;
+      };
+      node.remove = async () => {
+        await call("login", () => "admin");
+        if (await call("db", () => exists)) {
+          await call("db", () => exists = false);
+        }
+      };
+    });
+    const { request, eventually } = await start({ a });
+    const [status] = await Promise.all([
+      request((node) => node.update()),
+      request((node) => node.remove()),
+    ]);
+    await eventually(() => assert.notEqual(status, 500));
   },
 };

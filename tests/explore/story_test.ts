@@ -24,7 +24,7 @@ Deno.test("a story names the nodes, and ends at the step that breaks always", as
       "shop   order/42 start: started in open",
       "shop   order/42 pay: open → paying",
       "shop   write order/42: done",
-      "shop   request 1: answered",
+      'shop   request 1: answered {"value":"paying","context":{}}',
       "shop   call bank: done",
       "FAULT  drop on shop, after call bank #1",
       "shop   call bank: no answer",
