@@ -19,9 +19,9 @@ function orderWith(key: string): Program {
     initial: "open",
     states: {
       open: { on: { pay: "paid" } },
-      paid: { entry: spawnChild(child) },
+      paid: { entry: spawnChild("child") },
     },
-  });
+  }, { actors: { child } });
   return async (start: StartCluster) => {
     const cluster = await start({
       async a({ world }) {
@@ -31,7 +31,7 @@ function orderWith(key: string): Program {
       },
     });
     await cluster.request((node) =>
-      node.actor("order", key).ask({ type: "pay" })
+      node.actor("order", key).send({ type: "pay" })
     );
     await cluster.eventually(async ({ a }) => {
       const { value } = await a.actor("order", key).snapshot();
@@ -43,5 +43,5 @@ function orderWith(key: string): Program {
 export const programs: Record<string, Program> = {
   ...bugs,
   key_like_a_generated_id: orderWith("x:1"),
-  key_with_quotes: orderWith('a "b"; c\\d #2'),
+  key_with_quotes: orderWith('a "b"; c\\d #2;e#3; f'),
 };

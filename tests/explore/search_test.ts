@@ -4,8 +4,8 @@ import { underWay } from "../../src/durable/store/legacy/copied_appends.ts";
 import { exploreOptionsOf } from "../../src/explore/options.ts";
 import { planOfText, textOfPlan, victimNamed } from "../../src/explore/plan.ts";
 import { Run, type Test } from "../../src/explore/run.ts";
-import { Search } from "../../src/explore/search.ts";
-import { failureOf, machine, outputOf, played, shop } from "./shop.ts";
+import { killsAfterWrites, Search } from "../../src/explore/search.ts";
+import { failureOf, machine, outputOf, played, shop, testOf } from "./shop.ts";
 
 const lostAnswer = "seed 1; drop this 20000ms after call bank #1";
 
@@ -173,4 +173,60 @@ Deno.test("a run leaves no write of a killed node in memory", async () => {
     await played(shop({ isFixed: true }), `kill this 1ms ${step} #1`);
     assert.equal(underWay.size, before, step);
   }
+});
+
+/** A durable actor that gets the events of each batch at once. Only a custom action of `fire` prints its ticket. */
+const kitchen = (batches: string[][]): Test => (start) => {
+  let tickets = 0;
+  const on = { fire: { actions: () => tickets++ }, "*": { actions() {} } };
+  return testOf(
+    (node) => void node.host("order", machine({ on })),
+    async (it) => {
+      for (const [at, types] of batches.entries()) {
+        await it.request((node) =>
+          Promise.all(
+            types.map((type) =>
+              node.actor("order", `${at % 2}`).ask({ type }, {
+                id: `${type} ${at}`,
+              })
+            ),
+          )
+        );
+      }
+      await it.eventually(() =>
+        assert.equal(tickets, 1, "The ticket was lost")
+      );
+    },
+  )(start);
+};
+
+Deno.test("a kill follows the first write of each kind of event, whatever its key or batch", async () => {
+  const test = kitchen([["step1"], ["step1"], ["step2"], ["fire", "step1"], [
+    "step2",
+  ]]);
+  const calm = await new Run({ seed: 1, faults: [] }, 60_000).play(test);
+  const stepsFor = (options: object) =>
+    killsAfterWrites(calm, exploreOptionsOf(options)).map(textOfPlan);
+  assert.deepEqual(
+    stepsFor({}),
+    ["0 #1", "0 #2", "1 #2"].map((it) =>
+      `seed 1; kill this 20000ms after write order/${it}`
+    ),
+  );
+  assert.deepEqual(stepsFor({ faults: ["drop"] }), []);
+});
+
+Deno.test("a lost action is found among many events, within four runs for each", async () => {
+  const life = [
+    "seat",
+    "choose",
+    "fire",
+    "cook",
+    "serve",
+    "bill",
+    "pay",
+    "leave",
+  ];
+  const test = kitchen(life.map((type) => [type]));
+  assert.match(await failureOf(test, { runs: 12 }), /The ticket was lost/);
 });

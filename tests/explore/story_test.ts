@@ -6,6 +6,8 @@ import type { ExploreHost } from "../../src/sim/mod.ts";
 import { Secret } from "../../src/wire/secret.ts";
 import { failureOf, machine, outputOf, played, shop, testOf } from "./shop.ts";
 
+type AnyNode = Parameters<Parameters<typeof testOf>[0]>[0];
+
 const increase = assign(({ context }) => ({ count: context.count + 1 }));
 
 Deno.test("a story names the nodes, and ends at the step that breaks always", async () => {
@@ -202,4 +204,80 @@ Deno.test("a start and cancelled work have a line, but are no steps", async () =
     "after x expire",
     "after request 1",
   ]);
+});
+
+Deno.test("a request's answer is shown briefly, and without secrets", async () => {
+  const answers = [
+    undefined,
+    false,
+    { type: "token", key: new Secret("hunter2") },
+    new Response(null, { status: 409 }),
+    new Proxy({}, { ownKeys: () => assert.fail() }),
+    Array(50).fill("x".repeat(50)),
+  ];
+  const story = await played(testOf(() => {}, async ({ request, always }) => {
+    always(() => {});
+    for (const answer of answers) await request(() => answer);
+  }));
+  const texts = story.match(/(?<=answered).*/g)!;
+  assert.match(
+    texts.join("|"),
+    /^\| false\| \{"type":"token",.*\}\| HTTP 409\| unreadable\| \["x.{90,100}…$/,
+  );
+  assert.doesNotMatch(story, /hunter2/);
+});
+
+Deno.test("a call's answer has a line if other lines come between", async () => {
+  const test = testOf((node, { call }) => {
+    node.read = (price: number) => call("db", () => price);
+  }, async ({ request, sleep, always }) => {
+    always(() => {});
+    await Promise.all([
+      request((node) => node.read(1)),
+      sleep(500).then(() => request((node) => node.read(2))),
+    ]);
+  });
+  assert.doesNotMatch(await played(test), /arrives/);
+  const story = await played(test, "delay this 1000ms after call db #1");
+  assert.deepEqual(story.match(/call db: .*/g), [
+    'call db: done {"result":1}',
+    'call db: done {"result":2}',
+    'call db: answer arrives (done {"result":1})',
+  ]);
+});
+
+Deno.test("the reads of a request show each version once, and those of a check don't", async () => {
+  const test = testOf((node) => {
+    const on = { add: { actions: increase } };
+    node.host("x", machine({ context: { count: 0 }, on }));
+  }, async ({ request, eventually }) => {
+    const read = (node: AnyNode) => node.actor("x", "1").snapshot();
+    const add = (node: AnyNode) => node.actor("x", "1").ask({ type: "add" });
+    for (const handle of [read, add, read]) await request(handle, { on: "a" });
+    await request(add, { on: "b" });
+    await request(read, { on: "a" });
+    await eventually(async ({ a }) => void await read(a));
+  }, ["a", "b"]);
+  assert.deepEqual((await played(test)).match(/(?<=a +read x\/1: ).*/g), [
+    "not stored yet",
+    "as of write 1",
+    "as of write 2",
+  ]);
+});
+
+Deno.test("what a node does after its restart isn't folded into what came before", async () => {
+  let starts = 0;
+  const states = { on: { after: { 500: { target: "on", reenter: true } } } };
+  const test = testOf((node) => {
+    if (starts++ !== 1) node.spawn("x", machine({ initial: "on", states }));
+  }, async ({ request, eventually }) => {
+    await request(() => {});
+    await eventually(() => {});
+  }, ["a", "b"]);
+  const story = await played(test, "kill @b 5000ms after request 1 #1");
+  assert.match(
+    story,
+    /FAULT[^]*a +x after 500 ms[^]*restarts[^]*a +x after 500 ms/,
+  );
+  assert.match(story, /revokes an expired lease$/m);
 });

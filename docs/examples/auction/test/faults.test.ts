@@ -1,4 +1,4 @@
-/** One sale, repeated with crashes, outages and lost answers at its steps. A failure prints what happened. */
+/** One sale, repeated with crashes, outages, lost answers and races. A failure prints what happened. */
 import { startNode } from "rookery";
 import { explore, type StartCluster } from "rookery/sim";
 import { expect, test, vi } from "vitest";
@@ -7,7 +7,7 @@ import { type Actors, mount } from "../server/api.ts";
 const offer = { by: "seller", title: "Vase", startCents: 1000, seconds: 3 };
 const bid = { by: "buyer", cents: 1500 };
 
-async function sellVase(start: StartCluster): Promise<void> {
+async function startAuction(start: StartCluster) {
   // Like a real bank, this one charges once for each idempotency key.
   const charges = new Map<string, unknown>();
   function bank({ headers, body }: RequestInit = {}): void {
@@ -29,7 +29,11 @@ async function sellVase(start: StartCluster): Promise<void> {
   cluster.always(() => {
     expect(charges.size).toBeLessThanOrEqual(1);
   });
+  return { cluster, charges };
+}
 
+async function sellVase(start: StartCluster): Promise<void> {
+  const { cluster, charges } = await startAuction(start);
   await cluster.request(async (node) => {
     const lot = node.actor("lot", "vase");
     await lot.ask({ type: "offer", ...offer }, { id: "offer" });
@@ -44,8 +48,35 @@ async function sellVase(start: StartCluster): Promise<void> {
   });
 }
 
+async function bidAtOnce(start: StartCluster): Promise<void> {
+  const { cluster, charges } = await startAuction(start);
+  await cluster.request((node) =>
+    node.actor("lot", "vase").ask({ type: "offer", ...offer })
+  );
+
+  // The lower bid is refused if the higher one overtakes it.
+  const best = { by: "rival", cents: 2000 };
+  await Promise.allSettled(
+    [bid, best].map((each) =>
+      cluster.request((node) =>
+        node.actor("lot", "vase").ask({ type: "bid", ...each })
+      )
+    ),
+  );
+
+  await cluster.eventually(() => {
+    expect([...charges.values()]).toEqual([best]);
+  });
+}
+
 // More runs try more faults. Raise the timeout with them.
 test("a sold lot is charged once, under faults", async () => {
   vi.stubEnv("BANK_URL", "https://bank.example");
   await explore(sellVase, { runs: 25 });
+}, 300_000);
+
+// Only `jitter` reorders requests, and a search gets it only if it lists it.
+test("the best bid wins, in whichever order the bids arrive", async () => {
+  vi.stubEnv("BANK_URL", "https://bank.example");
+  await explore(bidAtOnce, { faults: ["jitter"], runs: 10 });
 }, 300_000);

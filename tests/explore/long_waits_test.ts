@@ -1,0 +1,218 @@
+/**
+ * Tests that wait for hours or weeks, and what a run that gives up advises.
+ *
+ * @module
+ */
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { fromPromise } from "xstate";
+import { startNode } from "../../mod.ts";
+import { Run, type Test } from "../../src/explore/run.ts";
+import { scenario } from "../support/sim_scenario.ts";
+import { type ExploreHost, SeededRandom } from "../../src/sim/mod.ts";
+import { failureOf, machine, outputOf, shop, testOf } from "./shop.ts";
+
+const minuteMs = 60_000, twoWeeksMs = 14 * 86_400_000;
+
+const trial = (entry?: () => void) =>
+  machine({
+    initial: "on",
+    states: { on: { after: { [twoWeeksMs]: "over" } }, over: { entry } },
+  });
+
+Deno.test("eventually waits for a timer of two weeks with few attempts", async () => {
+  let attempts = 0;
+  const test = testOf(
+    (node) => void node.host("trial", trial()),
+    async (it) => {
+      await it.request((node) => node.actor("trial", "1").create());
+      await it.eventually(async ({ a }) => {
+        if (++attempts > 3_000) {
+          it.always(() => assert.fail("Too many attempts"));
+        }
+        assert.equal((await a.actor("trial", "1").snapshot()).value, "over");
+      });
+    },
+  );
+  const output = await outputOf(test, {
+    limitMs: twoWeeksMs + 120_000,
+    runs: 1,
+  });
+  assert.doesNotMatch(output, /slow/);
+});
+
+Deno.test("a bug after two weeks fails with few attempts", async () => {
+  let attempts = 0, mails = 0;
+  const test = testOf((node, { call }) => {
+    mails = 0;
+    const mail = () => void call("mail", () => ++mails).catch(() => {});
+    node.host("trial", trial(mail));
+  }, async (it) => {
+    await it.request((node) => node.actor("trial", "1").create());
+    await it.sleep(twoWeeksMs);
+    await it.eventually(() => {
+      if (++attempts > 5_000) it.always(() => assert.fail("Too many attempts"));
+      assert.equal(mails, 1, "No mail");
+    });
+  });
+  const replay = "seed 1; drop this 1ms before call mail #1";
+  assert.match(
+    await failureOf(test, { limitMs: twoWeeksMs + 120_000, replay }),
+    /^Failed after one fault: No mail/,
+  );
+});
+
+Deno.test("a condition that holds briefly passes, whatever makes it hold", async () => {
+  const fromMs = 15 * minuteMs, forMs = 3_000;
+  const causes: Record<string, (cluster: any, node: any) => () => unknown> = {
+    "a timer of the test, and a check that reads the clock"({ sleep, clock }) {
+      let holds = false;
+      sleep(fromMs).then(() => holds = true);
+      sleep(fromMs + forMs).then(() => holds = false);
+      return () => clock.nowMs() > 0 && holds;
+    },
+    "a node's timer"(_, { clock }) {
+      let holds = false;
+      clock.setTimeout(() => holds = true, fromMs);
+      clock.setTimeout(() => holds = false, fromMs + forMs);
+      return () => holds;
+    },
+    "a node's date"(_, { clock }) {
+      const atMs = clock.wallMs() + fromMs;
+      return () => Math.abs(clock.wallMs() - atMs) < forMs / 2;
+    },
+    "the cluster's date"({ clock }) {
+      const atMs = clock.wallMs() + fromMs;
+      return () => Math.abs(clock.wallMs() - atMs) < forMs / 2;
+    },
+  };
+  for (const [cause, conditionOf] of Object.entries(causes)) {
+    const test = testOf((node, { world }) => {
+      node.clock = world.clock;
+    }, async (cluster) => {
+      const holds = conditionOf(cluster, await cluster.request((node) => node));
+      await cluster.eventually(() => assert(holds(), cause));
+    });
+    await outputOf(test, { limitMs: 20 * minuteMs, runs: 1, faults: ["drop"] });
+  }
+});
+
+scenario(
+  "a check that reads no clock passes when it would without skipped attempts",
+  async (seed) => {
+    const random = new SeededRandom(seed);
+    // Round times often coincide with an attempt.
+    const windows = Array.from({ length: 4 }, () => ({
+      fromMs: 11 * minuteMs + 500 * Math.floor(random.next() * 400),
+      forMs: 500 * Math.ceil(random.next() * 4),
+    }));
+    const endOf = async (readsClock: boolean) => {
+      let endMs: number | undefined, open = 0;
+      const test = testOf(() => {}, async ({ sleep, eventually, clock }) => {
+        for (const { fromMs, forMs } of windows) {
+          sleep(fromMs).then(() => open++);
+          sleep(fromMs + forMs).then(() => open--);
+        }
+        await eventually(() => assert((!readsClock || clock!.nowMs()) && open));
+        endMs = clock!.nowMs();
+      });
+      await new Run({ seed, faults: [] }, 15 * minuteMs).play(test);
+      return endMs;
+    };
+    assert.equal(await endOf(false), await endOf(true));
+  },
+  { count: 32 },
+);
+
+/** Plays a run without faults, and returns its warnings. */
+async function warningsOf(
+  ...given: Parameters<typeof testOf>
+): Promise<string> {
+  const warnings: string[] = [], warn = (text: string) => warnings.push(text);
+  await new Run({ seed: 1, faults: [] }, 61 * minuteMs, { warn })
+    .play(testOf(...given));
+  return warnings.join("\n");
+}
+
+Deno.test("a check that must be repeated for an hour gets advice", async () => {
+  assert.match(
+    await warningsOf(
+      () => {},
+      ({ eventually, clock }) => eventually(() => assert(clock!.nowMs() < 0)),
+    ),
+    /^eventually repeats .* cluster\.sleep.*$/,
+  );
+});
+
+Deno.test("several nodes that run for an hour get advice, once for a search", async () => {
+  // Nodes without a store and a network are idle, so their hour costs little.
+  const idle = ({ world }: ExploreHost) => startNode({ topologies: {} }, world);
+  const test: Test = async (start) => {
+    const cluster = await start({ a: idle, b: idle });
+    await cluster.request(() => {});
+    await cluster.sleep(61 * minuteMs);
+    await cluster.eventually(() => {});
+  };
+  const options = { limitMs: 62 * minuteMs, runs: 1, faults: ["drop"] };
+  const output = await outputOf(test, options);
+  assert.equal(output.match(/^explore: Several nodes .* provide/gm)?.length, 1);
+});
+
+const kinds = { named: null, "in-memory": { store: false }, durable: {} };
+const never = () => assert.fail("Not yet");
+
+for (const [kind, options] of Object.entries(kinds)) {
+  Deno.test(`more time is advised only while an actor (${kind}) has a timer`, async () => {
+    const src = fromPromise(() => new Promise(() => {}));
+    const states = {
+      idle: { on: { wait: "waiting" } },
+      waiting: { after: { [twoWeeksMs]: "idle" }, on: { work: "working" } },
+      working: { invoke: { src } },
+    };
+    const storyAfter = (...types: string[]) =>
+      failureOf(
+        testOf((node) => {
+          const logic = machine({ initial: "idle", states });
+          if (options) node.host("x", logic, options);
+          else node.spawn("x", logic);
+        }, async ({ request, eventually }) => {
+          for (const type of types) {
+            await request((node) =>
+              node.actor("x", options ? "1" : undefined).ask({ type })
+            );
+          }
+          await eventually(never);
+        }),
+        { limitMs: 1_000 },
+      );
+    assert.match(
+      await storyAfter("wait"),
+      /gave up: the check still fails\. x(\/1)? still has a timer.*raise limitMs/,
+    );
+    assert.match(await storyAfter("wait", "work"), /the check still fails\n/);
+  });
+}
+
+Deno.test("more time is advised for the timer of an actor that no node has loaded", async () => {
+  const test = testOf((node) => void node.host("x", trial()), async (it) => {
+    await it.request((node) => node.actor("x", "1").create());
+    await it.eventually(never);
+  });
+  const kill = {
+    kind: "kill",
+    victim: "this",
+    ms: 1,
+    step: "after request 1 #1",
+  } as const;
+  const { lines } = await new Run({ seed: 1, faults: [kill] }, 1_000).play(
+    test,
+  );
+  assert.match(String(lines.at(-1)!.what), /x\/1 still has a timer/);
+});
+
+Deno.test("more time is advised while the test sleeps", async () => {
+  assert.match(
+    await failureOf(shop({ end: ({ sleep }) => sleep(twoWeeksMs) })),
+    /It is in cluster\.sleep, so raise limitMs/,
+  );
+});
