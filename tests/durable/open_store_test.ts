@@ -218,7 +218,7 @@ Deno.test("a doubtful path explains a failure, and warns only while its file is 
   assert.doesNotMatch(await warningsOf(name), doubt);
 
   const host = "shop.example.eu-west-1.rds.amazonaws.com";
-  await warningsOf(`./${host}`);
+  assert.doesNotMatch(await warningsOf(`./${host}`), /is taken for/);
   assert.deepEqual(placeOf(host), { file: host });
 });
 
