@@ -39,6 +39,12 @@ export const exceptions: readonly Exception[] = [
     because: "it counts promises with `Deno.internal`",
   },
   {
+    place: "tests/explore/ordinary_code_test.ts",
+    tests: /real timer/,
+    only: "Bun",
+    because: "Bun doesn't list its pending timers",
+  },
+  {
     place: "tests/cost/",
     because: "it counts what runs, with the profiler of Deno",
   },
