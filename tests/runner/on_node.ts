@@ -9,6 +9,8 @@ import { folderOf, type TestFile } from "./tiers.ts";
 export const nodeSample: readonly string[] = [
   "tests/command/start_test.ts",
   "tests/durable/sqlite_files_test.ts",
+  "tests/explore/ordinary_code_test.ts",
+  "tests/explore/pasted_replays_test.ts",
   "tests/hostile/output_test.ts",
 ];
 

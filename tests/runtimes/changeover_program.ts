@@ -47,7 +47,7 @@ while (!isOver) {
   const { context } = await node.actor<typeof counter>("counter", key)
     .ask({ type: "add" }, { timeoutMs: patienceMs });
   print({ type: "added", key, count: context.count });
-  await sleep(100);
+  await sleep(200);
 }
 await town.flush();
 await node.stop();

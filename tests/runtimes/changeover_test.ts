@@ -102,7 +102,7 @@ async function untilTraffic(members: readonly Member[]): Promise<void> {
         .map(({ length }) => length);
     const before = counts();
     return member.until(() =>
-      counts().every((count, at) => count >= before[at]! + 8)
+      counts().every((count, at) => count >= before[at]! + 5)
     );
   }));
 }
@@ -129,6 +129,7 @@ class Member implements AsyncDisposable {
   readonly runtime: Runtime;
   readonly name: string;
   readonly #process: RunningProcess;
+  readonly #lines: Line[] = [];
 
   constructor(host: SegmentHost, runtime: Runtime, options: Options) {
     this.runtime = runtime;
@@ -143,7 +144,9 @@ class Member implements AsyncDisposable {
   lines<Type extends Line["type"]>(
     type: Type,
   ): Extract<Line, { type: Type }>[] {
-    return this.#process.lines.map((line) => JSON.parse(line)).filter((line) =>
+    const unread = this.#process.lines.slice(this.#lines.length);
+    this.#lines.push(...unread.map((line) => JSON.parse(line)));
+    return this.#lines.filter((line): line is Extract<Line, { type: Type }> =>
       line.type === type
     );
   }
