@@ -9,7 +9,7 @@ interface Exception {
   readonly place: string;
   /** Selects tests by their name. Default: all. */
   readonly tests?: RegExp;
-  /** Limits the exception to Bun, or to the bundles of `units_test.ts`, which can't start other programs of the project. */
+  /** Limits the exception to Bun, or to the bundles of `units_test.ts`. */
   readonly only?: "Bun" | "bundles";
   readonly because: string;
 }
@@ -72,7 +72,8 @@ export const exceptions: readonly Exception[] = [
     place: "tests/durable/",
     tests: /^SQLite: kill -9|read-only/,
     only: "bundles",
-    because: "they start a program",
+    because:
+      "only the program that a test starts is checked, and that runs on Node 26",
   },
   {
     place: "tests/inspector/page/bundles_test.ts",
@@ -98,17 +99,20 @@ export const exceptions: readonly Exception[] = [
   {
     place: "tests/overlays/exit_warning_test.ts",
     only: "bundles",
-    because: "they start a program",
+    because:
+      "only the program that a test starts is checked, and that runs on Node 26",
   },
   {
     place: "tests/problems/exit_test.ts",
     only: "bundles",
-    because: "it starts a program",
+    because:
+      "only the program that a test starts is checked, and that runs on Node 26",
   },
   {
     place: "tests/problems/frozen_test.ts",
     only: "bundles",
-    because: "it starts a program",
+    because:
+      "only the program that a test starts is checked, and that runs on Node 26",
   },
   {
     place: "tests/cli/up_test.ts",
