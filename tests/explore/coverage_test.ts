@@ -185,3 +185,19 @@ scenario("the untaken transitions are those of plain XState", async (seed) => {
     }
   }
 }, { count: 64 });
+
+Deno.test("a transition on a wrong guess that an actor is new doesn't count", async () => {
+  const logic = order({ pay: "a", cancel: "b" });
+  const test = testOf((node) => void node.host("order", logic), async (it) => {
+    const send = (key: number, type: string, on: string) =>
+      it.request((node) => node.actor("order", `${key}`).ask({ type }), { on });
+    // After many new actors, a node no longer reads before its first write.
+    for (let key = 1; key <= 20; key++) await send(key, "pay", "b");
+    await send(0, "pay", "a");
+    await assert.rejects(send(0, "cancel", "b"), /ignores/);
+    await it.eventually(() => {});
+  }, ["a", "b"]);
+  assert.deepEqual(await linesOf(test), [
+    "Never taken in order (1 of 2): cancel in open → b",
+  ]);
+});

@@ -277,7 +277,7 @@ Deno.test("what a node does after its restart isn't folded into what came before
   const story = await played(test, "kill @b 5000ms after request 1 #1");
   assert.match(
     story,
-    /FAULT[^]*a +x after 500 ms[^]*restarts[^]*a +x after 500 ms/,
+    /FAULT[^]*a +x after 500 ms.*times[^]*restarts[^]*a +x after 500 ms.*times/,
   );
   assert.match(story, /revokes an expired lease$/m);
 });
