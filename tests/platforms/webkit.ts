@@ -51,22 +51,32 @@ Deno.test(
   },
 );
 
-Deno.test("WebKit: the inspector draws a chart", { ignore }, async () => {
-  await using lan = await segment(2);
-  const node = lan.host(0).spawn([
-    ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
-    ...[Deno.execPath(), "run", "--allow-net", pathOf("main.ts")],
-    ...["--http", `${lan.host(0).address}:8080`, "--insecure-http"],
-  ]);
-  const line = await node.waitFor(/inspector: http/);
-  const page = await open(lan.host(1), /inspector: (\S+)/.exec(line)![1]!);
-  await page.expect('document.querySelectorAll(".link-live").length', 1);
-  await page.expect('location.assign("#path=topologies/gossip/socket")', null);
-  await page.expect(
-    'document.querySelectorAll(".chart text").length > 2',
-    true,
-  );
-});
+Deno.test(
+  "WebKit: the inspector draws a chart and the tree",
+  { ignore },
+  async () => {
+    await using lan = await segment(2);
+    const node = lan.host(0).spawn([
+      ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
+      ...[Deno.execPath(), "run", "--allow-net", pathOf("main.ts")],
+      ...["--http", `${lan.host(0).address}:8080`, "--insecure-http"],
+    ]);
+    const line = await node.waitFor(/inspector: http/);
+    const page = await open(lan.host(1), /inspector: (\S+)/.exec(line)![1]!);
+    await page.expect('document.querySelectorAll(".link-live").length', 1);
+    await page.expect(
+      'location.assign("#path=topologies/gossip/socket")',
+      null,
+    );
+    await page.expect(
+      'document.querySelectorAll(".chart text").length > 2',
+      true,
+    );
+    await page.click('[title="Supervision tree"]');
+    await page.click('.subtree-card[data-key="topologies/gossip/beacon"] b');
+    await page.expect("location.hash", "#path=topologies/gossip/beacon");
+  },
+);
 
 /** Starts a browser, which ends with its host. */
 async function open(host: Host, url: string) {

@@ -5,16 +5,11 @@
  */
 import type { JSX } from "preact";
 import type { ActorRow } from "../../watch/frame.ts";
-import type { DurableType } from "../../watch/durable.ts";
+
 import { actionsFor } from "../actor/actor_actions.tsx";
 import { callers } from "../cluster/callers.ts";
 import { memberLabels } from "../cluster/labels.ts";
-import {
-  durableTypes,
-  keyedTypes,
-  totalsOf,
-  typeActors,
-} from "../durable/type_state.ts";
+import { totalsOf } from "../durable/type_state.ts";
 import { moment, nowMs, past, select, selected } from "../model.ts";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
 import { Restarts, shortState } from "../tree/tree_row.tsx";
@@ -24,7 +19,7 @@ import { isTroubled, toneOf } from "../words/tone.ts";
 import type { Branch } from "./branches.ts";
 import { isFault, type Mark } from "./marks.ts";
 import type { Card } from "./places.ts";
-import { explainCrash } from "./shown.ts";
+import { explainCrash, stuckIn, typeOf } from "./shown.ts";
 import { listedKey, prefersChart } from "./subtree_state.ts";
 
 /** Each mark has an icon and words, so that it doesn't depend on its colour. */
@@ -54,8 +49,9 @@ interface CardProps {
 export function CardView(props: CardProps): JSX.Element {
   const { card, isBusy, isCurrent, description, crash } = props;
   const { key, row, mark, count, isGone, x, y, width, height } = card;
-  const type = typeOf(card), name = nameOf(card), state = stateText(card);
-  const unhealthy = type ? totalsOf(type).stuck : card.unhealthy ?? 0;
+  const type = count ? undefined : typeOf(row);
+  const name = nameOf(card), state = stateText(card);
+  const unhealthy = type ? stuckIn(type) : card.unhealthy ?? 0;
   const tabIndex = isCurrent ? 0 : -1;
   const label = [
     name,
@@ -175,7 +171,7 @@ function stateText(card: Branch): string {
   if (mark === "backoff" || mark === "gave-up") return markLooks[mark].text;
   if (isGone && isFault(mark)) return "crashed";
   if (isGone) return seenAtMs > nowMs() + 500 ? "not running" : "stopped";
-  const type = typeOf(card);
+  const type = typeOf(row);
   // The numbers of a type are not recorded.
   if (type && !past.value && type.problem === undefined) {
     return countOf(totalsOf(type).all, "actor");
@@ -190,13 +186,6 @@ function titleOf({ key, row, mark, count }: Branch, label: string): string {
   const cause = isFault(mark) && row.crash?.causes.at(-1);
   const more = cause ? `\n${cause}\nClick for the explanation.` : "";
   return `${key}\n${label}${more}`;
-}
-
-/** The type of durable or keyed actors whose messages this actor receives. */
-function typeOf({ row, count }: Branch): DurableType | undefined {
-  if (count || !typeActors.value.has(row.id)) return undefined;
-  return [...durableTypes.value ?? [], ...keyedTypes.value]
-    .find(({ name }) => name === row.name);
 }
 
 /** The percentage of its family that a count stands for. */

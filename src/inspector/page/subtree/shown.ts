@@ -4,6 +4,14 @@
  * @module
  */
 import { batch, computed, type ReadonlySignal } from "@preact/signals";
+import type { DurableType } from "../../watch/durable.ts";
+import type { ActorRow } from "../../watch/frame.ts";
+import {
+  durableTypes,
+  keyedTypes,
+  totalsOf,
+  typeActors,
+} from "../durable/type_state.ts";
 import { moment, node, past, selected, selectPath } from "../model.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { recording } from "../timeline/playhead.ts";
@@ -29,9 +37,24 @@ export const subtree: ReadonlySignal<Branch | undefined> = computed(() => {
   const marks = marksOf(crashes.value, lifecycle(), nowMs);
   const place = `${node.value} ${pathIn(now, id)}`;
   const before = previous?.place === place ? previous.top : undefined;
-  previous = { place, top: branchOf(now, id, marks, nowMs, before) };
+  const stuck = [...typeActors.value].filter((id) =>
+    stuckIn(typeOf(now.actors.get(id)!)) > 0
+  );
+  previous = { place, top: branchOf(now, id, marks, nowMs, before, stuck) };
   return previous.top;
 });
+
+/** The type of durable or keyed actors whose messages this actor receives. */
+export function typeOf({ id, name }: ActorRow): DurableType | undefined {
+  if (!typeActors.value.has(id)) return undefined;
+  return [...durableTypes.value ?? [], ...keyedTypes.value]
+    .find((type) => type.name === name);
+}
+
+/** The number of stuck actors of a type. It is not recorded, so the past has none. */
+export function stuckIn(type: DurableType | undefined): number {
+  return type && !past.value ? totalsOf(type).stuck : 0;
+}
 
 /** Forgets the places of the cards, so that the next drawing starts without those that are gone. */
 export function forgetPlaces(): void {
