@@ -329,6 +329,11 @@ Deno.test({
       "a release before 0.7.0",
     ).waitFor();
     await sideOf(page).getByRole("button", { name: /^desk/ }).click();
+    await page.getByRole("tree", { name: "Actors below desk" }).getByRole(
+      "treeitem",
+      { name: /^desk, supervisor/ },
+    ).click();
+    // A click on the top card opens its own statechart.
     await panelOf(page).getByText("child.start").first().waitFor();
     await sideOf(page).getByRole("button", { name: /^Cluster/ }).click();
     await subjectsOf(page).getByRole("button", { name: /^overlay town/ })

@@ -179,6 +179,8 @@ Deno.test({
       () => Promise.resolve(4),
       () => realTree(at(top)).length,
     );
+    // The event list then has rows from after the shown moment, which axe checks too.
+    await page.locator(".event-later").first().waitFor();
     assert.deepEqual(await drawnMarks(page, top), waiting);
     assert.deepEqual(await violations(page, "backoff"), []);
     await page.getByRole("button", { name: "Go live" }).click();
