@@ -73,7 +73,11 @@ await esbuild.build({
   sourcemap: "linked",
   // `pg` works without its native part.
   external: ["bun:test", "pg-native"],
-  nodePaths: [`${import.meta.dirname}/node_modules`],
+  // NODE_PATH has the packages that only tests need.
+  nodePaths: [
+    `${import.meta.dirname}/node_modules`,
+    Deno.env.get("NODE_PATH") ?? [],
+  ].flat(),
   plugins: [ownModules, files],
   logLevel: "warning",
 });

@@ -1,5 +1,5 @@
 /**
- * Selects the files that run on Node 26, with the runner's `--node`. tests/runtimes/exceptions.ts lists single tests that can't.
+ * Selects the files that run on Node 26, with the runner's `--node`. tests/runtimes/exceptions.ts lists the tests that can't.
  *
  * @module
  */
@@ -7,11 +7,15 @@ import { folderOf, type TestFile } from "./tiers.ts";
 
 /** The gate runs these on Node, through tests/runtimes/node_test.ts. Together they may take about 100 CPU seconds. */
 export const nodeSample: readonly string[] = [
+  "tests/command/load_test.ts",
   "tests/command/start_test.ts",
   "tests/durable/sqlite_files_test.ts",
   "tests/explore/ordinary_code_test.ts",
   "tests/explore/pasted_replays_test.ts",
+  "tests/hostile/descriptors_test.ts",
+  "tests/hostile/durable_databases_test.ts",
   "tests/hostile/output_test.ts",
+  "tests/recovery/senders_test.ts",
 ];
 
 /** The folders with real processes, networks and faults. */
@@ -20,21 +24,6 @@ const hard = ["chaos", "command", "hostile", "interop", "recovery"];
 /** Marks the path or the text of a file that opens SQLite or PostgreSQL. */
 const opensStore =
   /(sqlite|postgres)\w*_test|PostgresServer|testDatabases|SqliteStore|\.db\b/;
-
-/** These need Deno's server, import maps or tools, or start the other runtimes themselves. */
-const onlyOnDeno = [
-  "browser",
-  "compat",
-  "examples",
-  "npm",
-  "runner",
-  "runtimes",
-];
-
-/** Whether `--node` takes the file if a path names it. */
-export function canRunOnNode({ path }: TestFile): boolean {
-  return !onlyOnDeno.includes(folderOf(path));
-}
 
 /** Whether `--node` takes the file without paths, as in a release. */
 export function isDueOnNode({ path, text }: TestFile): boolean {

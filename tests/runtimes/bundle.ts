@@ -13,12 +13,19 @@ export interface Bundles extends AsyncDisposable {
   readonly folder: string;
 }
 
-/** @param files Paths from the root of the project. */
-export async function bundle(files: readonly string[]): Promise<Bundles> {
+/**
+ * @param files Paths from the root of the project.
+ * @param packages A folder with further packages, besides those of the npm package.
+ */
+export async function bundle(
+  files: readonly string[],
+  packages?: string,
+): Promise<Bundles> {
   const folder = await Deno.makeTempDir({ prefix: "rookery-bundles-" });
   const { success, stderr } = await new Deno.Command(Deno.execPath(), {
     args: ["task", "--quiet", "--cwd", "src/npm", "tests", folder, ...files],
     cwd: root,
+    env: packages ? { NODE_PATH: packages } : {},
   }).output();
   assert(success, new TextDecoder().decode(stderr));
   return {

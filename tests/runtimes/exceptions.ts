@@ -14,11 +14,20 @@ interface Exception {
   readonly because: string;
 }
 
+/** Folders of `tests` whose files are not even loaded, with the reasons. */
+const folders: Readonly<Record<string, string>> = {
+  architecture: "they check texts",
+  browser: "they serve pages with `Deno.serve`",
+  compat: "earlier releases need Deno's import maps",
+  cost: "it counts what runs, with the profiler of Deno",
+  examples: "they run Deno; tests/npm runs the first example on Node and Bun",
+  npm:
+    "they build the package with Deno, and start the other runtimes themselves",
+  runner: "the runner itself runs on Deno",
+  runtimes: "they start the other runtimes themselves",
+};
+
 export const exceptions: readonly Exception[] = [
-  {
-    place: "tests/architecture/",
-    because: "they check texts",
-  },
   {
     place: "tests/command/start_test.ts",
     tests: /only the permission/,
@@ -43,14 +52,6 @@ export const exceptions: readonly Exception[] = [
     tests: /real timer/,
     only: "Bun",
     because: "Bun doesn't list its pending timers",
-  },
-  {
-    place: "tests/cost/",
-    because: "it counts what runs, with the profiler of Deno",
-  },
-  {
-    place: "tests/examples/",
-    because: "they run Deno; tests/npm runs the first example on Node and Bun",
   },
   {
     place: "tests/wire/values/values_test.ts",
@@ -173,6 +174,11 @@ export const exceptions: readonly Exception[] = [
     because: "Bun reads up to 1 MiB at once",
   },
 ];
+
+/** Whether a file is in one of the `folders`. */
+export function staysOnDeno(path: string): boolean {
+  return path.split("/")[1]! in folders;
+}
 
 /** Those that apply to this process. */
 export function exceptionsHere(isBundled: boolean): readonly Exception[] {
