@@ -54,6 +54,42 @@ export const exceptions: readonly Exception[] = [
     because: "Bun doesn't list its pending timers",
   },
   {
+    place: "tests/durable/postgres_production_test.ts",
+    tests: /work with only --allow-net/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/addresses_test.ts",
+    tests: /^an IPv6 interface is named/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/doctor_test.ts",
+    tests: /^a missing permission/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/doctor_test.ts",
+    tests: /an interface that is down/,
+    because:
+      "Node doesn't list such an interface, so the doctor has no hint about it",
+  },
+  {
+    place: "tests/interop/overlay_unicast_test.ts",
+    tests: /if Deno permits/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/pty_commands_test.ts",
+    tests: /^each command works on a terminal/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/pty_test.ts",
+    tests: /^help, version and usage errors/,
+    because: "only Deno has permissions",
+  },
+  {
     place: "tests/wire/values/values_test.ts",
     tests: /^any value/,
     because:

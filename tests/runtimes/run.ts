@@ -6,6 +6,7 @@
  */
 import "./built_ins.ts";
 import process from "node:process";
+import { format } from "node:util";
 import fc from "fast-check";
 import { propertySeed } from "../support/sim_scenario.ts";
 import { takeTests } from "./deno_api.ts";
@@ -26,7 +27,8 @@ export interface RunOptions {
 fc.configureGlobal({ numRuns: 10, seed: propertySeed });
 
 /** Tests replace these. */
-const { log } = console, { setTimeout, clearTimeout } = globalThis;
+const { setTimeout, clearTimeout } = globalThis;
+const write = process.stdout.write.bind(process.stdout);
 
 /** Deno has no limit. This one is for tests that hang. */
 const patienceMs = 600_000;
@@ -98,6 +100,7 @@ export async function run(
 
   const summary = Object.entries(counts).map(([name, n]) => `${n} ${name}`);
   log([counts.failed > 0 ? "FAILED" : "ok", ...summary].join(" | "));
+  await new Promise((written) => write("\n", written));
   process.exit(counts.failed > 0 ? 1 : 0);
 }
 
@@ -118,6 +121,10 @@ async function passes(name: string, fn: () => unknown): Promise<boolean> {
     running = undefined;
     clearTimeout(timer);
   }
+}
+
+function log(value: unknown): void {
+  write(`${format(value)}\n`);
 }
 
 function fail(name: string, error: unknown): void {
