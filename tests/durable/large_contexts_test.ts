@@ -49,8 +49,7 @@ Deno.test("a page that the entries of an undo list share is not written for each
   for (let n = 0; n < 29; n++) await edit();
   reads = 0;
   assert.equal(await edit(), 30);
-  // The search for actors in the context reads it once for each entry. Writing it for each would triple that.
-  assert.ok(reads > 0 && reads <= 45, `${reads} reads`);
+  assert.ok(reads > 0 && reads <= 10, `${reads} reads`);
 });
 
 Deno.test("an ask after a promise reads no receipt, although the state is large", async () => {
