@@ -83,6 +83,16 @@ Deno.test("a shifted list names the items that came and went", () => {
   ]);
 });
 
+Deno.test("a few changes among equal items are named by index, and not as a shift", () => {
+  const seats = (...taken: number[]) =>
+    range(100).map((at) => taken.includes(at) ? 1 : 0);
+  check([
+    [seats(), seats(60, 70, 80), "a.60: 0 → 1, a.70: 0 → 1, a.80: 0 → 1"],
+    [seats(0, 1, 2), seats(), "a.0: 1 → 0, a.1: 1 → 0, a.2: 1 → 0"],
+    [range(4), range(4, 2), "a: added [4,5] at 2, removed [0,1] at 0"],
+  ]);
+});
+
 Deno.test("no detail pushes another change off the line", () => {
   const step = fc.tuple(fc.nat(3), fc.integer({ min: 10, max: 99 }), fc.nat(90))
     .map(([kind, length, chars]) => {
