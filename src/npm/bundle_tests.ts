@@ -36,10 +36,12 @@ const files: esbuild.Plugin = {
       const usesDeno = /^(docs|tests)\//.test(file) && path !== denoApi &&
         /\bDeno\./.test(text);
       const prelude = usesDeno ? `import { Deno } from "${denoApi}"; ` : "";
+      const url = JSON.stringify(`file://${encodeURI(path)}`);
       const contents = text
+        .replaceAll("import.meta.url", url)
         .replaceAll(
-          "import.meta.url",
-          JSON.stringify(`file://${encodeURI(path)}`),
+          /import\.meta\.resolve\(("\.[^"]*")\)/g,
+          `new URL($1, ${url}).href`,
         )
         .replaceAll("import.meta.main", `${entryPoints.includes(file)}`);
       return {

@@ -89,7 +89,9 @@ Deno.test(
   async () => {
     using folder = links();
     const { path } = folder;
-    const before = fs.readdirSync(path, { recursive: true });
+    const files = () =>
+      [path, `${path}/volume`].map((it) => fs.readdirSync(it));
+    const before = files();
     for (
       const file of [
         `${path}/circle.db`,
@@ -105,6 +107,6 @@ Deno.test(
         file,
       );
     }
-    assert.deepEqual(fs.readdirSync(path, { recursive: true }), before);
+    assert.deepEqual(files(), before);
   },
 );

@@ -9,6 +9,7 @@ import { fileURLToPath } from "node:url";
 import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { eventually } from "../support/eventually.ts";
+import { RunningProcess } from "../support/netns_process.ts";
 import { patienceMs } from "../support/node_process.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
 
@@ -124,9 +125,7 @@ Deno.test("a program that uses the library continues while its standard error is
   assert.equal(code, 7);
 });
 
-Deno.test("a burst of output passes a pipe as fast as its reader takes it", async () => {
-  // A pause of a second for each full pipe would take longer than the test waits.
-  const count = 2 * patienceMs / 1_000;
+Deno.test("output that meets a full pipe at its end isn't given up, as it would be for a full disk", async () => {
   const program = `
     import process from "node:process";
     import { outputOf } from "${new URL(
@@ -135,32 +134,30 @@ Deno.test("a burst of output passes a pipe as fast as its reader takes it", asyn
   )}";
     // On Node, the first use of the stream makes the pipe non-blocking.
     void process.stdout.writable;
-    const output = outputOf("stdout");
-    output.line("x".repeat(${count * pipeBytes - 1}));
-    setTimeout(() => {}, ${patienceMs});`;
+    {
+      await using output = outputOf("stdout");
+      output.line("the last line");
+    }
+    console.error("ended");
+    setTimeout(() => {}, ${2 * patienceMs});`;
   await using folder = await Folder.make();
   const pipe = await folder.pipe();
   using _ = pipe.file;
-  await using _writer = new Deno.Command("sh", {
-    args: [
-      "-c",
-      `exec "$@" >${pipe.path}`,
-      "sh",
-      Deno.execPath(),
-      "eval",
-      program,
-    ],
-  }).spawn();
-  let received = 0;
+  await pipe.file.write(new Uint8Array(pipeBytes));
+  await using writer = new RunningProcess([
+    ...["sh", "-c", `exec "$@" 2>&1 >${pipe.path}`, "sh"],
+    ...[Deno.execPath(), "eval", program],
+  ]);
+  await writer.waitFor(/^ended/);
+  let text = "";
   const parts = pipe.file.readable.pipeThrough(new TextDecoderStream(), {
     signal: AbortSignal.timeout(patienceMs),
   });
   for await (const part of parts) {
-    received += part.length;
-    if (received >= count * pipeBytes) break;
-    await sleep(5);
+    text += part;
+    if (text.length > pipeBytes) break;
   }
-  assert.equal(received, count * pipeBytes);
+  assert.equal(text.slice(pipeBytes), "the last line\n");
 });
 
 // A node waits only a second for its output at the end, and on an overloaded machine that may be too short.

@@ -6,14 +6,14 @@
  */
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineOverlay, type NodeSettings, startNode } from "rookery";
+import { defineOverlay, type NodeSettingsInput, startNode } from "rookery";
 import { assign, createMachine } from "xstate";
 import { patienceMs } from "../support/netns_process.ts";
 
 export interface Options {
   /** Differs for each process. */
   readonly name: string;
-  readonly settings: NodeSettings;
+  readonly settings: NodeSettingsInput;
 }
 
 export type Line =
@@ -44,9 +44,9 @@ process.stdin.on("end", () => isOver = true).on("data", () => isOver = true);
 while (!isOver) {
   town.publish({ type: "tick", from: name, n: ++published });
   const key = `${published % 4}`;
-  const { context } = await node.actor<typeof counter>("counter", key)
+  const { context } = await node.actor("counter", key)
     .ask({ type: "add" }, { timeoutMs: patienceMs });
-  print({ type: "added", key, count: context.count });
+  print({ type: "added", key, count: (context as { count: number }).count });
   await sleep(200);
 }
 await town.flush();

@@ -5,7 +5,6 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import type { NodeSettings } from "rookery";
 import { needs } from "../support/needs.ts";
 import {
   type RunningProcess,
@@ -114,7 +113,7 @@ function settingsOf(
   hosts: readonly SegmentHost[],
   slot: number,
   store: string,
-): NodeSettings {
+): Options["settings"] {
   const nodes = hosts.map(({ address }) => `app@${address}`);
   return {
     name: nodes[slot]!,

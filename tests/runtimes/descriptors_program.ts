@@ -41,9 +41,9 @@ exhaust();
 await sleep(200);
 exhaust();
 const first = isRequest
-  ? (await node.http.fetch(new Request(url))).status
+  ? (await node.http!.fetch(new Request(url))).status
   : await node.reconfigureHttp(http).then(() => "serves", () => "refused");
 held.forEach((file) => closeSync(file));
 
 if (!isRequest) await node.reconfigureHttp(http);
-console.log(first, (await node.http.fetch(new Request(url))).status);
+console.log(first, (await node.http!.fetch(new Request(url))).status);

@@ -90,6 +90,50 @@ export const exceptions: readonly Exception[] = [
     because: "only Deno has permissions",
   },
   {
+    place: "tests/durable/logs_databases_test.ts",
+    tests: /a release without logs/,
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/durable/streams_databases_test.ts",
+    tests: /a replica of 0\.2\.0/,
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/keyed/release_test.ts",
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/overlays/listeners_trial/mixed_test.ts",
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/processes/typed/earlier_release_test.ts",
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/overlays/trial/delivery_test.ts",
+    tests: /^members of release/,
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
+  },
+  {
+    place: "tests/durable/databases_test.ts",
+    tests: /^applications on/,
+    only: "bundles",
+    because: "it loads machines whose import of XState only Deno resolves",
+  },
+  {
+    place: "tests/durable/postgres_migration_test.ts",
+    tests: /beside replicas of 0\.2\.0/,
+    because: "it starts an earlier release, which needs Deno's import maps",
+  },
+  {
     place: "tests/wire/values/values_test.ts",
     tests: /^any value/,
     because:
