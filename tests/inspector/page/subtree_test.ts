@@ -24,6 +24,7 @@ import {
   arrowOf,
   cardsOf,
   formOf,
+  labelPlace,
 } from "../../../src/inspector/page/subtree/places.ts";
 import { pathIn } from "../../../src/inspector/page/world.ts";
 import type { ActorRow } from "../../../src/inspector/watch/frame.ts";
@@ -378,6 +379,23 @@ Deno.test("no arrow passes behind a card", () => {
         const hit = [first!, ...cards].find((card) => overlap(card, line));
         assert.equal(hit?.key, undefined, `${from!.key} to ${to!.key}: ${d}`);
       });
+    }
+  });
+  fc.assert(rule, { numRuns: tries(300) });
+});
+
+Deno.test("the label of a card's messages has room to be read, within the pane", () => {
+  const rule = fc.property(shapes, panes, fc.nat(), (shape, pane, pick) => {
+    const top = branchOf(momentOf(...rowsOf(shape)), "root", noMarks, 0);
+    const form = formOf(top, pane, false), cards = cardsOf(top, form);
+    for (const peer of cards) {
+      const { side, x, room } = labelPlace(
+        peer,
+        cards[pick % cards.length]!,
+        form,
+      );
+      const left = side === "left" ? x - room : x;
+      assert(room >= 100 && left >= 0 && left + room <= pane.width, peer.key);
     }
   });
   fc.assert(rule, { numRuns: tries(300) });
