@@ -281,3 +281,13 @@ Deno.test("what a node does after its restart isn't folded into what came before
   );
   assert.match(story, /revokes an expired lease$/m);
 });
+
+Deno.test("a story has no advice for operators about the faults that were injected", async () => {
+  for (const kind of ["pause", "outage"]) {
+    const fault = `${kind} this 20000ms before write order/42 #2`;
+    const story = await played(shop({ isFixed: true }), fault);
+    assert.match(story, new RegExp(`the ${kind} ends`));
+    assert.doesNotMatch(story, /lack of CPU|lease_ms|check the database/);
+  }
+  assert.doesNotMatch(await played(pair(() => ({}))), /cookie/);
+});
