@@ -15,6 +15,8 @@ export const nodeSample: readonly string[] = [
   "tests/hostile/descriptors_test.ts",
   "tests/hostile/durable_databases_test.ts",
   "tests/hostile/output_test.ts",
+  "tests/interop/distribution_wire_test.ts",
+  "tests/interop/pty_test.ts",
   "tests/recovery/senders_test.ts",
 ];
 
