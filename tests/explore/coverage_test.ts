@@ -96,6 +96,21 @@ Deno.test("transitions that would read alike are told apart", async () => {
   );
 });
 
+Deno.test("regions may share an event that their machine raises as it starts", async () => {
+  const region = () => ({
+    initial: "a",
+    states: { a: { on: { go: "b" } }, b: { on: { back: "a" } } },
+  });
+  const logic = machine({
+    type: "parallel",
+    entry: raise({ type: "go" }),
+    states: { left: region(), right: region() },
+  });
+  assert.deepEqual(await linesOf(sending(logic, [], { options: null })), [
+    "Never taken in order (2 of 4): back in left.b → left.a; back in right.b → right.a",
+  ]);
+});
+
 Deno.test("a workflow has no line, since its machine isn't the user's", async () => {
   const test = testOf((node) => {
     node.host("flow", fromSteps(() => new Promise(() => {})));
