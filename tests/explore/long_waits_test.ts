@@ -97,6 +97,27 @@ Deno.test("a condition that holds briefly passes, whatever makes it hold", async
   }
 });
 
+Deno.test("a brief state ends the wait, instead of a run to the limit and a second one", async () => {
+  const offer = machine({
+    initial: "open",
+    states: {
+      open: { after: { [15 * minuteMs]: "closing" } },
+      closing: { after: { 3_000: "closed" } },
+      closed: {},
+    },
+  });
+  const test = testOf((node) => void node.host("offer", offer), async (it) => {
+    await it.request((node) => node.actor("offer", "1").create());
+    await it.eventually(async ({ a }) => {
+      assert.equal((await a.actor("offer", "1").snapshot()).value, "closing");
+    });
+  });
+  const plan = { seed: 1, faults: [] };
+  const run = await new Run(plan, 60 * minuteMs, { isHasty: true }).play(test);
+  assert(run.hasHurried);
+  assert.ifError(run.failure?.error);
+});
+
 scenario(
   "a check that reads no clock passes when it would without skipped attempts",
   async (seed) => {
