@@ -78,7 +78,7 @@ Deno.test("a fake that all runs share is named", async () => {
   const test = shop({ end: (it) => it.always(() => void assert(runs === 1)) });
   assert.match(
     await failureOf((start) => (runs++, test(start))),
-    /left something behind.*fakes inside the test/,
+    /left something behind.*fakes inside the test.*Math\.random/,
   );
 });
 
