@@ -72,14 +72,18 @@ export function idAt(
   const roots = children.get(undefined) ?? [];
   const root = roots.find((id) => actors.get(id)?.name === path);
   if (root !== undefined) return root;
-  for (const start of roots) {
-    let id: string | undefined = start;
-    for (const name of path.split("/")) {
-      id = id && children.get(id)?.find((id) => actors.get(id)?.name === name);
+  // A name may contain slashes, so the path can't be split at them.
+  const among = (ids: readonly string[], rest: string): string | undefined => {
+    for (const id of ids) {
+      const { name } = actors.get(id)!;
+      if (name === rest) return id;
+      if (!rest.startsWith(`${name}/`)) continue;
+      const found = among(children.get(id) ?? [], rest.slice(name.length + 1));
+      if (found) return found;
     }
-    if (id) return id;
-  }
-  return undefined;
+    return undefined;
+  };
+  return among(roots.flatMap((id) => children.get(id) ?? []), path);
 }
 
 /** A restarted actor takes the place of its predecessor. New ones come last. */

@@ -85,6 +85,20 @@ Deno.test("whoever is at a path is found by it", () => {
   assert.equal(idAt(office, "overlays/nobody"), undefined);
 });
 
+Deno.test("an actor with a slash in its name is found by its path", () => {
+  const now = momentOf(
+    rowOf("root"),
+    rowOf("pool", "root"),
+    rowOf("eu", "pool"),
+    rowOf("eu/1", "pool"),
+    rowOf("GET /a/", "eu/1"),
+  );
+  for (const id of now.actors.keys()) {
+    assert.equal(idAt(now, pathIn(now, id)), id);
+  }
+  assert.equal(idAt(now, "pool/eu/2"), undefined);
+});
+
 Deno.test("rows that are each other's parents do not hang the page", () => {
   const circle = momentOf(rowOf("a", "b"), rowOf("b", "a"));
   assert.deepEqual(lineageOf(circle, "a"), ["b", "a"]);
