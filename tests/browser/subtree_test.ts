@@ -16,6 +16,7 @@ import {
 import { logIn } from "../support/browser/login.ts";
 import {
   clusterSettings,
+  patiently,
   reader,
   startInspectedDemo,
   startInspectedNode,
@@ -273,6 +274,22 @@ Deno.test({
   await visit.screenshot("subtree-fold");
   await list.getByRole("button", { name: /^c59/ }).click();
   await chartOf(page).getByRole("heading", { name: /c59$/ }).waitFor();
+});
+
+Deno.test({
+  name: "the card of a type in memory shows that one of its keys has crashed",
+  ignore,
+}, async () => {
+  await using shown = await startInspectedNode();
+  shown.node.host("room", worker, { store: false });
+  await assert.rejects(
+    shown.node.actor("room", "1").ask({ type: "boom" }, patiently),
+  );
+  await using visit = await browser.visit(`${shown.loginAddress}#path=actors`);
+  await cardOf(visit.page, "actors/room").locator(".tally.died").waitFor();
+  await visit.page.getByRole("treeitem", { name: /hosted type.*1 crashed/ })
+    .waitFor();
+  await visit.screenshot("subtree-type");
 });
 
 Deno.test({

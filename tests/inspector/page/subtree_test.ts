@@ -413,6 +413,36 @@ Deno.test("a fold has a card for a member that is gone after its crash, and for 
   assert.equal(namesOf(fold), "pool\nactive (pool/job) pool/m3");
 });
 
+Deno.test("a fold has a card for a crash below a member that is gone, whatever its name is", () => {
+  const members = Array.from({ length: 9 }, (_, at) => rowOf(`m${at}`, "pool"));
+  const pool = rowOf("pool", "root", { kind: "pool" });
+  const now = momentOf(rowOf("root"), pool, ...members);
+  const marks = new Map<string, Mark>([
+    ["pool/job", "restarted"],
+    ["pool/job/fetch", "crashed"],
+    ["pool/GET /a", "crashed"],
+    ["pool/m3/fetch", "crashed"],
+  ]);
+  assert.equal(
+    namesOf(branchOf(now, "pool", marks, 0)),
+    "pool\nactive (pool/job/fetch) (pool/GET /a) pool/m3",
+  );
+});
+
+Deno.test("a supervisor's children restart with it, although the lifecycle has dropped their stops", () => {
+  const now = momentOf(
+    rowOf("root", undefined, { kind: "supervisor" }),
+    rowOf("team", "root", { kind: "supervisor" }),
+    rowOf("a", "team"),
+    rowOf("fetch", "a"),
+  );
+  const marksWith = (mark: Mark) =>
+    flat(branchOf(now, "team", new Map([["team", mark]]), 0))
+      .map(({ mark }) => mark);
+  assert.deepEqual(marksWith("renewed"), ["renewed", "renewed", undefined]);
+  assert.deepEqual(marksWith("gave-up"), ["gave-up", "restarted", undefined]);
+});
+
 Deno.test("20,000 actors get as many cards as 2,000", () => {
   const cardsFor = (size: number) => {
     const members = Array.from(

@@ -76,7 +76,8 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
   );
 }
 
-function Crashes(
+/** How many keys of a type have crashed. It is red for a while after the latest crash. */
+export function Crashes(
   { count, atMs }: NonNullable<DurableType["crashes"]>,
 ): JSX.Element {
   const sinceMs = nowSlow.value - atMs;

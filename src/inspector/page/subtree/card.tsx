@@ -10,6 +10,7 @@ import { actionsFor } from "../actor/actor_actions.tsx";
 import { callers } from "../cluster/callers.ts";
 import { memberLabels } from "../cluster/labels.ts";
 import { totalsOf } from "../durable/type_state.ts";
+import { Crashes } from "../durable/types.tsx";
 import { moment, nowMs, past, select, selected } from "../model.ts";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
 import { Restarts, shortState } from "../tree/tree_row.tsx";
@@ -52,6 +53,7 @@ export function CardView(props: CardProps): JSX.Element {
   const type = count ? undefined : typeOf(row);
   const name = nameOf(card), state = stateText(card);
   const unhealthy = type ? stuckIn(type) : card.unhealthy ?? 0;
+  const crashes = past.value ? undefined : type?.crashes;
   const tabIndex = isCurrent ? 0 : -1;
   const label = [
     name,
@@ -60,6 +62,7 @@ export function CardView(props: CardProps): JSX.Element {
     mark && markLooks[mark].text !== state && markLooks[mark].text,
     !isGone && isTroubled(row) && "needs attention",
     unhealthy > 0 && `${countText(unhealthy)} unhealthy`,
+    crashes && `${countText(crashes.count)} crashed`,
     !count && row.restarts > 0 && `restarted ${countOf(row.restarts, "time")}`,
   ].filter(Boolean).join(", ");
   const extent = `--share:${shareOf(card)}%;--fold:${card.foldPx ?? 0}px`;
@@ -98,6 +101,7 @@ export function CardView(props: CardProps): JSX.Element {
             {countText(unhealthy)}
           </span>
         )}
+        {crashes && <Crashes {...crashes} />}
         {!count && <Restarts {...row} />}
       </div>
       {card.helpers.filter((one) => !one.isGone || isFault(one.mark))
