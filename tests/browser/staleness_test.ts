@@ -204,14 +204,24 @@ Deno.test({
   ignore,
   fn: async () => {
     await using program = new Program();
-    await using visit = await browser.visit(program.address);
+    await using visit = await browser.visit(program.address, {
+      expectedErrors,
+    });
     const { page } = visit;
     await waitForConnectionState(page, "live");
-    // The page asks every two seconds, and would say it after five.
-    for (let asked = 0; asked < 6; asked++) {
-      await page.waitForResponse("**/inspector/about");
-    }
-    await page.getByRole("button", { name: "Live", exact: true }).waitFor();
+    const staysLive = async (status: number) => {
+      // The page asks every two seconds, and would say it after five.
+      for (let asked = 0; asked < 6; asked++) {
+        await page.waitForResponse((response) =>
+          response.url().endsWith("/about") && response.status() === status
+        );
+      }
+      await page.getByRole("button", { name: "Live", exact: true }).waitFor();
+    };
+    await staysLive(200);
+    // A refusal is a response too, as when the session has expired while the stream is open.
+    await page.route("**/about", (route) => route.fulfill({ status: 401 }));
+    await staysLive(401);
   },
 });
 

@@ -6,7 +6,7 @@
  */
 import { computed, type ReadonlySignal, signal } from "@preact/signals";
 import { link, liveChartKey, node } from "./model.ts";
-import { askAbout, askForChart } from "./requests.ts";
+import { addressOf, isAnswered } from "./requests.ts";
 
 /** Seconds without a sign of life until the page asks the node, and until the node counts as silent. */
 const askAfterSeconds = 2, silentAfterSeconds = 5;
@@ -45,7 +45,8 @@ function isWaiting(): boolean {
 
 /** The server fetches a chart from another node each time, and nodes of all releases have that request. */
 async function responds(name: string | undefined): Promise<boolean> {
-  if (name === undefined) return !("status" in await askAbout());
+  if (name === undefined) return await isAnswered(addressOf("about"));
   const key = liveChartKey();
-  return key !== undefined && await askForChart(name, key) !== undefined;
+  return key !== undefined &&
+    await isAnswered(addressOf(`charts/${encodeURIComponent(key)}`, name));
 }
