@@ -174,6 +174,23 @@ Deno.test("a node on this computer that lists itself causes no refusal", () => {
   assert.deepEqual([refreshed, [...refused]], [[], []]);
 });
 
+Deno.test("nodes on this computer that list each other cause no refusal, and keep nobody alive", () => {
+  const it = registry();
+  const neighbour = { address: "127.0.0.1", kind: "remote" } as const;
+  it.receive(digest("west"), neighbour, t0);
+  it.receive(digest("far"), remote, t0);
+  it.receive(digest("client", clientSecret), local, t0);
+  const report = (name: string) => {
+    const rows = [{ name, ip: "127.0.0.1" }];
+    return [...it.report(ack("south", 50, rows), neighbour, t0 + 9).refused];
+  };
+  assert.deepEqual(report("west"), []);
+  assert.equal(heardOf(it, "west"), t0);
+  for (const name of ["far", "client", "unknown"]) {
+    assert.deepEqual(report(name), [["local_row", 1]], name);
+  }
+});
+
 Deno.test("a sender's own row gets the sender's address", () => {
   const it = registry();
   it.report(ack("seed", 50, [{ name: "seed", ip: "0.0.0.0" }]), remote, t0);
