@@ -118,8 +118,8 @@ function* hints(
   const { multicast, port } = north.overlays.settings(overlayName);
   if (multicast) {
     yield `The client doorbell rings through north's bridge and the multicast group`;
-    yield `${multicast.ip}:${port}, and porter on west answers. To watch them recover, crash`;
-    yield `overlays/${overlayName}/multicast/socket under Infrastructure in the browser.`;
+    yield `${multicast.ip}:${port}, and porter on west answers. To watch them recover, click`;
+    yield "Supervision tree in the browser, and crash the socket under multicast.";
     yield "";
   }
   if (listening) {
