@@ -62,6 +62,14 @@ Deno.test("a bug after two weeks fails with few attempts", async () => {
   );
 });
 
+Deno.test("a check that does one job in each attempt gets all its attempts", async () => {
+  const test = testOf(() => {}, async (it) => {
+    let jobs = 400;
+    await it.eventually(() => assert.equal(--jobs, 0));
+  });
+  await outputOf(test, { limitMs: 15 * minuteMs, runs: 1 });
+});
+
 Deno.test("a condition that holds briefly passes, whatever makes it hold", async () => {
   const fromMs = 15 * minuteMs, forMs = 3_000;
   const causes: Record<string, (cluster: any, node: any) => () => unknown> = {
