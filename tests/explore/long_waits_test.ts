@@ -63,10 +63,14 @@ Deno.test("a bug after two weeks fails with few attempts", async () => {
 });
 
 Deno.test("a check that does one job in each attempt gets all its attempts", async () => {
-  const test = testOf(() => {}, async (it) => {
-    let jobs = 400;
-    await it.eventually(() => assert.equal(--jobs, 0));
-  });
+  const test = testOf(
+    (node) => void node.host("trial", trial()),
+    async (it) => {
+      await it.request((node) => node.actor("trial", "1").create());
+      let jobs = 400;
+      await it.eventually(() => assert.equal(--jobs, 0));
+    },
+  );
   await outputOf(test, { limitMs: 15 * minuteMs, runs: 1 });
 });
 
