@@ -159,7 +159,8 @@ export async function documentSite(
     return receive.call(this, message, isMarked);
   };
   Peer.prototype.post = function (text) {
-    betweenNodes.push(text);
+    // A copied snapshot never leaves its node.
+    if (typeof text === "string") betweenNodes.push(text);
     post.call(this, text);
   };
   return {

@@ -14,7 +14,8 @@ import { numbers, room } from "./room.ts";
 async function answersIn(work: () => Promise<unknown>): Promise<string[]> {
   const { post } = Peer.prototype, texts: string[] = [];
   Peer.prototype.post = function (text) {
-    texts.push(text);
+    // A copied snapshot never leaves its node.
+    if (typeof text === "string") texts.push(text);
     post.call(this, text);
   };
   await work().finally(() => Peer.prototype.post = post);
