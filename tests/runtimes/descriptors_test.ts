@@ -32,6 +32,24 @@ for (const runtime of ["deno", "node22", "node26", "bun"]) {
   });
 }
 
+Deno.test({
+  name:
+    "the first node of a process starts on Deno without a free file descriptor",
+  ignore: needs("sh"),
+}, async () => {
+  const program = `
+    import { startNode } from "rookery";
+    try {
+      for (let i = 0; i < 10_000; i++) Deno.openSync("/dev/null");
+    } catch {
+      await using _ = await startNode({ topologies: {} });
+      console.log("started");
+    }`;
+  // JavaScript needs no parser for its types, like a program that Deno finds in its cache.
+  const command = [Deno.execPath(), "eval", "--ext=js", program];
+  assert.equal(await outputOf(command, "node"), "started\n");
+});
+
 async function commandOf(runtime: string): Promise<string[]> {
   if (runtime === "deno") {
     return [Deno.execPath(), "run", "-A", `${program}.ts`];
