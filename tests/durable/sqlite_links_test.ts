@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import fs from "node:fs";
+import { relative } from "node:path";
 import { SqliteStore } from "rookery/durable";
 import { SqliteConnection } from "../../src/durable/store/copy/sqlite_connection.ts";
 import { isWindows, lacks } from "../support/system.ts";
@@ -24,6 +25,7 @@ function links() {
       "file.db": "volume/a.db",
       "chain.db": "file.db",
       "volume/deep/up.db": "../a.db",
+      "through.db": "deep/../a.db",
       "circle.db": "circle.db",
       "lost.db": "nowhere/a.db",
     })
@@ -37,6 +39,7 @@ for (
     "/file.db",
     "/chain.db",
     "/deep/up.db",
+    "/through.db",
     "file:/data/a.db?mode=rwc",
     "file:///data/%61.db",
   ]
@@ -108,5 +111,18 @@ Deno.test(
       );
     }
     assert.deepEqual(files(), before);
+  },
+);
+
+Deno.test(
+  "a URI with a host is not taken for a relative path",
+  { ignore },
+  async () => {
+    using folder = links();
+    // One slash is missing, so SQLite reads the first part of the path as a host.
+    const file = `file://${relative(".", folder.path)}/a.db`;
+    await using store = new SqliteStore(file);
+    await assert.rejects(store.open(), /invalid uri authority/);
+    assert(!fs.existsSync(`${folder.path}/a.db`));
   },
 );
