@@ -26,6 +26,10 @@ if (isRequest) {
   await once(socket.end(), "close");
 }
 
+// Shortly after its start, Deno sets up its handling of signals, and panics if no descriptor is free at that moment.
+// A handler, which each real server has, makes it do that now.
+process.on("SIGTERM", () => process.exit(1));
+
 const held: number[] = [];
 /** Also takes what the listener's probe has freed since the last call. */
 function exhaust(): void {

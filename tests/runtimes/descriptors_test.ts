@@ -39,6 +39,8 @@ Deno.test({
 }, async () => {
   const program = `
     import { startNode } from "rookery";
+    // descriptors_program.ts says why.
+    process.on("SIGTERM", () => process.exit(1));
     try {
       for (let i = 0; i < 10_000; i++) Deno.openSync("/dev/null");
     } catch {
@@ -69,7 +71,7 @@ async function outputOf(command: string[], need: string): Promise<string> {
       `${freePort()}`,
     ],
     cwd: new URL("../../", import.meta.url),
-    env: { NO_COLOR: "1" },
+    env: { NO_COLOR: "1", DENO_NO_UPDATE_CHECK: "1" },
     signal: AbortSignal.timeout(patienceMs),
   }).output();
   assert(success, new TextDecoder().decode(stderr));
