@@ -47,6 +47,8 @@ class Scene implements AsyncDisposable {
   }
 
   async otherWrites(): Promise<void> {
+    // File times advance in ticks of up to 10 ms. Within one tick, the store can't tell whether a write came before a deletion.
+    await sleep(20);
     const id = `other/${this.#count++}`;
     await this.otherRuns(
       `INSERT INTO durable_actor (id, seq, checked, status, value, writer, changed, steps, state) VALUES ('${id}', 1, 1, 'active', '', '', 0, 0, '{}')`,
