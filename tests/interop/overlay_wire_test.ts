@@ -35,6 +35,11 @@ interface Family {
   readonly hops: readonly [number, number];
 }
 
+/** Only Deno ignores `ttl` for IPv6. */
+const ipv6Hops: Family["hops"] = Deno.env.get("ROOKERY_ON_NODE")
+  ? [4, 9]
+  : [1, 1];
+
 const families: readonly Family[] = [
   {
     family: "IPv4",
@@ -50,7 +55,7 @@ const families: readonly Family[] = [
     loopback: "::1",
     iface: () => "eth0",
     any: "::",
-    hops: [1, 1],
+    hops: ipv6Hops,
   },
   {
     family: "IPv6 on the link",
@@ -58,7 +63,7 @@ const families: readonly Family[] = [
     loopback: "::1",
     iface: () => "fe80::1%eth0",
     any: "::",
-    hops: [1, 1],
+    hops: ipv6Hops,
   },
 ];
 
@@ -163,8 +168,13 @@ for (const { family, group, loopback, iface, any, hops } of families) {
     assertDatagramStyle([...fromBridge, ...toGroup, ...direct]);
 
     const [hopsOfA, hopsOfB] = hops;
+    // On the link, the kernel chooses the address.
+    const addressOfA = toGroup.find(({ opened }) =>
+      opened.fields.name === "node-a"
+    )!.from;
     const isOfA = ({ from }: DecodedDatagram) =>
-      from === addressHex(hostA.address) || from === addressHex(hostA.address6);
+      from === addressHex(hostA.address) ||
+      from === addressHex(hostA.address6) || from === addressOfA;
     for (const datagram of toGroup) {
       const { ttl, fromPort, toPort } = datagram;
       assert.deepEqual({ ttl, fromPort, toPort }, {

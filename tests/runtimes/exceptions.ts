@@ -59,6 +59,11 @@ export const exceptions: readonly Exception[] = [
     because: "only Deno has permissions",
   },
   {
+    place: "tests/durable/postgres_production_test.ts",
+    tests: /a node warns of risky settings/,
+    because: "its program is a data URL that uses Deno's API",
+  },
+  {
     place: "tests/interop/addresses_test.ts",
     tests: /^an IPv6 interface is named/,
     because: "only Deno has permissions",
@@ -73,6 +78,19 @@ export const exceptions: readonly Exception[] = [
     tests: /an interface that is down/,
     because:
       "Node doesn't list such an interface, so the doctor has no hint about it",
+  },
+  {
+    place: "tests/interop/beam_terms_test.ts",
+    tests: /^the guide's code/,
+    because: "only Deno imports TypeScript from a data URL",
+  },
+  {
+    place: "tests/interop/elixir_walk_test.ts",
+    because: "the guide's steps use Deno's `--watch`",
+  },
+  {
+    place: "tests/interop/nginx_deployment_test.ts",
+    because: "its replicas use `Deno.serve`",
   },
   {
     place: "tests/interop/overlay_unicast_test.ts",
