@@ -168,13 +168,15 @@ for (const { family, group, loopback, iface, any, hops } of families) {
     assertDatagramStyle([...fromBridge, ...toGroup, ...direct]);
 
     const [hopsOfA, hopsOfB] = hops;
-    // On the link, the kernel chooses the address.
-    const addressOfA = toGroup.find(({ opened }) =>
-      opened.fields.name === "node-a"
-    )!.from;
-    const isOfA = ({ from }: DecodedDatagram) =>
-      from === addressHex(hostA.address) ||
-      from === addressHex(hostA.address6) || from === addressOfA;
+    // With IPv6, the kernel may choose a link-local address.
+    const addressesOfA = new Set([
+      addressHex(hostA.address),
+      addressHex(hostA.address6),
+      ...toGroup.filter(({ from, opened }) =>
+        from.startsWith("fe80") && opened.fields.name === "node-a"
+      ).map(({ from }) => from),
+    ]);
+    const isOfA = ({ from }: DecodedDatagram) => addressesOfA.has(from);
     for (const datagram of toGroup) {
       const { ttl, fromPort, toPort } = datagram;
       assert.deepEqual({ ttl, fromPort, toPort }, {
