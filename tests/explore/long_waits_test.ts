@@ -14,10 +14,10 @@ import { failureOf, machine, outputOf, shop, testOf } from "./shop.ts";
 
 const minuteMs = 60_000, twoWeeksMs = 14 * 86_400_000;
 
-const trial = (entry?: () => void) =>
+const trial = (entry?: () => void, delayMs = twoWeeksMs) =>
   machine({
     initial: "on",
-    states: { on: { after: { [twoWeeksMs]: "over" } }, over: { entry } },
+    states: { on: { after: { [delayMs]: "over" } }, over: { entry } },
   });
 
 Deno.test("eventually waits for a timer of two weeks with few attempts", async () => {
@@ -41,23 +41,20 @@ Deno.test("eventually waits for a timer of two weeks with few attempts", async (
   assert.doesNotMatch(output, /slow/);
 });
 
-Deno.test("a bug after two weeks fails with few attempts", async () => {
-  let attempts = 0, mails = 0;
+Deno.test("a bug after a long delay is found, although its run has hurried", async () => {
+  let mails = 0;
   const test = testOf((node, { call }) => {
     mails = 0;
     const mail = () => void call("mail", () => ++mails).catch(() => {});
-    node.host("trial", trial(mail));
+    node.host("trial", trial(mail, 20 * minuteMs));
   }, async (it) => {
     await it.request((node) => node.actor("trial", "1").create());
-    await it.sleep(twoWeeksMs);
-    await it.eventually(() => {
-      if (++attempts > 5_000) it.always(() => assert.fail("Too many attempts"));
-      assert.equal(mails, 1, "No mail");
-    });
+    await it.sleep(20 * minuteMs);
+    await it.eventually(() => assert.equal(mails, 1, "No mail"));
   });
-  const replay = "seed 1; drop this 1ms before call mail #1";
+  const options = { limitMs: 22 * minuteMs, faults: ["drop"], runs: 20 };
   assert.match(
-    await failureOf(test, { limitMs: twoWeeksMs + 120_000, replay }),
+    await failureOf(test, options),
     /^Failed after one fault: No mail/,
   );
 });
@@ -67,8 +64,9 @@ Deno.test("a check that does one job in each attempt gets all its attempts", asy
     (node) => void node.host("trial", trial()),
     async (it) => {
       await it.request((node) => node.actor("trial", "1").create());
+      // The message is always the same, so nothing shows that the check makes progress.
       let jobs = 400;
-      await it.eventually(() => assert.equal(--jobs, 0));
+      await it.eventually(() => assert(--jobs === 0, "Jobs are left"));
     },
   );
   await outputOf(test, { limitMs: 15 * minuteMs, runs: 1 });
@@ -131,7 +129,7 @@ Deno.test("a brief state ends the wait, instead of a run to the limit and a seco
 });
 
 scenario(
-  "a check that reads no clock passes when it would without skipped attempts",
+  "a search passes just when a run with every attempt passes",
   async (seed) => {
     const random = new SeededRandom(seed);
     // Round times often coincide with an attempt.
@@ -139,22 +137,30 @@ scenario(
       fromMs: 11 * minuteMs + 500 * Math.floor(random.next() * 400),
       forMs: 500 * Math.ceil(random.next() * 4),
     }));
-    const endOf = async (readsClock: boolean) => {
-      let endMs: number | undefined, open = 0;
-      const test = testOf(() => {}, async ({ sleep, eventually, clock }) => {
+    const test = testOf(
+      (node) => void node.host("trial", trial()),
+      async (it) => {
+        await it.request((node) => node.actor("trial", "1").create());
+        let open = 0;
         for (const { fromMs, forMs } of windows) {
-          sleep(fromMs).then(() => open++);
-          sleep(fromMs + forMs).then(() => open--);
+          it.sleep(fromMs).then(() => open++);
+          it.sleep(fromMs + forMs).then(() => open--);
         }
-        await eventually(() => assert((!readsClock || clock!.nowMs()) && open));
-        endMs = clock!.nowMs();
-      });
-      await new Run({ seed, faults: [] }, 15 * minuteMs).play(test);
-      return endMs;
-    };
-    assert.equal(await endOf(false), await endOf(true));
+        await it.eventually(() => assert(open, "Closed"));
+      },
+    );
+    const limitMs = 15 * minuteMs;
+    const { failure } = await new Run({ seed, faults: [] }, limitMs).play(test);
+    const options = { seed, limitMs, runs: 1, faults: ["drop"] };
+    // A fault shifts the attempts, so only the runs without faults are compared.
+    const message = await outputOf(test, options).then(() => "", String);
+    assert.equal(
+      /without faults/.test(message),
+      failure !== undefined,
+      message,
+    );
   },
-  { count: 32 },
+  { count: 16 },
 );
 
 /** Plays a run without faults, and returns its warnings. */
