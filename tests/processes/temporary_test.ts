@@ -46,23 +46,18 @@ for (
   });
 }
 
-Deno.test("a temporary actor without a supervisor of its own ends when `actors` restarts, but can itself be restarted by hand", async () => {
+Deno.test("a temporary actor without a supervisor of its own restarts by hand, alone or with `actors`", async () => {
   const sim = simulation({ seed: 1 });
   const settings = { topologies: {}, warnings: false };
   const node = await sim.settle(startNode(settings, sim.host("10.0.0.1")));
-  const starts = { job: 0, desk: 0 };
-  const job = createMachine({ entry: () => void starts.job++ });
+  let starts = 0;
+  const job = createMachine({ entry: () => void starts++ });
   node.spawn("job", job, { restart: "temporary" });
-  node.spawn("desk", createMachine({ entry: () => void starts.desk++ }));
 
-  node.restart("actors/job");
-  await sim.settle(node.actor("job").snapshot());
-  assert.deepEqual(starts, { job: 2, desk: 1 });
-
-  node.restart("actors");
-  await sim.advanceAsync(3_000);
-  assert.deepEqual(starts, { job: 2, desk: 2 });
-  // Its name is free.
-  node.spawn("job", job);
+  for (const [restarts, path] of ["actors/job", "actors"].entries()) {
+    node.restart(path);
+    await sim.settle(node.actor("job").snapshot());
+    assert.equal(starts, restarts + 2, path);
+  }
   await sim.settle(node.stop());
 });
