@@ -134,7 +134,7 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   start_loop:
     "the start keeps failing. Fix the error, or handle it with onError",
   work_loop:
-    "a timer or invoked work keeps failing. Fix the error, or handle it with onError",
+    "a timer, invoked work or a child keeps failing. Fix the error, or handle it with onError",
   state_lost: "lost its state: MESSAGE",
   host_gone: "their host b@host is gone, so their states may be lost",
   host_full:
