@@ -25,6 +25,11 @@ class Stack {
     return value;
   }
 
+  adopt<Value>(value: Value, dispose: (value: Value) => unknown) {
+    this.defer(() => dispose(value));
+    return value;
+  }
+
   defer(dispose: () => unknown) {
     this.#disposals.unshift(dispose);
   }

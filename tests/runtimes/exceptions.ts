@@ -191,7 +191,7 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/cli/durable_test.ts",
-    tests: /^durable check finds/,
+    tests: /^durable check|with a module whether it fits/,
     only: "bundles",
     because: "it loads machines whose import of XState only Deno resolves",
   },
