@@ -42,7 +42,10 @@ export class Cluster {
     const http = {
       listen(own: Endpoint, handlers: { listening(own: Endpoint): void }) {
         sim.clock.setTimeout(() => handlers.listening(own), 0);
-        return { probe() {}, close() {} };
+        // Without an answer to its probes, the node would warn after two seconds.
+        const probe = (accepted: () => void): void =>
+          void sim.clock.setTimeout(accepted, 0);
+        return { probe, close() {} };
       },
       settled: () => Promise.resolve(),
     };
