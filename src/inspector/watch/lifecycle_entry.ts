@@ -3,9 +3,23 @@
  *
  * @module
  */
-import type { Lifecycle, LifecycleEvent } from "../../otp/mod.ts";
+import { reachesOnError } from "../../otp/handled_errors.ts";
+import {
+  type AnyRef,
+  kindOf,
+  type Lifecycle,
+  type LifecycleEvent,
+} from "../../otp/mod.ts";
 import { causesOf } from "../../protocol/general/reason.ts";
 import type { ActorRow, LifecycleEntry } from "./frame.ts";
+
+const handled = new WeakSet<LifecycleEvent>();
+
+/** Notes whether an event is a rejection for an `onError`. Call it at once, while the machine is still in that state. */
+export function noteIfHandled(event: LifecycleEvent, ref: AnyRef): void {
+  if (event.type !== "crashed" || kindOf(ref) !== "promise") return;
+  if (reachesOnError(ref, event.error)) handled.add(event);
+}
 
 export function entryOf(event: LifecycleEvent): LifecycleEntry {
   const { sequence, path, type } = event;
@@ -17,6 +31,7 @@ export function entryOf(event: LifecycleEvent): LifecycleEntry {
     ...(event.type === "event_sent" && { event: event.event }),
     ...("siblings" in event && { siblings: event.siblings }),
     ...("error" in event && { causes: causesOf(event.error) }),
+    ...(handled.has(event) && { isHandled: true }),
   };
 }
 

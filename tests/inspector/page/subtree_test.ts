@@ -5,7 +5,8 @@
  */
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { createMachine } from "xstate";
+import { createMachine, fromPromise } from "xstate";
+import { startNode } from "../../../mod.ts";
 import type { Box } from "../../../src/inspector/page/chart/drawing.ts";
 import {
   type Branch,
@@ -30,9 +31,11 @@ import { pathIn } from "../../../src/inspector/page/world.ts";
 import type { ActorRow } from "../../../src/inspector/watch/frame.ts";
 import { entryOf } from "../../../src/inspector/watch/lifecycle_entry.ts";
 import {
+  type AnyRef,
   type ChildSpec,
   crash,
   type Lifecycle,
+  lifecycle,
   parentOf,
   restartChild,
   startTree,
@@ -133,6 +136,39 @@ Deno.test("the siblings of a child in its backoff are held for longer than a mar
     "team/b/timer": "held",
     "team/c": "held",
   });
+});
+
+Deno.test("a rejection that goes to onError is no crash, but one without onError is", async () => {
+  const node = await startNode({ topologies: {} });
+  await using _ = { [Symbol.asyncDispose]: () => node.stop() };
+  const src = fromPromise(() => Promise.reject(new Error("404")));
+  const refs: AnyRef[] = [];
+  for (const [name, onError] of [["careful", {}], ["careless"]] as const) {
+    const invoke = { id: "fetch", src, ...onError && { onError } };
+    const logic = createMachine({
+      entry: ({ self }) => void refs.push(self),
+      invoke,
+    });
+    node.spawn(name, logic, { restart: "temporary" });
+  }
+  await new Promise((resolve) => setTimeout(resolve));
+  const history = lifecycle(parentOf(refs[0]!)!);
+  assert.deepEqual(marksIn(history, 0), {
+    "actors/careless": "restarted",
+    "actors/careless/fetch": "crashed",
+  });
+  // A promise that is invoked again has the earlier rejection in its row.
+  const crash = { atMs: Infinity, causes: ["404"] };
+  const now = momentOf(
+    rowOf("root"),
+    rowOf("actors", "root"),
+    rowOf("careful", "actors"),
+    rowOf("fetch", "careful", { crash }),
+  );
+  assert.deepEqual(
+    crashesOf(now, history.recent().map(entryOf)).map(({ path }) => path),
+    ["actors/careless/fetch", "actors/careless"],
+  );
 });
 
 Deno.test("a row's crash is marked although the lifecycle has dropped it", () => {
