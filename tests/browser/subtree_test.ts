@@ -277,7 +277,8 @@ Deno.test({
 });
 
 Deno.test({
-  name: "the card of a type in memory shows that one of its keys has crashed",
+  name:
+    "the card of a type in memory shows that one of its keys has crashed, also in a fold",
   ignore,
 }, async () => {
   await using shown = await startInspectedNode();
@@ -290,6 +291,9 @@ Deno.test({
   await visit.page.getByRole("treeitem", { name: /hosted type.*1 crashed/ })
     .waitFor();
   await visit.screenshot("subtree-type");
+  for (let at = 0; at < 30; at++) shown.node.spawn(`worker-${at}`, worker);
+  await visit.page.locator(".subtree-card.kind-count").first().waitFor();
+  assert.equal(await cardOf(visit.page, "actors/room").count(), 1);
 });
 
 Deno.test({

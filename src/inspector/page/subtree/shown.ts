@@ -16,6 +16,7 @@ import { moment, node, past, selected, selectPath } from "../model.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { recording } from "../timeline/playhead.ts";
 import { goToCrash, history } from "../timeline/steps.ts";
+import { crashShownMs } from "../tree/tree_row.tsx";
 import { pathIn } from "../world.ts";
 import { type Branch, branchOf } from "./branches.ts";
 import { type Crash, crashesOf, marksOf } from "./marks.ts";
@@ -37,9 +38,10 @@ export const subtree: ReadonlySignal<Branch | undefined> = computed(() => {
   const marks = marksOf(crashes.value, lifecycle(), nowMs);
   const place = `${node.value} ${pathIn(now, id)}`;
   const before = previous?.place === place ? previous.top : undefined;
-  const stuck = [...typeActors.value].filter((id) =>
-    stuckIn(typeOf(now.actors.get(id)!)) > 0
-  );
+  const stuck = [...typeActors.value].filter((id) => {
+    const type = typeOf(now.actors.get(id)!);
+    return stuckIn(type) > 0 || hasCrashedKey(type, nowMs);
+  });
   previous = { place, top: branchOf(now, id, marks, nowMs, before, stuck) };
   return previous.top;
 });
@@ -54,6 +56,12 @@ export function typeOf({ id, name }: ActorRow): DurableType | undefined {
 /** The number of stuck actors of a type. It is not recorded, so the past has none. */
 export function stuckIn(type: DurableType | undefined): number {
   return type && !past.value ? totalsOf(type).stuck : 0;
+}
+
+/** Whether the type's card has a red count of crashes. That isn't recorded either. */
+function hasCrashedKey(type: DurableType | undefined, nowMs: number): boolean {
+  const crashes = past.value ? undefined : type?.crashes;
+  return crashes !== undefined && nowMs - crashes.atMs < crashShownMs;
 }
 
 /** Forgets the places of the cards, so that the next drawing starts without those that are gone. */
