@@ -291,3 +291,17 @@ Deno.test("a story has no advice for operators about the faults that were inject
   }
   assert.doesNotMatch(await played(pair(() => ({}))), /cookie/);
 });
+
+Deno.test("the attempts of a client that finds no node share one line", async () => {
+  const test = testOf(() => {}, async ({ request, sleep, eventually }) => {
+    for (let attempt = 0; attempt < 30; attempt++) {
+      await request(() => {}, { retry: false }).catch(() => {});
+      await sleep(100);
+    }
+    await eventually(() => {});
+  });
+  const story = await played(test, "kill this 5000ms after request 1 #1");
+  assert.deepEqual(story.match(/request \d+: no node is up.*/g), [
+    "request 2: no node is up  (first of 29 similar lines)",
+  ]);
+});
