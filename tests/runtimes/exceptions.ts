@@ -147,6 +147,17 @@ export const exceptions: readonly Exception[] = [
     because: "it loads machines whose import of XState only Deno resolves",
   },
   {
+    place: "tests/durable/renamed_states_test.ts",
+    tests: /and the check warns of it/,
+    only: "bundles",
+    because: "it loads machines whose import of XState only Deno resolves",
+  },
+  {
+    place: "tests/durable/second_copy_test.ts",
+    only: "bundles",
+    because: "it loads a copy of the sources",
+  },
+  {
     place: "tests/durable/postgres_migration_test.ts",
     tests: /beside replicas of 0\.2\.0/,
     because: "it starts an earlier release, which needs Deno's import maps",
