@@ -128,6 +128,18 @@ Deno.test("a brief state ends the wait, instead of a run to the limit and a seco
   assert.ifError(run.failure?.error);
 });
 
+Deno.test("several nodes miss no brief condition, since their run to the limit would be slow", async () => {
+  const test = testOf(() => {}, async (it) => {
+    let isOpen = false;
+    it.sleep(11 * minuteMs + 30_000).then(() => isOpen = true);
+    it.sleep(11 * minuteMs + 33_000).then(() => isOpen = false);
+    await it.eventually(() => assert(isOpen, "Closed"));
+  }, ["a", "b"]);
+  const plan = { seed: 1, faults: [] };
+  const run = await new Run(plan, 15 * minuteMs, { isHasty: true }).play(test);
+  assert.ifError(run.failure?.error);
+});
+
 scenario(
   "a search passes just when a run with every attempt passes",
   async (seed) => {
