@@ -17,6 +17,8 @@ const { default: sanitizer } = await import(sanitizerPackage);
 // The sanitizer needs a DOM, but parsing doesn't need the sanitizer.
 Object.assign(sanitizer, { addHook() {}, sanitize: (text: string) => text });
 const { default: mermaid } = await import(mermaidPackage);
+// Mermaid asks the browser whether the first word of a box's title is a colour.
+Object.assign(globalThis, { window: { CSS: { supports: () => false } } });
 
 for (const name of notes.keys()) {
   const text = readForSite(name);
