@@ -153,6 +153,18 @@ export const exceptions: readonly Exception[] = [
     because: "it loads machines whose import of XState only Deno resolves",
   },
   {
+    place: "tests/durable/upgrade_test.ts",
+    tests: /only the command migrate locks out|^commands create no tables/,
+    only: "bundles",
+    because: "it loads machines whose import of XState only Deno resolves",
+  },
+  {
+    place: "tests/keyed/saved/stores_test.ts",
+    tests: /^the commands list, count, check/,
+    only: "bundles",
+    because: "it loads machines whose import of XState only Deno resolves",
+  },
+  {
     place: "tests/durable/second_copy_test.ts",
     only: "bundles",
     because: "it loads a copy of the sources",
