@@ -271,6 +271,18 @@ export const exceptions: readonly Exception[] = [
     because: "it looks for the sources' names in stacks, which bundles lack",
   },
   {
+    place: "tests/problems/places_test.ts",
+    tests: /(its|their) place/,
+    only: "bundles",
+    because: "it looks for the sources' names in stacks, which bundles lack",
+  },
+  {
+    place: "tests/problems/command_test.ts",
+    tests: /^problems (and the doctor|folds three)/,
+    only: "bundles",
+    because: "in a bundle, a stack can't tell the program from Rookery",
+  },
+  {
     place: "tests/processes/typed/requests_test.ts",
     tests: /leave no memory behind/,
     only: "Bun",

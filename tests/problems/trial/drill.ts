@@ -104,7 +104,8 @@ async function rehearse(
   await s.pass(withinS);
   const entries = s.log.filter(matches);
   assert(entries.length > 0, told("The log lacks it"));
-  if (hasPlace) assert.match(entries.join(), /tests\/problems\/.*\.ts:\d/);
+  // For Node 22 and Bun, the tests are bundled as JavaScript.
+  if (hasPlace) assert.match(entries.join(), /tests\/problems\/.*\.[jt]s:\d/);
   assert((await s.look()).rows.some(matches), told("The table lacks it"));
   s.isLoud = false;
   for (const seconds of [0, 120, 180, 60]) {
