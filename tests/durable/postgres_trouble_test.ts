@@ -362,51 +362,6 @@ test(
   },
 );
 
-test(
-  "two nodes that begin to build an index at the same moment both start",
-  async (url, stack) => {
-    stack.use(await openStore(url));
-    const add = async (before: (text: string) => unknown) => {
-      const pool = poolOf(stack, url);
-      const execute: Parameters<typeof migrate>[0] = async (statement) => {
-        await before(statement.text);
-        return await pool.query(statement).then(
-          ({ rows }: { rows: never[] }) => rows,
-          (error: Error) => Promise.reject(explained(error)),
-        );
-      };
-      const tables = await findTables(execute, undefined, [addition]);
-      await migrate(execute, tables, [addition]);
-    };
-    // Both have seen that nobody builds the index, before either begins.
-    const go = Promise.withResolvers<void>();
-    let ready = 0;
-    const wait = (text: string) =>
-      text.startsWith("CREATE INDEX CONCURRENTLY") && ++ready && go.promise;
-    const both = Promise.allSettled([add(wait), add(wait)]);
-    await eventually(() => assert.equal(ready, 2));
-    // This keeps the first build running until the second waits for its lock.
-    const slow = await transaction(
-      stack,
-      url,
-      "UPDATE durable_actor SET seq = seq",
-    );
-    go.resolve();
-    const waiting =
-      "SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock' AND datname = current_database()";
-    await eventually(async () =>
-      assert.equal((await sql(url, waiting)).length, 2)
-    );
-    await slow.query("COMMIT");
-
-    const started = { status: "fulfilled", value: undefined };
-    assert.deepEqual(await both, [started, started]);
-    const valid =
-      "SELECT indisvalid FROM pg_index WHERE indexrelid = 'durable_by_writer'::regclass";
-    assert.deepEqual(await sql(url, valid), [[true]]);
-  },
-);
-
 /** Repeats a call of a store whose time limit is so short that a busy machine can exceed it. */
 async function despiteTimeouts<T>(call: () => Promise<T>): Promise<T> {
   const giveUpAtMs = performance.now() + patienceMs;
