@@ -313,10 +313,15 @@ test(
     const asWriter = url.replace("test@", "writer@");
     const add = async (url: string) => {
       const pool = poolOf(stack, url);
-      const execute: Parameters<typeof migrate>[0] = (statement) =>
+      // Two builds that begin at the same moment deadlock. The store repeats such a statement, and so does this.
+      let deadlocks = 0;
+      const execute: Parameters<typeof migrate>[0] = (statement, ...rest) =>
         pool.query(statement).then(
           ({ rows }: { rows: never[] }) => rows,
-          (error: Error) => Promise.reject(explained(error)),
+          (error: Error & { code?: string }) =>
+            error.code === "40P01" && ++deadlocks < 8
+              ? execute(statement, ...rest)
+              : Promise.reject(explained(error)),
         );
       await migrate(execute, await findTables(execute, undefined, [addition]), [
         addition,
