@@ -53,7 +53,8 @@ function randomMachine(below: (limit: number) => number) {
       () => () => false,
       () => ({ event }: { event: AnyEventObject }) => event.type === "m.x",
       () => stateIn(`#${other().state.id}`),
-      () => stateIn(other().path.join(".")),
+      // XState looks up a path in a plain object, so it can throw below an inactive state called `constructor`.
+      () => stateIn(other().path.join(".").replace(/(?<=constructor).*/, "")),
       () => any(not(guard()), and([guard()]), or([() => false, guard()])),
     )() as never;
   const transition = (effects: readonly object[]) => ({
