@@ -127,8 +127,12 @@ Deno.test("events that their publisher has dropped become a gap event", async ()
   world.sim.network.heal();
   await world.sim.advanceAsync(10_000);
   publish(other, "a", '{"n":2}');
-  // The first is a comment that keeps the connection open.
-  const [, gap, next] = await world.done(reader.events(3));
+  // Comments keep the connection open. Bun reads ahead, and so gets several of them.
+  let gap;
+  for (let left = 5; left > 0 && !gap?.event; left--) {
+    [gap] = await world.done(reader.events(1));
+  }
+  const [next] = await world.done(reader.events(1));
   assert.deepEqual([gap!.event, gap!.data], ["gap", '{"missed":null}']);
   assert.deepEqual(JSON.parse(next!.data!).event, { type: "a", n: 2 });
   await reader.leave();

@@ -289,6 +289,37 @@ export const exceptions: readonly Exception[] = [
     because: "it calls V8's garbage collector",
   },
   {
+    place: "tests/serve/client_connection_test.ts",
+    tests:
+      /^random steps|ends every backoff at once|becomes hidden|^Retry-After holds/,
+    because:
+      "it dispatches events of a page, and Node has none on `globalThis`",
+  },
+  {
+    place: "tests/serve/client_streams_test.ts",
+    tests: /^the pageshow/,
+    because:
+      "it dispatches events of a page, and Node has none on `globalThis`",
+  },
+  {
+    place: "tests/serve/dead_connections_test.ts",
+    tests: /^pagehide/,
+    because:
+      "it dispatches events of a page, and Node has none on `globalThis`",
+  },
+  {
+    place: "tests/inspector/chart/chart_test.ts",
+    tests: /^inline actions and guards/,
+    only: "Bun",
+    because: "Bun rewrites the text of functions, such as `true` to `!0`",
+  },
+  {
+    place: "tests/inspector/recent/memory_trial_test.ts",
+    tests: /take under 20 MB/,
+    only: "Bun",
+    because: "its bounds are those of V8's heap",
+  },
+  {
     place: "tests/protocol/age_map_test.ts",
     tests: /doesn't grow/,
     only: "Bun",
