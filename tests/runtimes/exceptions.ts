@@ -320,6 +320,11 @@ export const exceptions: readonly Exception[] = [
     because: "its bounds are those of V8's heap",
   },
   {
+    place: "tests/serve/random_messages_test.ts",
+    only: "Bun",
+    because: "it calls V8's garbage collector",
+  },
+  {
     place: "tests/protocol/age_map_test.ts",
     tests: /doesn't grow/,
     only: "Bun",
