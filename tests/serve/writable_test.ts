@@ -188,7 +188,7 @@ Deno.test("a view's copy of a registered error has its class, stack and cause", 
       this.#codes.push(code);
     }
   }
-  registerClass("Declined", Declined, {
+  registerClass("writable_test.Declined", Declined, {
     encode: ({ codes }) => codes,
     decode: (codes) => new Declined(codes),
   });
