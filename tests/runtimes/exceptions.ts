@@ -315,12 +315,23 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/inspector/recent/memory_trial_test.ts",
-    tests: /take under 20 MB/,
     only: "Bun",
     because: "its bounds are those of V8's heap",
   },
   {
     place: "tests/serve/random_messages_test.ts",
+    only: "Bun",
+    because: "it calls V8's garbage collector",
+  },
+  {
+    place: "tests/processes/typed/handles_test.ts",
+    tests: /leaves no memory behind/,
+    only: "Bun",
+    because: "it calls V8's garbage collector",
+  },
+  {
+    place: "tests/serve/parts_test.ts",
+    tests: /leave the memory/,
     only: "Bun",
     because: "it calls V8's garbage collector",
   },
