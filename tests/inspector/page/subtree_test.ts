@@ -139,7 +139,7 @@ Deno.test("the siblings of a child in its backoff are held for longer than a mar
 });
 
 Deno.test("a rejection that goes to onError is no crash, but one without onError is", async () => {
-  const node = await startNode({ topologies: {} });
+  const node = await startNode({ topologies: {}, warnings: false });
   await using _ = { [Symbol.asyncDispose]: () => node.stop() };
   const src = fromPromise(() => Promise.reject(new Error("404")));
   const refs: AnyRef[] = [];
