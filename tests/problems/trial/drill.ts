@@ -22,6 +22,9 @@ import { A, B, C, Scene } from "../scene.ts";
 const givenSeed = Deno.env.get("ROOKERY_SEED");
 export const seed: number = sceneSeed;
 
+/** A line of these tests in a stack. In the bundles for Node 22 and Bun, their code can be in any file. */
+const ownPlace = /tests\/problems\/.*\.ts:\d|rookery-bundles-.*\.js:\d/;
+
 /** A scene takes a second, so an ordinary run plays a quarter of them. The gate picks others for each version. */
 export function sometimes(
   name: string,
@@ -104,8 +107,7 @@ async function rehearse(
   await s.pass(withinS);
   const entries = s.log.filter(matches);
   assert(entries.length > 0, told("The log lacks it"));
-  // For Node 22 and Bun, the tests are bundled as JavaScript.
-  if (hasPlace) assert.match(entries.join(), /tests\/problems\/.*\.[jt]s:\d/);
+  if (hasPlace) assert.match(entries.join(), ownPlace);
   assert((await s.look()).rows.some(matches), told("The table lacks it"));
   s.isLoud = false;
   for (const seconds of [0, 120, 180, 60]) {
