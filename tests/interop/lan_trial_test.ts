@@ -22,7 +22,11 @@ const program = "tests/interop/lan/box_program";
 const ignore = needs("ip", "nft", "openssl");
 const scenesAtOnce = Number(Deno.env.get("ROOKERY_LAN_JOBS") ?? 3);
 const wanted = new RegExp(Deno.env.get("ROOKERY_LAN_SCENES") ?? "");
-const all = Object.keys(scenes).filter((name) => wanted.test(name));
+const { common = [], permissions = [] } = Object.groupBy(
+  Object.keys(scenes).filter((name) => wanted.test(name)),
+  // Only Deno has permissions, so these scenes have a test of their own.
+  (name) => name.endsWith("net_only_says_why") ? "permissions" : "common",
+);
 
 Deno.test(
   "boxes find each other behind a snooping switch, after DHCP and beside a VPN",
@@ -37,14 +41,17 @@ Deno.test(
     ]),
 );
 
-Deno.test(full("all scenes on Deno"), () => play(deno(root), all));
+Deno.test(full("all scenes on this runtime"), () => play(deno(root), common));
+
+Deno.test(
+  full("a box names the permission that it lacks"),
+  () => play(deno(root), permissions),
+);
 
 for (const runtime of ["node22", "bun"]) {
   Deno.test(full(`all scenes on ${runtime}`, needs(runtime)), async () => {
     await using bundles = await bundle([`${program}.ts`]);
-    // Only Deno has permissions.
-    const names = all.filter((name) => !name.endsWith("net_only_says_why"));
-    await play(() => [runtime, `${bundles.folder}/${program}.js`], names);
+    await play(() => [runtime, `${bundles.folder}/${program}.js`], common);
   });
 }
 

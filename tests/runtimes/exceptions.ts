@@ -89,6 +89,16 @@ export const exceptions: readonly Exception[] = [
     because: "the guide's steps use Deno's `--watch`",
   },
   {
+    place: "tests/interop/lan_trial_test.ts",
+    tests: /^a box names the permission/,
+    because: "only Deno has permissions",
+  },
+  {
+    place: "tests/interop/lan_trial_test.ts",
+    tests: /^all scenes on (node22|bun)/,
+    because: "they start the other runtimes themselves",
+  },
+  {
     place: "tests/interop/nginx_deployment_test.ts",
     because: "its replicas use `Deno.serve`",
   },
