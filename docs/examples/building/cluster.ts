@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { type ByKey, startNode } from "rookery";
 import type { alarm, Kind, Reading, room } from "./shared/machines.ts";
 import { type board, device, type journal, outbox } from "./machines.ts";
@@ -27,7 +28,8 @@ export const node = await startNode<Actors>({
 export async function stopOnSignal(first = () => {}) {
   await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
   first();
-  await node.stop().then(() => process.exit());
+  await node.stop();
+  setTimeout(() => process.exit(), 5_000).unref();
 }
 
 /** Makes this process the device with its name, such as "hall-door". Returns the function that reports a value. */

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { api, node } from "./api.ts";
 
 Bun.serve({
@@ -20,4 +21,5 @@ Bun.serve({
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 api.close();
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

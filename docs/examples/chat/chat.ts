@@ -5,6 +5,7 @@
  */
 import process, { argv, stdin } from "node:process";
 import { createInterface } from "node:readline";
+import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 import { fromCallback } from "xstate";
 
@@ -39,4 +40,5 @@ process.on("SIGINT", stop).on("SIGTERM", stop);
 for await (const text of lines) {
   chat.broadcast({ type: "post", from: name, text });
 }
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

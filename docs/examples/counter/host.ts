@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 import { type Actors, counter } from "./counter.ts";
 
@@ -15,4 +16,5 @@ console.log(`Inspector: http://127.0.0.1:8100/#token=${token}`);
 console.log("The counter runs. Press Ctrl+C to stop it.");
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

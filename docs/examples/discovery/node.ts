@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 
 const node = await startNode({
@@ -11,4 +12,5 @@ node.events.subscribe((event) => {
 });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { reply, startNode } from "rookery";
 import { type ErlangEvents, t } from "rookery/erlang";
 import { setup } from "xstate";
@@ -32,4 +33,5 @@ node.spawn("prices", prices, { erlang: quotes, global: "prices" });
 console.log("The service runs. Press Ctrl+C to stop it.");
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

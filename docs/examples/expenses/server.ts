@@ -6,6 +6,7 @@
  * @module
  */
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { Hono } from "hono";
 import { ActorError } from "rookery";
 import * as v from "valibot";
@@ -51,4 +52,5 @@ const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 void server.shutdown();
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import express from "express";
 import { startNode } from "rookery";
 import { inspectSystem } from "rookery/inspector";
@@ -27,4 +28,5 @@ const server = app.listen(3000, "127.0.0.1", () => {
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 server.close();
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -8,6 +8,7 @@
 import { execFileSync } from "node:child_process";
 import { readFileSync } from "node:fs";
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { Hono } from "hono";
 import { port } from "./here.ts";
 
@@ -35,4 +36,5 @@ const server = Deno.serve({ hostname, port }, app.fetch);
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 void server.shutdown();
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -1,5 +1,6 @@
 /** Gives one job after the other to the workers: `deno run --allow-net giver.ts` */
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { startNode, waitForMembers } from "rookery";
 import type { Actors } from "./worker.ts";
 
@@ -24,4 +25,5 @@ for (let n = 1; isRunning; n++) {
     console.log(String(error));
   }
 }
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -1,5 +1,6 @@
 /** Start as many as you like on this computer: `deno run --allow-net worker.ts` */
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { type Reply, startNode } from "rookery";
 import { fromTransition } from "xstate";
 
@@ -32,4 +33,5 @@ const node = await startNode<Actors>({
 node.spawn(`worker-${crypto.randomUUID()}`, worker, { groups: ["jobs"] });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

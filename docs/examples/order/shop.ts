@@ -7,6 +7,7 @@
  * @module
  */
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { type ByKey, startNode } from "rookery";
 import { fromPromise, setup } from "xstate";
 
@@ -72,4 +73,5 @@ if (id) {
 }
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

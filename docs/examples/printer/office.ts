@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 import { office } from "./events.ts";
 
@@ -15,4 +16,5 @@ office.via(node).on("ready", ({ tray }) => {
 console.log("The overlay runs. Press Ctrl+C to stop it.");
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await node.stop().then(() => process.exit());
+await node.stop();
+setTimeout(() => process.exit(), 5_000).unref();

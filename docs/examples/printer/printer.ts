@@ -1,4 +1,5 @@
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import { connectOverlay } from "rookery";
 import { office } from "./events.ts";
 
@@ -11,4 +12,5 @@ office.via(client).on("job", ({ file }) => console.log("Printing", file));
 office.via(client).publish({ type: "ready", tray: 2 });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-await client.close().then(() => process.exit());
+await client.close();
+setTimeout(() => process.exit(), 5_000).unref();

@@ -2,6 +2,7 @@
 import { existsSync } from "node:fs";
 import { createServer } from "node:http";
 import process from "node:process";
+import { setTimeout } from "node:timers";
 import express from "express";
 import { startNode } from "rookery";
 import { WebSocketServer } from "ws";
@@ -67,7 +68,7 @@ await new Promise((resolve) =>
 api.close(); // clients reconnect to other nodes
 await new Promise((resolve) => {
   server.close(resolve);
-  setTimeout(resolve, isDev ? 0 : 5_000);
+  setTimeout(resolve, isDev ? 0 : 5_000).unref();
 });
 await node.stop(); // lots are saved or handed over, and payments finish
-process.exit();
+setTimeout(() => process.exit(), 5_000).unref();
