@@ -37,7 +37,10 @@ export const api = serve(node, {
   },
 });
 const page = panel();
-createServer((request, response) =>
+const server = createServer((request, response) =>
   (request.url!.startsWith("/api") ? api.listener : page)(request, response)
 ).listen(3000);
-await stopOnSignal(() => api.close());
+await stopOnSignal(() => {
+  api.close();
+  server.close();
+});

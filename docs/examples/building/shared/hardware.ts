@@ -1,6 +1,7 @@
 // Stands in for hardware: each device is a file in `pins`, and each line a value.
 import { appendFileSync, mkdirSync, readFileSync } from "node:fs";
 import type { RequestListener } from "node:http";
+import { setInterval } from "node:timers";
 
 /** Reports the present value of a device, and then each change. */
 export function sense(device: string, report: (value: number) => void) {
@@ -13,7 +14,7 @@ export function sense(device: string, report: (value: number) => void) {
     const lines = read();
     for (const line of lines.slice(next)) report(Number(line));
     next = lines.length;
-  }, 50);
+  }, 50).unref(); // the process ends once its node has stopped
 }
 
 export function drive(device: string, value: number) {
