@@ -405,3 +405,9 @@ Deno.test("the town of ae44b8c5 works", { ignore }, async () => {
   await using host = await loneHost();
   await run(host, "ae44b8c5/examples/first/town.ts").waitFor(/^hello from /);
 });
+
+Deno.test("the till of 88846910 pays the order", { ignore }, async () => {
+  await using host = await loneHost();
+  await run(host, "88846910/examples/first/shop.ts").waitFor(/order is open/);
+  await run(host, "88846910/examples/first/till.ts").waitFor(/^paid$/);
+});
