@@ -11,6 +11,10 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
     `Type '"ad"' is not assignable to type '"add"'.`,
   'counter.send({ type: "add", n: "1" });':
     "Type 'string' is not assignable to type 'number'.",
+  'counter.send({ type: "get" });':
+    /Type '"get"' is not assignable to type '"add"'[^]*SentUnlessItNeedsAsk/,
+  'startNode({ overlays: { town: { symmetric_key: "key" } }, topologys: {} });':
+    /'topologys' does not exist/,
   'counter.ask({ type: "gte" });':
     /Type '"gte"' is not assignable to type '("get" \| "add"|"add" \| "get")'\./,
   'jobs.send({ type: "square", n: 1 });':
@@ -46,9 +50,24 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
     "Type 'number' is not assignable to type '\"this event has no `reply`\"'.",
 };
 
+/**
+ * What TypeScript 7 says instead. It sorts unions, and reports only the last overload. docs/reference/actors.md explains the
+ * messages that mislead.
+ */
+export const wordingOfTypeScript7: typeof mistakes = {
+  'startNode({ overlays: { town: { symmetric_key: "key" } }, topologys: {} });':
+    /Property 'port' is missing/,
+  'node.actor("countr");':
+    `Argument of type '"countr"' is not assignable to parameter of type '"counter" | "jobs" | "pinger" | NamedProcess | Pid'.`,
+  'rooms.host("room", sized, { store: false });':
+    /Property 'requireCreate' is missing/,
+  'rooms.host("room", sized, { replace: true });':
+    /Property 'requireCreate' is missing/,
+};
+
 /** A program with all the mistakes, each on a line of its own. */
 export const mistakenProgram = `
-  import { type ByKey, type EventOf, type Node, reply } from "rookery";
+  import { type ByKey, type EventOf, type Node, reply, startNode } from "rookery";
   import { t } from "rookery/erlang";
   import { serve } from "rookery/serve";
   import { setup } from "xstate";
