@@ -1,17 +1,18 @@
 /**
  * Compares calls between two processes on loopback: typed actors, moleculer over TCP, Erlang, and a plain echo over
- * `node:net`. Every answer is checked.
+ * `node:net`. Every answer is checked. All but Erlang run on Node 26.
  *
  * Each round measures all of them, and the results are medians of the ratios within a round. If other programs use the
  * processors, too, the processor time per call says more than the rate.
  *
  * moleculer is installed from npm into a temporary folder. Without it, its rows are missing. `RELEASED=1` compares with
- * the latest release of Rookery instead of the other systems.
+ * the latest release of Rookery, on Deno, instead of the other systems.
  *
  * @module
  */
 import { fileURLToPath } from "node:url";
 import { needsRelease, released } from "../compat/checkout.ts";
+import { bundle } from "../runtimes/bundle.ts";
 import { Beam } from "../support/beam/beam.ts";
 import {
   RookeryNode,
@@ -49,11 +50,13 @@ const comparisons = [
     .map((name) => [name, `${name}, ${released}`] as const),
 ] as const;
 
-/** Returns no rows without Erlang and `ip`. */
+/** Returns no rows without Erlang, Node 26 and `ip`. */
 export async function run(): Promise<readonly Row[]> {
   const isReleased = Boolean(Deno.env.get("RELEASED"));
   if (
-    isReleased ? needs("ip") || needsRelease() : needs("ip", "erl", "elixir")
+    isReleased
+      ? needs("ip") || needsRelease()
+      : needs("ip", "erl", "elixir", "node26")
   ) return [];
   await using host = await loneHost();
   await using stack = new AsyncDisposableStack();
@@ -61,7 +64,7 @@ export async function run(): Promise<readonly Row[]> {
     ? [...await rookery(host, stack), ...await release(host, stack)]
     : [
       ...await erlang(host, stack),
-      ...await rookery(host, stack),
+      ...await rookeryOnNode(host, stack),
       ...await moleculer(host, stack),
     ];
   return await compare(contenders, comparisons);
@@ -104,6 +107,18 @@ async function release(
   });
   return contenders.filter(({ name }) => name.startsWith("typed"))
     .map((each) => ({ ...each, name: `${each.name}, ${released}` }));
+}
+
+/** Rookery on the same runtime as moleculer, so that only the libraries differ. */
+async function rookeryOnNode(
+  host: Host,
+  stack: AsyncDisposableStack,
+): Promise<readonly Contender[]> {
+  const driver = "tests/support/beam/driver";
+  const { folder } = stack.use(await bundle([`${driver}.ts`]));
+  return await rookery(host, stack, {
+    command: ["node26", `${folder}/${driver}.js`],
+  });
 }
 
 /** `suffix` ends the names of both nodes. */
@@ -199,7 +214,7 @@ async function moleculer(
   host: Host,
   stack: AsyncDisposableStack,
 ): Promise<readonly Contender[]> {
-  if (needs("node", "npm")) return [];
+  if (needs("npm")) return [];
   const folder = await Deno.makeTempDir({ prefix: "rookery-moleculer-" });
   stack.defer(() => Deno.remove(folder, { recursive: true }));
   const { success } = await new Deno.Command("npm", {
@@ -210,7 +225,7 @@ async function moleculer(
   const program = fileURLToPath(new URL("moleculer_node.mjs", import.meta.url));
   const start = (...names: readonly string[]) =>
     stack.use(
-      host.spawn(["node", program, folder, ...names], { input: true }),
+      host.spawn(["node26", program, folder, ...names], { input: true }),
     );
   const caller = start("caller", "6001", "callee", "6002");
   const callee = start("callee", "6002", "caller", "6001");
