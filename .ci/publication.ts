@@ -23,7 +23,7 @@ const replacements: Readonly<Record<string, readonly Replacement[]>> = {
   "docs/start.md": [
     [/ Rookery isn't on JSR.*?\n\n/s, "\n\n"],
     [
-      "git clone URL rookery && deno run -A rookery/main.ts",
+      /^git clone URL rookery .*\ndeno run -A \S+/m,
       "deno run -A jsr:@rookery/rookery/cli",
     ],
     npmInstall,

@@ -5,6 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
+import { filesUnder } from "../architecture/source.ts";
 import { bundle } from "../runtimes/bundle.ts";
 import { needs, whereIs } from "../support/needs.ts";
 
@@ -80,4 +81,26 @@ Deno.test({
       );
     }
   }
+});
+
+Deno.test("every guide, example and template exits as that guide does", () => {
+  const [exit] = /^setTimeout.*process\.exit.*;/m.exec(shutdown)!;
+  const paths = [".md", ".ts"].flatMap((end) =>
+    filesUnder(["README.md", "docs"], end)
+  );
+  const template = JSON.parse(
+    Deno.readTextFileSync(`${root}src/cli/commands/counter_template.json`),
+  );
+  const texts = [
+    ...paths.map((path) => [path, Deno.readTextFileSync(root + path)] as const),
+    ...Object.entries<string>(template),
+  ];
+  const exits = texts.flatMap(([path, text]) =>
+    // Prose has the call in backticks.
+    text.split("\n").filter((line) =>
+      /(process|Deno)\.exit\(0?\)(?!`)/.test(line)
+    ).map((line) => `${path}: ${line}`)
+  );
+  assert(exits.length > 20);
+  assert.deepEqual(exits.filter((line) => !line.includes(exit)), []);
 });
