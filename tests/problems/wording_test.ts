@@ -84,6 +84,8 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   unannounced: "other nodes can't discover this one: ADVICE",
   unregistered: "other nodes can't find this one: ADVICE",
   unreachable: "Cannot connect: ADVICE",
+  fell_silent:
+    "stopped responding, so its actors are unreachable. It is frozen, cut off or switched off",
   handshake_failed: "unexpected failure (REASON); the node retries",
   nodes_silent:
     "this node is alone, and can't reach a@host, b@host. Check the network and distribution.connect",
