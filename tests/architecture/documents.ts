@@ -31,7 +31,8 @@ export function documents(): Document[] {
       "docs",
       "actors",
       "src",
-      "tests/bench",
+      "tests/README.md",
+"tests/bench",
     ],
     ".md",
   )
