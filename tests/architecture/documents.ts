@@ -32,7 +32,7 @@ export function documents(): Document[] {
       "actors",
       "src",
       "tests/README.md",
-"tests/bench",
+      "tests/bench",
     ],
     ".md",
   )
