@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { FromCaller } from "../actor/turn.ts";
 import {
   type Batch,
   type Message,
@@ -24,7 +25,7 @@ export interface Local {
   readonly lease: Lease;
   readonly relay: Relay;
   readonly host: {
-    accept(batch: Batch, reply: Reply): void;
+    accept(batch: Batch, reply: Reply, callers: readonly FromCaller[]): void;
     receive(batch: Batch): Promise<readonly Outcome[]>;
     watch(
       id: string,
