@@ -1,11 +1,12 @@
 import assert from "node:assert/strict";
 import type { Append } from "../../src/ports/store.ts";
-import { inFullRun, scenario } from "../support/sim_scenario.ts";
+import { alsoFrozen } from "../freeze/also_frozen.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import { childViolationsOf } from "./children_model.ts";
 import type { Mutation } from "./model_cluster.ts";
 
-scenario(
+alsoFrozen(
   "durable children get their events in order, end once, and go with their parents",
   async (seed) => assert.deepEqual(await childViolationsOf(seed), []),
   { known: [3225552264, 1068], count: 24 },

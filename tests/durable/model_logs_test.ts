@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import type { PipeBatch } from "../../src/durable/format/logs.ts";
 import type { Append } from "../../src/ports/store.ts";
-import { inFullRun, scenario } from "../support/sim_scenario.ts";
+import { alsoFrozen } from "../freeze/also_frozen.ts";
+import { inFullRun } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import type { Mutation } from "./model_cluster.ts";
 import { logViolationsOf } from "./model_logs.ts";
 
-scenario("logs and steps lose nothing and repeat nothing", async (seed) => {
+alsoFrozen("logs and steps lose nothing and repeat nothing", async (seed) => {
   assert.deepEqual(await logViolationsOf(seed), []);
 }, { count: 24, known: [223, 366] });
 

@@ -1,20 +1,24 @@
 import assert from "node:assert/strict";
-import { scenario } from "../support/sim_scenario.ts";
+import { alsoFrozen } from "../freeze/also_frozen.ts";
 import { violationsOf } from "./model.ts";
 import { relativeViolationsOf } from "./model_relatives.ts";
 import { rewindViolationsOf } from "./model_rewinds.ts";
 import { applicationViolationsOf } from "./model_application.ts";
 
 // Any new `await` changes the run of a seed. So turn a seed that fails into a direct test, and don't list it as known.
-scenario("durable actors lose nothing and do nothing twice", async (seed) => {
+alsoFrozen("durable actors lose nothing and do nothing twice", async (seed) => {
   assert.deepEqual(await violationsOf(seed), []);
 }, { count: 160 });
 
-scenario("a store that goes back loses only what it had lost", async (seed) => {
-  assert.deepEqual(await rewindViolationsOf(seed), []);
-}, { count: 24 });
+alsoFrozen(
+  "a store that goes back loses only what it had lost",
+  async (seed) => {
+    assert.deepEqual(await rewindViolationsOf(seed), []);
+  },
+  { count: 24 },
+);
 
-scenario(
+alsoFrozen(
   "a rewind of one node's writes leaves no relative stuck",
   async (seed) => {
     assert.deepEqual(await relativeViolationsOf(seed), []);
@@ -22,7 +26,7 @@ scenario(
   { count: 24 },
 );
 
-scenario(
+alsoFrozen(
   "an application's attempts, limits, schedules and fields hold",
   async (seed) => {
     assert.deepEqual(await applicationViolationsOf(seed), []);

@@ -9,7 +9,8 @@
 import assert from "node:assert/strict";
 import { refTo } from "rookery/durable";
 import { assign, createMachine, enqueueActions } from "xstate";
-import { isFullRun, scenario } from "../../support/sim_scenario.ts";
+import { alsoFrozen } from "../../freeze/also_frozen.ts";
+import { isFullRun } from "../../support/sim_scenario.ts";
 import { Dice } from "../moves_trial/dice.ts";
 import { delayBy } from "../../support/store_link.ts";
 import { intercept } from "./faults.ts";
@@ -46,7 +47,7 @@ const book = createMachine({
 
 const incompatible = createMachine({ initial: "other", states: { other: {} } });
 
-scenario("events between keys arrive once and in order", async (seed) => {
+alsoFrozen("events between keys arrive once and in order", async (seed) => {
   await using all = new SavingNodes(seed);
   const { below, chance, pick } = new Dice(`outbox ${seed}`);
   const options = {
@@ -151,7 +152,7 @@ scenario("events between keys arrive once and in order", async (seed) => {
   assert.deepEqual([all.losses, all.seen("message_dropped")], [[], []]);
 }, { count: isFullRun ? 32 : 16, known: [2357797425] });
 
-scenario(
+alsoFrozen(
   "overdue senders that fill their hosts reach their recipients",
   async (seed) => {
     await using all = new SavingNodes(seed);

@@ -11,12 +11,12 @@ import {
   HeldByHost,
   savedRetryOf,
 } from "../../../src/durable/operate/parked_saves.ts";
-import { scenario } from "../../support/sim_scenario.ts";
+import { alsoFrozen } from "../../freeze/also_frozen.ts";
 import { add, SavingNodes } from "./nodes.ts";
 import { closing } from "./closing.ts";
 
 for (const absence of ["idle", "restart"]) {
-  scenario(
+  alsoFrozen(
     `a retry continues parked saved actors: ${absence}`,
     async (seed) => {
       await using all = new SavingNodes(seed);

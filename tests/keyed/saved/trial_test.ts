@@ -1,9 +1,9 @@
 import assert from "node:assert/strict";
-import { scenario } from "../../support/sim_scenario.ts";
+import { alsoFrozen } from "../../freeze/also_frozen.ts";
 import { type Kind, trial, worlds } from "./trial.ts";
 
 for (const [kind, what] of Object.entries(worlds)) {
-  scenario(`saved actors keep their rules while ${what}`, async (seed) => {
+  alsoFrozen(`saved actors keep their rules while ${what}`, async (seed) => {
     const { faults, counts } = await trial(kind as Kind, seed);
     const story =
       `Its story: deno run -A --no-check tests/keyed/saved/run.ts ${seed} ${kind}`;

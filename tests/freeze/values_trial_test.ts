@@ -1,0 +1,86 @@
+/**
+ * Edits a random context and its frozen twin alike. The stored text, a caller's copy, a mirror and its patch must be equal
+ * for both. A change in place either throws, or shows in all of them.
+ *
+ * @module
+ */
+import assert from "node:assert/strict";
+import { replaceParts } from "../../src/statecharts/replace_parts.ts";
+import { diff } from "../../src/wire/patch.ts";
+import { encodeValue, type References } from "../../src/wire/values/encode.ts";
+import { constantOf, freezeContext } from "../../src/wire/values/frozen.ts";
+import { sharingCopy } from "../../src/wire/values/local_copy.ts";
+import {
+  type TrackedCopy,
+  trackedCopy,
+} from "../../src/wire/values/tracked_copy.ts";
+import { Dice } from "../keyed/moves_trial/dice.ts";
+import { isFullRun, scenario } from "../support/sim_scenario.ts";
+import {
+  assertRefusesChanges,
+  changeUnfrozen,
+  Edits,
+  type Mix,
+  mixes,
+} from "./edits.ts";
+
+const references: References = {
+  write: () => undefined,
+  read: () => undefined,
+};
+
+for (const mix of mixes) {
+  scenario(`a frozen context reads like its twin: ${mix}`, (seed) => {
+    const twin = readings(seed, mix, false);
+    for (const [what, text] of readings(seed, mix, true)) {
+      assert.ok(text === twin.next().value![1], `${what} differs`);
+    }
+  }, { count: isFullRun ? 64 : 16 });
+}
+
+function* readings(
+  seed: number,
+  mix: Mix,
+  freezes: boolean,
+): Generator<readonly [what: string, text: unknown], undefined> {
+  const { chance, pick } = new Dice(`story ${seed}`);
+  const edits = new Edits(seed, mix), paths = new Dice(`paths ${seed}`);
+  let context: Record<string, unknown> = {
+    a: edits.value(900),
+    b: edits.value(200),
+    c: 1,
+  };
+  let before: unknown, mirror: TrackedCopy | undefined, earlier = context;
+  for (let step = 0; step < 60; step++) {
+    if (freezes) {
+      freezeContext(context, before);
+      assertRefusesChanges(context, paths);
+    }
+    // Each reader skips some steps, as saves and slow viewers do.
+    if (chance(0.7)) {
+      const stored = replaceParts(context, (part) => constantOf(part) ?? part);
+      yield [`The text of step ${step}`, encodeValue(stored)];
+    }
+    if (chance(0.25)) {
+      const copy = freezes ? sharingCopy({ context }, references) : { context };
+      yield [`The copy of step ${step}`, encodeValue(copy)];
+      // What a caller does to its copy must not reach the actor.
+      if (freezes) changeUnfrozen(copy);
+    }
+    if (chance(0.7)) {
+      const next = trackedCopy({ context }, mirror);
+      yield [
+        `The mirror of step ${step}`,
+        JSON.stringify([next.value, next.isPlain]),
+      ];
+      yield [`The patch of step ${step}`, diff(mirror?.value, next.value)];
+      mirror = next;
+    }
+    before = context;
+    const name = pick(["a", "a", "b", "c"]);
+    if (chance(0.05)) [context, earlier] = [earlier, context];
+    else if (chance(0.06)) context = { ...context, c: context.a };
+    else if (chance(0.15)) changeUnfrozen(context);
+    else context = { ...context, [name]: edits.next(context[name]) };
+  }
+}
