@@ -7,8 +7,9 @@
  *
  * - `LOADS` selects some of the shapes in `real/machines.ts`. `order:rows=1000` changes the size of one.
  * - `SYSTEMS` selects some of `xstate`, `send`, `ask`, `viewer`, `xstate_postgres` and `durable`; see `real/systems.ts`.
- * - `ONLY=today,released` alternates with the latest release, and adds the ratios. Default: `today`.
- * - `ROUNDS` is the number of measured rounds. Default: 5.
+ * - `ONLY` selects some of `today`, `frozen` (today with `freeze: true`) and `released`. They alternate, and each is
+ *   compared with the release, or else with `today`. Default: `today,frozen`.
+ * - `ROUNDS` is the number of measured rounds. Default: 5, and 40 for `toy`.
  *
  * @module
  */
@@ -43,8 +44,12 @@ export async function run(): Promise<readonly Row[]> {
   // A mistake shows before anything starts.
   loads.forEach(sizeOf);
   const names = selected("SYSTEMS", Object.keys(systems));
-  const versions = selected("ONLY", ["today", "released"], ["today"]);
-  const rounds = roundsOr(5);
+  const versions = selected("ONLY", ["today", "frozen", "released"], [
+    "today",
+    "frozen",
+  ]);
+  // A round of `toy` takes only milliseconds. After five, equal code can differ by a fifth.
+  const usualRounds = roundsOr(5), toyRounds = roundsOr(40);
   if (needs("node26", "postgres")) return [];
   if (versions.includes("released") && needsRelease()) return [];
 
@@ -56,15 +61,20 @@ export async function run(): Promise<readonly Row[]> {
       stack.use(await releasedCopy("tests/bench/real"));
     const path = copy ? `${copy.folder}/${program}` : program;
     const { folder } = stack.use(await bundle([`${path}.ts`]));
-    const runner = start(`${folder}/${path}.js`, await server.newDatabase());
+    const options = version === "frozen" ? { freeze: true } : {};
+    const url = await server.newDatabase();
+    const runner = start(`${folder}/${path}.js`, url, options);
     runners.set(copy ? released : version, stack.use(runner));
   }
 
   const rows: Row[] = [];
   for (const load of loads) {
+    const rounds = load === "toy" ? toyRounds : usualRounds;
     for (const system of names) {
-      // Plain XState is the same in both versions.
-      const chosen = [...runners].slice(0, system.startsWith("xstate") ? 1 : 2);
+      // Plain XState is the same in all versions.
+      const chosen = system.startsWith("xstate")
+        ? [...runners].slice(0, 1)
+        : runners;
       const times = await bestTimes(new Map(chosen), rounds, load, system);
       for (const [version, value] of times) {
         rows.push({
@@ -73,10 +83,12 @@ export async function run(): Promise<readonly Row[]> {
           unit: "µs",
         });
       }
-      if (times.size < 2) continue;
-      const value = times.get("today")! / times.get(released)!;
-      const name = `${load}: ${system}, today against ${released}`;
-      rows.push({ name, value, unit: "" });
+      const base = times.has(released) ? released : "today";
+      for (const [version, us] of times) {
+        if (version === base || !times.has(base)) continue;
+        const name = `${load}: ${system}, ${version} against ${base}`;
+        rows.push({ name, value: us / times.get(base)!, unit: "" });
+      }
     }
   }
   return rows;
@@ -103,8 +115,9 @@ async function bestTimes(
   return new Map([...best].map(([version, times]) => [version, mean(times)]));
 }
 
-function start(script: string, url: string): Runner {
-  const child = spawn("node26", [...v8Flags, script, url], {
+function start(script: string, url: string, options: object): Runner {
+  const args = [...v8Flags, script, url, JSON.stringify(options)];
+  const child = spawn("node26", args, {
     stdio: ["pipe", "pipe", "inherit"],
   });
   const exited = once(child, "exit");

@@ -31,6 +31,8 @@ interface System {
   readonly options?: object;
   /** Whether the rooms run on another node than the one that serves them. */
   readonly isFar?: boolean;
+  /** Whether the rooms have the option `freeze`. */
+  readonly isFrozen?: boolean;
   readonly isReleased?: boolean;
   /** Whether the socket compresses each message. It takes part only if `ONLY` names it. */
   readonly isCompressed?: boolean;
@@ -43,6 +45,7 @@ const socket = { socket: true, socketHeaders: ["x-player"] };
 const systems: Readonly<Record<string, System>> = {
   colyseus: { file: "colyseus" },
   socket: { file: "rookery", options: socket },
+  "socket-frozen": { file: "rookery", options: socket, isFrozen: true },
   "socket-far": { file: "rookery", options: socket, isFar: true },
   "socket-released": { file: "rookery", options: socket, isReleased: true },
   "socket-deflate": { file: "rookery", options: socket, isCompressed: true },

@@ -26,6 +26,8 @@ const usual = {
   undefined: 0,
   /** 1 gives each row a `Date` in place of a string. */
   dates: 0,
+  /** 1 makes every event edit a row. Otherwise one in four does. */
+  edits: 0,
   /** The events that are measured for each actor. */
   events: 24,
 };
@@ -45,6 +47,7 @@ export const shapes: Readonly<Record<string, Partial<Size>>> = {
   },
   session: { regions: 24, states: 4, rows: 20, undefined: 1 },
   board: { rows: 1_000, dates: 1, events: 4 },
+  edits: { rows: 1_000, dates: 1, events: 4, edits: 1 },
 };
 
 /** Reads a shape's name with changes to its size, such as `order:rows=1000:children=30`. */
@@ -89,7 +92,7 @@ export function workloadOf(load: string): Workload {
       { type: "edit", at: n * 37 % size.rows },
       { type: "next0" },
       { type: "scan" },
-    ][n % 4]!);
+    ][size.edits ? 1 : n % 4]!);
   const actor = createActor(machine).start();
   for (const event of [first, ...events]) actor.send(event);
   const { value, context } = actor.getSnapshot();

@@ -1,6 +1,6 @@
 /**
- * Runs rounds on Node. Takes the URL of an empty database. Each line of its input names a load and a system, and it answers
- * with the µs that the main thread has spent on each event, as a line of JSON.
+ * Runs rounds on Node. Takes the URL of an empty database, and the options of `host` as JSON. Each line of its input names
+ * a load and a system, and it answers with the µs that the main thread has spent on each event, as a line of JSON.
  *
  * @module
  */
@@ -15,7 +15,7 @@ import { type System, systems } from "./systems.ts";
 /** Each actor has one caller. */
 const keys = Array.from({ length: 16 }, (_, n) => `k${n}`);
 
-const [url = ""] = process.argv.slice(2);
+const [url = "", options = "{}"] = process.argv.slice(2);
 const workloads = new Map<string, Workload>();
 let rounds = 0;
 
@@ -23,7 +23,8 @@ for await (const line of createInterface({ input: process.stdin })) {
   const [load = "", name = ""] = line.split(" ");
   const workload = workloads.get(load) ?? workloadOf(load);
   workloads.set(load, workload);
-  const system = await systems[name]!(workload.machine, `t${++rounds}`, url);
+  const setup = { type: `t${++rounds}`, url, options: JSON.parse(options) };
+  const system = await systems[name]!(workload.machine, setup);
   console.log(JSON.stringify(await round(system, workload)));
 }
 process.exit();

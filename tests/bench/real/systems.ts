@@ -25,17 +25,24 @@ export interface System {
   end(): unknown;
 }
 
-/** `type` is new in each round. `url` is that of the process's own database. */
+interface Setup {
+  /** A new name in each round. */
+  readonly type: string;
+  /** The process's own database. */
+  readonly url: string;
+  /** Further options of `host`. */
+  readonly options: { readonly freeze?: boolean };
+}
+
 type Start = (
   machine: AnyStateMachine,
-  type: string,
-  url: string,
+  setup: Setup,
 ) => System | Promise<System>;
 
 export const systems: Readonly<Record<string, Start>> = {
   xstate: plainXState,
-  send: (machine, type) => inMemory(machine, type, "send"),
-  ask: (machine, type) => inMemory(machine, type, "ask"),
+  send: (machine, setup) => inMemory(machine, setup, "send"),
+  ask: (machine, setup) => inMemory(machine, setup, "ask"),
   viewer: withViewer,
   xstate_postgres: plainOnPostgres,
   durable,
@@ -67,8 +74,7 @@ function plainXState(
 /** Writes the snapshot as JSON after each event. That loses `undefined` and dates, and has no history or receipts. */
 async function plainOnPostgres(
   machine: AnyStateMachine,
-  type: string,
-  connectionString: string,
+  { type, url: connectionString }: Setup,
 ): Promise<System> {
   pool ??= new pg.Pool({ connectionString, max: 8, idleTimeoutMillis: 0 });
   await pool.query(
@@ -106,24 +112,23 @@ function hosted(node: Node, type: string, call: "send" | "ask") {
 
 async function inMemory(
   machine: AnyStateMachine,
-  type: string,
+  { type, options }: Setup,
   call: "send" | "ask",
 ): Promise<System> {
   const node = await (memoryNode ??= startNode(settings));
-  node.host(type, machine, { store: false });
+  node.host(type, machine, { ...options, store: false });
   return { ...hosted(node, type, call), end() {} };
 }
 
 async function durable(
   machine: AnyStateMachine,
-  type: string,
-  store: string,
+  { type, url: store, options }: Setup,
 ): Promise<System> {
   const node = await (durableNode ??= startNode({
     ...settings,
     durable: { store, state_bytes_max: 2 ** 22, lease_ms: 120_000 },
   }));
-  node.host(type, machine);
+  node.host(type, machine, options);
   const { actors, event, state } = hosted(node, type, "ask");
   const end = () =>
     Promise.all([...actors.values()].map((actor) => actor.delete(patient)));
@@ -133,9 +138,10 @@ async function durable(
 /** Each viewer sees the whole context. It stands in for a client's socket, so that only the server's time counts. */
 async function withViewer(
   machine: AnyStateMachine,
-  type: string,
+  setup: Setup,
 ): Promise<System> {
-  const system = await inMemory(machine, type, "ask");
+  const { type } = setup;
+  const system = await inMemory(machine, setup, "ask");
   const view = ({ context }: State) => ({ context });
   const api = serve(await memoryNode!, {
     [type]: { events: [], authorize: () => true, view },

@@ -6,7 +6,7 @@ import { WebSocketServer } from "ws";
 import { TICK_MS } from "./loads.js";
 
 export async function serve(
-  { load, port, epmdPort, library, role, options, isCompressed },
+  { load, port, epmdPort, library, role, options, isCompressed, isFrozen },
 ) {
   const rookery = await import(library), { v } = rookery;
   const node = await rookery.startNode({
@@ -20,6 +20,7 @@ export async function serve(
   else {node.host("room", roomOf(load, rookery), {
       store: false,
       idleMs: 600_000,
+      ...isFrozen && { freeze: true },
     });}
   let server;
   if (role !== "host") {
