@@ -2,6 +2,7 @@
 import assert from "node:assert/strict";
 import { MemoryStore } from "rookery/durable";
 import { Lease, RENEW_MS } from "../../src/durable/cluster/lease.ts";
+import { cluster, reported } from "../support/sim_cluster.ts";
 
 const LEASE_MS = 5_000;
 
@@ -12,7 +13,7 @@ class Replicas {
 
   start(process: string) {
     const { store } = this;
-    /** Which of `lost`, `rewound` and `changed` the lease has called. */
+    /** Which of `lost`, `rewound`, `changed` and `warn` the lease has called. */
     const calls: string[] = [];
     const coordination = {
       takeLease: store.takeLease.bind(store),
@@ -49,6 +50,7 @@ class Replicas {
       changed: () => calls.push("changed"),
       revoked: () => {},
       hurry: () => {},
+      warn: () => calls.push("warn"),
     });
     return { lease, calls, access, coordination, links };
   }
@@ -159,4 +161,32 @@ Deno.test("a host is asked about a process only once that is silent and has lost
     await replicas.pass(peer.silentMs, lease);
     assert.deepEqual({ ...peer, questions }, peer);
   }
+});
+
+Deno.test("a ledger of silences that can't be written gets one warning, and hurries no renewal", async () => {
+  const store = new MemoryStore(), renewLease = store.renewLease.bind(store);
+  let renewals = 0;
+  store.renewLease = (id, about) => (renewals++, renewLease(id, about));
+  // It works in the end, since renewals without a pause would never let the simulated time pass.
+  store.writeLedger = () =>
+    renewals < 100
+      ? Promise.reject(new Error("permission denied"))
+      : Promise.resolve(true as never);
+  const dead = { node: "dead", leaseMs: LEASE_MS, types: [], isTaking: true };
+  await store.takeLease("dead.1", JSON.stringify(dead));
+  const { sim, members: [member] } = await cluster(1, { seed: 1 }, {
+    topologies: {},
+    durable: { store },
+  });
+  await sim.advanceAsync(7_000);
+  assert(renewals <= 7_000 / RENEW_MS + 3, `${renewals} renewals`);
+  assert.equal(reported(member, "lease_revoked").length, 1);
+  assert.deepEqual(reported(member, "store_failed"), []);
+  assert.deepEqual(
+    reported(member, "store_warning").map((it) => Object(it).message),
+    [
+      "Cannot store how long other replicas have been silent: permission denied",
+    ],
+  );
+  await sim.settle(member.node.stop());
 });
