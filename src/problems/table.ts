@@ -13,6 +13,7 @@ import type { ProblemChanges } from "./changes.ts";
 import { type About, type Cause, type Finding, keyOf } from "./finding.ts";
 import { type Kind, kinds, lastingMs, minuteMs } from "./kinds.ts";
 import { charsMax, subjectOf, textOf } from "./wording.ts";
+import { withoutUrlPassword } from "../protocol/general/password.ts";
 
 /** A longer pause between two occurrences restarts the time until a problem is critical, in ms. */
 const gapMsMax = 90_000;
@@ -254,10 +255,12 @@ function groupKeyOf(problem: CurrentProblem): string {
   return `${severity} ${kind} ${bucket} ${reason}`;
 }
 
+/** Limits the length of each text, and hides the passwords of URLs, since a reason may come from a store or another node. */
 function shortened<Fields extends About | Cause>(fields: Fields): Fields {
   for (const [name, value] of Object.entries(fields)) {
-    if (typeof value !== "string" || value.length <= charsMax) continue;
-    fields = { ...fields, [name]: withoutMiddle(value, charsMax) };
+    if (typeof value !== "string") continue;
+    const text = withoutMiddle(withoutUrlPassword(value), charsMax);
+    if (text !== value) fields = { ...fields, [name]: text };
   }
   return fields;
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { reasonOf } from "../../protocol/general/reason.ts";
+import { reasonForCaller } from "../../protocol/general/reason.ts";
 import { decodeValue } from "../../wire/values/decode.ts";
 import type { References } from "../../wire/values/encode.ts";
 import { encodeEntry } from "../format/logs.ts";
@@ -53,7 +53,7 @@ async function storeFailure(
   } catch (problem) {
     // The first run gets the replacement too, so that it takes the way of the later ones.
     const { message } = problem as Error;
-    value = new Error(`${message}. It threw: ${reasonOf(value)}`);
+    value = new Error(`${message}. It threw: ${reasonForCaller(value)}`);
     text = encodeEntry(value, place, references);
   }
   const gaps = journal.isStored

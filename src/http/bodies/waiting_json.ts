@@ -4,17 +4,19 @@
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
+import { withoutUrlPasswords } from "../../protocol/general/password.ts";
 
 export function waitingJson(
   waiting: Waiting,
 ): Readonly<Record<string, unknown>> {
   const { step, steps, stuck } = waiting;
-  return renamed({
+  // The errors that earlier releases have stored still have their passwords.
+  return withoutUrlPasswords(renamed({
     ...waiting,
     ...(step && { step: renamed(step) }),
     ...(steps && { steps: steps.map(renamed) }),
     ...(stuck && { stuck: renamed(stuck) }),
-  });
+  }));
 }
 
 function renamed(fields: object): Readonly<Record<string, unknown>> {

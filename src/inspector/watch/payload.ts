@@ -5,6 +5,7 @@
  */
 import type { Json } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
+import { withoutUrlPasswords } from "../../protocol/general/password.ts";
 
 /** Size of a payload, in characters of JSON. */
 const payloadCharsMax = 16_384;
@@ -17,12 +18,12 @@ export function payloadOf(
   event: unknown,
 ): { readonly type: string; readonly payload?: Json } {
   const { type: _, ...rest } = (event ?? {}) as Record<string, unknown>;
-  return {
-    type: typeOf(event),
-    ...(Object.keys(rest).length > 0 && {
-      payload: jsonOf(rest, payloadCharsMax),
-    }),
-  };
+  const type = typeOf(event);
+  if (Object.keys(rest).length === 0) return { type };
+  const json = jsonOf(rest, payloadCharsMax);
+  // These events have the error in `data`, where `jsonOf` doesn't recognise a thrown text or plain object.
+  const hasError = /^xstate\..*\.(reject|error)$/.test(type);
+  return { type, payload: hasError ? withoutUrlPasswords(json) : json };
 }
 
 /** The type of an event, as viewers see it. Only a string is shown, so a `Secret` in its place stays hidden. */

@@ -12,7 +12,7 @@ import {
 } from "../../protocol/erlang/event_terms.ts";
 import { type AnyTermType, t } from "../../protocol/erlang/term_type.ts";
 import type { MessagingHost } from "../../protocol/messaging/messaging_host.ts";
-import { reasonOf } from "../../protocol/general/reason.ts";
+import { reasonForCaller, reasonOf } from "../../protocol/general/reason.ts";
 import { Atom, type Encodable, type Term, Tuple } from "../../wire/etf/mod.ts";
 import type { ObservableHandle } from "./observable_handle.ts";
 
@@ -84,7 +84,9 @@ export class ErlangCalls implements EventReader {
         );
       }
       return errorTerm(
-        error instanceof ActorError ? new Atom(error.code) : reasonOf(error),
+        error instanceof ActorError
+          ? new Atom(error.code)
+          : reasonForCaller(error),
       );
     }
   }

@@ -1,0 +1,205 @@
+/** What a node reports of an error lacks the password of a URL. What a program catches has it. */
+import assert from "node:assert/strict";
+import { fromSteps, MemoryStore } from "rookery/durable";
+import { assign, createMachine, fromPromise } from "xstate";
+import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
+import { Problems } from "../../src/problems/table.ts";
+import {
+  reasonForCaller,
+  reasonOf,
+} from "../../src/protocol/general/reason.ts";
+import { StreamReader } from "../inspector/server/site.ts";
+import {
+  patiently,
+  root,
+  startInspectedNode,
+} from "../support/browser/nodes.ts";
+import { eventually } from "../support/eventually.ts";
+import { cluster } from "../support/sim_cluster.ts";
+
+const secret = "Cannot reach amqp://app:hunter2@queue.example";
+
+function fail(): never {
+  throw new Error(secret);
+}
+
+Deno.test("a reason hides the password of each URL, and nothing else", () => {
+  for (
+    const password of [
+      "hunter2",
+      "1234",
+      "p@ss",
+      "a/b+c=",
+      "a:b#c?",
+      "%40é",
+      "x".repeat(900),
+    ]
+  ) {
+    for (
+      const text of [
+        "Invalid URL: 'postgres://app:***@db.example:54x32/shop'",
+        "redis://:***@cache and mongodb+srv://app:***@db/?a=b",
+        '{"url":"https://app:***@[::1]/@me","by":"web@10.0.0.1"}',
+        "docker://app:***@registry/nginx:1.27@sha256:0a1b",
+      ]
+    ) assert.equal(reasonOf(text.replaceAll("***", password)), text);
+  }
+  assert.equal(
+    reasonOf("smtp://a@shop.example:hunter2@mail"),
+    "smtp://a@shop.example:***@mail",
+  );
+  for (
+    const text of [
+      "404 from http://shop.example:8080/users/a@shop.example",
+      "404 from http://shop.example:8080?to=a@shop.example&key=order-42",
+      "Cannot load file:///C:/app/node_modules/@scope/name@1.0.0/mod.js",
+      "Cannot load file://C:/app/node_modules/@scope/name/mod.js",
+      "Cannot load file://C:\\app\\node_modules\\@scope\\name\\mod.js",
+      "Invalid URL: 'http://users:undefined/by-mail/a@shop.example'",
+      "Invalid URL: 'http://users:NaN/find?mail=a@shop.example'",
+      "http://[::1]:8080/@me refused web@10.0.0.1",
+      "ssh://git@code.example:shop/app@main",
+      "https://shop.example: no answer for web@10.0.0.1",
+      '{"url":"redis://cache:6379","by":"web@10.0.0.1"}',
+      "docker://nginx:1.27@sha256:0a1b",
+      "Wrong password=3 times",
+    ]
+  ) assert.equal(reasonOf(text), text);
+});
+
+Deno.test("no event and no route shows the password in an error", async () => {
+  await using shown = await startInspectedNode({
+    recent_details: true,
+    warnings: false,
+    durable: { store: new MemoryStore() },
+  });
+  const { node, address, events } = shown;
+  const request = (path: string, body?: object) =>
+    fetch(address + path, {
+      headers: {
+        authorization: `Basic ${btoa(`${root.username}:${root.password}`)}`,
+        "content-type": "application/json",
+      },
+      ...body && { method: "POST", body: JSON.stringify(body) },
+    });
+  const check = (place: string, text: string): void => {
+    assert.equal(/.{0,150}hunter2/.exec(text)?.[0], undefined);
+    assert(
+      text.includes("app:***@queue"),
+      `${place} lacks the error: ${text.slice(0, 300)}`,
+    );
+  };
+  const read = async (path: string, body?: object) =>
+    check(path, await (await request(path, body)).text());
+  const rejecting = (error: unknown) =>
+    fromPromise(() => Promise.reject(error));
+  const machine = createMachine({
+    initial: "idle",
+    on: { fail: { actions: assign(fail) } },
+    states: {
+      idle: { on: { load: "text" } },
+      text: { invoke: { src: rejecting(secret), onError: "object" } },
+      object: {
+        invoke: { src: rejecting({ message: secret }), onError: "error" },
+      },
+      error: {
+        invoke: { src: rejecting(new Error(secret)), onError: "unhandled" },
+      },
+      unhandled: {
+        invoke: {
+          src: rejecting(new Error("Failed", { cause: new Error(secret) })),
+        },
+      },
+    },
+  });
+  node.spawn("loader", machine);
+  node.host("room", machine, { store: false });
+  node.host("board", machine, { store: { everyMs: 100 } });
+  node.host("order", machine);
+  for (const name of ["loader", "room", "board", "order"]) {
+    const isKeyed = name !== "loader";
+    await read(
+      `v1/actors/${name}/ask?timeout_ms=${patiently.timeoutMs}${
+        isKeyed ? "&key=2" : ""
+      }`,
+      { type: "fail" },
+    );
+    if (isKeyed) node.actor(name, "3").send({ type: "fail" });
+    (isKeyed ? node.actor(name, "1") : node.actor(name)).send({ type: "load" });
+  }
+  await eventually(async () => {
+    assert(
+      events.some((it) => it.type === "message_dropped" && it.to === "order/3"),
+    );
+    await read("v1/actors/order/waiting?key=1");
+  });
+  check("events", JSON.stringify(events));
+  for (
+    const path of [
+      "v1/problems",
+      "v1/actors",
+      "inspector/problems",
+      "inspector/actors",
+      "inspector/recent",
+    ]
+  ) await read(path);
+  for (
+    const body of [
+      { what: "actor", id: "order/1" },
+      { what: "list", type: "order" },
+      { what: "crashes", id: "room/1" },
+      { what: "keys", type: "room" },
+    ]
+  ) await read("inspector/durable", body);
+  const stream = new StreamReader(await request("inspector/stream"));
+  await stream.next();
+  check("the frame", JSON.stringify(await stream.frame()));
+  await stream.cancel();
+});
+
+Deno.test("a reason that an earlier release has stored loses its password in the log and in REST", () => {
+  const lines: string[] = [];
+  new Problems(() => 0, (line) => lines.push(line)).raise({
+    kind: "actors_parked",
+    about: { part: "actors", type: "order" },
+    cause: { code: "parked", count: 1, reason: secret, isSaved: false },
+  });
+  assert.match(lines[0]!, /app:\*\*\*@queue/);
+  assert.equal(waitingJson({ error: secret } as never).error, reasonOf(secret));
+});
+
+Deno.test("callers and onError get the whole error", async () => {
+  const { sim, members: [{ node }] } = await cluster(1, { seed: 1 }, {
+    topologies: {},
+    durable: { store: new MemoryStore() },
+  });
+  const loader = node.spawn(
+    "loader",
+    createMachine({ on: { go: { actions: fail } } }),
+  );
+  const error = await sim.settle(loader.ask({ type: "go" }).catch((it) => it));
+  assert.equal(error.cause.message, secret);
+  assert(error.message.endsWith(secret));
+  assert.equal(reasonForCaller(error.cause), secret);
+  const works = {
+    promise: fromPromise(() => Promise.resolve().then(fail)),
+    steps: fromSteps(({ step }) => step("call", fail)),
+  };
+  for (const [type, src] of Object.entries(works)) {
+    const caught = Promise.withResolvers<string>();
+    node.host(
+      type,
+      createMachine({
+        invoke: {
+          src,
+          onError: {
+            actions: ({ event }) => caught.resolve(Object(event.error).message),
+          },
+        },
+      }),
+    );
+    await sim.settle(node.actor(type, "1").create());
+    assert.equal(await sim.settle(caught.promise), secret);
+  }
+  await sim.settle(node.stop());
+});
