@@ -9,9 +9,10 @@ interface Entry {
   readonly sequence: number;
   readonly atMs: number;
   readonly path: string;
+  readonly isHandled?: boolean;
 }
 
-/** Keeps the latest entries, each once. */
+/** Keeps the latest entries, each once. Handled rejections can be frequent, so they have a limit of their own. */
 export class PastEntries<T extends Entry> {
   /** Oldest first. */
   all: readonly T[] = [];
@@ -33,7 +34,11 @@ export class PastEntries<T extends Entry> {
   add(entries: readonly T[] = []): void {
     const fresh = entries.filter((entry) => !this.#known.has(keyOf(entry)));
     if (fresh.length === 0) return;
-    this.all = [...this.all, ...fresh].slice(-this.#max);
+    const all = [...this.all, ...fresh];
+    const handled = all.filter(({ isHandled }) => isHandled);
+    const others = all.filter(({ isHandled }) => !isHandled);
+    const kept = new Set([handled, others].flatMap((it) => it.slice(-this.#max)));
+    this.all = all.filter((entry) => kept.has(entry));
     this.#known = new Set(this.all.map(keyOf));
   }
 }
