@@ -21,6 +21,7 @@ import {
   delayText,
   durationText,
   rateText,
+  spanText,
   timeText,
 } from "../../../src/inspector/page/words/durations.ts";
 import {
@@ -253,5 +254,14 @@ Deno.test("a context is shown without functions, and without objects that have n
   assert.deepEqual(
     withoutFunctions(jsonOf(context)),
     jsonOf({ parts: [{ port: 1 }], ...kept }),
+  );
+});
+
+Deno.test("a span has its two largest units", () => {
+  assert.deepEqual(
+    [-1, 0.4, 48, 60, 61, 108, 3_599.9, 3_659, 3_660, 86_400, 172_799].map((
+      seconds,
+    ) => spanText(seconds * 1_000)).join(", "),
+    "0.0 s, 0.4 s, 48 s, 1 min, 1 min 1 s, 1 min 48 s, 59 min 59 s, 1 h, 1 h 1 min, 1 d, 1 d 23 h",
   );
 });

@@ -15,8 +15,8 @@ import {
   summaryOf,
 } from "./json_text.ts";
 
-/** Entries of one value that are shown at first. */
-const entriesMax = 100;
+/** Entries of one value that are shown at first: the 100 that a node sends, and the placeholder that counts the rest. */
+const entriesMax = 101;
 
 /** Larger values are folded at first. */
 const openEntriesMax = 12;

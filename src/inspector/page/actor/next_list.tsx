@@ -13,7 +13,7 @@ import { addCommands, type Command } from "../shell/commands.ts";
 import { Icon } from "../shell/icons.tsx";
 import { nowFast } from "../shell/ticks.ts";
 import { valueShown } from "../timeline/steps.ts";
-import { durationText } from "../words/durations.ts";
+import { spanText } from "../words/durations.ts";
 import { type NextStep, nextSteps } from "./next.ts";
 
 /** A list with more events shows only the first few, and leaves room for the context and the past events. */
@@ -120,7 +120,7 @@ function TimeLeft({ step }: { readonly step: NextStep }): JSX.Element {
         />
       )}
       <span class="next-time">
-        {isOverdue ? "overdue" : durationText(leftMs)}
+        {isOverdue ? "overdue" : spanText(leftMs)}
       </span>
     </>
   );

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { agoText, countText, durationText } from "../words/durations.ts";
+import { agoText, countText, spanText } from "../words/durations.ts";
 
 interface SaidFact {
   readonly label: string;
@@ -27,7 +27,7 @@ export function factText(
   if (typeof value === "boolean") return { label, value: value ? "yes" : "no" };
   if (typeof value === "string") return { label, value };
   if (value >= timeMin) return { label, value: agoText(nowMs - value) };
-  if (name.endsWith("Ms")) return { label, value: durationText(value) };
+  if (name.endsWith("Ms")) return { label, value: spanText(value) };
   if (/^bytes/i.test(name)) return { label, value: bytesText(value) };
   return { label, value: countText(value) };
 }

@@ -8,7 +8,7 @@ import type { DurableActor } from "../../watch/durable.ts";
 import { selectDurable } from "../model.ts";
 import { ToneMark } from "../shell/icons.tsx";
 import { nowSlow } from "../shell/ticks.ts";
-import { agoText, durationText } from "../words/durations.ts";
+import { agoText, spanText } from "../words/durations.ts";
 import { Changes } from "./change.tsx";
 import { idText, keyText, withShortIds } from "./ids.ts";
 import { isNarrow } from "../shell/narrow.ts";
@@ -123,5 +123,5 @@ function briefText({ waiting, reason, dueAtMs, status }: DurableActor): string {
   }
   if (dueAtMs === undefined) return status === "done" ? "Done" : "Idle";
   const leftMs = dueAtMs - nowSlow.value;
-  return leftMs > 0 ? `Timer in ${durationText(leftMs)}` : "Works";
+  return leftMs > 0 ? `Timer in ${spanText(leftMs)}` : "Works";
 }

@@ -4,7 +4,7 @@
  * @module
  */
 import type { DurableStep } from "../../watch/durable.ts";
-import { durationText } from "../words/durations.ts";
+import { spanText } from "../words/durations.ts";
 
 /** For example `attempt 2 of 5 failed, next in 8 s`. */
 export function stepText(step: DurableStep, nowMs: number): string {
@@ -16,10 +16,10 @@ export function stepText(step: DurableStep, nowMs: number): string {
     case "running":
       return sinceMs === undefined
         ? `${which} runs`
-        : `${which} has run for ${durationText(Math.max(0, nowMs - sinceMs))}`;
+        : `${which} has run for ${spanText(Math.max(0, nowMs - sinceMs))}`;
     case "pausing":
       return `${which} failed, next ${
-        atMs > nowMs ? `in ${durationText(atMs - nowMs)}` : "is due"
+        atMs > nowMs ? `in ${spanText(atMs - nowMs)}` : "is due"
       }`;
     case "failed":
       return `${which} failed${
