@@ -245,7 +245,9 @@ Deno.test({
     await visit.screenshot("saved-key");
     assert.deepEqual(await violations(page, "saved key"), []);
     await open(/^lot 0 actors/, /^vase open, saved/);
-    await chartOf(page).getByText(/next timer is due in 2 h. A host loads/)
+    await chartOf(page).getByText(
+      /next timer is due in 2 h \d+ min. A host loads/,
+    )
       .waitFor();
   });
 

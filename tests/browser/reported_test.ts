@@ -7,6 +7,7 @@ import {
   openBrowser,
 } from "../support/browser/browser.ts";
 import { patienceMs } from "../support/browser/visit.ts";
+import { RunningProcess } from "../support/netns_process.ts";
 
 const browser = openBrowser();
 
@@ -65,4 +66,48 @@ Deno.test({
   }
   receiver.close();
   await site.shutdown();
+});
+
+Deno.test({
+  name:
+    "a program that pauses is called silent until it goes on, and an idle one isn't",
+  ignore,
+}, async () => {
+  const receiver = await receiveReports(0, realClock);
+  using _ = { [Symbol.dispose]: () => receiver.close() };
+  const run = (state: string) =>
+    new RunningProcess([
+      Deno.execPath(),
+      "eval",
+      `
+      import { createWebSocketInspector } from "@statelyai/inspect";
+      import { createActor, createMachine } from "xstate";
+      const { inspect } = createWebSocketInspector({ url: "ws://127.0.0.1:${receiver.port}" });
+      const states = { ${state}: { on: { end: "over" } }, over: {} };
+      const actor = createActor(createMachine({ initial: "${state}", states }), { inspect }).start();
+      Deno.addSignalListener("SIGUSR2", () => actor.send({ type: "end" }));
+    `,
+    ]);
+  await using visit = await browser.visit(`http://127.0.0.1:${receiver.port}/`);
+  const { page } = visit;
+  const row = (text: string) =>
+    page.getByRole("treeitem").getByText(text, { exact: true });
+  await using _idle = run("idle");
+  await row("idle").waitFor();
+  await using paused = run("busy");
+  await row("busy").click();
+  const notice = page.getByText("No response from this actor's program");
+  {
+    paused.kill("SIGSTOP");
+    using _ = { [Symbol.dispose]: () => paused.kill("SIGCONT") };
+    await notice.waitFor();
+    await row("idle").waitFor();
+    await row("no answer").waitFor();
+    await visit.screenshot("paused-program");
+  }
+  await notice.waitFor({ state: "detached" });
+  paused.kill("SIGUSR2");
+  await row("over").waitFor();
+  paused.kill("SIGKILL");
+  await row("disconnected").waitFor();
 });

@@ -39,4 +39,6 @@ export interface About {
 /** The program's actors on one node. */
 export interface NodeOverview extends Overview {
   readonly node: string;
+  /** Why its actors are unknown. It then has no rows. */
+  readonly unknown?: "no answer" | "not asked";
 }

@@ -10,7 +10,7 @@ import type { About, NodeOverview } from "./about.ts";
 /** Each viewer asks this many nodes every few seconds. The page's menu leads to the others. */
 const nodesMax = 32;
 
-/** A node that takes longer is left out, in ms. */
+/** A node that takes longer is listed as unknown, in ms. */
 const waitMsMax = 1_000;
 
 export interface Cluster {
@@ -19,14 +19,19 @@ export interface Cluster {
   readonly source: (node: string) => InspectorSource | undefined;
 }
 
-/** Leaves out nodes that don't answer, such as those of Elixir. */
+/** Leaves out only the nodes that have disconnected or have no inspector, such as those of Elixir. */
 export async function overviewsOf(
   { clock, nodes, source }: Cluster,
 ): Promise<readonly NodeOverview[]> {
-  const late = Promise.withResolvers<undefined>();
-  const timer = clock.setTimeout(() => late.resolve(undefined), waitMsMax);
+  const none = { rows: [], count: 0 };
+  const late = Promise.withResolvers<Omit<NodeOverview, "node">>();
+  const timer = clock.setTimeout(
+    () => late.resolve({ ...none, unknown: "no answer" }),
+    waitMsMax,
+  );
   const answers = await Promise.allSettled(
-    nodes().slice(0, nodesMax).map(async ({ name: node }) => {
+    nodes().map(async ({ name: node }, at): Promise<NodeOverview[]> => {
+      if (at >= nodesMax) return [{ ...none, node, unknown: "not asked" }];
       const asked = source(node)?.overview?.();
       const overview = await Promise.race([asked, late.promise]);
       return overview ? [{ ...overview, node }] : [];

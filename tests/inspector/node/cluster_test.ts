@@ -222,7 +222,11 @@ Deno.test("the pages of a key are counted on all nodes that serve it", async () 
   await sim.advanceAsync(2_000);
   assert.deepEqual(await count(), { count: 2 });
   third.host.setInterface("down");
-  assert.deepEqual(await count(), { count: 2, isPartial: true });
+  assert.deepEqual(await count(), {
+    count: 2,
+    isPartial: true,
+    unanswered: [third.name],
+  });
   for (const { api, all } of pages) {
     for (const one of all) one.unsubscribe();
     api.close();
@@ -306,4 +310,25 @@ Deno.test("actors that a stuck descendant holds up are counted and listed, once 
   ) {
     assert.deepEqual(await stuck(more), []);
   }
+});
+
+Deno.test("a count of keys names the host that hasn't answered, also on a node that hosts nothing", async () => {
+  await using nodes = await viewed();
+  const { sim, members: [viewer, second, third] } = nodes;
+  await nodes.host((node) => node.host("room", room, { store: false }));
+  await sim.settle(
+    Promise.all(
+      Array.from(
+        { length: 30 },
+        (_, key) => viewer.node.actor("room", `${key}`).snapshot(),
+      ),
+    ),
+  );
+  const counted = async () =>
+    (await nodes.types()).map((it) => [it.keyCount, it.unanswered]);
+  assert.deepEqual(await counted(), [[30, undefined]]);
+  third.host.setInterface("down");
+  assert.deepEqual(await counted(), [[second.node.keyed!.count("room"), [
+    third.name,
+  ]]]);
 });

@@ -9,6 +9,7 @@ import {
   type MapNode,
   mapOf,
   type Sights,
+  silence,
   unconnectedIn,
 } from "../../../src/inspector/page/cluster/map.ts";
 import {
@@ -129,6 +130,7 @@ Deno.test("trouble is told before a crash, and a crash for a minute only", () =>
   assert.deepEqual(wordsOf({ crashedAtMs: nowMs - 60_000 }), [
     "reachable: connected",
   ]);
+  assert.equal(wordsOf({ refusal: silence })[0], "quarantine: no answer");
   assert.deepEqual(wordsOf({ refusal: "no inspector" }), [
     "reachable: no inspector",
   ]);

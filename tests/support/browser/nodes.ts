@@ -116,7 +116,7 @@ export function clusterSettings(): Pick<NodeSettings, "distribution"> {
 
 /** Starts a node without HTTP in a separate process, which a test may kill. */
 export async function startNodeProcess(
-  settings: NodeSettings,
+  settings: NodeSettings & { readonly withActors?: boolean },
 ): Promise<RunningProcess> {
   const script = fileURLToPath(new URL("./node_program.ts", import.meta.url));
   const command = [Deno.execPath(), "run", "--allow-net", script];

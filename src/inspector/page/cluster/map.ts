@@ -14,6 +14,9 @@ export const drawnMax = 16;
 /** How long a crash is mentioned, in ms. */
 const crashToldMs = 60_000;
 
+/** The `refusal` of a visit that has timed out. */
+export const silence = "It does not respond.";
+
 /** The result of a visit to a node. */
 export interface Glance {
   /** In ms since the Unix epoch, on the node's clock. */
@@ -147,6 +150,9 @@ function fareOf(
   const isHere = name === shown || isConnected(own, name);
   if (!isHere && metAtMs !== undefined) {
     const ago = agoText(nowMs - metAtMs);
+    if (own?.lost?.some(({ node, isSilent }) => node === name && isSilent)) {
+      return { state: "unreachable", words: `fell silent ${ago}` };
+    }
     return own?.stopped?.includes(name)
       ? { state: "stopped", words: `stopped ${ago}` }
       : { state: "unreachable", words: `disconnected ${ago}` };
@@ -170,6 +176,10 @@ function fareOf(
     } as const;
   if (!glance) return plain;
   const { refusal, troubled, crashedAtMs = 0, atMs } = glance;
+  // After two such visits, the next one waits long. The table shows sooner that the node answers again.
+  if (refusal === silence) {
+    return table && !table.unknown ? plain : { state: "quarantine", words: "no answer" };
+  }
   if (refusal !== undefined) {
     return { state: "reachable", words: "no inspector" };
   }

@@ -26,12 +26,13 @@ export function Pages({ id }: { readonly id: string }): JSX.Element | null {
     id,
     pauseMs,
   );
-  const { count, isPartial } = pages.value ?? {};
+  const { count, isPartial, unanswered } = pages.value ?? {};
   if (!count) return null;
   return (
     <span>
       watched by {isPartial && "at least "}
       {countOf(count, "page")}
+      {unanswered && ` (no answer from ${unanswered.join(", ")})`}
     </span>
   );
 }

@@ -9,6 +9,7 @@ import { link, moment, node } from "../model.ts";
 import { ownSupervisor } from "../own_actors.ts";
 import { askForDurable } from "../requests.ts";
 import { stuckIn } from "./piles.ts";
+import { countOf } from "../words/durations.ts";
 
 const latest = signal<
   { readonly node: string | undefined; readonly types: readonly DurableType[] }
@@ -62,4 +63,10 @@ export function totalsOf(
     all: counts.reduce((sum, { count }) => sum + count, keyCount),
     stuck: counts.reduce((sum, group) => sum + stuckIn(group), 0),
   };
+}
+
+/** `12 actors`, or `at least 12 actors` if a host hasn't answered. */
+export function totalText(type: DurableType): string {
+  const text = countOf(totalsOf(type).all, "actor");
+  return type.unanswered ? `at least ${text}` : text;
 }

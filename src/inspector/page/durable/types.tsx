@@ -44,6 +44,7 @@ export function Types(
 function Type({ type }: { readonly type: DurableType }): JSX.Element {
   const { all, stuck } = totalsOf(type);
   const isSelected = durableId.value?.split("/")[0] === type.name;
+  const unanswered = type.unanswered && `No answer from ${type.unanswered.join(", ")}`;
   const button = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => {
     if (isSelected) button.current!.scrollIntoView({ block: "nearest" });
@@ -61,7 +62,8 @@ function Type({ type }: { readonly type: DurableType }): JSX.Element {
     >
       <Icon name={type.keyCount === undefined ? "durable" : "cluster"} />
       <span class="tree-name">{type.name}</span>
-      <span class="tree-state" title={type.problem}>
+      <span class="tree-state" title={type.problem ?? unanswered}>
+        {type.unanswered && "≥ "}
         {type.problem === undefined ? countText(all) : "?"}{" "}
         <span class="unseen">actors</span>
       </span>

@@ -27,10 +27,11 @@ import { HistoryReader } from "../timeline/actor_history.ts";
 import { record, recording } from "../timeline/playhead.ts";
 import { goToCrash, valueShown } from "../timeline/steps.ts";
 import { crashShownMs } from "../tree/tree_row.tsx";
-import { agoText, durationText } from "../words/durations.ts";
+import { agoText, spanText } from "../words/durations.ts";
 import { stateOf } from "../words/state_text.ts";
 import { toneOf } from "../words/tone.ts";
 import { useSave, useSaves } from "./saves.ts";
+import { MissingNote } from "../shell/missing_nodes.tsx";
 
 /** Time from an answer to the next request, in ms. */
 const pauseMs = 250;
@@ -184,6 +185,7 @@ export function KeyView(
           </button>: {crash.causes[0]}
         </p>
       )}
+      {isAbsent.value && <MissingNote />}
       {row && absence && <p class="durable-waiting">{absence}</p>}
       {row ? <ChartView /> : <div class="empty">{absence ?? "Loading…"}</div>}
     </section>
@@ -222,7 +224,7 @@ function wakingText(
 ): string {
   const due = (ms: number): string =>
     ms > atMs
-      ? `is due in ${durationText(ms - atMs)}`
+      ? `is due in ${spanText(ms - atMs)}`
       : `was due ${agoText(atMs - ms)}`;
   if (!next) return "The next call loads it.";
   const timer = `Its next timer ${due(next.atMs)}`;

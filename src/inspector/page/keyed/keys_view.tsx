@@ -19,6 +19,7 @@ import { toneOf } from "../words/tone.ts";
 import { type Place, placesAfter } from "./moves.ts";
 import { type Saves, useSaves } from "./saves.ts";
 import { Top } from "./top_keys.tsx";
+import { MissingNote } from "../shell/missing_nodes.tsx";
 
 /** Short enough to see keys move, in ms. */
 const pauseMs = 1_000;
@@ -51,6 +52,7 @@ export function KeysView(
     typed.value,
     pauseMs,
   );
+  const atLeast = hosts.value?.some((it) => it.problem) ? "At least " : "";
   const all = hosts.value?.reduce((sum, { count }) => sum + count, 0) ?? 0;
   return (
     <section class="durable" aria-label={`Actors by key: ${type}`}>
@@ -59,13 +61,14 @@ export function KeysView(
           <h2>{type}</h2>
           <p>
             {hosts.value
-              ? `${countOf(all, "key")} in the memory of ${
+              ? `${atLeast}${countOf(all, "key")} in the memory of ${
                 countOf(hosts.value.length, "node")
               }`
               : "Loading…"}
           </p>
         </div>
       </header>
+      <MissingNote />
       <Top type={type} />
       <label class="durable-search">
         <Icon name="search" />

@@ -7,7 +7,7 @@ import type { DurableActor, DurableType } from "../../watch/durable.ts";
 import type { ActorRow } from "../../watch/frame.ts";
 import type { KeyHost } from "../../watch/keyed.ts";
 import { callers } from "../cluster/callers.ts";
-import { durableTypes, keyedTypes, totalsOf } from "../durable/type_state.ts";
+import { durableTypes, keyedTypes, totalText } from "../durable/type_state.ts";
 import { about, look, moment, node, select, selectDurable } from "../model.ts";
 import { ownActors } from "../own_actors.ts";
 import { isNode } from "../problems/problem_state.ts";
@@ -16,7 +16,6 @@ import { askForDurable } from "../requests.ts";
 import { type Command, commands, keyText } from "../shell/commands.ts";
 import { part } from "../shell/places.ts";
 import { otherNodes, selectRemote } from "../tree/remote_actors.tsx";
-import { countOf } from "../words/durations.ts";
 import { seekerOf } from "../words/sought.ts";
 import { stateOf } from "../words/state_text.ts";
 import { isTroubled } from "../words/tone.ts";
@@ -242,10 +241,9 @@ function commandItem({ name, key, run }: Command): PaletteItem {
 }
 
 function typeItem(type: DurableType): PaletteItem {
-  const { all } = totalsOf(type);
   return {
     ...durableItem(type.name),
-    hint: type.problem ?? countOf(all, "actor"),
+    hint: type.problem ?? totalText(type),
   };
 }
 

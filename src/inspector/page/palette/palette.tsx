@@ -24,6 +24,7 @@ import {
   sectionsNow,
 } from "./find.ts";
 import { isPaletteOpen } from "./palette_state.ts";
+import { MissingNote } from "../shell/missing_nodes.tsx";
 
 /** Pause after a key before the server is asked, in ms. */
 const typingMs = 150;
@@ -129,6 +130,7 @@ function OpenPalette(): JSX.Element {
         ))}
       </div>
       {items.length === 0 && <p class="palette-none">Nothing matches.</p>}
+      <MissingNote />
     </dialog>
   );
 }

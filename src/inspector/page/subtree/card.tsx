@@ -9,7 +9,7 @@ import type { ActorRow } from "../../watch/frame.ts";
 import { actionsFor } from "../actor/actor_actions.tsx";
 import { callers } from "../cluster/callers.ts";
 import { memberLabels } from "../cluster/labels.ts";
-import { totalsOf } from "../durable/type_state.ts";
+import { totalText } from "../durable/type_state.ts";
 import { Crashes } from "../durable/types.tsx";
 import { moment, nowMs, past, select, selected } from "../model.ts";
 import { Icon, type IconName, ToneMark } from "../shell/icons.tsx";
@@ -178,7 +178,7 @@ function stateText(card: Branch): string {
   const type = typeOf(row);
   // The numbers of a type are not recorded.
   if (type && !past.value && type.problem === undefined) {
-    return countOf(totalsOf(type).all, "actor");
+    return totalText(type);
   }
   if (row.kind === "pool") return countOf(sizeOf(row.id), "member");
   return row.value === "supervising" && row.strategy || shortState(row) ||

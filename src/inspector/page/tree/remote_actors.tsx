@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { batch, computed, type ReadonlySignal, signal } from "@preact/signals";
+import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeOverview } from "../../server/about.ts";
 import { useUpdates } from "../durable/updates.ts";
@@ -16,7 +16,7 @@ import { countText } from "../words/durations.ts";
 import { toneOf } from "../words/tone.ts";
 import { Restarts, shortState } from "./tree_row.tsx";
 
-const overviews = signal<readonly NodeOverview[]>([]);
+export const overviews: Signal<readonly NodeOverview[]> = signal([]);
 
 /** Nodes that have actors of the user, except the shown one. */
 export const otherNodes: ReadonlySignal<readonly NodeOverview[]> = computed(
