@@ -8,6 +8,7 @@
  * - `LOADS` selects some of `workflow`, `counter`, `named`, `fields`, `keyed`, `saved` and `spawn`; see `meter/loads.ts`.
  * - `ONLY` is `today` or `released`.
  * - `RECENT=1` switches recent events on, and `RECENT=details` their details too. Use the latter with `ONLY=today`.
+ * - `TOP=1` counts today's code during a measurement of `rookery top`.
  * - `PROFILE` names a folder for profiles with the names of functions, which `callgrind_annotate` and KCachegrind read.
  *
  * @module
@@ -24,6 +25,8 @@ import { type Row, selected } from "./table.ts";
 
 const program = "tests/bench/meter/program";
 
+const today = Deno.env.get("TOP") ? "tests/bench/meter/during_top" : program;
+
 export async function run(): Promise<readonly Row[]> {
   if (needs("valgrind", "vgdb", "node26", "postgres") || needsRelease()) {
     return [];
@@ -34,7 +37,7 @@ export async function run(): Promise<readonly Row[]> {
   await using stack = new AsyncDisposableStack();
   const scripts = new Map<string, string>();
   for (const version of versions) {
-    const path = version === "today" ? program : `${copy.folder}/${program}`;
+    const path = version === "today" ? today : `${copy.folder}/${program}`;
     const { folder } = stack.use(await bundle([`${path}.ts`]));
     scripts.set(version, `${folder}/${path}.js`);
   }

@@ -6,7 +6,13 @@
 import assert from "node:assert/strict";
 import process from "node:process";
 import { assign, createMachine, fromPromise, setup } from "xstate";
-import { type Node, type Reply, reply, startNode } from "../../../mod.ts";
+import {
+  type Node,
+  type NodeSettingsInput,
+  type Reply,
+  reply,
+  startNode,
+} from "../../../mod.ts";
 import { MemoryStore } from "../../../src/durable/mod.ts";
 
 /** Runs operation number `n`. */
@@ -30,6 +36,15 @@ const common = {
   ...process.env["RECENT"] === "details" && { recent_details: true },
 };
 
+/** Those that the load has started. */
+export const nodes: Node[] = [];
+
+async function newNode(settings: NodeSettingsInput): Promise<Node> {
+  const node = await startNode(settings);
+  nodes.push(node);
+  return node;
+}
+
 export const loads: Readonly<Record<string, Load>> = {
   /** Starts a durable machine with three steps, and waits for its result. */
   workflow: {
@@ -37,7 +52,7 @@ export const loads: Readonly<Record<string, Load>> = {
     window: 448,
     ms: 0.5,
     async start(store) {
-      const node = await startNode({ ...common, durable: { store } });
+      const node = await newNode({ ...common, durable: { store } });
       node.host("flow", flow);
       return async (n) => {
         const actor = node.actor("flow", `w${n}`);
@@ -55,7 +70,7 @@ export const loads: Readonly<Record<string, Load>> = {
     window: 2_240,
     ms: 0.1,
     async start(store) {
-      const node = await startNode({ ...common, durable: { store } });
+      const node = await newNode({ ...common, durable: { store } });
       node.host("counter", counter);
       return counting(
         1_000,
@@ -100,7 +115,7 @@ export const loads: Readonly<Record<string, Load>> = {
     ms: 0.02,
     async start() {
       const durable = { store: new MemoryStore() };
-      const node = await startNode({ ...common, durable });
+      const node = await newNode({ ...common, durable });
       node.host("counter", counter, { store: { everyMs: 1_000 } });
       const actors = Array.from(
         { length: 100 },
@@ -118,7 +133,7 @@ export const loads: Readonly<Record<string, Load>> = {
     window: 640,
     ms: 0.2,
     async start() {
-      const node = await startNode(common);
+      const node = await newNode(common);
       return async (n) => {
         const actor = node.spawn(`k${n}`, counter);
         assert.equal(await actor.ask(add), 1);
@@ -225,7 +240,7 @@ function counting(
 /** Two nodes that are connected over loopback. */
 async function pair(port: string): Promise<readonly [Node, Node]> {
   const start = (name: string): Promise<Node> =>
-    startNode({
+    newNode({
       name: `${name}@127.0.0.1`,
       ...common,
       distribution: { cookie: "meter", epmd_port: Number(port) },
