@@ -190,9 +190,7 @@ function isUnguarded(date: Date): boolean {
   return Object.isFrozen(date) && date.setTime === Date.prototype.setTime;
 }
 
-/** Objects that look like encoded values or references count as leaves. */
 function isRecord(value: unknown): value is Record<string, unknown> {
   return value instanceof Object &&
-    Object.getPrototypeOf(value) === Object.prototype &&
-    !("$" in value) && !("xstate$$type" in value);
+    Object.getPrototypeOf(value) === Object.prototype;
 }

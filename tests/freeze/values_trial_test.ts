@@ -1,15 +1,16 @@
 /**
- * Edits a random context and its frozen twin alike. The stored text, a caller's copy, a mirror and its patch must be equal
+ * Edits a random context and its frozen twin alike. The stored text, a caller's copy, a mirror and a patched view must be equal
  * for both. A change in place either throws, or shows in all of them.
  *
  * @module
  */
 import assert from "node:assert/strict";
 import { replaceParts } from "../../src/statecharts/replace_parts.ts";
-import { diff } from "../../src/wire/patch.ts";
+import { diff, patched } from "../../src/wire/patch.ts";
 import { encodeValue, type References } from "../../src/wire/values/encode.ts";
-import { constantOf, freezeContext } from "../../src/wire/values/frozen.ts";
-import { sharingCopy } from "../../src/wire/values/local_copy.ts";
+import { freezeContext } from "../../src/wire/values/frozen.ts";
+import { constantOf } from "../../src/wire/values/frozen_runs.ts";
+import { snapshotCopy } from "../../src/wire/values/local_copy.ts";
 import {
   type TrackedCopy,
   trackedCopy,
@@ -51,18 +52,25 @@ function* readings(
     c: 1,
   };
   let before: unknown, mirror: TrackedCopy | undefined, earlier = context;
+  let shown: unknown;
   for (let step = 0; step < 60; step++) {
     if (freezes) {
       freezeContext(context, before);
       assertRefusesChanges(context, paths);
     }
     // Each reader skips some steps, as saves and slow viewers do.
+    const stored = replaceParts(context, (part) => constantOf(part) ?? part);
+    if (chance(0.3)) {
+      const { length } = encodeValue(stored, { isBlank: freezes });
+      yield [`The length of step ${step}`, length];
+    }
     if (chance(0.7)) {
-      const stored = replaceParts(context, (part) => constantOf(part) ?? part);
       yield [`The text of step ${step}`, encodeValue(stored)];
     }
     if (chance(0.25)) {
-      const copy = freezes ? sharingCopy({ context }, references) : { context };
+      const copy = freezes
+        ? snapshotCopy({ context }, references)
+        : { context };
       yield [`The copy of step ${step}`, encodeValue(copy)];
       // What a caller does to its copy must not reach the actor.
       if (freezes) changeUnfrozen(copy);
@@ -73,7 +81,10 @@ function* readings(
         `The mirror of step ${step}`,
         JSON.stringify([next.value, next.isPlain]),
       ];
-      yield [`The patch of step ${step}`, diff(mirror?.value, next.value)];
+      // If a list has one object twice, the twins may get different patches with the same result.
+      const patch = mirror && diff(mirror.value, next.value);
+      shown = patch ? patched(shown, JSON.parse(patch)) : shown ?? next.value;
+      yield [`The patched view of step ${step}`, JSON.stringify(shown)];
       mirror = next;
     }
     before = context;
