@@ -4,6 +4,7 @@ import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-ho
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
 import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
+import { pool } from "rookery/otp";
 import { assign, createMachine, fromPromise, sendTo, setup } from "xstate";
 import { Replicas } from "../durable/replicas.ts";
 import {
@@ -250,3 +251,22 @@ for (const kind of ["spawned", "in memory", "saved"]) {
     ]);
   });
 }
+
+Deno.test("an automatic restart leaves the trace of the request, and one by hand stays in it", async () => {
+  await using node = await startNode({ topologies: {}, warnings: false });
+  const traced: boolean[] = [], crash = { type: "crash" };
+  const logic = createMachine({
+    entry: () => traced.push(trace.getActiveSpan() !== undefined),
+    on: { crash: { actions: () => JSON.parse("{") } },
+  });
+  node.spawn("catalog", logic);
+  node.spawn("pool", pool({ logic, restart: "permanent" }));
+  node.actor("pool").send({ type: "pool.start", id: "a" });
+  traced.length = 0;
+  await tracer.startActiveSpan("request", () => {
+    node.actor("catalog").send(crash);
+    node.actor("pool").send({ type: "pool.send", id: "a", event: crash });
+    return node.restart("actors/catalog");
+  });
+  assert.deepEqual(traced, [false, false, true]);
+});
