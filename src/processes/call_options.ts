@@ -25,7 +25,7 @@ const CLIENT_METHODS: readonly string[] = [
 const RUNNER_NAME =
   /^(t|tx|trx|txn|trans\w*|client|conn\w*|db|database|sql|query|run|exec\w*|within)$/i;
 
-/** Names that a node warns of. Options may come from other programs, with any number of names. */
+/** How many different warnings a node gives. Options may come from other programs, with any number of names. */
 const WARNED_MAX = 100;
 
 /** By the function that warns. */
@@ -55,7 +55,13 @@ export function checkOptions(
     typeof given[name] === "function" && RUNNER_NAME.test(name)
   );
   if (client !== undefined) throw refusal(client);
-  for (const name of unknown) warnOnce(node, name);
+  for (const name of unknown) {
+    const shown = JSON.stringify(name.slice(0, 100));
+    warnOnce(
+      node,
+      `A call to an actor got the unknown option ${shown}, which has no effect. Remove it, or correct its name`,
+    );
+  }
 }
 
 function isClient(value: unknown): boolean {
@@ -74,13 +80,11 @@ function refusal(option?: string): TypeError {
   );
 }
 
-function warnOnce({ warn }: OptionWarnings, option: string): void {
+/** Publishes a warning, unless the node has already given the same one. */
+export function warnOnce({ warn }: OptionWarnings, message: string): void {
   if (!warn) return;
-  const names = warned.get(warn) ?? new Set();
-  if (names.has(option) || names.size >= WARNED_MAX) return;
-  warned.set(warn, names.add(option));
-  const shown = JSON.stringify(option.slice(0, 100));
-  warn(
-    `A call to an actor got the unknown option ${shown}, which has no effect. Remove it, or correct its name`,
-  );
+  const messages = warned.get(warn) ?? new Set();
+  if (messages.has(message) || messages.size >= WARNED_MAX) return;
+  warned.set(warn, messages.add(message));
+  warn(message);
 }
