@@ -19,7 +19,8 @@ process.on("SIGINT", stop).on("SIGTERM", stop);
 for (let n = 1; isRunning; n++) {
   try {
     // If a worker dies during the job, another one does it again.
-    const square = await jobs.ask({ type: "square", n }, { retries: 1 });
+    const options = { timeoutMs: 5_000, retries: 1 };
+    const square = await jobs.ask({ type: "square", n }, options);
     console.log(`${n} × ${n} = ${square}`);
   } catch (error) {
     console.log(String(error));
