@@ -36,6 +36,7 @@ export class Shop {
   readonly seen: Sighting[] = [];
   /** How long each call of the store takes. */
   storeMs = 3;
+  workMs = 10;
   readonly #store = new MemoryStore();
   readonly #nodes: Node[] = [];
 
@@ -118,7 +119,7 @@ export class Shop {
       this.#note(node, part, event.by ?? event.output);
     const work = async ({ input }: any): Promise<string> => {
       this.#note(node, "work", input);
-      await delayBy(this.sim.clock, 10)(() => Promise.resolve());
+      await delayBy(this.sim.clock, this.workMs)(() => Promise.resolve());
       return input;
     };
     const failed = new Set<string>();
