@@ -1,5 +1,7 @@
 import assert from "node:assert/strict";
+import { problemsOf } from "rookery";
 import { MemoryStore } from "rookery/durable";
+import { saved } from "../keyed/saved/nodes.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 
 function addToAll(fleet: Fleet, { node }: FleetNode, type = "counter") {
@@ -46,4 +48,82 @@ Deno.test("different types may have different stores, and a node that has lost i
   for (const { reported } of [first, other]) {
     assert.deepEqual(reported("store_warning"), []);
   }
+});
+
+for (const [kind, options] of Object.entries({ durable: {}, saved })) {
+  for (const isLate of [false, true]) {
+    Deno.test(`events for a ${kind} type are reported as stranded if its host on another store connects ${isLate ? "later" : "first"}`, async () => {
+      const fleet = new Fleet(true);
+      const { node, reported } = await fleet.start({ hosts: false });
+      const warnings = () =>
+        reported("store_warning").map((event) => JSON.stringify(event));
+      const problems = async () =>
+        (await fleet.sim.settle(problemsOf(node)))
+          .filter(({ kind }) => kind === "type_unhosted").map(({ text }) =>
+            text
+          );
+      await fleet.sim.settle(node.actor("tally", "1").enqueue({ type: "add" }));
+      if (isLate) {
+        await fleet.pass(400_000);
+        assert.match(warnings().join(), /Host it/);
+        assert.match((await problems()).join(), /Host it/);
+        // A simulated node that is idle and alone on its store skips its checks.
+        await fleet.start({ hosts: false });
+      }
+      const durable = { store: new MemoryStore() };
+      const other = await fleet.start({ hosts: false, durable });
+      other.node.host("tally", counter, options);
+      await fleet.pass(isLate ? 130_000 : 400_000);
+      const texts = [...warnings().slice(Number(isLate)), ...await problems()];
+      assert.equal(texts.length, 2, texts.join("\n"));
+      for (const text of texts) {
+        assert.match(text, /A connected node hosts .* on another store/);
+        assert.doesNotMatch(text, /Host it/);
+      }
+    });
+  }
+}
+
+/** Enqueues an event for each of 20 counters, and checks that this waits for no renewal of the lease. */
+async function enqueueToAll(fleet: Fleet, { node }: FleetNode): Promise<void> {
+  const calls = keysUpTo(20).map((key) =>
+    node.actor("counter", key).enqueue({ type: "add" })
+  );
+  assert.equal(await fleet.time(Promise.all(calls)), 0);
+}
+
+Deno.test("enqueued events wait for a host on their store, although the old host on another is still connected", async () => {
+  const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
+  const old = await fleet.start({ durable: { store: new MemoryStore() } });
+  await addToAll(fleet, web);
+  await fleet.pass(2_000);
+  await enqueueToAll(fleet, web);
+  await fleet.sim.settle(old.node.stop());
+  await fleet.start();
+  await fleet.pass(6_000);
+  assert.deepEqual(await addToAll(fleet, web), Array(20).fill(2));
+});
+
+Deno.test("enqueue works before the caller has seen the lease of a connected host", async () => {
+  const fleet = new Fleet(true), web = await fleet.start({ hosts: false });
+  web.link.fails = (method) => method === "renewLease";
+  await fleet.start();
+  await addToAll(fleet, web);
+  await enqueueToAll(fleet, web);
+  await fleet.pass(2_000);
+  assert.deepEqual(await addToAll(fleet, web), Array(20).fill(3));
+});
+
+Deno.test("enqueue works while the only host is connected but has lost its lease", async () => {
+  const fleet = new Fleet(true), worker = await fleet.start();
+  worker.link.fails = () => true;
+  const [lease] = await fleet.store.renewLease!("", "");
+  await fleet.store.endLease!(lease!.id);
+  const web = await fleet.start({ hosts: false });
+  await fleet.until(() => web.node.nodes().length === 1);
+  await fleet.pass(1_000);
+  await enqueueToAll(fleet, web);
+  worker.link.fails = () => false;
+  await fleet.pass(20_000);
+  assert.deepEqual(await addToAll(fleet, web), Array(20).fill(2));
 });

@@ -26,8 +26,8 @@ export interface DurableState {
   hanging(): readonly { type: string; work: string }[];
   /** For how long each queue has stood still, in ms. */
   standing(): readonly (readonly [string, number])[];
-  /** The types whose actors are overdue, and that no process hosts. */
-  unhosted(): readonly string[];
+  /** The types whose actors are overdue, and that no process on the store hosts. With `isElsewhere`, a connected node does. */
+  unhosted(): readonly { type: string; isElsewhere: boolean }[];
   /** The types for which events are stuck in outboxes. */
   awaited(): readonly string[];
 }
