@@ -173,6 +173,8 @@ class Viewer {
         for (const chart of this.streamed("chart")) {
           await this.read(`${path}/${encodeURIComponent(chart)}`);
         }
+      } else if (name === "busy") {
+        assert.equal(await this.read(path, { viewer: "reader" }), 200, path);
       } else if (method.includes("GET")) {
         assert.equal(await this.read(path), 200, path);
       } else {
