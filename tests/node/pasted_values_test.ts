@@ -47,6 +47,8 @@ Deno.test("a pattern of AWS and a misleading zone each warn once", async () => {
       ["0 9 * * *", "Etc/GMT-10", "means UTC+10"],
     ] as const
   ) {
+    // Bun refuses this zone.
+    if (zone === "BST" && "Bun" in globalThis) continue;
     for (const key of "aab") await world.schedule(cron, zone, key);
     assert.deepEqual(
       world.warnings.splice(0).map((each) => each.includes(text)),
@@ -59,7 +61,7 @@ Deno.test("a pattern of AWS and a misleading zone each warn once", async () => {
 Deno.test("a schedule with a warning runs as it is read", async () => {
   await using world = await setUp();
   await world.schedule("0 12 * * ? *", "UTC", "a");
-  await world.schedule("0 9 * * *", "BST", "b");
+  await world.schedule("0 9 * * *", "Etc/GMT-6", "b");
   await world.sim.advanceAsync(75 * 60_000);
   assert.deepEqual(world.runs, ["02:12", "03:00", "03:12"]);
 });
