@@ -9,7 +9,7 @@ import type { InboxEntry } from "../../ports/coordination.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 
 /** The contexts of the senders to one actor, by the text of the inbox entry, and in their order. */
-export type InboxSenders = Map<string, AsyncContext[]>;
+type InboxSenders = Map<string, AsyncContext[]>;
 
 export class InboxCallers {
   /** By actor. `isOld` is set by the first `tidy`. */
@@ -29,11 +29,29 @@ export class InboxCallers {
     getOrInsert(senders, body, (): AsyncContext[] => []).push(context);
   }
 
-  /** Call it when a read of the inbox begins, because the result may lack the events that are added later. */
+  /** Call it when a read of the inbox begins, and pass the result to `match`. No later read finds these events. */
   take(id: string): InboxSenders | undefined {
     const known = this.#all.get(id);
     this.#all.delete(id);
     return known?.senders;
+  }
+
+  /**
+   * Returns the context of each entry that was read. The read may also have found events that were added after `take`. Equal
+   * entries get no context unless each has one sender, since a guess could be the wrong tenant.
+   */
+  match(
+    id: string,
+    entries: readonly InboxEntry[],
+    senders: InboxSenders = new Map(),
+  ): readonly (AsyncContext | undefined)[] {
+    const later = this.#all.get(id)?.senders;
+    for (const [body, { length }] of Map.groupBy(entries, ({ body }) => body)) {
+      const contexts = getOrInsert(senders, body, () => []);
+      const more = later?.get(body)?.splice(0, length - contexts.length) ?? [];
+      if (contexts.push(...more) !== length) senders.delete(body);
+    }
+    return entries.map(({ body }) => senders.get(body)?.shift());
   }
 
   /** Forgets the senders to inboxes that were not read since the previous call, so that their requests can be freed. */
@@ -43,15 +61,4 @@ export class InboxCallers {
       known.isOld = true;
     }
   }
-}
-
-/** Returns the context of each entry. Equal entries get none unless each has one sender, since a guess could be the wrong tenant. */
-export function contextsOf(
-  entries: readonly InboxEntry[],
-  senders: InboxSenders,
-): readonly (AsyncContext | undefined)[] {
-  for (const [body, equal] of Map.groupBy(entries, ({ body }) => body)) {
-    if (senders.get(body)?.length !== equal.length) senders.delete(body);
-  }
-  return entries.map(({ body }) => senders.get(body)?.shift());
 }
