@@ -10,7 +10,8 @@ import { ran, signalled } from "./client_world.ts";
 class Shop extends BusyCluster {
   gateway!: Node;
   host!: Node;
-  isReachable = true;
+  /** How many of the next requests fail. */
+  failures = 0;
 
   static async open(): Promise<Shop> {
     const shop = new Shop();
@@ -34,7 +35,7 @@ class Shop extends BusyCluster {
 
   async top(...args: string[]): Promise<{ code: number; text: string }> {
     const send = (request: Request) =>
-      this.isReachable
+      this.failures-- <= 0
         ? this.gateway.http!.fetch(request, {
           address: "127.0.0.1",
           port: 50_000,
@@ -65,9 +66,10 @@ Deno.test("top names the actor, the event and the key, folds the rest, and ends 
   assert.equal(rootAndWitnessOf(shop.host).witness.stopwatch, undefined);
 });
 
-Deno.test("top --seconds catches a rare block", async () => {
+Deno.test("top --seconds catches a rare block, although that resets connections", async () => {
   await using shop = await Shop.open();
   shop.sendAt(25_000, "9", "check", 3_000);
+  shop.sim.clock.setTimeout(() => shop.failures = 2, 25_000);
   const { rows, nodes } = JSON.parse(
     (await shop.top("--seconds", "30", "--json")).text,
   );
@@ -95,7 +97,7 @@ Deno.test("top prints what it has on Ctrl+C", async () => {
 Deno.test("top keeps the rows of a node that leaves, and prints them if its own node fails", async () => {
   await using shop = await Shop.open();
   shop.sim.clock.setTimeout(() => shop.host.stop(), 1_500);
-  shop.sim.clock.setTimeout(() => shop.isReachable = false, 8_000);
+  shop.sim.clock.setTimeout(() => shop.failures = 3, 8_000);
   const { code, text } = await shop.top("--seconds", "20");
   assert.equal(code, 3);
   assert.match(

@@ -151,5 +151,11 @@ Deno.test("a silent node keeps its rows until it answers again", () => {
   assert.deepEqual(silent.nodes.map(loadText), [
     "a: unknown. It does not respond. Its rows cover the first 2.0 s",
   ]);
+  const reset = updated(silent, {
+    rows: [],
+    nodes: [{ node: "a", measuredMs: 0 }],
+  });
+  assert.deepEqual(reset.rows, [row("old")]);
+  assert.match(loadText(reset.nodes[0]!), /was interrupted/);
   assert.deepEqual(updated(silent, answer("new")), answer("new"));
 });
