@@ -112,6 +112,9 @@ async function compare(
     rounds.push(samples);
   }
   return load.narrow
-    ? rowsOf("median delay", "medianMs", "ms")
+    ? [
+      ...rowsOf("median delay", "medianMs", "ms"),
+      ...rowsOf("cores needed", "cores", ""),
+    ]
     : rowsOf("CPU time", "cpuUs", "µs");
 }

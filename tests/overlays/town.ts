@@ -83,13 +83,13 @@ export class Town {
     });
   }
 
-  /** A host that sends 10 Mbit/s, and drops what would wait for longer than `queueMs`. Headers take 42 bytes. */
-  narrowed(host: World, queueMs: number): World {
+  /** A host that sends at this speed, and drops what would wait for longer than `queueMs`. Headers take 42 bytes. */
+  narrowed(host: World, queueMs: number, megabits = 10): World {
     let freeAtMs = 0;
     return filtered(host, {
       send: (pass, bytes, to) => {
         if (freeAtMs - this.now() > queueMs) return;
-        const takesMs = (bytes.length + 42) * 8 / 10_000;
+        const takesMs = (bytes.length + 42) * 8 / (1_000 * megabits);
         freeAtMs = Math.max(freeAtMs, this.now()) + takesMs;
         this.at(freeAtMs, () => pass(bytes, to));
       },

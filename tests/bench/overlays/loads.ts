@@ -15,9 +15,12 @@ export interface Load {
   readonly together: number;
   /** Of the packets that the first subscriber sends and receives. */
   readonly lossPercent?: number;
-  /** The links that carry only 10 Mbit/s. */
+  /** The links that carry only `narrowMegabits`. */
   readonly narrow?: "all" | "all but the broker's";
 }
+
+/** The speed of a narrow link, in Mbit/s. At higher speeds, two cores would be the limit for 18 processes. */
+export const narrowMegabits = 1;
 
 const steady = {
   subscribers: 3,
@@ -28,10 +31,10 @@ const steady = {
 };
 const stream = {
   subscribers: 8,
-  count: 1_000,
+  count: 150,
   size: 1_000,
-  rate: 500,
-  together: 5,
+  rate: 50,
+  together: 1,
 };
 
 export const warmUp: Load = {

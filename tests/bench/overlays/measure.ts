@@ -6,12 +6,14 @@
 import assert from "node:assert/strict";
 import { setTimeout as sleep } from "node:timers/promises";
 import type { RunningProcess, Segment } from "../../support/netns.ts";
-import type { Load } from "./loads.ts";
+import { type Load, narrowMegabits } from "./loads.ts";
 import { ask, type System } from "./systems.ts";
 
 export interface Sample {
   /** Of all processes, for one delivered event. */
   readonly cpuUs: number;
+  /** The cores that all processes would need to keep up with the publisher. */
+  readonly cores: number;
   /** Delays from the call that publishes. */
   readonly medianMs: number;
   readonly percentile99Ms: number;
@@ -36,7 +38,7 @@ export async function measure(
   const limited = given.narrow
     ? lan.hosts.slice(0, given.narrow === "all" ? undefined : -1)
     : [];
-  for (const host of limited) await host.limit(10);
+  for (const host of limited) await host.limit(narrowMegabits);
   const before = threadTimesNs(processes);
   await ask(publisher!, "send", { ...given, load });
   await sleep(30);
@@ -63,7 +65,9 @@ export async function measure(
   );
   const medianMs = delaysMs[delaysMs.length >> 1]!;
   const percentile99Ms = delaysMs[Math.floor(0.99 * delaysMs.length)]!;
-  return { cpuUs: cpuNs / 1_000 / delaysMs.length, medianMs, percentile99Ms };
+  const cpuUs = cpuNs / 1_000 / delaysMs.length;
+  const cores = cpuNs / 1e9 / (given.count / given.rate);
+  return { cpuUs, cores, medianMs, percentile99Ms };
 }
 
 /** Drops a share of what the first subscriber sends and receives, always at the receiver. */
