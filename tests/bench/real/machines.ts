@@ -76,7 +76,7 @@ export interface State {
 
 export interface Workload {
   readonly machine: AnyStateMachine;
-  /** Starts an actor, and isn't measured. */
+  /** Starts an actor, and is sent again once that has its viewer. It isn't measured. */
   readonly first: AnyEventObject;
   readonly events: readonly AnyEventObject[];
   /** The state of plain XState after all of them. */
@@ -94,7 +94,7 @@ export function workloadOf(load: string): Workload {
       { type: "scan" },
     ][size.edits ? 1 : n % 4]!);
   const actor = createActor(machine).start();
-  for (const event of [first, ...events]) actor.send(event);
+  for (const event of [first, first, ...events]) actor.send(event);
   const { value, context } = actor.getSnapshot();
   actor.stop();
   return { machine, first, events, last: { value, context } };

@@ -35,6 +35,8 @@ async function round(system: System, workload: Workload): Promise<number[]> {
     await system.state(key);
     await system.watch?.(key);
   }
+  // A viewer's first update costs as much as the whole state, and would outweigh the few events of a large load.
+  await play(system, workload.first);
   const updatesBefore = system.updates?.() ?? 0, times: number[] = [];
   for (const event of workload.events) times.push(await play(system, event));
   if (system.updates) {
