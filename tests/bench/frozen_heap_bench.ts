@@ -8,7 +8,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { assign, setup } from "xstate";
+import { assign, fromCallback, setup } from "xstate";
 import { startNode } from "../../mod.ts";
 import { liveMb } from "../support/heap.ts";
 import { workloadOf } from "./real/machines.ts";
@@ -20,9 +20,14 @@ interface Board {
 
 const initial = workloadOf("board").last.context as Board;
 
-const board = setup({ types: { context: {} as Board } }).createMachine({
+const board = setup({
+  types: { context: {} as Board },
+  actors: { wait: fromCallback(() => {}) },
+}).createMachine({
   // Each actor has its own strings and dates, as after a load.
   context: () => structuredClone(initial),
+  // Running work keeps a durable actor loaded.
+  invoke: { src: "wait" },
   on: {
     edit: {
       actions: assign(({ context: { rows }, event: { count } }) => {
@@ -39,7 +44,7 @@ const kinds: Readonly<Record<string, object>> = {
   durable: {},
 };
 
-const ACTORS = 30;
+const ACTORS = 15;
 const patient = { timeoutMs: 120_000 };
 
 export async function run(): Promise<readonly Row[]> {
