@@ -159,3 +159,27 @@ Deno.test("a silent node keeps its rows until it answers again", () => {
   assert.match(loadText(reset.nodes[0]!), /was interrupted/);
   assert.deepEqual(updated(silent, answer("new")), answer("new"));
 });
+
+Deno.test("to bound its memory, a tally forgets idle rows, and a row its idle keys", () => {
+  /** A step of 1 ms comes among 2,000 others of 2 ms. At the end, its actor and event take 999 ms. */
+  const rowAmong = (
+    other: (n: number) => readonly [key: number, event: string],
+  ) =>
+    tableOf(1, (tally) => {
+      for (let n = 1; n <= 2_000; n++) {
+        if (n === 500) tally.add(meter(0), "read", undefined, 1, 1);
+        const [key, event] = other(n);
+        tally.add(meter(key), event, undefined, 2, 1);
+      }
+      tally.add(meter(0), "read", undefined, 999, 1);
+    }).rows[0]!;
+  assert.equal(rowAmong((n) => [0, `type ${n}`]).share, 999 / 1_000);
+  assert.equal(rowAmong((n) => [n, "read"]).busiestShare, 999 / 5_000);
+});
+
+Deno.test("a short step has a decimal, and names no key", () => {
+  assert.equal(
+    longestText(row("", { longestMs: 0.4, slowest: "other" })),
+    "0.4 ms",
+  );
+});
