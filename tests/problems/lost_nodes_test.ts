@@ -136,8 +136,10 @@ Deno.test("a script without actors that falls silent leaves no trace", async () 
   assert.deepEqual([scene.started, scene.lost()], [[], []]);
 });
 
-Deno.test("of many scripts that exit, only the last three are listed", async () => {
+Deno.test("of many scripts that exit, only the last three are listed, and they displace no silent peer", async () => {
   await using scene = await pair(1, "seed");
+  scene.host.setInterface("down");
+  await scene.sim.advanceAsync(10_000);
   for (let n = 10; n < 22; n++) {
     const script = await scene.start(`job@10.0.0.${n}`, [scene.node.name]);
     script.spawn("import", idle);
@@ -145,9 +147,12 @@ Deno.test("of many scripts that exit, only the last three are listed", async () 
     scene.sim.network.host(`10.0.0.${n}`).kill();
   }
   await scene.sim.advanceAsync(40_000);
-  assert.deepEqual(scene.started, []);
-  assert.deepEqual(
-    scene.lost(),
-    [19, 20, 21].map((n) => `job@10.0.0.${n} closed`),
-  );
+  assert.deepEqual(scene.started, [`node ${scene.peer.name}`]);
+  await scene.start("job@10.0.0.20", [scene.node.name]);
+  await scene.sim.advanceAsync(1_000);
+  assert.deepEqual(scene.lost(), [
+    `${scene.peer.name} silent`,
+    "job@10.0.0.19 closed",
+    "job@10.0.0.21 closed",
+  ]);
 });
