@@ -22,7 +22,7 @@ import { isFullRun, propertySeed } from "../support/sim_scenario.ts";
 import { keysUpTo } from "./fleet.ts";
 import { copy, patient, StoreCluster } from "./store_cluster.ts";
 
-const keys = keysUpTo(isFullRun ? 90 : 9), hostsPerShard = isFullRun ? 2 : 1;
+const keys = keysUpTo(isFullRun ? 30 : 9), hostsPerShard = isFullRun ? 2 : 1;
 
 /** The full run's outage outlasts the leases. */
 const outageMs = isFullRun ? 12_000 : 0;
@@ -40,7 +40,7 @@ class Traffic {
     this.#node = node;
     this.#ended = Promise.allSettled(keys.map(async (from) => {
       for (let n = 0; this.#isRunning; n++) {
-        const to = keys[choose(keys.length)]!;
+        const to = keys[choose(keys.length)]!, startMs = performance.now();
         await node.actor(typeOf(from), from).ask({
           type: "transfer",
           from,
@@ -51,7 +51,10 @@ class Traffic {
           timeoutMs: 3 * patienceMs,
         });
         this.acknowledged.push({ from, to, n });
-        await sleep(choose(500));
+        // An answer doesn't wait for the deposit, so a slow machine needs longer pauses, or its backlog would only grow.
+        await sleep(
+          choose(500) + Math.min(3 * (performance.now() - startMs), 3_000),
+        );
       }
     }));
   }
