@@ -178,7 +178,9 @@ function fareOf(
   const { refusal, troubled, crashedAtMs = 0, atMs } = glance;
   // After two such visits, the next one waits long. The table shows sooner that the node answers again.
   if (refusal === silence) {
-    return table && !table.unknown ? plain : { state: "quarantine", words: "no answer" };
+    return table && !table.unknown
+      ? plain
+      : { state: "quarantine", words: "no answer" };
   }
   if (refusal !== undefined) {
     return { state: "reachable", words: "no inspector" };

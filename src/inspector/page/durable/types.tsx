@@ -44,7 +44,8 @@ export function Types(
 function Type({ type }: { readonly type: DurableType }): JSX.Element {
   const { all, stuck } = totalsOf(type);
   const isSelected = durableId.value?.split("/")[0] === type.name;
-  const unanswered = type.unanswered && `No answer from ${type.unanswered.join(", ")}`;
+  const unanswered = type.unanswered &&
+    `No answer from ${type.unanswered.join(", ")}`;
   const button = useRef<HTMLButtonElement>(null);
   useLayoutEffect(() => {
     if (isSelected) button.current!.scrollIntoView({ block: "nearest" });

@@ -13,26 +13,33 @@ import { ToneMark } from "./icons.tsx";
 import { part } from "./places.ts";
 
 /** The reason for each node. One that has lost its connection through silence isn't asked, but may still have its actors. */
-export const missingNodes: ReadonlySignal<ReadonlyMap<string, string>> = computed(() => {
-  const missing = new Map<string, string>();
-  if (link.value === "file") return missing;
-  const silent = [
-    ...lostNodes.value.filter((it) => it.isSilent).map((it) => it.node),
-    ...keyedTypes.value.flatMap(({ unanswered = [] }) => unanswered),
-  ];
-  for (const node of silent) missing.set(node, "no answer");
-  for (const { node, unknown } of overviews.value) {
-    if (unknown && !missing.has(node)) missing.set(node, unknown);
-  }
-  return missing;
-});
+export const missingNodes: ReadonlySignal<ReadonlyMap<string, string>> =
+  computed(() => {
+    const missing = new Map<string, string>();
+    if (link.value === "file") return missing;
+    const silent = [
+      ...lostNodes.value.filter((it) => it.isSilent).map((it) => it.node),
+      ...keyedTypes.value.flatMap(({ unanswered = [] }) => unanswered),
+    ];
+    for (const node of silent) missing.set(node, "no answer");
+    for (const { node, unknown } of overviews.value) {
+      if (unknown && !missing.has(node)) missing.set(node, unknown);
+    }
+    return missing;
+  });
 
 /** The list in the left column. */
 export function MissingNodes(): JSX.Element {
   return (
     <section class="side-list" aria-label="Nodes left out">
       {[...missingNodes.value].map(([node, why]) => (
-        <button key={node} type="button" class="quiet" title={node} onClick={() => part.value = "cluster"}>
+        <button
+          key={node}
+          type="button"
+          class="quiet"
+          title={node}
+          onClick={() => part.value = "cluster"}
+        >
           <ToneMark tone={why === "no answer" ? "troubled" : "plain"} />
           <span class="tree-name">{node}</span>
           <span class="tree-state">{why}</span>
@@ -44,7 +51,13 @@ export function MissingNodes(): JSX.Element {
 
 /** The sentence beside the results of a search. */
 export function MissingNote(): JSX.Element | null {
-  const silent = [...missingNodes.value].filter(([, why]) => why === "no answer").map(([node]) => node);
+  const silent = [...missingNodes.value].filter(([, why]) =>
+    why === "no answer"
+  ).map(([node]) => node);
   if (silent.length === 0) return null;
-  return <p class="missing-note">No answer from {silent.join(", ")}, so actors may be missing.</p>;
+  return (
+    <p class="missing-note">
+      No answer from {silent.join(", ")}, so actors may be missing.
+    </p>
+  );
 }

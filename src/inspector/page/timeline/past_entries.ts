@@ -37,7 +37,9 @@ export class PastEntries<T extends Entry> {
     const all = [...this.all, ...fresh];
     const handled = all.filter(({ isHandled }) => isHandled);
     const others = all.filter(({ isHandled }) => !isHandled);
-    const kept = new Set([handled, others].flatMap((it) => it.slice(-this.#max)));
+    const kept = new Set(
+      [handled, others].flatMap((it) => it.slice(-this.#max)),
+    );
     this.all = all.filter((entry) => kept.has(entry));
     this.#known = new Set(this.all.map(keyOf));
   }

@@ -3,7 +3,13 @@
  *
  * @module
  */
-import { batch, computed, type ReadonlySignal, type Signal, signal } from "@preact/signals";
+import {
+  batch,
+  computed,
+  type ReadonlySignal,
+  type Signal,
+  signal,
+} from "@preact/signals";
 import type { JSX } from "preact";
 import type { NodeOverview } from "../../server/about.ts";
 import { useUpdates } from "../durable/updates.ts";
