@@ -8,12 +8,18 @@ import type { AsyncContext } from "../../ports/async_context.ts";
 import type { InboxEntry } from "../../ports/coordination.ts";
 import { getOrInsert } from "../../wire/built_ins.ts";
 
-/** The contexts of the senders to one actor, by the text of the inbox entry, and in their order. */
-type InboxSenders = Map<string, AsyncContext[]>;
+/** The senders to one actor. */
+interface InboxSenders {
+  /** Their contexts, by the text of the inbox entry, and in their order. */
+  readonly senders: Map<string, AsyncContext[]>;
+  /** The number of the call of `tidy` that forgets them. */
+  readonly until: number;
+}
 
 export class InboxCallers {
-  /** By actor. `isOld` is set by the first `tidy`. */
-  readonly #all = new Map<string, { senders: InboxSenders; isOld?: true }>();
+  /** By actor. */
+  readonly #all = new Map<string, InboxSenders>();
+  #tidyCount = 0;
 
   get isEmpty(): boolean {
     return this.#all.size === 0;
@@ -24,16 +30,26 @@ export class InboxCallers {
     const { senders } = getOrInsert(
       this.#all,
       to,
-      () => ({ senders: new Map() }),
+      () => ({ senders: new Map(), until: this.#tidyCount + 2 }),
     );
     getOrInsert(senders, body, (): AsyncContext[] => []).push(context);
   }
 
-  /** Call it when a read of the inbox begins, and pass the result to `match`. No later read finds these events. */
+  /** Call it when a read of the inbox begins, and pass the result to `match`. No later read finds these events, except after `putBack`. */
   take(id: string): InboxSenders | undefined {
     const known = this.#all.get(id);
     this.#all.delete(id);
-    return known?.senders;
+    return known;
+  }
+
+  /** Call it after `match` if the read has left events in the inbox. The deadline stays, or a backlog would keep all its requests in memory. */
+  putBack(id: string, taken: InboxSenders | undefined): void {
+    if (!taken || taken.until <= this.#tidyCount) return;
+    const later = this.take(id);
+    this.#all.set(id, taken);
+    for (const [body, contexts] of later?.senders ?? []) {
+      for (const context of contexts) this.add(id, body, context);
+    }
   }
 
   /**
@@ -43,8 +59,9 @@ export class InboxCallers {
   match(
     id: string,
     entries: readonly InboxEntry[],
-    senders: InboxSenders = new Map(),
+    taken?: InboxSenders,
   ): readonly (AsyncContext | undefined)[] {
+    const senders = taken?.senders ?? new Map<string, AsyncContext[]>();
     const later = this.#all.get(id)?.senders;
     for (const [body, { length }] of Map.groupBy(entries, ({ body }) => body)) {
       const contexts = getOrInsert(senders, body, () => []);
@@ -54,11 +71,11 @@ export class InboxCallers {
     return entries.map(({ body }) => senders.get(body)?.shift());
   }
 
-  /** Forgets the senders to inboxes that were not read since the previous call, so that their requests can be freed. */
+  /** Forgets the senders to inboxes that were not emptied since the previous call, so that their requests can be freed. */
   tidy(): void {
-    for (const [id, known] of this.#all) {
-      if (known.isOld) this.#all.delete(id);
-      known.isOld = true;
+    this.#tidyCount++;
+    for (const [id, { until }] of this.#all) {
+      if (until <= this.#tidyCount) this.#all.delete(id);
     }
   }
 }
