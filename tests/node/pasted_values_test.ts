@@ -43,8 +43,6 @@ Deno.test("a pattern of AWS and a misleading zone each warn once", async () => {
       [" */5  10 ? * 2 *", "UTC", "has the form of AWS"],
       ["0 9 * * *", "BST", '"BST" means Bangladesh'],
       ["0 9 * * *", "est", "UTC-5 even in summer"],
-      ["0 9 * * *", "Etc/GMT+2", "means UTC-2"],
-      ["0 9 * * *", "Etc/GMT-10", "means UTC+10"],
     ] as const
   ) {
     // Bun refuses this zone.
@@ -61,7 +59,7 @@ Deno.test("a pattern of AWS and a misleading zone each warn once", async () => {
 Deno.test("a schedule with a warning runs as it is read", async () => {
   await using world = await setUp();
   await world.schedule("0 12 * * ? *", "UTC", "a");
-  await world.schedule("0 9 * * *", "Etc/GMT-6", "b");
+  await world.schedule("0 22 * * *", "EST", "b");
   await world.sim.advanceAsync(75 * 60_000);
   assert.deepEqual(world.runs, ["02:12", "03:00", "03:12"]);
 });
@@ -79,7 +77,7 @@ Deno.test("correct schedules, and a URL in a context, cause no warning", async (
       "@daily",
     ]
   ) await schedule(cron);
-  for (const zone of ["Europe/London", "GMT", "CET", "EST5EDT", "Etc/GMT+0"]) {
+  for (const zone of ["Europe/London", "GMT", "CET", "EST5EDT", "Etc/GMT+2"]) {
     await schedule("0 9 * * *", zone);
   }
   const context = { endpoint: new URL("https://shop.example/stock") };
