@@ -14,7 +14,7 @@
 import { Attached } from "./attached.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
-import { keepLastEvents } from "./mailbox.ts";
+import { isInCrash, isInStep, keepLastEvents, noteCleared } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
 
@@ -245,6 +245,9 @@ export function reportSurvived(ref: AnyRef, error: Error): boolean {
 
 /** Advanced. Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {
+  // A supervisor may end this actor because a sibling has crashed. Its waiting events are then lost to that crash too.
+  const parent = parentOf(ref);
+  if (parent && isInStep(ref) && isInCrash(parent)) noteCleared(ref);
   dispose(ref);
   if (!hasEndedInOrder(ref)) reapMuted(ref);
   (ref as unknown as ActorInternals)._stop();
