@@ -114,3 +114,27 @@ Deno.test("a client that starts before its node sends as soon as it has connecte
   await it.wait(50);
   assert.equal(prices.events, 2);
 });
+
+for (const isMissed of [true, false]) {
+  Deno.test(`a named client that restarts before its node, with a new subscription, gets ${isMissed ? "a gap for a later" : "no gap for an earlier"} event`, async () => {
+    const it = new Town(), host = it.host(1);
+    const named = { member_name: "display", secret: "its own" };
+    const far = town.via(await it.node(it.host(2)));
+    const node = await it.node(host, shop),
+      first = await it.client(host, named);
+    count(first, "price");
+    await it.wait(3_000);
+    // Without the node, the other host doesn't hear the client's goodbye.
+    await it.sim.settle(node.stop());
+    await it.sim.settle(first.close());
+    far.publish({ type: "alarm" });
+    await it.wait(100);
+    const next = await it.client(host, { ...named, ...atOnce });
+    const alarms = count(next, "alarm");
+    await it.wait(100);
+    if (isMissed) far.publish({ type: "alarm" });
+    await it.node(host, shop);
+    await it.wait(5_000);
+    assert.deepEqual(alarms, isMissed ? oneGap : nothing);
+  });
+}
