@@ -183,3 +183,25 @@ Deno.test("each event through a handle is counted once with its sender, and a ke
   hub.close();
   assert.equal(callWatchers.size, watchers - 1);
 });
+
+Deno.test("a viewer changes nothing about a handle that a program can copy or compare", async () => {
+  await using scene = await viewed();
+  const { sim, node, hub } = scene;
+  let till!: AnyActorRef;
+  node.spawn(
+    "till",
+    createMachine({ entry: ({ self }) => void (till = self) }),
+  );
+  const handles = () => {
+    const calls = nodeOf(till);
+    return [calls.actor("till"), calls.actor("room", "1"), calls.group("all")];
+  };
+  const plain = handles();
+  hub.open().configure({ selected: sessionIdOf(node.root), messages: true });
+  await sim.advanceAsync(1_000);
+  const watched = handles();
+  assert.notEqual(watched[0]!.send, plain[0]!.send, "the viewer sees calls");
+  assert.deepEqual(structuredClone(watched), structuredClone(plain));
+  assert.deepEqual(watched, plain);
+  for (const handle of watched) assert.equal(handle.send, handle.send);
+});
