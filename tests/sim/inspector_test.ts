@@ -295,6 +295,10 @@ Deno.test("a node without an inspector reports that", async () => {
     JSON.parse(text).detail,
     /b@10.0.0.2 has no inspector: it doesn't run/,
   );
+  const overviews = await pair.request("GET", "/inspector/actors");
+  assert.deepEqual(JSON.parse(overviews.text).slice(1), [
+    { node: nameOfB, rows: [], count: 0, unknown: "no inspector" },
+  ]);
 });
 
 Deno.test("a restarted inspector actor is a process again, and viewers continue", async () => {

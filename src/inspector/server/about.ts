@@ -40,5 +40,5 @@ export interface About {
 export interface NodeOverview extends Overview {
   readonly node: string;
   /** Why its actors are unknown. It then has no rows. */
-  readonly unknown?: "no answer" | "not asked";
+  readonly unknown?: "no answer" | "no inspector" | "not asked";
 }

@@ -19,7 +19,7 @@ export interface Cluster {
   readonly source: (node: string) => InspectorSource | undefined;
 }
 
-/** Leaves out only the nodes that have disconnected or have no inspector, such as those of Elixir. */
+/** Leaves out only the nodes that have disconnected or don't run Rookery, such as those of Elixir. */
 export async function overviewsOf(
   { clock, nodes, source }: Cluster,
 ): Promise<readonly NodeOverview[]> {
@@ -29,14 +29,19 @@ export async function overviewsOf(
     () => late.resolve({ ...none, unknown: "no answer" }),
     waitMsMax,
   );
-  const answers = await Promise.allSettled(
+  const answers = await Promise.all(
     nodes().map(async ({ name: node }, at): Promise<NodeOverview[]> => {
       if (at >= nodesMax) return [{ ...none, node, unknown: "not asked" }];
-      const asked = source(node)?.overview?.();
-      const overview = await Promise.race([asked, late.promise]);
-      return overview ? [{ ...overview, node }] : [];
+      try {
+        const asked = source(node)?.overview?.();
+        const overview = await Promise.race([asked, late.promise]);
+        return overview ? [{ ...overview, node }] : [];
+      } catch (error) {
+        if (!Object(error).isDisabled) return [];
+        return [{ ...none, node, unknown: "no inspector" }];
+      }
     }),
   );
   clock.clearTimeout(timer);
-  return answers.flatMap((one) => one.status === "fulfilled" ? one.value : []);
+  return answers.flat();
 }

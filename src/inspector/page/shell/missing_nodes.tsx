@@ -23,7 +23,8 @@ export const missingNodes: ReadonlySignal<ReadonlyMap<string, string>> =
     ];
     for (const node of silent) missing.set(node, "no answer");
     for (const { node, unknown } of overviews.value) {
-      if (unknown && !missing.has(node)) missing.set(node, unknown);
+      if (unknown === "not asked" && missing.has(node)) continue;
+      if (unknown) missing.set(node, unknown);
     }
     return missing;
   });
@@ -52,7 +53,7 @@ export function MissingNodes(): JSX.Element {
 /** The sentence beside the results of a search. */
 export function MissingNote(): JSX.Element | null {
   const silent = [...missingNodes.value].filter(([, why]) =>
-    why === "no answer"
+    why !== "not asked"
   ).map(([node]) => node);
   if (silent.length === 0) return null;
   return (
