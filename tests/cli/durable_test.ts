@@ -435,3 +435,31 @@ Deno.test("durable check --all fails if the module lacks a stored type", async (
   await store.run("delete", "cart/1");
   assert.equal((await store.run("check", file, "--all")).code, 0);
 });
+
+Deno.test("the caller of a parked actor gets the password in its error, and the commands hide it", async () => {
+  const error = new Error("amqp://app:hunter2@queue");
+  const src = fromPromise(() => Promise.reject(error));
+  const world = new World();
+  const node = world.start("a", [
+    createMachine({
+      id: "job",
+      invoke: { src },
+      on: { GO: { actions: () => {} } },
+    }),
+  ]);
+  const ask = () => world.settle(node.ask("job/1", { type: "GO" }));
+  await ask();
+  await world.pass(600_000);
+  await assert.rejects(ask, /parked: .*hunter2/);
+  await using store = await fileOf(world);
+  for (
+    const words of [["list"], ["list", "--json"], ["history", "job/1"], [
+      "why",
+      "job/1",
+    ]]
+  ) {
+    const text = (await store.run(...words)).out.join("\n");
+    assert.match(text, /app:\*\*\*@queue/);
+    assert.doesNotMatch(text, /hunter2/);
+  }
+});

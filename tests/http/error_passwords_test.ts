@@ -3,6 +3,8 @@ import assert from "node:assert/strict";
 import { fromSteps, MemoryStore } from "rookery/durable";
 import { assign, createMachine, fromPromise } from "xstate";
 import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
+import { refusedReceipt } from "../../src/durable/format/refused.ts";
+import { refusedAnswer } from "../../src/inspector/node/refused_answer.ts";
 import { Problems } from "../../src/problems/table.ts";
 import {
   reasonForCaller,
@@ -201,5 +203,48 @@ Deno.test("callers and onError get the whole error", async () => {
     await sim.settle(node.actor(type, "1").create());
     assert.equal(await sim.settle(caught.promise), secret);
   }
+  await sim.settle(node.stop());
+});
+
+Deno.test("the inspector hides the password in a refusal that an earlier release has stored", async () => {
+  const message = { event: { type: "book" }, isRequest: true };
+  const { key, body } = refusedReceipt(message as never, secret, [1, 0], 0);
+  const store = {
+    findRefused: () => [{ id: "order/1", key, atMs: 0 }],
+    readReceipts: () => [{ body: body!.replace("***", "hunter2") }],
+  };
+  const { groups } = await refusedAnswer(store as never, "order");
+  assert.equal(groups[0]!.error, `Error: ${reasonOf(secret)}`);
+  assert.doesNotMatch(groups[0]!.command, /hunter2/);
+});
+
+Deno.test("a report hides the password in a caller's reason, wherever that was cut", () => {
+  for (let length = 200; length < 260; length++) {
+    const text = `${"x".repeat(length)} ${secret} ${"x".repeat(500)}`;
+    assert.doesNotMatch(reasonOf(reasonForCaller(text)), /app:h/);
+  }
+});
+
+Deno.test("a parked actor's password reaches no event and no problem", async () => {
+  const { sim, members: [{ node, events }] } = await cluster(1, { seed: 1 }, {
+    topologies: {},
+    durable: { store: new MemoryStore() },
+  });
+  const src = fromPromise(() => Promise.resolve().then(fail));
+  const machine = createMachine({
+    invoke: { src },
+    on: { go: { actions: () => {} } },
+  });
+  node.host("order", machine);
+  node.host("board", machine, { store: { everyMs: 1_000 } });
+  for (let round = 0; round < 2; round++) {
+    for (const type of ["order", "board"]) {
+      node.actor(type, "1").send({ type: "go" });
+    }
+    await sim.advanceAsync(600_000);
+  }
+  const text = JSON.stringify([events, node.problems()]);
+  assert.match(text, /parked[^"]*app:\*\*\*@queue/);
+  assert.equal(/.{0,150}hunter2/.exec(text)?.[0], undefined);
   await sim.settle(node.stop());
 });

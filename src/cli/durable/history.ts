@@ -4,6 +4,7 @@
  * @module
  */
 import { parkedReason } from "../../durable/operate/retry.ts";
+import { withoutUrlPassword } from "../../protocol/general/password.ts";
 import { printable } from "../../protocol/general/reason.ts";
 import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
@@ -39,13 +40,10 @@ export async function history(
       return storeCodes.ok;
     }
     const reason = parkedReason(stored);
-    console.log(
-      printable(
-        reason === undefined
-          ? waitingOf(id, stored, Date.now()).text
-          : `Parked: ${reason}`,
-      ),
-    );
+    const headline = reason === undefined
+      ? waitingOf(id, stored, Date.now()).text
+      : `Parked: ${reason}`;
+    console.log(printable(withoutUrlPassword(headline)));
     const rows = steps.map(({ number, atMs, value, event }) => [
       ...[number, new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z")],
       ...[value, event],

@@ -5,6 +5,7 @@
  */
 import { partsOf } from "../../durable/format/message.ts";
 import { parseRecord } from "../../durable/format/record.ts";
+import { withoutUrlPassword } from "../../protocol/general/password.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
 import type {
   DurableStore,
@@ -167,7 +168,7 @@ function jsonOf({ id, status, value, reason, ...actor }: Actor) {
     due_at_ms: actor.dueAtMs,
     node: actor.writer,
     waiting: waitingJson(actor.waiting),
-    ...(reason !== undefined && { reason }),
+    ...(reason !== undefined && { reason: withoutUrlPassword(reason) }),
     ...(actor.sinceUs !== undefined && { after: placeOf({ id, ...actor }) }),
   };
 }

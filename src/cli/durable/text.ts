@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { withoutUrlPassword } from "../../protocol/general/password.ts";
 import { outputTerminal } from "../terminal.ts";
 
 const units = [["d", 86_400_000], ["h", 3_600_000], ["min", 60_000], [
@@ -24,10 +25,10 @@ export function isShortKey(key: string): boolean {
   return /^[0-9a-f]{8}$/.test(key);
 }
 
-/** Prints lines, each cut off at the edge of a terminal. */
+/** Prints lines, each cut off at the edge of a terminal. Hides the passwords of URLs, which stored errors may have. */
 export function printLines(lines: readonly string[]): void {
   const columns = outputTerminal()?.size().columns ?? Infinity;
-  for (const line of lines) {
+  for (const line of lines.map(withoutUrlPassword)) {
     console.log(
       line.length > columns ? `${line.slice(0, columns - 1)}…` : line,
     );

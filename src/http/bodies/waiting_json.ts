@@ -10,7 +10,7 @@ export function waitingJson(
   waiting: Waiting,
 ): Readonly<Record<string, unknown>> {
   const { step, steps, stuck } = waiting;
-  // The errors that earlier releases have stored still have their passwords.
+  // Stored errors may have passwords.
   return withoutUrlPasswords(renamed({
     ...waiting,
     ...(step && { step: renamed(step) }),
