@@ -81,3 +81,23 @@ Deno.test("measuring needs a login and a valid request", async () => {
   }
   assert.equal(witness.stopwatch, undefined);
 });
+
+Deno.test("a viewer that was cut off gets its times back for ten minutes, unless 32 others have followed", async () => {
+  await using all = new BusyCluster();
+  const solver = (await all.startTimed()).spawn(
+    "solver",
+    createMachine({ on: { solve: { actions: () => all.compute(1_500) } } }),
+  );
+  const timesAfter = async (silenceMs: number, others = 0) => {
+    await all.poll();
+    solver.send({ type: "solve" });
+    await all.sim.advanceAsync(silenceMs);
+    for (let n = 0; n < others; n++) await all.poll(`${n}`);
+    await all.sim.advanceAsync(11_000);
+    return timesIn(await all.measure(() => solver.send({ type: "solve" })));
+  };
+  assert.deepEqual(await timesAfter(11_000, 31), { "solver solve": 3_000 });
+  assert.deepEqual(await timesAfter(11_000, 32), { "solver solve": 1_500 });
+  assert.deepEqual(await timesAfter(590_000), { "solver solve": 3_000 });
+  assert.deepEqual(await timesAfter(610_000), { "solver solve": 1_500 });
+});
