@@ -75,8 +75,14 @@ export class MeteredServer implements AsyncDisposable {
     };
   }
 
+  /** Also prints the figures at once, so that a run that fails or is interrupted keeps what it has measured. */
   #rows(work: string, cpuMs: number, statements: number): readonly Row[] {
     const name = `${this.#name}, ${work}`;
+    console.error(
+      `${name}: ${cpuMs.toFixed(2)} CPU ms, ${
+        statements.toFixed(2)
+      } statements`,
+    );
     return [{ name, value: cpuMs, unit: "CPU ms" }, {
       name,
       value: statements,
