@@ -33,6 +33,7 @@ async function viewed() {
 }
 
 const jamming = createMachine({
+  invoke: { id: "motor", src: createMachine({}) },
   on: { jam: { actions: () => assert.fail("Jam") } },
 });
 
@@ -52,7 +53,9 @@ Deno.test("handled rejections displace no crash report, on the node or in an ope
   );
   till.send({ type: "jam" });
   await sim.advanceAsync(1_100);
-  for (let n = 0; n < 40; n++) {
+  for (let n = 0; n < 80; n++) {
+    // Two bursts exceed both limits: that per second, and that of all reports.
+    if (n === 40) await sim.advanceAsync(1_100);
     poller.send({ type: "poll" });
     await sim.advanceAsync(1);
   }
@@ -81,6 +84,8 @@ Deno.test("a row counts the restarts with its supervisor, but none from before i
       await sim.advanceAsync(100);
     }
     const { all = [] } = await scene.firstFrame();
+    // A machine is no supervisor, so what it invokes inherits no restarts.
+    assert.equal(all.find(({ name }) => name === "motor")?.restarts, 0);
     return ["desk", "printer", "scale", "later"].map((name) =>
       all.find((row) => row.name === name)?.restarts
     );
