@@ -8,6 +8,7 @@ import { count, Town, town } from "./town.ts";
 
 const price = { type: "price" } as const, atOnce = { answer_within: 0 };
 const shop = { member_name: "shop" };
+const named = { member_name: "display", secret: "its own" };
 const nothing = { events: 0, gaps: 0 }, oneGap = { events: 0, gaps: 1 };
 
 /** A client that listens to prices. `restart` replaces its node just after one of its rounds. */
@@ -118,7 +119,6 @@ Deno.test("a client that starts before its node sends as soon as it has connecte
 for (const isMissed of [true, false]) {
   Deno.test(`a named client that restarts before its node, with a new subscription, gets ${isMissed ? "a gap for a later" : "no gap for an earlier"} event`, async () => {
     const it = new Town(), host = it.host(1);
-    const named = { member_name: "display", secret: "its own" };
     const far = town.via(await it.node(it.host(2)));
     const node = await it.node(host, shop),
       first = await it.client(host, named);
@@ -138,3 +138,21 @@ for (const isMissed of [true, false]) {
     assert.deepEqual(alarms, isMissed ? oneGap : nothing);
   });
 }
+
+Deno.test("a named client's earlier goodbye doesn't hide the gap of a subscription that begins while the node is down", async () => {
+  const { it, host, far, node } = await listeningClient();
+  const first = await it.client(host, named);
+  count(first, "price");
+  await it.wait(500);
+  await it.sim.settle(first.close());
+  const next = await it.client(host, named);
+  count(next, "price");
+  await it.wait(500);
+  await it.sim.settle(node.stop());
+  const alarms = count(next, "alarm");
+  await it.wait(100);
+  far.publish({ type: "alarm" });
+  await it.node(host, shop);
+  await it.wait(3_000);
+  assert.deepEqual(alarms, oneGap);
+});
