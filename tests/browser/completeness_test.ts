@@ -154,7 +154,9 @@ Deno.test({
   printer.send({ type: "jam" });
   await card.locator(".tally.died").waitFor();
   assert.equal(
-    await card.locator("b").evaluate((it) => it.scrollWidth - it.clientWidth),
+    await card.locator("b").evaluate((it) =>
+      Object(it).scrollWidth - Object(it).clientWidth
+    ),
     0,
   );
   await visit.screenshot("red-card");

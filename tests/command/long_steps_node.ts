@@ -56,7 +56,11 @@ async function poll(): Promise<object> {
 }
 
 for (
-  const actor of [solver, node.actor("video", "1"), node.actor("cart", "1")]
+  const actor of [
+    node.actor(solver.name),
+    node.actor("video", "1"),
+    node.actor("cart", "1"),
+  ]
 ) {
   await poll();
   await actor.ask(go, patiently);

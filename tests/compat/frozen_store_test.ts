@@ -90,7 +90,7 @@ Deno.test({
         }
         const { context } = await actor.ask({ type: "read" }, patient);
         assert.deepEqual(context, expected.getSnapshot().context);
-        assert.equal(Object.isFrozen(context.data.rows), freeze);
+        assert.equal(Object.isFrozen(Object(context).data.rows), freeze);
       }
       for (let count = 0; count < 5; count++) {
         const event = { type: "edit", n: ++n };

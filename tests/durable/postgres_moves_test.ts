@@ -8,7 +8,7 @@ import { execFileSync } from "node:child_process";
 import pg from "pg";
 import { type Node, waitForNodes } from "rookery";
 import { append, refTo } from "rookery/durable";
-import { assign, createMachine, sendTo } from "xstate";
+import { type AnyEventObject, assign, createMachine, sendTo } from "xstate";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
@@ -23,6 +23,7 @@ function scriptUnder(heading: string): string {
 }
 
 const ledger = createMachine({
+  types: { events: {} as AnyEventObject },
   context: { all: [] as unknown[] },
   on: {
     book: {
@@ -48,6 +49,7 @@ const awkward = {
 };
 
 const customer = createMachine({
+  types: { events: {} as AnyEventObject },
   context: { awkward, all: [] as unknown[] },
   on: {
     pay: {

@@ -6,11 +6,12 @@
 import process from "node:process";
 import { startNode } from "rookery";
 import { refTo } from "rookery/durable";
-import { assign, createMachine, sendTo } from "xstate";
+import { type AnyEventObject, assign, createMachine, sendTo } from "xstate";
 import { typeOf } from "../../docs/examples/bank/account.ts";
 
 /** Keeps the number of each deposit, by its sender. */
 const account = createMachine({
+  types: { events: {} as AnyEventObject },
   context: { received: {} as Record<string, number[]> },
   on: {
     transfer: {

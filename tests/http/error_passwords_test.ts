@@ -195,7 +195,8 @@ Deno.test("callers and onError get the whole error", async () => {
         invoke: {
           src,
           onError: {
-            actions: ({ event }) => caught.resolve(Object(event.error).message),
+            actions: ({ event }: { event: { error: unknown } }) =>
+              caught.resolve(Object(event.error).message),
           },
         },
       }),

@@ -107,7 +107,7 @@ export class Shop {
   #parcel(node: Node): AnyStateMachine {
     return createMachine({
       context: ({ input }: any) => ({ by: input }),
-      entry: ({ context }) => this.#note(node, "child", context.by),
+      entry: ({ context }: any) => this.#note(node, "child", context.by),
       initial: "sent",
       states: { sent: { type: "final" } },
       output: ({ context }: any) => context.by,

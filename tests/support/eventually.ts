@@ -5,8 +5,10 @@
  */
 import { patienceMs } from "./netns_process.ts";
 
-/** Repeats `attempt` until it doesn't reject. */
-export async function eventually(attempt: () => Promise<void>): Promise<void> {
+/** Repeats `attempt` until it doesn't throw or reject. */
+export async function eventually(
+  attempt: () => Promise<void> | void,
+): Promise<void> {
   const giveUpAtMs = performance.now() + patienceMs;
   while (true) {
     try {

@@ -28,6 +28,6 @@ for (const to of ["bob", "cleo", "dan", "eve", "finn"]) {
 }
 
 for await (const { key, fields } of listAccounts(node)) {
-  console.log(`${typeOf(key)}/${key} has ${fields.cents} cents`);
+  console.log(`${typeOf(key)}/${key} has ${fields?.cents} cents`);
 }
 await node.stop();

@@ -13,6 +13,9 @@ let finished = 0;
 const finish = (): void => void finished++;
 
 export const counter = createMachine({
+  types: {
+    events: {} as { type: "add" } | { type: "transfer"; to: [string, string] },
+  },
   on: {
     add: { actions: finish },
     transfer: {

@@ -132,7 +132,7 @@ Deno.test("each event through a handle is counted once with its sender, and a ke
           idle: { on: { pay: "paying" } },
           paying: {
             entry: [
-              sendTo(({ self }) => handle(self).ref as never, {
+              sendTo(({ self }) => handle(self).ref as AnyActorRef, {
                 type: "sendTo",
               }),
               ({ self }) => void handle(self).send({ type: "send" }),
