@@ -121,7 +121,7 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   missed:
     "missed events: their publisher dropped them while this member was unreachable or too slow, or had stopped",
   met_late:
-    "missed events: they were published before their publisher and this member had met, as when DNS lags, a seed restarts or the network comes up late",
+    "missed events: they were published before their publisher and this member had met, as when DNS lags, a seed restarts, the network comes up late or a client waits for its node",
   seeds_silent: "no other node answers, so events reach none. ADVICE",
   multicast_silent:
     "multicast has found no other node, although b@host is connected. If that one has this overlay too, set seeds: most clouds have no multicast",
