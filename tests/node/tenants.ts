@@ -67,7 +67,7 @@ export class Shop {
     return node;
   }
 
-  /** Simulated timers run in the context of whoever advances the clock. So anything that a timer continues sees a stranger. */
+  /** Simulated timers run in the context of the code that advances the clock. So anything that a timer continues sees a stranger. */
   advance(ms: number): Promise<unknown> {
     return tenant.run("stranger", () => this.sim.advanceAsync(ms));
   }
