@@ -13,7 +13,10 @@ import { loneHost } from "../support/netns.ts";
 const root = fileURLToPath(new URL("../../", import.meta.url));
 const ignore = needs("ip");
 
-/** A module that sends the signal as soon as the program listens for it, and again while the program stops. */
+/**
+ * A module that sends the signal as soon as the program listens for it, and again while the program stops. It keeps the process
+ * alive until the second signal has arrived, because Deno removes all listeners while a finished program exits.
+ */
 function signalling(signal: string): string {
   return `data:text/javascript,${
     encodeURIComponent(`
@@ -21,7 +24,12 @@ function signalling(signal: string): string {
       if (process.listenerCount("${signal}") === 0) return;
       clearInterval(timer);
       const send = () => process.kill(process.pid, "${signal}");
-      process.once("${signal}", () => setTimeout(send));
+      process.once("${signal}", () => setTimeout(() => {
+        const alive = setTimeout(() => {}, 60_000);
+        // If the program no longer listens, a listener here would hide that.
+        if (process.listenerCount("${signal}") > 0) process.once("${signal}", () => clearTimeout(alive));
+        send();
+      }));
       send();
     }, 50).unref();`)
   }`;
