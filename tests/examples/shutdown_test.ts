@@ -104,3 +104,16 @@ Deno.test("every guide, example and template exits as that guide does", () => {
   assert(exits.length > 20);
   assert.deepEqual(exits.filter((line) => !line.includes(exit)), []);
 });
+
+Deno.test("every guide and example waits for its server before it stops its node", () => {
+  const paths = [".md", ".ts"].flatMap((end) => filesUnder(["docs"], end));
+  const stops = paths.flatMap((path) => {
+    const text = Deno.readTextFileSync(root + path);
+    const found = text.match(/"SIGTERM"[^`]*?await node\.stop\(\)/g) ?? [];
+    return found.filter((lines) => /\b(server|api)\./.test(lines))
+      .map((lines) => `${path}: ${lines}`);
+  });
+  assert(stops.length > 10);
+  const waits = /server\..*\(resolve\);.*\s+setTimeout\(resolve, /;
+  assert.deepEqual(stops.filter((lines) => !waits.test(lines)), []);
+});

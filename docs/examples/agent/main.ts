@@ -39,6 +39,10 @@ const server = Deno.serve({ hostname, port }, app.fetch);
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 // Pages move to another replica, and follow the answers that this one finishes from there.
-void server.shutdown();
+api.close();
+await new Promise((resolve) => {
+  server.shutdown().then(resolve);
+  setTimeout(resolve, 5_000).unref();
+});
 await node.stop();
 setTimeout(() => process.exit(), 5_000).unref();

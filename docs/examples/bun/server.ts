@@ -2,7 +2,7 @@ import process from "node:process";
 import { setTimeout } from "node:timers";
 import { api, node } from "./api.ts";
 
-Bun.serve({
+const server = Bun.serve({
   hostname: "127.0.0.1",
   idleTimeout: 60, // the default of 10 s cuts off slow calls
   fetch(request, server) {
@@ -21,5 +21,9 @@ Bun.serve({
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
 api.close();
+await new Promise((resolve) => {
+  server.stop().then(resolve);
+  setTimeout(resolve, 5_000).unref();
+});
 await node.stop();
 setTimeout(() => process.exit(), 5_000).unref();

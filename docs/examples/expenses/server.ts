@@ -51,6 +51,9 @@ const port = Number(process.env.PORT ?? 3000);
 const server = Deno.serve({ hostname: "127.0.0.1", port }, app.fetch);
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-void server.shutdown();
+await new Promise((resolve) => {
+  server.shutdown().then(resolve);
+  setTimeout(resolve, 5_000).unref();
+});
 await node.stop();
 setTimeout(() => process.exit(), 5_000).unref();

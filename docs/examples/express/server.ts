@@ -27,6 +27,9 @@ const server = app.listen(3000, "127.0.0.1", () => {
 });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-server.close();
+await new Promise((resolve) => {
+  server.close(resolve);
+  setTimeout(resolve, 5_000).unref();
+});
 await node.stop();
 setTimeout(() => process.exit(), 5_000).unref();

@@ -35,6 +35,10 @@ const hostname = process.env.HOST ?? "127.0.0.1";
 const server = Deno.serve({ hostname, port }, app.fetch);
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
-void server.shutdown();
+api.close();
+await new Promise((resolve) => {
+  server.shutdown().then(resolve);
+  setTimeout(resolve, 5_000).unref();
+});
 await node.stop();
 setTimeout(() => process.exit(), 5_000).unref();
