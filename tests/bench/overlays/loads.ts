@@ -20,7 +20,7 @@ export interface Load {
 }
 
 /** The speed of a narrow link, in Mbit/s. At higher speeds, two cores would be the limit for 18 processes. */
-export const narrowMegabits = 1;
+export const narrowMegabits = 0.4;
 
 const steady = {
   subscribers: 3,
@@ -31,9 +31,9 @@ const steady = {
 };
 const stream = {
   subscribers: 8,
-  count: 150,
+  count: 100,
   size: 1_000,
-  rate: 50,
+  rate: 20,
   together: 1,
 };
 
