@@ -173,3 +173,14 @@ Deno.test("explore runs a frozen actor under faults", async () => {
     });
   }, { runs: 10 });
 });
+
+Deno.test("a replica without a connection gets the dates and sets of a frozen durable actor through the store", async () => {
+  await using all = new Nodes();
+  const settings = { durable: withStore().durable! };
+  const context = { at: new Date(1), tags: new Set(["new"]) };
+  const machine = createMachine({ context, on: { edit: { actions() {} } } });
+  const host = await all.start(settings), other = await all.start(settings);
+  await all.settle(run(host, "durable", machine).ask(edit(1)));
+  const far = await all.settle<any>(other.actor("board", "1").ask(edit(2)));
+  assert.deepEqual(far.context, context);
+});
