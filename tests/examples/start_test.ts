@@ -4,6 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
+import { existsSync } from "node:fs";
 import { dirname } from "node:path";
 import { fileURLToPath } from "node:url";
 import { modules } from "../../src/npm/manifest.ts";
@@ -56,10 +57,32 @@ Deno.test({
     const [build, create] = printed.trim().split("\n").slice(-2);
     assert.match(build!, /^ {2}deno task --cwd '.*\/rookery' npm$/);
     if (isFullRun) await shell(build!, `${parent}/slow`);
-    await shell(create!, `${parent}/slow`);
+    assert.doesNotMatch(await shell(create!, `${parent}/slow`), /deno install/);
     assert.equal(
       await Deno.readTextFile(`${parent}/slow-built/deno.json`),
       config,
+    );
+
+    // A start must not copy the package again, since another process may be reading it.
+    const mark = `${folder}/node_modules/rookery/mark`;
+    await Deno.writeTextFile(mark, "");
+    await shell("deno run counter.ts", folder);
+    assert(existsSync(mark));
+
+    // If `new` can't install the packages, it says so. The Dockerfile's command installs them too.
+    const later = await shell(
+      "deno run -A --deny-run rookery/dist/npm/rookery.js new later",
+      parent,
+    );
+    assert.match(later, /^ {2}deno install\n {2}deno task dev$/m);
+    const guide = await Deno.readTextFile(
+      new URL("docs/guides/operating.md", root),
+    );
+    await shell(
+      `cp counter.ts main.ts; ${
+        /^RUN (deno .*)/m.exec(guide)![1]
+      }; deno run --cached-only --frozen main.ts`,
+      `${parent}/later`,
     );
 
     for (const [name, code] of filesIn(page)) {
