@@ -295,7 +295,10 @@ Deno.test("a node without an inspector reports that", async () => {
     JSON.parse(text).detail,
     /b@10.0.0.2 has no inspector: it doesn't run/,
   );
-  const overviews = await pair.request("GET", "/inspector/actors");
+  // A script would take an entry without rows for a node without actors, so it must ask for one.
+  const answered = await pair.request("GET", "/inspector/actors");
+  assert.deepEqual(JSON.parse(answered.text).slice(1), []);
+  const overviews = await pair.request("GET", "/inspector/actors?unknown=true");
   assert.deepEqual(JSON.parse(overviews.text).slice(1), [
     { node: nameOfB, rows: [], count: 0, unknown: "no inspector" },
   ]);
