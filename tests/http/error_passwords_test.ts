@@ -25,6 +25,16 @@ function fail(): never {
   throw new Error(secret);
 }
 
+function requestAsRoot(url: string, body?: object): Promise<Response> {
+  return fetch(url, {
+    headers: {
+      authorization: `Basic ${btoa(`${root.username}:${root.password}`)}`,
+      "content-type": "application/json",
+    },
+    ...body && { method: "POST", body: JSON.stringify(body) },
+  });
+}
+
 Deno.test("a reason hides the password of each URL, and nothing else", () => {
   for (
     const password of [
@@ -77,13 +87,7 @@ Deno.test("no event and no route shows the password in an error", async () => {
   });
   const { node, address, events } = shown;
   const request = (path: string, body?: object) =>
-    fetch(address + path, {
-      headers: {
-        authorization: `Basic ${btoa(`${root.username}:${root.password}`)}`,
-        "content-type": "application/json",
-      },
-      ...body && { method: "POST", body: JSON.stringify(body) },
-    });
+    requestAsRoot(address + path, body);
   const check = (place: string, text: string): void => {
     assert.equal(/.{0,150}hunter2/.exec(text)?.[0], undefined);
     assert(
@@ -168,6 +172,42 @@ Deno.test("a reason that an earlier release has stored loses its password in the
   });
   assert.match(lines[0]!, /app:\*\*\*@queue/);
   assert.equal(waitingJson({ error: secret } as never).error, reasonOf(secret));
+});
+
+Deno.test("REST and the inspector name a step so that it can be retried, even if the name has a password", async () => {
+  await using shown = await startInspectedNode({
+    warnings: false,
+    durable: { store: new MemoryStore() },
+  });
+  const name = "probe rtsp://admin:1234@camera";
+  const src = fromSteps(({ step }) => step(name, fail));
+  shown.node.host("site", createMachine({ invoke: { src } }));
+  await shown.node.actor("site", "1").create();
+  const read = async (path: string, body?: object) =>
+    await (await requestAsRoot(shown.address + path, body)).json();
+  await eventually(async () => {
+    const actor = { what: "actor", id: "site/1" };
+    for (
+      const waiting of [
+        await read("v1/actors/site/waiting?key=1"),
+        (await read("inspector/durable", actor)).waiting,
+      ]
+    ) {
+      assert.equal(waiting.step?.status, "failed");
+      assert.equal(waiting.steps[0].name, name);
+      assert.doesNotMatch(JSON.stringify(waiting), /hunter2/);
+      assert.equal(waiting.text.match(/Cannot reach/g).length, 1);
+    }
+  });
+});
+
+Deno.test("what an actor waits for keeps the ids of its relatives", () => {
+  const id = "camera/rtsp://admin:1234@camera";
+  const ids = { parent: id, children: [id], to: id, stuck: { path: [id] } };
+  assert.deepEqual(waitingJson({ ...ids, stepsError: secret } as never), {
+    ...ids,
+    steps_error: reasonOf(secret),
+  });
 });
 
 Deno.test("callers and onError get the whole error", async () => {

@@ -4,6 +4,7 @@
  * @module
  */
 import type { StepStatus } from "../../api/durable_step_status.ts";
+import { withoutUrlPassword } from "../../protocol/general/password.ts";
 
 /** `known` is the sentence before, whose error isn't repeated. */
 export function stepText(
@@ -16,7 +17,10 @@ export function stepText(
   const step = `The step ${JSON.stringify(name)}`;
   const count = (n: number): string =>
     `attempt ${n}${attempts ? ` of ${attempts}` : ""}`;
-  const why = error === undefined || known.includes(error) ? "" : `: ${error}`;
+  // A password may be hidden in only one of the two copies of an error.
+  const isNew = error !== undefined &&
+    !withoutUrlPassword(known).includes(withoutUrlPassword(error));
+  const why = isNew ? `: ${error}` : "";
   if (status === "running") {
     const after = attempt! > 1 ? `, after ${count(attempt! - 1)} failed` : "";
     return `${step} started ${lengthText(wallMs - sinceMs!)} ago${after}${why}`;

@@ -4,19 +4,23 @@
  * @module
  */
 import type { Waiting } from "../../api/durable_waiting.ts";
-import { withoutUrlPasswords } from "../../protocol/general/password.ts";
+import {
+  waitingTexts,
+  withoutUrlPasswords,
+} from "../../protocol/general/password.ts";
 
 export function waitingJson(
-  waiting: Waiting,
+  stored: Waiting,
 ): Readonly<Record<string, unknown>> {
-  const { step, steps, stuck } = waiting;
   // Stored errors may have passwords.
-  return withoutUrlPasswords(renamed({
+  const waiting = withoutUrlPasswords(stored, waitingTexts);
+  const { step, steps, stuck } = waiting;
+  return renamed({
     ...waiting,
     ...(step && { step: renamed(step) }),
     ...(steps && { steps: steps.map(renamed) }),
     ...(stuck && { stuck: renamed(stuck) }),
-  }));
+  });
 }
 
 function renamed(fields: object): Readonly<Record<string, unknown>> {
