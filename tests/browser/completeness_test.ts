@@ -71,7 +71,7 @@ Deno.test({
     await visit.screenshot("node-left-out");
     assert.deepEqual(await violations(page, "left out"), []);
     await search(page, "printer");
-    await page.getByRole("dialog").getByText(`No answer from ${name}`)
+    await page.getByRole("dialog").getByText(`missing from ${name} (no answer)`)
       .waitFor();
   }
   await page.reload();

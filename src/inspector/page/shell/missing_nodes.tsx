@@ -54,11 +54,11 @@ export function MissingNodes(): JSX.Element {
 export function MissingNote(): JSX.Element | null {
   const silent = [...missingNodes.value].filter(([, why]) =>
     why !== "not asked"
-  ).map(([node]) => node);
+  ).map(([node, why]) => `${node} (${why})`);
   if (silent.length === 0) return null;
   return (
     <p class="missing-note">
-      No answer from {silent.join(", ")}, so actors may be missing.
+      Actors may be missing from {silent.join(", ")}.
     </p>
   );
 }
