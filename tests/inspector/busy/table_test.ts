@@ -138,6 +138,21 @@ Deno.test("the advice appears only if copies of large states dominate a node", (
   assert(!advises({ share: 0.3, node: "b" }, 0.4));
 });
 
+Deno.test("the advice weighs copies against the code outside of actors", () => {
+  const advice = (copying: number, other: number, node = "a") =>
+    adviceFor({
+      rows: [
+        row("", { part: "encoding", share: copying }),
+        row("other code", { node, actors: "(no actor)", share: other }),
+      ],
+      nodes: [{ node: "a", share: copying + 0.01 }],
+    });
+  assert.equal(advice(0.018, 0.08), undefined);
+  assert.match(advice(0.16, 0.64)!, /^Profile `\(no actor\)` first.*freeze/);
+  assert.match(advice(0.16, 0.1)!, /^Copying/);
+  assert.match(advice(0.018, 0.64, "b")!, /^Copying/);
+});
+
 Deno.test("a silent node keeps its rows until it answers again", () => {
   const answer = (event: string) => ({
     rows: [row(event)],
