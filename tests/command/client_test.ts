@@ -47,7 +47,7 @@ Deno.test("without a node, a command ends with 3", async () => {
   assert.equal(code, 3);
   assert.match(
     err,
-    /^error: Cannot reach the node at http:.*Check that it is running.* deno run -A/,
+    /^error: Cannot reach the node at http:.*Check that it is running with the http setting.* deno run -A/,
   );
 });
 

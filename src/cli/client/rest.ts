@@ -170,11 +170,12 @@ export class RestClient {
     return new ClientError(message, clientCodes.refused, { status });
   }
 
+  /** Explains a failed connection. A node from `startNode` may be running, since it serves no HTTP by default. */
   #unreachable(cause: unknown): ClientError {
     const reason = reasonOf(cause);
     const advice = /certificate/i.test(reason)
       ? "Use --insecure to accept a self-signed certificate"
-      : "Check that it is running, and check --url. " +
+      : "Check that it is running with the http setting, and check --url. " +
         "Without --url, this command finds a node on another port only if both run on Node, or with deno run -A";
     return this.#failed(`${reason}. ${advice}`, cause);
   }
