@@ -1,5 +1,5 @@
 import process from "node:process";
-import { setTimeout } from "node:timers";
+import { setInterval, setTimeout } from "node:timers";
 import express from "express";
 import { startNode } from "rookery";
 import { inspectSystem } from "rookery/inspector";
@@ -12,9 +12,10 @@ const node = await startNode<Actors>({
 });
 const counter = node.actor("counter");
 const token = crypto.randomUUID();
+const inspector = inspectSystem(node.root, { token });
 
 const app = express();
-app.use("/inspector", inspectSystem(node.root, { token }).listener);
+app.use("/inspector", inspector.listener);
 app.get("/count", async (_request, response) => {
   response.json(await counter.ask({ type: "get" }));
 });
@@ -27,6 +28,9 @@ const server = app.listen(3000, "127.0.0.1", () => {
 });
 
 await new Promise((stop) => process.on("SIGINT", stop).on("SIGTERM", stop));
+// An open inspector page would keep its connection, and delay the shutdown.
+inspector.close();
+setInterval(() => server.closeIdleConnections(), 100).unref();
 await new Promise((resolve) => {
   server.close(resolve);
   setTimeout(resolve, 5_000).unref();
