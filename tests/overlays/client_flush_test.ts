@@ -92,3 +92,24 @@ Deno.test("a flush covers the client's events, and names only silent subscribers
   till.publish(picture(10));
   assert.deepEqual((await sim.settle(flush())).silent, ["archive"]);
 });
+
+Deno.test("a flush names the silent subscriber that loses an event if the client's node is then killed", async () => {
+  const it = new Town(), { sim } = it;
+  const printer = await it.node(it.host(2), { member_name: "printer" });
+  const sales = count(printer, "sale");
+  const run = new Run(sim, "10.0.0.1", false);
+  await it.node(run.world(), { member_name: "shop" });
+  const till = town.via(await it.client(it.host(1)));
+  await it.wait(3_000);
+  sim.network.partition([["10.0.0.2"]]);
+  till.publish(sale);
+  assert.deepEqual(await sim.settle(till.flush()), ["printer"]);
+
+  run.end(it.now());
+  await it.node(it.host(1), { member_name: "shop" });
+  sim.network.heal();
+  till.publish(sale);
+  await it.wait(10_000);
+  // The reference states this limit: only the killed node had the first sale.
+  assert.deepEqual(sales, { events: 1, gaps: 0 });
+});
