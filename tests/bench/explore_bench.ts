@@ -38,7 +38,7 @@ async function searches(subject: string, seeds: number[]): Promise<Row[]> {
     for (const seed of seeds) {
       await outputOf(test, { seed, faults: faultsByBug[bug] }).catch(
         ({ message }) => {
-          assert.match(message, /^Failed after/);
+          assert.match(message, /^Failed (after|without faults)/);
           if (subject !== "bugs") console.error(message);
           alarms++;
         },
