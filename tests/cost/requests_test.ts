@@ -1,9 +1,10 @@
 // Actors keep their callers' async contexts for a while. That must not keep the bodies of finished requests in memory.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { createMachine } from "xstate";
+import { createMachine, fromCallback, fromPromise } from "xstate";
 import { startNode } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
+import { eventually } from "../support/eventually.ts";
 import { liveMb } from "../support/heap.ts";
 
 Deno.test("saved actors free their requests, unless a timer was set within one", async () => {
@@ -36,4 +37,37 @@ Deno.test("saved actors free their requests, unless a timer was set within one",
   await liveMb();
   const kept = bodies.filter((body) => body.deref()).length;
   assert.ok(kept < 100, `${kept} of 400 bodies are still in memory`);
+});
+
+Deno.test("neither a finished promise nor an idle callback of a saved actor keeps its request", async () => {
+  await using node = await startNode({
+    topologies: {},
+    warnings: false,
+    durable: { store: new MemoryStore() },
+  });
+  const request = new AsyncLocalStorage<object>(),
+    bodies: WeakRef<object>[] = [];
+  let finished = 0;
+  const cart = createMachine({
+    invoke: [
+      { src: fromCallback(() => {}) },
+      {
+        src: fromPromise(() => Promise.resolve()),
+        onDone: { actions: () => void finished++ },
+      },
+    ],
+    on: { add: { actions() {} } },
+  });
+  node.host("cart", cart, { store: { everyMs: 100 } });
+  await Promise.all(Array.from({ length: 40 }, () => {
+    const body = {}, key = String(bodies.push(new WeakRef(body)));
+    return request.run(
+      body,
+      () => node.actor("cart", key).ask({ type: "add" }, { timeoutMs: 60_000 }),
+    );
+  }));
+  await eventually(() => assert.equal(finished, 40));
+  await liveMb();
+  const kept = bodies.filter((body) => body.deref()).length;
+  assert.ok(kept < 10, `${kept} of 40 bodies are still in memory`);
 });
