@@ -1,7 +1,8 @@
 /**
  * Counts the instructions of one operation with Callgrind, today and in the latest release. Unlike times, these counts
  * are repeatable on a busy machine, so they show a gain of 1 %. They leave out the kernel, PostgreSQL and V8's compilers.
- * Garbage collection is counted apart, and only roughly.
+ * Garbage collection is counted separately. That count covers only about three collections, so confirm a difference in a
+ * longer run, with Node's `--trace-gc-nvp` and `--no-allocation-site-pretenuring`.
  *
  * Needs Valgrind, Node 26 (`node26`) and PostgreSQL. Each figure takes up to a minute. Variables:
  *
