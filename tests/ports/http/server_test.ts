@@ -71,8 +71,11 @@ for (const tls of [undefined, "self_signed"] as const) {
     socket.write(
       `POST / HTTP/1.1\r\nHost: a\r\nContent-Length: ${length}\r\n\r\n`,
     );
-    socket.write(new Uint8Array(length));
-    await manyTurns();
+    // Under Wine, a socket accepts one write of any size, so only the second one has to wait.
+    for (let half = 0; half < 2; half++) {
+      socket.write(new Uint8Array(length / 2));
+      await manyTurns();
+    }
     const waitingBytes = socket.writableLength;
     wanted.resolve();
     assert.equal(await read.promise, length);
