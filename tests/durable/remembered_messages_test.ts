@@ -28,7 +28,7 @@ Deno.test("an unknown request needs the store only once receipts have left the s
   const bookkeeping = newBookkeeping("1");
   bookkeeping.answers.push(["first", "deleted"]);
   assert.equal(isOutside(bookkeeping, { id: "second" }), false);
-  moveOut(bookkeeping, { machineLength: 0, seq: 1, wallMs: () => 0 });
+  moveOut(bookkeeping, { machineLength: 0, seq: 1, wallMs: 0 });
   assert.equal(isOutside(bookkeeping, { id: "second" }), true);
 });
 

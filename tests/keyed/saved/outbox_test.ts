@@ -305,7 +305,7 @@ Deno.test("a sendTo throws once the unconfirmed events are too long", async () =
 Deno.test("the receipt for a run of a saved sender expires, unlike that for a durable one", () => {
   const senders = ["process", runSender("room/1", "p-1"), "room/1#p-1"]
     .map((from) => ({ from, n: 1, first: 1 }));
-  const row = { machineLength: 0, seq: 1, wallMs: () => 0 }, dayMs = 86_400_000;
+  const row = { machineLength: 0, seq: 1, wallMs: 0 }, dayMs = 86_400_000;
   const { receipts } = moveOut({ ...newBookkeeping(""), senders }, row)!;
   assert.deepEqual(
     receipts!.map(({ expiresAtMs }) => expiresAtMs),
