@@ -69,7 +69,10 @@ const servers = {
   ],
   "Deno.serve": ["Deno", onDeno(codeAfter("| Deno"))],
   "Hono on Deno": ["Deno", onDeno(`${hono} Deno.serve(app.fetch);`)],
-  "Bun.serve": ["Bun", /^Bun\.serve\([^`]+?^\}\);/m.exec(guide)![0]],
+  "Bun.serve": [
+    "Bun",
+    /^const server = Bun\.serve\([^`]+?^\}\);/m.exec(guide)![0],
+  ],
 } as const;
 
 /**
