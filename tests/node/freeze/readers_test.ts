@@ -6,6 +6,7 @@ import { t } from "rookery/erlang";
 import { Atom, Tuple } from "rookery/etf";
 import { explore } from "rookery/sim";
 import { assign, createMachine } from "xstate";
+import { unshared } from "../../../src/durable/host/page_outcomes.ts";
 import "../../../src/inspector/node/inspector.ts";
 import { RemoteSource } from "../../../src/inspector/node/remote_source.ts";
 import { inspectorProcess } from "../../../src/inspector/node/request.ts";
@@ -183,4 +184,9 @@ Deno.test("a replica without a connection gets the dates and sets of a frozen du
   await all.settle(run(host, "durable", machine).ask(edit(1)));
   const far = await all.settle<any>(other.actor("board", "1").ask(edit(2)));
   assert.deepEqual(far.context, context);
+});
+
+Deno.test("a reply leaves the process unchanged", () => {
+  const outcome = { type: "reply", value: "1" } as const;
+  assert.deepEqual(unshared(outcome, {} as never), outcome);
 });
