@@ -210,3 +210,28 @@ Deno.test("a viewer changes nothing about a handle that a program can copy or co
   assert.deepEqual(watched, plain);
   for (const handle of watched) assert.equal(handle.send, handle.send);
 });
+
+Deno.test("a viewer doesn't break a mock of `node.actor` that always returns the same handle", async () => {
+  await using scene = await viewed();
+  const { sim, node, hub } = scene;
+  let till!: AnyActorRef, rings = 0;
+  node.spawn(
+    "till",
+    createMachine({
+      entry: ({ self }) => void (till = self),
+      on: { ring: { actions: () => void rings++ } },
+    }),
+  );
+  hub.open().configure({ selected: sessionIdOf(node.root), messages: true });
+  await sim.advanceAsync(1_000);
+  const real = node.actor("till"), send = () => void rings++;
+  const mock = { name: "till", send, ref: undefined };
+  for (const handle of [real, mock]) {
+    Object.assign(node, { actor: () => handle });
+    nodeOf(till).actor("till").send({ type: "ring" });
+    nodeOf(till).actor("till").send({ type: "ring" });
+  }
+  await sim.advanceAsync(1_000);
+  assert.equal(rings, 4);
+  assert.equal(mock.send, send);
+});
