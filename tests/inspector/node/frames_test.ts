@@ -225,7 +225,7 @@ Deno.test("a viewer doesn't break a mock of `node.actor` that always returns the
   hub.open().configure({ selected: sessionIdOf(node.root), messages: true });
   await sim.advanceAsync(1_000);
   const real = node.actor("till"), send = () => void rings++;
-  const mock = { name: "till", send, ref: undefined };
+  const mock = { name: "till", send };
   for (const handle of [real, mock]) {
     Object.assign(node, { actor: () => handle });
     nodeOf(till).actor("till").send({ type: "ring" });
@@ -234,4 +234,10 @@ Deno.test("a viewer doesn't break a mock of `node.actor` that always returns the
   await sim.advanceAsync(1_000);
   assert.equal(rings, 4);
   assert.equal(mock.send, send);
+  for (const handle of [real, { ref: till }]) {
+    Object.assign(node, { actor: () => handle });
+    nodeOf(till).actor("till").ref.send({ type: "ring" });
+  }
+  await sim.advanceAsync(1_000);
+  assert.equal(rings, 6);
 });
