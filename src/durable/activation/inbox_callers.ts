@@ -54,19 +54,22 @@ export class InboxCallers {
 
   /**
    * Returns the context of each entry that was read. The read may also have found events that were added after `take`. Equal
-   * entries get no context unless each has one sender, since a guess could be the wrong tenant.
+   * entries get no context unless each has one sender, since a guess could be the wrong tenant. If the read `hasLeftMore`,
+   * further senders belong to the entries that it has left.
    */
   match(
     id: string,
     entries: readonly InboxEntry[],
     taken?: InboxSenders,
+    hasLeftMore: boolean = false,
   ): readonly (AsyncContext | undefined)[] {
     const senders = taken?.senders ?? new Map<string, AsyncContext[]>();
     const later = this.#all.get(id)?.senders;
     for (const [body, { length }] of Map.groupBy(entries, ({ body }) => body)) {
       const contexts = getOrInsert(senders, body, () => []);
       const more = later?.get(body)?.splice(0, length - contexts.length) ?? [];
-      if (contexts.push(...more) !== length) senders.delete(body);
+      const surplus = contexts.push(...more) - length;
+      if (surplus < 0 || surplus > 0 && !hasLeftMore) senders.delete(body);
     }
     return entries.map(({ body }) => senders.get(body)?.shift());
   }
