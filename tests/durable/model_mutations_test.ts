@@ -314,8 +314,11 @@ function mutations(): Readonly<Record<string, Mutation>> {
           })));
         },
         load: async (id) => {
-          const actor = await store.load(id), stamp = stamps.get(id) ?? "";
-          return actor && { ...actor, head: { ...actor.head!, stamp } };
+          const actor = await store.load(id), stamp = stamps.get(id);
+          // Only one read after an append lies. If all did, a replica that sees the true stamp elsewhere would reload for ever.
+          stamps.delete(id);
+          if (!actor || stamp === undefined) return actor;
+          return { ...actor, head: { ...actor.head!, stamp } };
         },
       });
     },
