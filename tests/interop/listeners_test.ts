@@ -9,6 +9,7 @@ import {
   segment,
 } from "../support/netns.ts";
 import { PostgresServer } from "../support/postgres.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const program = fileURLToPath(new URL("listeners_node.ts", import.meta.url));
 
@@ -116,24 +117,21 @@ async function failOver(store: string) {
   );
 }
 
-Deno.test(
-  "on SQLite, a key that fails over and returns repeats events only without skipOlder",
-  { ignore: needs("ip") },
-  async () => {
-    const folder = await Deno.makeTempDir();
-    try {
-      await failOver(`${folder}/keys.db`);
-    } finally {
-      await Deno.remove(folder, { recursive: true });
-    }
-  },
-);
-
-Deno.test(
-  "on PostgreSQL, a key that fails over and returns repeats events only without skipOlder",
-  { ignore: needs("ip", "postgres") },
-  async () => {
-    await using server = await PostgresServer.start();
-    await failOver(await server.newSchema(server.folder));
-  },
-);
+for (const kind of someOf("failover", ["SQLite", "PostgreSQL"])) {
+  Deno.test(
+    `on ${kind}, a key that fails over and returns repeats events only without skipOlder`,
+    { ignore: needs("ip") || kind === "PostgreSQL" && needs("postgres") },
+    async () => {
+      if (kind === "PostgreSQL") {
+        await using server = await PostgresServer.start();
+        return await failOver(await server.newSchema(server.folder));
+      }
+      const folder = await Deno.makeTempDir();
+      try {
+        await failOver(`${folder}/keys.db`);
+      } finally {
+        await Deno.remove(folder, { recursive: true });
+      }
+    },
+  );
+}

@@ -10,6 +10,7 @@ import { fileURLToPath } from "node:url";
 import { root } from "../architecture/source.ts";
 import { bundle } from "../runtimes/bundle.ts";
 import { needs, whereIs } from "../support/needs.ts";
+import { inFullRun, isFullRun } from "../support/sim_scenario.ts";
 
 interface Runner {
   readonly command: readonly [program: string, ...args: string[]];
@@ -66,7 +67,11 @@ export function testExplore(installed: () => Promise<string>): void {
     }
   });
 
-  Deno.test("explore works from the sources", { ignore }, async (test) => {
+  // The gate has the same runners with the package, and tests/explore runs the sources on Deno.
+  Deno.test({
+    ...inFullRun("explore works from the sources"),
+    ignore: !isFullRun || ignore,
+  }, async (test) => {
     const cwd = await Deno.makeTempDir({ dir: await installed() });
     // Only Deno reads the import map.
     await using bundles = await bundle([program]);

@@ -1,5 +1,6 @@
 /**
- * Runs the gate's sample of tests on Node 26, as the runner's `--node` does with all that a release runs there.
+ * Runs a sample of tests on Node 26, as the runner's `--node` does with all that a release runs there. The gate runs
+ * a third of the sample, which depends on the version.
  *
  * @module
  */
@@ -7,10 +8,13 @@ import assert from "node:assert/strict";
 import { runJob } from "../runner/jobs.ts";
 import { nodeSample } from "../runner/on_node.ts";
 import { needs } from "../support/needs.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const isStrict = Deno.env.get("ROOKERY_REQUIRE") === "all";
 
-for (const path of nodeSample) {
+const thirds = someOf("node sample", [0, 1, 2]);
+
+for (const path of nodeSample.filter((_, at) => thirds.includes(at % 3))) {
   Deno.test(`${path} passes on Node`, { ignore: needs("node26") }, async () => {
     const { passed, failed, output } = await runJob(
       { name: path, tier: "rest", paths: [path], isOnNode: true },
