@@ -1,5 +1,6 @@
 /**
  * The machine of the tests with `kill -9`, and the process that hosts it: `durable_kill_node.ts STORE LOG`.
+ * It prints `hosting` once it is ready, and `working` whenever one of its actors starts work.
  *
  * @module
  */
@@ -25,6 +26,7 @@ export const collector = setup({
       async ({ input: { first, to }, self }) => {
         const line = JSON.stringify({ first, id: effectId(self) });
         await Deno.writeTextFile(Deno.args[1]!, `${line}\n`, { append: true });
+        console.log("working");
         await new Promise((resolve) => setTimeout(resolve, 300));
         return to;
       },

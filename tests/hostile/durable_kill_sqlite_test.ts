@@ -22,14 +22,22 @@ Deno.test({
   await using lan = await segment(4);
   const [caller, ...hosts] = lan.hosts;
   await using actors = new Actors();
-  await Promise.all(hosts.map((host) => actors.host(host)));
+  const nodes = await Promise.all(hosts.map((host) => actors.host(host)));
   const { longestMs, repeatedRuns } = await actors.check(
     caller!,
     10,
     async () => {
-      await hosts[0]!.interfaceDown();
+      // Random node names decide the placement, so any given host may have no actors. Cut off one that runs work.
+      const working = await Promise.any(nodes.map(async (node, index) => {
+        await node.waitFor(/^working/);
+        return hosts[index]!;
+      }));
+      await working.interfaceDown();
     },
   );
-  assert.ok(longestMs > 2_000, "the host had no actors");
+  assert.ok(
+    longestMs > 2_000,
+    `the cut delayed no call: the longest took ${longestMs} ms`,
+  );
   assert.equal(repeatedRuns, 0);
 });
