@@ -75,6 +75,8 @@ Deno.test({
   await beam.inbox("watch");
   await beam.evalIn("watch", `Process.monitor({:counter, ${nodeAtom}})`);
   await beam.evalIn("watch", `Process.monitor({:brief, ${nodeAtom}})`);
+  // A monitor that arrives after the stop gets `noproc`. This call follows the monitors, so its reply shows that they arrived.
+  await beam.evalIn("watch", `GenServer.call({:counter, ${nodeAtom}}, :count)`);
   await rookery.run(({ shared }) => {
     (shared.get("counter") as { stop(): void }).stop();
   });
@@ -225,7 +227,7 @@ async function watchRookeryActor({ beam, nodeAtom }: Pair): Promise<string> {
   );
 }
 
-/** Monitors a GenServer by name from a Rookery actor, and links to it. */
+/** Monitors a GenServer by name from a Rookery actor, links to it, and waits until both requests have arrived. */
 async function watchBeamProcess({ beam, rookery }: Pair): Promise<void> {
   await beam.eval("Counter.start(:counter)");
   await rookery.run(async ({ node, etf, actors }, beamNode) => {
@@ -238,4 +240,8 @@ async function watchBeamProcess({ beam, rookery }: Pair): Promise<void> {
     watch.monitor({ name: "counter", node: beamNode });
     watch.link(pid as InstanceType<typeof etf.Pid>);
   }, beam.node);
+  await beam.until(
+    `for {_, pids} <- Process.info(Process.whereis(:counter), [:monitored_by, :links]), do: length(pids)`,
+    "[1, 1]",
+  );
 }
