@@ -105,7 +105,10 @@ Deno.test({
 }, async () => {
   await using lan = await segment(2);
   await using beam = await Beam.start(lan.host(1));
-  await using rookery = await RookeryNode.start(lan.host(0));
+  await using rookery = await RookeryNode.start(lan.host(0), {
+    // Otherwise the node asks for further nodes, and with a late answer the BEAM node connects again by itself.
+    distribution: { connect_all: false },
+  });
   const [beamNode, nodeAtom] = [beam.node, `:"${rookery.node}"`];
   await beam.inbox("watch");
   await beam.evalIn("watch", ":net_kernel.monitor_nodes(true)");

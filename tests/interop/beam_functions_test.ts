@@ -8,7 +8,8 @@ Deno.test({
 }, async () => {
   await using pair = await connectedPair();
   const { beam, rookery, nodeAtom } = pair;
-  await rookery.run(({ node, etf }) => {
+  await rookery.run(({ node, etf, shared }) => {
+    const held = new Promise((release) => shared.set("release", release));
     node.functions({
       Prices: {
         quote: (item: string, { vat = 0 } = {}) => ({ item, price: 250 + vat }),
@@ -16,6 +17,7 @@ Deno.test({
           await new Promise((done) => setTimeout(done, ms));
           return [etf.atom("done"), ms];
         },
+        held: () => held,
         fail: () => {
           throw new RangeError("sold out");
         },
@@ -62,9 +64,10 @@ Deno.test({
   }
   // The answer arrives after the caller has given up.
   assert.match(
-    await beam.eval(`:rpc.call(${nodeAtom}, Prices, :later, [200], 20)`),
+    await beam.eval(`:rpc.call(${nodeAtom}, Prices, :held, [], 20)`),
     /:badrpc, :timeout/,
   );
+  await rookery.run(({ shared }) => (shared.get("release") as () => void)());
   assert.equal(
     await beam.eval(`:rpc.cast(${nodeAtom}, Prices, :nothing, [])`),
     "true",
