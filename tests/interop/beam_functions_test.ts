@@ -72,5 +72,14 @@ Deno.test({
     await beam.eval(`:rpc.cast(${nodeAtom}, Prices, :nothing, [])`),
     "true",
   );
+  // Neither the late answer nor the cast has harmed the node or the connection.
+  assert.equal(
+    await beam.eval(`:rpc.call(${nodeAtom}, Prices, :nothing, [])`),
+    "nil",
+  );
+  assert.deepEqual(
+    rookery.events.filter(({ type }) => type === "node_down"),
+    [],
+  );
   assertNoCrash(rookery);
 });
