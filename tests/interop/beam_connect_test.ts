@@ -99,39 +99,44 @@ Deno.test({
   }
 });
 
-Deno.test({
-  name: "both sides can connect and disconnect repeatedly, and both report it",
-  ignore,
-}, async () => {
-  await using lan = await segment(2);
-  await using beam = await Beam.start(lan.host(1));
-  await using rookery = await RookeryNode.start(lan.host(0), {
-    // Otherwise the node asks for further nodes, and with a late answer the BEAM node connects again by itself.
-    distribution: { connect_all: false },
-  });
-  const [beamNode, nodeAtom] = [beam.node, `:"${rookery.node}"`];
-  await beam.inbox("watch");
-  await beam.evalIn("watch", ":net_kernel.monitor_nodes(true)");
-  for (let round = 0; round < 5; round++) {
-    assert.equal(await beam.eval(`Node.connect(${nodeAtom})`), "true");
-    await rookery.waitFor("node_up", { node: beamNode });
-    await beam.nextMessage("watch", /^\{:nodeup, /);
-    assert.equal(await beam.eval(`Node.disconnect(${nodeAtom})`), "true");
-    await rookery.waitFor("node_down", { node: beamNode });
-    await beam.nextMessage("watch", /^\{:nodedown, /);
+for (const connect_all of [true, false]) {
+  Deno.test({
+    name:
+      `both sides can connect and disconnect repeatedly, and both report it, with connect_all ${connect_all}`,
+    ignore,
+  }, async () => {
+    await using lan = await segment(2);
+    await using beam = await Beam.start(lan.host(1));
+    await using rookery = await RookeryNode.start(lan.host(0), {
+      distribution: { connect_all },
+    });
+    const [beamNode, nodeAtom] = [beam.node, `:"${rookery.node}"`];
+    await beam.inbox("watch");
+    await beam.evalIn("watch", ":net_kernel.monitor_nodes(true)");
+    for (let round = 0; round < 5; round++) {
+      assert.equal(await beam.eval(`Node.connect(${nodeAtom})`), "true");
+      await rookery.waitFor("node_up", { node: beamNode });
+      await beam.nextMessage("watch", /^\{:nodeup, /);
+      assert.equal(await beam.eval(`Node.disconnect(${nodeAtom})`), "true");
+      await rookery.waitFor("node_down", { node: beamNode });
+      await beam.nextMessage("watch", /^\{:nodedown, /);
 
-    await rookery.run(({ node }, name) => node.connect(name), beamNode);
-    await rookery.waitFor("node_up", { node: beamNode });
-    await beam.nextMessage("watch", /^\{:nodeup, /);
-    assert.equal(
-      await rookery.run(({ node }, name) => node.disconnect(name), beamNode),
-      true,
-    );
-    await rookery.waitFor("node_down", { node: beamNode });
-    await beam.nextMessage("watch", /^\{:nodedown, /);
-  }
-  assert.equal(await beam.eval("Node.list(:connected)"), "[]");
-});
+      await rookery.run(({ node }, name) => node.connect(name), beamNode);
+      await rookery.waitFor("node_up", { node: beamNode });
+      await beam.nextMessage("watch", /^\{:nodeup, /);
+      assert.equal(
+        await rookery.run(({ node }, name) => node.disconnect(name), beamNode),
+        true,
+      );
+      await rookery.waitFor("node_down", { node: beamNode });
+      await beam.nextMessage("watch", /^\{:nodedown, /);
+    }
+    // With `connect_all`, Rookery asks the BEAM node for its peers, and the BEAM node reconnects if its answer is late.
+    if (!connect_all) {
+      assert.equal(await beam.eval("Node.list(:connected)"), "[]");
+    }
+  });
+}
 
 Deno.test({
   name: "two nodes that connect to each other at the same time both succeed",
