@@ -77,6 +77,8 @@ Deno.test({
     await beam.eval(`:rpc.call(${nodeAtom}, Prices, :nothing, [])`),
     "nil",
   );
+  // The node prints its reply after its earlier events, so all of those have been read by then.
+  await rookery.run(() => {});
   assert.deepEqual(
     rookery.events.filter(({ type }) => type === "node_down"),
     [],
