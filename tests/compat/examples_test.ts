@@ -411,3 +411,17 @@ Deno.test("the till of 88846910 pays the order", { ignore }, async () => {
   await run(host, "88846910/examples/first/shop.ts").waitFor(/order is open/);
   await run(host, "88846910/examples/first/till.ts").waitFor(/^paid$/);
 });
+
+Deno.test("the bank and the services of 40aa9fc1 run", { ignore }, async () => {
+  await using host = await loneHost();
+  const bank = run(host, "40aa9fc1/examples/bank/main.ts");
+  await bank.waitFor(/^account-\d\/ann has 9500 cents$/, 60_000);
+  assert((await bank.status).success);
+  for (
+    const [line, path, ...args] of [
+      [/^Hosting shard 0$/, "bank/host.ts", "0"],
+      [/ runs\. Press Ctrl\+C/, "discovery/node.ts"],
+      [/^The service runs/, "elixir/prices.ts"],
+    ] as const
+  ) await run(host, `40aa9fc1/examples/${path}`, ...args).waitFor(line);
+});
