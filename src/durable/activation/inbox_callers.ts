@@ -16,6 +16,15 @@ interface InboxSenders {
   readonly until: number;
 }
 
+/** A read of one inbox that has begun. */
+export interface InboxRead {
+  /** Returns the context of each entry that the read has found. If it `hasLeftMore`, the next read gets the remaining senders. */
+  finish(
+    entries: readonly InboxEntry[],
+    hasLeftMore: boolean,
+  ): readonly (AsyncContext | undefined)[];
+}
+
 export class InboxCallers {
   /** By actor. */
   readonly #all = new Map<string, InboxSenders>();
@@ -35,17 +44,28 @@ export class InboxCallers {
     getOrInsert(senders, body, (): AsyncContext[] => []).push(context);
   }
 
-  /** Call it when a read of the inbox begins, and pass the result to `match`. No later read finds these events, except after `putBack`. */
-  take(id: string): InboxSenders | undefined {
+  /** Call it when a read of the inbox begins. The senders so far belong to that read, and are forgotten if it fails. */
+  take(id: string): InboxRead {
+    const taken = this.#remove(id);
+    return {
+      finish: (entries, hasLeftMore) => {
+        const contexts = this.#match(id, entries, taken, hasLeftMore);
+        if (taken && hasLeftMore) this.#putBack(id, taken);
+        return contexts;
+      },
+    };
+  }
+
+  #remove(id: string): InboxSenders | undefined {
     const known = this.#all.get(id);
     this.#all.delete(id);
     return known;
   }
 
-  /** Call it after `match` if the read has left events in the inbox. The deadline stays, or a backlog would keep all its requests in memory. */
-  putBack(id: string, taken: InboxSenders | undefined): void {
-    if (!taken || taken.until <= this.#tidyCount) return;
-    const later = this.take(id);
+  /** Puts senders back, ahead of those that were added during the read. Their deadline stays, or a backlog would keep all its requests in memory. */
+  #putBack(id: string, taken: InboxSenders): void {
+    if (taken.until <= this.#tidyCount) return;
+    const later = this.#remove(id);
     this.#all.set(id, taken);
     for (const [body, contexts] of later?.senders ?? []) {
       for (const context of contexts) this.add(id, body, context);
@@ -57,11 +77,11 @@ export class InboxCallers {
    * entries get no context unless each has one sender, since a guess could be the wrong tenant. If the read `hasLeftMore`,
    * further senders belong to the entries that it has left.
    */
-  match(
+  #match(
     id: string,
     entries: readonly InboxEntry[],
-    taken?: InboxSenders,
-    hasLeftMore: boolean = false,
+    taken: InboxSenders | undefined,
+    hasLeftMore: boolean,
   ): readonly (AsyncContext | undefined)[] {
     const senders = taken?.senders ?? new Map<string, AsyncContext[]>();
     const later = this.#all.get(id)?.senders;
