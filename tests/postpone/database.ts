@@ -1,0 +1,49 @@
+/**
+ * A real PostgreSQL for simulated nodes. Its calls take no simulated time, so leases and timeouts work as with a store in
+ * memory.
+ *
+ * @module
+ */
+import { type DurableStore, PostgresStore } from "rookery/durable";
+import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
+import { intercepted } from "../support/store_link.ts";
+import type { RealDatabase } from "./cluster.ts";
+
+export class PostgresDatabase implements RealDatabase, AsyncDisposable {
+  readonly #url: string;
+  readonly #stores: DurableStore[] = [];
+  readonly #calls = new Set<Promise<unknown>>();
+
+  constructor(url: string) {
+    this.#url = url;
+  }
+
+  get isBusy(): boolean {
+    return this.#calls.size > 0;
+  }
+
+  connect(): DurableStore {
+    const store = new PostgresStore(this.#url);
+    this.#stores.push(store);
+    return intercepted(store, (call) => this.#track(call()), {
+      [ON_SIMULATED_TIME]: true,
+    });
+  }
+
+  async idle(): Promise<void> {
+    await Promise.allSettled(this.#calls);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    for (const store of this.#stores) await store[Symbol.asyncDispose]();
+  }
+
+  async #track(call: Promise<unknown>): Promise<unknown> {
+    this.#calls.add(call);
+    try {
+      return await call;
+    } finally {
+      this.#calls.delete(call);
+    }
+  }
+}

@@ -1,0 +1,19 @@
+/** A seeded trial of the rule for postponed events, with each kind of actor. A failure of the rounds prints what they did. */
+import { scenario } from "../support/sim_scenario.ts";
+import { kinds } from "./cluster.ts";
+import { playRounds } from "./trial/rounds.ts";
+import { playStorm } from "./trial/storm.ts";
+
+for (const kind of kinds) {
+  scenario(
+    `postponed events fare as in the model (${kind})`,
+    (seed) => playRounds(seed, kind),
+    { count: 96 },
+  );
+
+  scenario(
+    `in a storm, no postponed event is lost in silence or handled twice (${kind})`,
+    (seed) => playStorm(seed, kind),
+    { count: 48 },
+  );
+}
