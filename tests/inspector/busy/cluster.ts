@@ -6,7 +6,8 @@
 import assert from "node:assert/strict";
 import type { Node, NodeSettingsInput } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { activityText, type BusyAnswer } from "../../../src/protocol/busy.ts";
+import type { BusyAnswer } from "../../../src/protocol/busy.ts";
+import { activityText } from "../../../src/protocol/busy_text.ts";
 import { replaceStopwatch } from "../../support/stopwatch.ts";
 import { Cluster, reader } from "../recent/cluster.ts";
 

@@ -1,14 +1,16 @@
 import assert from "node:assert/strict";
 import { BusyTally } from "../../../src/inspector/node/busy_tally.ts";
 import {
-  adviceFor,
   type BusyTable,
-  loadText,
-  longestText,
   type NodeRow,
   unfolded,
   updated,
 } from "../../../src/protocol/busy.ts";
+import {
+  adviceFor,
+  loadText,
+  longestText,
+} from "../../../src/protocol/busy_text.ts";
 
 const meter = (key: unknown) => ({ name: `meter/${key}`, actors: "meter/*" });
 
