@@ -38,13 +38,24 @@ export function adviceFor({ rows, nodes }: BusyAnswer): string | undefined {
   const finding = isSecondary
     ? "Profile `(no actor)` first, by running the node with `--cpu-prof`. Copying states also takes much of the time."
     : "Copying states takes much of the time.";
-  const worst = largest(copies, "share").find((row) =>
+  const costly = copies.filter((row) =>
     affected.some(({ node }) => node === row.node)
   );
-  const cure = worst?.isFrozen
-    ? "The actor with the most copying has the option `freeze` already, so look for parts that stay unfrozen, or split the state"
-    : "Answer with `reply`, or try the option `freeze`";
-  return `${finding} ${cure}: docs/reference/performance.md#freeze-large-states`;
+  return `${finding} ${
+    cureFor(costly)
+  }: docs/reference/performance.md#freeze-large-states`;
+}
+
+/** Advises only what can help the actors with the most copying: `reply` avoids a snapshot, but no encoding. */
+function cureFor(copies: readonly NodeRow[]): string {
+  const { actors, isFrozen } = largest(copies, "share")[0]!;
+  const hasSnapshots = copies.some((it) =>
+    it.actors === actors && it.part === "snapshot"
+  );
+  const reply = hasSnapshots ? "answer with `reply`, or " : "";
+  return isFrozen
+    ? `For ${actors}, which has \`freeze\` already, ${reply}look for parts that stay unfrozen, or split the state`
+    : `For ${actors}, ${reply}try the option \`freeze\``;
 }
 
 /** Adds up the shares of those `rows` that belong to `node`. */

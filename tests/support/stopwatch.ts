@@ -1,5 +1,6 @@
 /**
- * Replaces the stopwatch of a node, whose own reads real time even in a simulation.
+ * Replaces the stopwatch of a node, whose own reads real time even in a simulation. The replacement knows of no hosted type
+ * that has the option `freeze`.
  *
  * @module
  */
@@ -28,5 +29,5 @@ export function replaceStopwatch(
 ): NodeStopwatch {
   const { root, witness } = rootAndWitnessOf(node);
   const tree = { root, closed: node.closed };
-  return new NodeStopwatch({ tree, witness, ...time });
+  return new NodeStopwatch({ tree, witness, hasFreeze: () => false, ...time });
 }

@@ -155,6 +155,30 @@ Deno.test("the advice weighs copies against the code outside of actors", () => {
   assert.match(advice(0.018, 0.64, "b")!, /^Copying/);
 });
 
+Deno.test("the advice fits the actor with the most copying", () => {
+  const cure = (figures: Partial<NodeRow>) =>
+    adviceFor({
+      rows: [
+        row("", { part: "snapshot", actors: "minor", share: 0.01 }),
+        row("", { part: "snapshot", node: "b", share: 0.09 }),
+        row("", { share: 0.05, ...figures }),
+      ],
+      nodes: [{ node: "a", share: 0.1 }, { node: "b", share: 0.9 }],
+    })!.match(/For (.*): docs/)![1];
+  const unfrozen = "look for parts that stay unfrozen, or split the state";
+  assert.deepEqual([
+    cure({ part: "snapshot" }),
+    cure({ part: "encoding" }),
+    cure({ part: "snapshot", isFrozen: true }),
+    cure({ part: "encoding", isFrozen: true }),
+  ], [
+    "it, answer with `reply`, or try the option `freeze`",
+    "it, try the option `freeze`",
+    `it, which has \`freeze\` already, answer with \`reply\`, or ${unfrozen}`,
+    `it, which has \`freeze\` already, ${unfrozen}`,
+  ]);
+});
+
 Deno.test("a silent node keeps its rows until it answers again", () => {
   const answer = (event: string) => ({
     rows: [row(event)],
