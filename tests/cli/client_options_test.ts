@@ -88,6 +88,19 @@ Deno.test("by default, a command uses the first running node on this host and it
     await send("--url", "http://localhost:8082/"),
     ["http://localhost:8082", "Bearer second", true],
   );
+  // The addresses that a node prints. The inspector's token is for browsers, and is never sent.
+  for (const url of [`${second!.url}/#token=horse`, "http://0.0.0.0:8082"]) {
+    assert.deepEqual(await send("--url", url), [
+      second!.url,
+      "Bearer second",
+      true,
+    ]);
+  }
+  assert.deepEqual(await send("--url", "http://[::]:8082"), [
+    "http://[::1]:8082",
+    null,
+    false,
+  ]);
   // Credentials from options are sent only to a server with a valid certificate.
   assert.deepEqual(
     await send("--token", "mine"),

@@ -79,6 +79,17 @@ async function whileBusy<Value>(work: () => Promise<Value>): Promise<Value> {
   }
 }
 
+Deno.test("durable commands take a type as top prints it, but delete doesn't", async () => {
+  await using store = await storeFile();
+  const output = async (...args: string[]) =>
+    (await store.run(...args)).out.join("\n");
+  assert.match(await output("list", "cart/*"), /^cart\/1 /m);
+  assert.match(await output("counts", "cart/*"), /^cart +active/m);
+  assert.match(await output("retry", "--all", "order/*"), /^2 of 2 actors/);
+  await store.run("delete", "cart/*");
+  assert.match(await output("list", "cart"), /^cart\/1 /m);
+});
+
 Deno.test("durable list prints pages that fit a terminal", async () => {
   await using store = await storeFile();
   const { code, out } = await store.run("list", "order");

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import type { Node } from "rookery";
+import { simulation } from "rookery/sim";
 import { createMachine } from "xstate";
 import { users } from "../http/rest_world.ts";
 import { BusyCluster } from "../inspector/busy/cluster.ts";
@@ -12,6 +13,8 @@ class Shop extends BusyCluster {
   host!: Node;
   /** How many of the next requests fail. */
   failures = 0;
+  /** How long the gateway is blocked before it reads the next request. */
+  blockedMs = 0;
 
   static async open(): Promise<Shop> {
     const shop = new Shop();
@@ -34,13 +37,19 @@ class Shop extends BusyCluster {
   }
 
   async top(...args: string[]): Promise<{ code: number; text: string }> {
-    const send = (request: Request) =>
-      this.failures-- <= 0
+    const send = async (request: Request) => {
+      const { blockedMs, sim: { clock } } = this;
+      this.blockedMs = 0;
+      if (blockedMs) {
+        await new Promise<void>((done) => clock.setTimeout(done, blockedMs));
+      }
+      return this.failures-- <= 0
         ? this.gateway.http!.fetch(request, {
           address: "127.0.0.1",
           port: 50_000,
         })
         : Promise.reject(new Error("connection refused"));
+    };
     const { code, out, err } = await this.sim.settle(
       ran(["top", ...args, "--token", users.read_token], send, this.sim.clock),
     );
@@ -62,7 +71,7 @@ Deno.test("top names the actor, the event and the key, folds the rest, and ends 
   assert.match(text, /^and \d more/m);
   assert.match(text, /^b@10.0.0.2: actors take 20 % of 5.0 s; CPU 20 %$/m);
   assert.match(text, /^c@10.0.0.3: unknown.*no inspector/m);
-  assert.doesNotMatch(text, /freeze/);
+  assert.doesNotMatch(text, /freeze|warning/);
   assert.equal(rootAndWitnessOf(shop.host).witness.stopwatch, undefined);
 });
 
@@ -82,6 +91,46 @@ Deno.test("top --seconds catches a rare block, although that resets connections"
     3_000,
   ]);
   assert.equal(Math.round(nodes[1].measuredMs / 1_000), 34);
+});
+
+Deno.test("top says that it has waited for its node, and that no row shows the block", async () => {
+  await using shop = await Shop.open();
+  shop.blockedMs = 6_000;
+  const { code, text } = await shop.top();
+  assert.equal(code, 0);
+  assert.match(
+    text,
+    /^warning: Waited 6.0 s for a node, which was blocked.*no row shows it.*--seconds/m,
+  );
+});
+
+Deno.test("top says that it has waited during the measurement", async () => {
+  await using shop = await Shop.open();
+  shop.sim.clock.setTimeout(() => shop.blockedMs = 2_000, 1_500);
+  assert.match(
+    (await shop.top()).text,
+    /^warning: Waited 2.0 s for a node, which was blocked or hard to reach$/m,
+  );
+});
+
+Deno.test("top names the node that has answered too late for the start of the measurement", async () => {
+  const sim = simulation({ seed: 1 }), { clock } = sim;
+  const others = [{ node: "a" }, { node: "c", unknown: "It has no inspector" }];
+  let isBlocked = true;
+  const send = async () => {
+    const late = isBlocked && { unknown: "It does not respond" };
+    if (isBlocked) {
+      await new Promise<void>((done) => clock.setTimeout(done, 3_000));
+    }
+    isBlocked = false;
+    return Response.json({
+      rows: [],
+      nodes: [...others, { node: "b", ...late }],
+    });
+  };
+  const { out, err } = await sim.settle(ran(["top", "--json"], send, clock));
+  assert.match(err, /^warning: Waited 3.0 s for b, which was blocked/);
+  assert.equal(JSON.parse(out.join("")).nodes.length, 3);
 });
 
 Deno.test("top prints what it has on Ctrl+C", async () => {

@@ -358,6 +358,25 @@ Deno.test("a store from before receipts has no refused events", async () => {
   ]);
 });
 
+Deno.test("invoice/* stands for the type, unless the key * has a refused event or an actor", async () => {
+  await using shop = await openShop("SQLite");
+  const refusedKeys = async () =>
+    (await shop.refused("invoice/*")).map(({ id }: { id: string }) => id);
+  await shop.pass("a", "renamed");
+  await eventually(async () =>
+    assert.deepEqual(await refusedKeys(), ["invoice/a"])
+  );
+  await shop.pass("*", "renamed");
+  await eventually(async () =>
+    assert.deepEqual(await refusedKeys(), ["invoice/*"])
+  );
+  assert.deepEqual(await shop.refused("invoice/*", "--discard", "--all"), {
+    count: 1,
+  });
+  await shop.invoice("*").create(undefined, patient);
+  assert.deepEqual(await refusedKeys(), []);
+});
+
 Deno.test("a wrong choice says what to write", async () => {
   for (
     const [words, advice] of [

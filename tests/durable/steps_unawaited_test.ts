@@ -7,10 +7,6 @@ import assert from "node:assert/strict";
 import { fromSteps } from "rookery/durable";
 import { Shop } from "./steps_shop.ts";
 
-function warningsOf(shop: Shop): string[] {
-  return shop.reported("store_warning").map((event) => Object(event).message);
-}
-
 /** Pays, and then starts two branches with `forEach`. */
 function carelessShop(): Shop {
   const shop: Shop = new Shop(async ({ step }) => {
@@ -30,10 +26,10 @@ Deno.test("a function that starts its steps with forEach finishes without them, 
   const ship = await shop.create(await shop.open(), "ship", 500);
   assert.equal(await shop.sim.settle(ship.result()), "shipped");
   assert(!shop.ran.includes("mail 1"));
-  assert.equal(warningsOf(shop).length, 1);
+  assert.equal(shop.reported("store_warning").length, 1);
   assert.match(
-    warningsOf(shop)[0]!,
-    /The step "label 1" of .* is cut off.*Await each step/,
+    shop.reported("store_warning").join(),
+    /The step .*label 1.* of .* is cut off.*Await each step/,
   );
 });
 
@@ -47,13 +43,16 @@ Deno.test("unawaited steps get one warning for each type, however many actors it
   }
   await shop.sim.advanceAsync(500);
   assert.equal(shop.ran.filter((name) => name === "pay").length, 20);
-  assert.equal(warningsOf(shop).length, 2);
+  assert.equal(shop.reported("store_warning").length, 2);
 });
 
 Deno.test("unawaited steps that follow a replay get the warning, although they never start", async () => {
   await using shop = carelessShop();
   assert.equal(await shop.retried("function"), "");
-  assert.match(warningsOf(shop).join(), /"label 1" of .* is cut off/);
+  assert.match(
+    shop.reported("store_warning").join(),
+    /label 1.* of .* is cut off/,
+  );
 });
 
 Deno.test("races of steps, branches and timers get no warning", async () => {
@@ -91,7 +90,7 @@ Deno.test("races of steps, branches and timers get no warning", async () => {
     await shop.sim.settle((await shop.create(node, type)).result());
   }
   await shop.sim.advanceAsync(5_000);
-  assert.deepEqual(warningsOf(shop), []);
+  assert.deepEqual(shop.reported("store_warning"), []);
 });
 
 Deno.test("a race that is replayed gets no warning", async () => {
@@ -111,5 +110,5 @@ Deno.test("a race that is replayed gets no warning", async () => {
   shop.failing.clear();
   await shop.sim.settle(ship.retry());
   await shop.sim.settle(ship.result());
-  assert.deepEqual(warningsOf(shop), []);
+  assert.deepEqual(shop.reported("store_warning"), []);
 });

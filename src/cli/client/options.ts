@@ -23,6 +23,9 @@ export type FindNodes = () => Promise<readonly LocalAccess[]>;
 
 const urlDefault = "http://127.0.0.1:8080";
 
+/** A node that listens on all addresses prints one of these wildcards, but stores its token for the loopback address. */
+const loopbacks = new Map([["0.0.0.0", "127.0.0.1"], ["[::]", "[::1]"]]);
+
 /** How long a node on this host may take to respond, in ms. */
 const probeMsMax = 2_000;
 
@@ -99,13 +102,21 @@ async function firstNode(
   return new URL(urlDefault);
 }
 
+/**
+ * Takes the inspector's URL too. Its fragment is dropped, since the token in it only logs in a browser.
+ *
+ * @throws {UsageError} If `text` is no address of an HTTP server, or has credentials or a query.
+ */
 function urlOf(text: string): URL {
-  const url = URL.parse(withScheme(text.trim()));
+  const url = URL.parse(withScheme(text.trim().replace(/\/#.*/, "/")));
   const isHttp = url?.protocol === "http:" || url?.protocol === "https:";
   // Process lists show arguments, and errors show the URL: --user can read credentials from a file.
   const isBare = url?.username === "" && url.password === "" &&
     url.search === "" && url.hash === "";
-  if (url && isHttp && isBare) return url;
+  if (url && isHttp && isBare) {
+    url.hostname = loopbacks.get(url.hostname) ?? url.hostname;
+    return url;
+  }
   throw new UsageError(
     "--url must be http://<host>:<port> or https://<host>:<port>, without credentials",
   );

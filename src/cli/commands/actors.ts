@@ -14,6 +14,7 @@ import type { ClientOptions } from "../client/options.ts";
 import { interruption } from "../interruption.ts";
 import { printJson } from "../options/json.ts";
 import { clientCodes, ClientError } from "../client/rest.ts";
+import { withoutStar } from "../printed_names.ts";
 import { tableLines } from "../table.ts";
 import { displayFor } from "../watch/display.ts";
 import { watchActors } from "../watch/actors.ts";
@@ -32,7 +33,7 @@ export function addActors(setting: ClientSetting): void {
         .argument("[path]", "show only this actor and those below it")
         .option("--watch", "update the tree live, until Ctrl+C"),
     async action(client, [path], { json = false, watch = false }) {
-      const under = path === undefined ? undefined : String(path);
+      const under = path === undefined ? undefined : withoutStar(String(path));
       const fetchTree = async () => {
         const tree = await fetchActors(client, under);
         // The inspector names the program's actors without their supervisor.
