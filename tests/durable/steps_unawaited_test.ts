@@ -86,7 +86,7 @@ Deno.test("races of steps, branches and timers get no warning", async () => {
     }),
   };
   for (const [type, logic] of Object.entries(functions)) {
-    node.host(type, logic);
+    node.host(type, logic as typeof shop.logic);
     await shop.sim.settle((await shop.create(node, type)).result());
   }
   await shop.sim.advanceAsync(5_000);

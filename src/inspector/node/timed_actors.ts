@@ -32,9 +32,8 @@ export function timedActor(ref: AnyRef): TimedActor {
   const timed = { ...byName(ref), isFrozen: hasFrozenContexts(ref) };
   const parent = parentOf(ref);
   if (!parent || kindOf(parent) !== "machine") return timed;
-  const { actors, group: above = { key: actors, label: actors } } = timedActor(
-    parent,
-  );
+  const { actors, group: parentGroup } = timedActor(parent);
+  const above = parentGroup ?? { key: actors, label: actors };
   const isInvoked = nodesOf(logicOf(parent) as never)
     .some(({ invoke }) => invoke.some(({ id }) => id === ref.id));
   const { src } = ref as { readonly src?: unknown };
