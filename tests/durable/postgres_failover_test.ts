@@ -120,6 +120,8 @@ test(
       await start(stack, withPort(url, pooler.port)),
     ];
     await a.pay("kept");
+    // A replica reports a loss only to the replicas that it has seen, and the first sees the second at its next renewal.
+    await afterRenewals(url);
     const standby = stack.use(await server.standby());
     const promoted = withPort(url, standby.port);
     await standby.promote();
@@ -137,6 +139,54 @@ test(
     await Promise.all([a.stop(), b.stop()]);
   },
 );
+
+/** What the new primary gets before the second replica reads it, and whether that replica can still tell that a write is lost. */
+const lateReads = [
+  { state: "an older", added: [], rewinds: 1 },
+  { state: "another", added: ["new"], rewinds: 1 },
+  { state: "a newer", added: ["new", "later"], rewinds: 0 },
+] as const;
+
+for (const { state, added, rewinds } of lateReads) {
+  test(
+    `a replica that starts just before a promotion shows its subscribers ${state} state in place of the lost one`,
+    async (url, stack) => {
+      const startPaused = async () => {
+        const link = stack.use(await TcpLink.to(server.port));
+        const store = stack.use(new PausingStore(withPort(url, link.port)));
+        const replica = await start(stack, store, 120_000);
+        const pause = stack.use(await store.pauseRenewals());
+        const moveTo = ({ port }: PostgresServer): void => {
+          link.target = port;
+          link.reset();
+          pause[Symbol.dispose]();
+        };
+        return { ...replica, moveTo };
+      };
+      // Without renewals, `a` doesn't see `b`, and `b` has no write of its own to lose.
+      const a = await startPaused();
+      await a.pay("kept");
+      const b = await startPaused();
+      const shown = b.subscribe();
+      const shows = (paid: readonly string[]) =>
+        eventually(() => assert.deepEqual(shown.at(-1), paid));
+      const standby = stack.use(await server.standby());
+      await standby.promote();
+      await a.pay("lost");
+      await shows(["kept", "lost"]);
+
+      a.moveTo(standby);
+      await eventually(() => assert.equal(a.rewinds(), 1));
+      for (const id of added) await a.pay(id);
+      b.moveTo(standby);
+      await shows(["kept", ...added]);
+      assert.deepEqual(await b.pay("last"), ["kept", ...added, "last"]);
+      await afterRenewals(withPort(url, standby.port));
+      assert.deepEqual([a.rewinds(), b.rewinds()], [1, rewinds]);
+      await Promise.all([a.stop(), b.stop()]);
+    },
+  );
+}
 
 test(
   "a store notices any lost write of its own, and rejects appends that were read before a restore",
@@ -362,11 +412,49 @@ const account = createMachine({
   },
 });
 
-async function start(stack: AsyncDisposableStack, store: string) {
+/** A store whose replica can be kept from renewing its lease, and so from reading the other leases. */
+class PausingStore extends PostgresStore {
+  #pause: (() => Promise<void>) | undefined;
+
+  /** Resolves once the next renewal waits, so none is under way. */
+  pauseRenewals(): Promise<Disposable> {
+    return new Promise((paused) => {
+      const { promise, resolve } = Promise.withResolvers<void>();
+      this.#pause = () => {
+        paused({ [Symbol.dispose]: resolve });
+        return promise;
+      };
+    });
+  }
+
+  override async renewLease(id: string, about: string) {
+    await this.#pause?.();
+    return await super.renewLease(id, about);
+  }
+}
+
+/** Waits until each of two replicas has read the leases again. Its second renewal proves that it has finished the first. */
+async function afterRenewals(url: string): Promise<void> {
+  const firstCounts = new Map<unknown, number>();
+  await eventually(async () => {
+    const leases = await sql(url, "SELECT id, renewals FROM durable_lease");
+    const renewed = leases.filter(([id, count]) => {
+      if (!firstCounts.has(id)) firstCounts.set(id, Number(count));
+      return Number(count) >= firstCounts.get(id)! + 2;
+    });
+    assert.equal(renewed.length, 2);
+  });
+}
+
+async function start(
+  stack: AsyncDisposableStack,
+  store: string | PostgresStore,
+  lease_ms = 5_000,
+) {
   const events: NodeEvent[] = [];
   const node = stack.use(
     await startNode(
-      { topologies: {}, warnings: false, durable: { store } },
+      { topologies: {}, warnings: false, durable: { store, lease_ms } },
       undefined,
       (event) => events.push(event),
     ),
@@ -377,6 +465,15 @@ async function start(stack: AsyncDisposableStack, store: string) {
     stop: () => node.stop(),
     pay: async (id: string) =>
       (await handle.ask({ type: "pay", id }, patience)).context.paid,
+    /** Returns a list that gets the payments of each snapshot. */
+    subscribe: () => {
+      const shown: string[][] = [];
+      const subscription = handle.subscribe(({ context }) =>
+        shown.push(context.paid)
+      );
+      stack.defer(() => subscription.unsubscribe());
+      return shown;
+    },
     rewinds: () => events.filter(({ type }) => type === "store_rewound").length,
   };
 }
