@@ -30,6 +30,9 @@ export interface TcpCase {
 /** More bytes than the system accepts while the receiver doesn't read. */
 const TOO_MUCH = 20_000_000;
 
+/** Some resolvers answer every name. This one never reaches them, because a label in DNS has at most 63 characters. */
+const UNRESOLVABLE = `${"x".repeat(64)}.invalid`;
+
 /** Cases about connecting and listening. */
 const CONNECTING_CASES: readonly TcpCase[] = [
   {
@@ -73,7 +76,7 @@ const CONNECTING_CASES: readonly TcpCase[] = [
   {
     name: "a name that can't be resolved is not found",
     async run(bench) {
-      const client = bench.connect({ host: "nobody.invalid", port: 9 });
+      const client = bench.connect({ host: UNRESOLVABLE, port: 9 });
       await bench.waitFor(client, "closed resolve not_found");
       assert.deepEqual(client.events.length, 1);
     },
@@ -220,7 +223,7 @@ const CONNECTING_CASES: readonly TcpCase[] = [
     async run(bench) {
       const listening = await bench.listening();
       const { port } = listening.local;
-      const hopeless = bench.connect({ host: "nobody.invalid", port });
+      const hopeless = bench.connect({ host: UNRESOLVABLE, port });
       const fine = bench.connect({ port });
       const closed = bench.listen();
       for (const { socket } of [hopeless, fine]) socket.destroy();
