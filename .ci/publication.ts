@@ -27,7 +27,7 @@ const replacements: Readonly<Record<string, readonly Replacement[]>> = {
       "deno run -A jsr:@rookery/rookery/cli",
     ],
     npmInstall,
-    [" The build takes a minute or two.", ""],
+    ["# The build takes a minute or two.\n", ""],
     ["../rookery/main.ts", "jsr:@rookery/rookery/cli"],
   ],
   "docs/install.md": [

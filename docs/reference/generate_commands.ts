@@ -14,6 +14,9 @@ type Named = readonly [name: string, command: Command];
 
 const help = new Help();
 
+/** An option that at least so many commands have, with the same help, is explained only once. */
+const sharersMin = 5;
+
 export function commandsPage(): string {
   const program = commandLine(unused);
   addCommands({
@@ -24,6 +27,8 @@ export function commandsPage(): string {
     findNodes: unused,
   });
   const commands = commandsBelow(program);
+  const sections = [["up", program] as const, ...commands];
+  const shared = sharedRows(sections);
   const rows = commands.map(([name, command]) =>
     row(
       `[\`${name}\`](#${anchorOf(name)})`,
@@ -38,7 +43,13 @@ export function commandsPage(): string {
 
 ${table("Command", [row("[`up`](#up), or none", "Start a node"), ...rows])}
 
-${[["up", program] as const, ...commands].map(section).join("\n\n")}
+## Shared options
+
+Each command says which of these it takes.
+
+${table("Option", [...shared])}
+
+${sections.map((named) => section(named, shared)).join("\n\n")}
 `;
 }
 
@@ -53,12 +64,31 @@ function commandsBelow(parent: Command, prefix = ""): Named[] {
   });
 }
 
-function section([name, command]: Named): string {
+/** The rows of the options that many commands have in common. */
+function sharedRows(commands: readonly Named[]): ReadonlySet<string> {
+  const rows = commands.flatMap(([, command]) =>
+    visibleOptions(command).map(optionRow)
+  );
+  return new Set(
+    rows.filter((one) =>
+      rows.filter((other) => other === one).length >= sharersMin
+    ),
+  );
+}
+
+function visibleOptions(command: Command): Option[] {
+  return command.options.filter(({ hidden }) => !hidden);
+}
+
+function section([name, command]: Named, shared: ReadonlySet<string>): string {
+  const options = visibleOptions(command);
+  const isShared = (option: Option) => shared.has(optionRow(option));
+  const sharedFlags = options.filter(isShared).map(({ long }) => `\`${long}\``);
   const argumentRows = command.registeredArguments.map((argument) =>
     row(`\`${argument.name()}\``, help.argumentDescription(argument))
   );
   const groups = Map.groupBy(
-    command.options.filter(({ hidden }) => !hidden),
+    options.filter((option) => !isShared(option)),
     ({ helpGroupHeading }) => helpGroupHeading ?? "",
   );
   return [
@@ -69,6 +99,8 @@ function section([name, command]: Named): string {
     ...[...groups].flatMap((
       [heading, options],
     ) => [heading, table("Option", options.map(optionRow))]),
+    sharedFlags.length > 0 &&
+    `[Shared options](#shared-options): ${sharedFlags.join(", ")}.`,
     ...helpDetails[name] ?? [],
   ].filter(Boolean).join("\n\n");
 }
