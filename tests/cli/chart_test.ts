@@ -16,6 +16,11 @@ Deno.test("charts are printed as Mermaid or JSON", async () => {
   const json = await chart("--format", "json");
   assert.equal(JSON.parse(json.out.join("")).id, "identity");
   assert.deepEqual(await chart("--json"), json);
+  const { out } = await ran(
+    ["chart", "x", "--json"],
+    () => Promise.resolve(new Response("no JSON")),
+  );
+  assert.deepEqual(out, []);
 });
 
 Deno.test("an actor without a chart ends the command with 1, an unknown format with 2", async () => {
@@ -40,4 +45,13 @@ Deno.test("control characters in a chart are escaped", async () => {
   );
   assert.equal(code, 0);
   assert.deepEqual(out, ["stateDiagram-v2", "\\u001b[2J\\u009b"]);
+});
+
+Deno.test("a chart that fails for another reason than its path is requested once", async () => {
+  let requests = 0;
+  const { code } = await ran(["chart", "counter"], () => {
+    requests++;
+    return Promise.reject(new Error("connection refused"));
+  });
+  assert.deepEqual([code, requests], [3, 1]);
 });

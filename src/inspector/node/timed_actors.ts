@@ -50,7 +50,6 @@ export function timedActor(ref: AnyRef): TimedActor {
 
 /** Names are alike if they differ only from a number or a UUID on: `worker-7` belongs to `worker-*`. */
 function byName(ref: AnyRef): TimedActor {
-  if (rootOf(ref) === ref) return timedKey(ref.id);
   const names = namesOf(ref), name = names.label ?? names.actor;
   if (isInInternalTree(ref)) {
     return { name, actors: starred(name), place: { path: pathOf(ref) } };
