@@ -34,6 +34,7 @@ export function drain(
     await Promise.all(
       callers.map(({ node }) => roundTrip(actors, node, limitMs)),
     );
+    actors.handBack();
     while (!isOver && actors.isWorking) {
       await new Promise((next) => timer = clock.setTimeout(next, CHECK_MS));
     }

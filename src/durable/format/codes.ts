@@ -55,3 +55,6 @@ export function stampOf(lease: string, number: number): string {
 export function leaseIn(stamp: string): string {
   return stamp.split(" ", 1)[0]!;
 }
+
+/** Default time limit of a call, in ms. It covers the time in which a vanished node is noticed. */
+export const ASK_MS = 10_000;
