@@ -1,0 +1,71 @@
+/**
+ * Erases the replies in the copies of a deleted actor's ids; `format/receipts.ts` describes those copies.
+ *
+ * A deletion erases the bodies of its actor's receipts in its own transaction. A busy actor can have a million copies, and
+ * PostgreSQL would need half a minute for them. So if there are many, the deletion skips the copies and leaves a reminder,
+ * and the cleaner erases them page by page. A repeated request is refused meanwhile too, since each copy names its actor.
+ *
+ * @module
+ */
+import type { Receipt } from "../../../ports/coordination.ts";
+import { KEPT_PREFIX } from "../../format/receipts.ts";
+import { type Run, sql } from "./sql.ts";
+import { NEVER } from "./times.ts";
+
+/** Copies that a deletion erases itself, and that one statement of the cleaner erases. */
+const AT_ONCE_MAX = 1_000, PAGE_MAX = 5_000;
+
+/** The first key after those of all copies. */
+const KEPT_END = `${KEPT_PREFIX}~`;
+
+export const REMINDER_KEY = "erase copies";
+
+/** No other receipt has this expiry, so the index finds the reminders, and no release removes one as expired. */
+const REMINDER_EXPIRY = NEVER - 1;
+
+/** The conditions for the keys before and after those of the copies. With `OR`, a plan could read the copies too. */
+export const besideCopies: readonly string[] = [
+  `key < '${KEPT_PREFIX}'`,
+  `key >= '${KEPT_END}'`,
+];
+
+/** Selects a row if the actor has too many copies for a deletion. `id` is an SQL expression. */
+export function excessCopy(id: string): string {
+  return `SELECT true FROM durable_receipt WHERE id = ${id} AND key > '${KEPT_PREFIX}' AND key < '${KEPT_END}'
+    ORDER BY key LIMIT 1 OFFSET ${AT_ONCE_MAX}`;
+}
+
+/** `seq` is that of the deleting append. The copies of the next actor with this key have higher numbers. */
+export function reminderOf(seq: number): Receipt {
+  return {
+    key: REMINDER_KEY,
+    n: seq,
+    expiresAtMs: REMINDER_EXPIRY,
+    body: null,
+  };
+}
+
+/** A reminder is removed last, so any node finishes an erasure that was interrupted. */
+export async function eraseCopies(run: Run): Promise<void> {
+  const reminders =
+    sql`SELECT id, n FROM durable_receipt WHERE expires = ${REMINDER_EXPIRY}`;
+  for (const reminder of await run(reminders, "read")) {
+    const id = String(reminder.id), seq = Number(reminder.n);
+    for (let after = KEPT_PREFIX; after !== KEPT_END;) {
+      const rest = sql`id = ${id} AND key > ${after} AND key < ${KEPT_END}`;
+      const [last] = await run(
+        sql`SELECT key FROM durable_receipt WHERE ${rest} ORDER BY key LIMIT 1 OFFSET ${PAGE_MAX}`,
+        "read",
+      );
+      after = String(last?.key ?? KEPT_END);
+      await run(
+        sql`UPDATE durable_receipt SET body = NULL WHERE ${rest} AND key <= ${after} AND n <= ${seq} AND body IS NOT NULL`,
+        "write",
+      );
+    }
+    await run(
+      sql`DELETE FROM durable_receipt WHERE id = ${id} AND key = ${REMINDER_KEY} AND n = ${seq}`,
+      "write",
+    );
+  }
+}
