@@ -10,9 +10,10 @@ import {
   type NodeSettings,
   startNode,
 } from "rookery";
-import { type DurableStore, MemoryStore } from "rookery/durable";
+import { type DurableStore, MemoryStore, PostgresStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
 import { type AnyEventObject, type AnyStateMachine, fromPromise } from "xstate";
+import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { mortalStore } from "../support/store_link.ts";
 
 export type Kind = "named" | "keyed" | "saved" | "durable";
@@ -36,15 +37,19 @@ export interface Actor {
   waiting(): Promise<{ readonly postponed?: number; readonly text: string }>;
 }
 
-/** Today's `rookery`, or the exports of an earlier release. */
+/** What the tests need of today's code, or of an earlier release. */
 export interface Release {
   readonly startNode: typeof startNode;
+  readonly PostgresStore: typeof PostgresStore;
+  readonly ON_SIMULATED_TIME: symbol;
 }
+
+export const today: Release = { startNode, PostgresStore, ON_SIMULATED_TIME };
 
 /** A database whose calls take real time. The simulated clock stands still while it works. */
 export interface RealDatabase {
   /** Returns the store of a further node. */
-  connect(): DurableStore;
+  connect(release: Release): DurableStore;
   readonly isBusy: boolean;
   idle(): Promise<void>;
 }
@@ -97,17 +102,17 @@ export class Cluster implements AsyncDisposable {
   /** Starts a node that has the store. */
   start(
     settings: NodeSettings = {},
-    release: Release = { startNode },
+    release: Release = today,
   ): Promise<Node> {
     return this.#start(release, (address) => ({
       ...settings,
-      durable: { store: this.#storeAt(address), ...settings.durable },
+      durable: { store: this.#storeAt(address, release), ...settings.durable },
     }));
   }
 
   /** Starts a node without a store. */
   startCaller(): Promise<Node> {
-    return this.#start({ startNode }, () => ({}));
+    return this.#start(today, () => ({}));
   }
 
   /** Starts a node that runs the machine, and waits until it has met the others. */
@@ -134,10 +139,22 @@ export class Cluster implements AsyncDisposable {
   }
 
   actorAt(node: Node, key: string = "1"): Actor {
-    const handle = this.kind === "named"
-      ? node.actor(name)
-      : node.actor(name, key);
-    return handle as unknown as Actor;
+    const handle =
+      (this.kind === "named"
+        ? node.actor(name)
+        : node.actor(name, key)) as unknown as Actor;
+    return {
+      send: (event) => handle.send(event),
+      ask: (event, options) => {
+        const asked = handle.ask(event, options);
+        // A test that fails leaves its asks behind, whose unhandled rejection would end all tests of the process.
+        asked.catch(() => {});
+        return asked;
+      },
+      snapshot: () => handle.snapshot(),
+      enqueue: (event) => handle.enqueue(event),
+      waiting: () => handle.waiting(),
+    };
   }
 
   meet(): Promise<void> {
@@ -157,24 +174,16 @@ export class Cluster implements AsyncDisposable {
   }
 
   async advance(ms: number): Promise<void> {
-    const { database } = this.#options, { clock } = this.sim;
-    if (!database) return await clock.advanceAsync(ms);
-    const endMs = clock.nowMs() + ms, isBusy = () => database.isBusy;
-    while (await clock.runUntilAsync(isBusy, endMs - clock.nowMs())) {
-      await database.idle();
-    }
+    await this.#advanceUntil(() => false, ms);
   }
 
-  /** Advances the clock until the promise settles, by five minutes at most. */
+  /** Advances the clock until the promise settles, by two minutes at most. */
   async settle<Value>(promise: Promise<Value>): Promise<Value> {
     let isSettled = false;
     const note = () => isSettled = true;
     promise.then(note, note);
-    await this.advance(0);
-    for (let ms = 0; !isSettled; ms += 10) {
-      if (ms > 300_000) throw new Error("The promise never settled");
-      await this.advance(10);
-    }
+    await this.#advanceUntil(() => isSettled, 120_000);
+    if (!isSettled) throw new Error("The promise never settled");
     return await promise;
   }
 
@@ -211,6 +220,16 @@ export class Cluster implements AsyncDisposable {
     await this.settle(Promise.all(stops));
   }
 
+  async #advanceUntil(isDone: () => boolean, limitMs: number): Promise<void> {
+    const { database } = this.#options, { clock } = this.sim;
+    const endMs = clock.nowMs() + limitMs;
+    const pauses = () => isDone() || database?.isBusy === true;
+    while (await clock.runUntilAsync(pauses, endMs - clock.nowMs())) {
+      if (isDone()) return;
+      await database!.idle();
+    }
+  }
+
   async #start(
     release: Release,
     settingsAt: (address: string) => NodeSettings,
@@ -232,9 +251,9 @@ export class Cluster implements AsyncDisposable {
     return node;
   }
 
-  #storeAt(address: string): DurableStore {
+  #storeAt(address: string, release: Release): DurableStore {
     const { database, link } = this.#options;
-    const store = database?.connect() ?? this.store;
+    const store = database?.connect(release) ?? this.store;
     return mortalStore(
       link?.(store, this.sim) ?? store,
       () => !this.#killed.has(address),

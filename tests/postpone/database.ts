@@ -4,10 +4,9 @@
  *
  * @module
  */
-import { type DurableStore, PostgresStore } from "rookery/durable";
-import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
+import type { DurableStore } from "rookery/durable";
 import { intercepted } from "../support/store_link.ts";
-import type { RealDatabase } from "./cluster.ts";
+import type { RealDatabase, Release } from "./cluster.ts";
 
 export class PostgresDatabase implements RealDatabase, AsyncDisposable {
   readonly #url: string;
@@ -22,7 +21,7 @@ export class PostgresDatabase implements RealDatabase, AsyncDisposable {
     return this.#calls.size > 0;
   }
 
-  connect(): DurableStore {
+  connect({ PostgresStore, ON_SIMULATED_TIME }: Release): DurableStore {
     const store = new PostgresStore(this.#url);
     this.#stores.push(store);
     return intercepted(store, (call) => this.#track(call()), {

@@ -30,7 +30,7 @@ interface Call {
 }
 
 export interface StormOptions {
-  readonly database?: RealDatabase;
+  readonly database?: RealDatabase | undefined;
   /**
    * A release without `postpone` that hosts the type too. Its machine ignores what arrives while it saves, and it refuses
    * an actor whose events wait.

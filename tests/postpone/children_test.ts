@@ -1,0 +1,187 @@
+/** Child machines may postpone too. */
+import assert from "node:assert/strict";
+import { postpone } from "rookery";
+import {
+  type AnyStateMachine,
+  forwardTo,
+  sendParent,
+  spawnChild,
+  stopChild,
+} from "xstate";
+import { kinds, movingKinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import {
+  change,
+  eventsOf,
+  log,
+  machineOf,
+  shop,
+  type Step,
+} from "./machines.ts";
+
+function tellsParent(type: string): unknown {
+  return sendParent((({ event }: Step) => ({ type, n: event.n })) as never);
+}
+
+/** Forwards `buy` and `open` to a shop, and logs what the shop has sold. */
+function mall(
+  start: object = { invoke: { id: "shop", src: "shop" } },
+): AnyStateMachine {
+  const forward = { actions: forwardTo("shop") };
+  const on = {
+    buy: forward,
+    open: forward,
+    sold: { actions: log },
+    evict: { actions: stopChild("shop") },
+  };
+  return machineOf({ ...start, on }, { shop: shop(tellsParent("sold")) });
+}
+
+const spawned = { entry: spawnChild("shop", { id: "shop" }) };
+
+for (
+  const [how, start] of [["an invoked", undefined], [
+    "a spawned",
+    spawned,
+  ]] as const
+) {
+  testKinds(
+    kinds,
+    `${how} child lets events wait, although its parent has no postpone`,
+    async (cluster) => {
+      const { actor } = await cluster.run(mall(start));
+      for (const event of eventsOf("buy", upTo(3))) actor.send(event);
+      await cluster.advance(100);
+      assert.deepEqual((await cluster.contextOf(actor)).log, []);
+      actor.send({ type: "open" });
+      await cluster.advance(100);
+      assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
+    },
+  );
+}
+
+testKinds(kinds, "a parent lets its child's events wait", async (cluster) => {
+  const child = machineOf({ on: { buy: { actions: tellsParent("sold") } } });
+  const { actor } = await cluster.run(machineOf({
+    invoke: { id: "child", src: "child" },
+    initial: "closed",
+    on: { buy: { actions: forwardTo("child") } },
+    states: {
+      closed: { on: { sold: postpone, open: "open" } },
+      open: { on: { sold: { actions: log } } },
+    },
+  }, { child }));
+  for (const event of eventsOf("buy", upTo(3))) actor.send(event);
+  await cluster.advance(100);
+  await cluster.settle(actor.ask({ type: "open" }));
+  assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
+});
+
+testKinds(
+  movingKinds,
+  "each region of a busy child gets each event once, also through a move",
+  async (cluster) => {
+    const writer = machineOf({
+      type: "parallel",
+      states: {
+        audit: { on: { row: { actions: tellsParent("seen") } } },
+        disk: {
+          initial: "idle",
+          states: {
+            idle: {
+              on: {
+                row: { target: "writing", actions: tellsParent("written") },
+              },
+            },
+            writing: {
+              invoke: { src: cluster.work(3_000), onDone: "idle" },
+              on: { row: postpone },
+            },
+          },
+        },
+      },
+    });
+    const note = {
+      actions: change(({ context, event }) => ({
+        [event.type]: [...context[event.type], event.n],
+      })),
+    };
+    const table = machineOf({
+      context: { seen: [], written: [] },
+      invoke: { id: "writer", src: "writer" },
+      on: { row: { actions: forwardTo("writer") }, seen: note, written: note },
+    }, { writer });
+    const { host, actor } = await cluster.run(table);
+    for (const event of eventsOf("row", upTo(5))) actor.send(event);
+    await cluster.startHost(table);
+    await cluster.stop(host);
+    await cluster.advance(30_000);
+    assert.deepEqual(await cluster.contextOf(actor), {
+      seen: upTo(5),
+      written: upTo(5),
+    });
+  },
+  { settings: { drain_ms: 200 } },
+);
+
+testKinds(
+  storedKinds,
+  "a child's waiting events outlast a kill",
+  async (cluster) => {
+    const { host, actor } = await cluster.run(mall());
+    for (const event of eventsOf("buy", upTo(3))) actor.send(event);
+    await cluster.advance(500);
+    cluster.kill(host);
+    await cluster.startHost(mall());
+    await cluster.advance(30_000);
+    actor.send({ type: "open" });
+    await cluster.advance(500);
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
+  },
+);
+
+testKinds(
+  kinds,
+  "the waiting events of a child that is stopped are reported",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall(spawned));
+    for (const event of eventsOf("buy", upTo(3))) actor.send(event);
+    actor.send({ type: "evict" });
+    await cluster.advance(3_000);
+    assert.equal(cluster.dropped.length, 3);
+  },
+);
+
+testKinds(
+  kinds,
+  "an event that is forwarded to a full child is refused or reported",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall(), { postponedMax: 3 });
+    const asks = eventsOf("buy", upTo(8)).map((event) => actor.ask(event));
+    const refused = (await cluster.outcomes(asks)).filter((outcome) =>
+      outcome === "busy"
+    );
+    actor.send({ type: "open" });
+    await cluster.advance(3_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
+    assert.equal(refused.length + cluster.dropped.length, 5);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "enqueued events stay in the inbox while the child that they go to is full",
+  async (cluster) => {
+    const actor = cluster.actorAt(
+      await cluster.startHost(mall(), { postponedMax: 3 }),
+    );
+    for (const event of eventsOf("buy", upTo(10))) {
+      await cluster.settle(actor.enqueue(event));
+    }
+    await cluster.advance(5_000);
+    assert.equal((await cluster.settle(actor.waiting())).postponed, 3);
+    actor.send({ type: "open" });
+    await cluster.advance(30_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(10));
+    assert.deepEqual(cluster.dropped, []);
+  },
+);
