@@ -1,11 +1,20 @@
 import assert from "node:assert/strict";
+import { AsyncLocalStorage } from "node:async_hooks";
 import { context, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
 import { startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { pool } from "rookery/otp";
-import { assign, createMachine, fromPromise, sendTo, setup } from "xstate";
+import {
+  assign,
+  createMachine,
+  fromCallback,
+  fromPromise,
+  sendTo,
+  setup,
+} from "xstate";
+import { areDifferent, callersContext } from "../../src/ports/async_context.ts";
 import { Replicas } from "../durable/replicas.ts";
 import {
   clusterSettings,
@@ -269,4 +278,37 @@ Deno.test("an automatic restart leaves the trace of the request, and one by hand
     return node.restart("actors/catalog");
   });
   assert.deepEqual(traced, [false, false, true]);
+});
+
+Deno.test("a callback of a saved actor starts in the trace of its request", async () => {
+  await using node = await startNode({
+    topologies: {},
+    warnings: false,
+    durable: { store: new MemoryStore() },
+  });
+  let seen: string | undefined;
+  const src = fromCallback(() =>
+    void (seen = trace.getActiveSpan()?.spanContext().traceId)
+  );
+  const states = {
+    new: { on: { ask: "answering" } },
+    answering: { invoke: { src } },
+  };
+  node.host("chat", createMachine({ initial: "new", states }), {
+    store: { everyMs: 100 },
+  });
+  await tracer.startActiveSpan("request", async (span) => {
+    await node.actor("chat", "1").ask({ type: "ask" }, patiently);
+    assert.equal(seen, span.spanContext().traceId);
+  });
+});
+
+Deno.test("callers that differ only in their trace cause no warning of shared contexts", async () => {
+  // A node loads the tracer.
+  await using _ = await startNode({ topologies: {}, warnings: false });
+  const capture = () => tracer.startActiveSpan("request", callersContext);
+  assert.ok(!areDifferent(capture(), capture()));
+  assert.ok(
+    areDifferent(capture(), new AsyncLocalStorage().run("ann", capture)),
+  );
 });

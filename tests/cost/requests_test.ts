@@ -1,9 +1,10 @@
 // Actors keep their callers' async contexts for a while. That must not keep the bodies of finished requests in memory.
 import assert from "node:assert/strict";
 import { AsyncLocalStorage } from "node:async_hooks";
-import { createMachine, fromCallback, fromPromise } from "xstate";
-import { startNode } from "../../mod.ts";
+import { createMachine, fromCallback, fromPromise, raise } from "xstate";
+import { type Node, startNode } from "../../mod.ts";
 import { MemoryStore } from "../../src/durable/mod.ts";
+import { simulationWithContexts } from "../node/tenant_stage.ts";
 import { eventually } from "../support/eventually.ts";
 import { liveMb } from "../support/heap.ts";
 
@@ -71,3 +72,113 @@ Deno.test("neither a finished promise nor an idle callback of a saved actor keep
   const kept = bodies.filter((body) => body.deref()).length;
   assert.ok(kept < 10, `${kept} of 40 bodies are still in memory`);
 });
+
+const act = { actions() {} };
+const later = {
+  actions: raise({ type: "ring" }, { delay: ({ event }) => Object(event).ms }),
+};
+
+const session = createMachine({
+  on: { later, ring: act, listen: ".listening", connect: ".connecting" },
+  initial: "new",
+  states: {
+    new: {},
+    connecting: {
+      invoke: {
+        src: fromPromise(() => Promise.resolve()),
+        onDone: "listening",
+      },
+    },
+    listening: {
+      invoke: { src: fromCallback(({ receive }) => receive(() => {})) },
+    },
+  },
+});
+
+type Call = (node: Node, key: string) => Promise<unknown>;
+
+const asking = (
+  type: string,
+  event: { type: string; ms?: number },
+  sharedKey?: string,
+): Call =>
+(node, key) => node.actor(type, sharedKey ?? key).ask(event);
+
+/** What each request does, and how many requests may stay in memory afterwards. */
+const uses: readonly (readonly [what: string, call: Call, keptMax: number])[] =
+  [
+    [
+      "spawned actors",
+      (node, key) =>
+        node.spawn(`session-${key}`, session).ask({ type: "ring" }),
+      0,
+    ],
+    ["the callbacks of saved actors", asking("saved", { type: "listen" }), 0],
+    [
+      "saved promises that a callback has replaced",
+      asking("saved", { type: "connect" }),
+      0,
+    ],
+    [
+      "the fired timers of keyed actors",
+      asking("keyed", { type: "later", ms: 500 }),
+      0,
+    ],
+    [
+      "the fired timers of saved actors",
+      asking("saved", { type: "later", ms: 500 }),
+      0,
+    ],
+    [
+      "the fired timers of unloaded durable actors",
+      asking("durable", { type: "later", ms: 500 }),
+      0,
+    ],
+    [
+      "the distant timers of unloaded durable actors",
+      asking("durable", { type: "later", ms: 86_400_000 }),
+      0,
+    ],
+    [
+      "the many timers of one saved actor",
+      asking("saved", { type: "later", ms: 3_600_000 }, "stock"),
+      17,
+    ],
+    [
+      "the many timers of one durable actor",
+      asking("busy", { type: "later", ms: 3_600_000 }, "stock"),
+      18,
+    ],
+  ];
+
+for (const [what, call, keptMax] of uses) {
+  Deno.test(`${what} keep ${keptMax === 0 ? "no" : "few"} requests in memory`, async () => {
+    const sim = simulationWithContexts(),
+      durable = { store: new MemoryStore() };
+    const node = await sim.settle(
+      startNode(
+        { topologies: {}, warnings: false, durable },
+        sim.host("10.0.0.1"),
+      ),
+    );
+    node.host("keyed", session, { store: false });
+    node.host("saved", session, { store: { everyMs: 100 } });
+    for (const type of ["durable", "busy"]) node.host(type, session);
+    // Its callback keeps this actor in memory.
+    await sim.settle(node.actor("busy", "stock").ask({ type: "listen" }));
+    const request = new AsyncLocalStorage<object>(),
+      bodies: WeakRef<object>[] = [];
+    await sim.settle(
+      Promise.all(Array.from({ length: 100 }, () => {
+        const body = {}, key = String(bodies.push(new WeakRef(body)));
+        return request.run(body, call, node, key);
+      })).then(() => {}),
+    );
+    await sim.advanceAsync(60_000);
+    await liveMb();
+    const kept = bodies.filter((body) => body.deref()).length;
+    await sim.settle(node.stop());
+    // The garbage collector may miss a few.
+    assert.ok(kept <= keptMax + 5, `${kept} of 100 bodies are still in memory`);
+  });
+}

@@ -158,3 +158,22 @@ Deno.test("each invalid restart and intensity is printed once", () => {
     "rookery: a pool has restart: on-failure",
   ]);
 });
+
+Deno.test("up to five actors with the same invalid option are named", () => {
+  const { warn } = console, printed: string[] = [], { till } = setUp(() => 0);
+  console.warn = (text) => printed.push(text);
+  try {
+    const children = [..."abcdefg"].map((id) => ({
+      ...till,
+      id,
+      restart: "often" as never,
+    }));
+    supervisor({ id: "app", strategy: "one_for_one", children });
+  } finally {
+    console.warn = warn;
+  }
+  assert.deepEqual(
+    printed.map((text) => text.split(",")[0]),
+    [..."abcde"].map((id) => `rookery: ${id} has restart: often`),
+  );
+});
