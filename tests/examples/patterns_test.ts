@@ -9,6 +9,7 @@ import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { batcherWith } from "../../docs/examples/patterns/batch.ts";
 import { entryWith } from "../../docs/examples/patterns/cache.ts";
+import { clientWith } from "../../docs/examples/patterns/connection.ts";
 import { counterWith } from "../../docs/examples/patterns/counter.ts";
 import { lock } from "../../docs/examples/patterns/lock.ts";
 import { pool, withItem } from "../../docs/examples/patterns/pool.ts";
@@ -17,6 +18,7 @@ import { documents, examplesOf, programs } from "../architecture/documents.ts";
 interface Actors {
   batcher: ByKey<ReturnType<typeof batcherWith>>;
   counter: ByKey<ReturnType<typeof counterWith>>;
+  database: ReturnType<typeof clientWith>;
   entry: ByKey<ReturnType<typeof entryWith>>;
   lock: ByKey<typeof lock>;
   pool: typeof pool;
@@ -131,6 +133,27 @@ Deno.test("cache: concurrent callers share a load, its value and its error", asy
   assert.deepEqual(await it.burst(5, get), Array(5).fill("tea 3"));
 });
 
+Deno.test("connection: concurrent queries share one attempt to connect, and keep their order", async () => {
+  await using it = await cluster();
+  let attempts = 0;
+  const queried: string[] = [];
+  const client = clientWith(async () => {
+    await it.sleep(300);
+    if (++attempts === 1) throw new Error("refused");
+    return { query: (text) => Promise.resolve(`row ${queried.push(text)}`) };
+  });
+  it.host.spawn("database", client);
+  const database = it.caller.actor("database");
+  const query = (n: number) => database.ask({ type: "query", text: `${n}` });
+  assert.deepEqual(await it.burst(3, query), Array(3).fill("refused"));
+  await it.sim.advanceAsync(2_000);
+  assert.deepEqual(await it.burst(3, query), ["row 1", "row 2", "row 3"]);
+  assert.deepEqual([queried, attempts], [["0", "1", "2"], 2]);
+
+  database.send({ type: "closed" });
+  assert.deepEqual([await it.burst(1, query), attempts], [["row 4"], 3]);
+});
+
 Deno.test("lock: callers hold it one after another, and the lease ends a silent holder's turn", async () => {
   await using it = await cluster();
   it.host.host("lock", lock);
@@ -149,6 +172,20 @@ Deno.test("lock: callers hold it one after another, and the lease ends a silent 
     return token;
   });
   assert.deepEqual(tokens, [2, 3, 4, 5]);
+});
+
+Deno.test("lock: a caller that has given up doesn't get it", async () => {
+  await using it = await cluster();
+  it.host.host("lock", lock);
+  const door = it.caller.actor("lock", "door");
+  const token = await it.sim.settle(door.ask({ type: "take" }));
+  await assert.rejects(
+    it.sim.settle(door.ask({ type: "take" }, { timeoutMs: 1_000 })),
+    { code: "timeout" },
+  );
+  await it.sim.advanceAsync(1_000);
+  await it.sim.settle(door.ask({ type: "release", token }));
+  assert.equal(await it.sim.settle(door.ask({ type: "take" })), 2);
 });
 
 Deno.test("pool: no item has two holders, and a holder that throws returns its item", async () => {

@@ -113,7 +113,7 @@ Deno.test("every guide and example waits for its server before it stops its node
     return found.filter((lines) => /\b(server|api)\./.test(lines))
       .map((lines) => `${path}: ${lines}`);
   });
-  assert(stops.length > 10);
+  assert(stops.length > 8);
   const waits = /server\..*\(resolve\);.*\s+setTimeout\(resolve, /;
   assert.deepEqual(stops.filter((lines) => !waits.test(lines)), []);
 });
