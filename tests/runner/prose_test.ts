@@ -9,7 +9,7 @@ import { testFiles } from "./files.ts";
 import { documentsReadBy } from "./prose.ts";
 import { isTrial } from "./tiers.ts";
 
-const guide = "docs/guides/a.md";
+const guide = "docs/guides/actors.md";
 
 /** The documents of a test with this code, in a project that has the guide and these other files. */
 function documentsOf(
@@ -60,7 +60,7 @@ Deno.test("in doubt, a test reads all documents", () => {
     const code of [
       "read(`docs/guides/${name}.md`);",
       'read("a.md");',
-      'read("docs/of_another_project.md");',
+      'read("docs/start.md");', // that project lacks it
       'filesUnder(["docs"], ".md");',
       'import "../support/repository.ts";',
     ]
