@@ -57,9 +57,9 @@ async function start(store: string): Promise<any> {
 }
 
 /** It has the default time limit, so the benchmark fails if an ask is blocked. */
-function deposit(node: any, key: string): Promise<number> {
+function deposit(node: any, key: string, id = effectId({})): Promise<number> {
   return node.actor("account", key).ask({ type: "deposit" }, {
-    id: effectId({}),
+    id,
   });
 }
 
@@ -89,18 +89,32 @@ async function measure(
   count: number,
 ): Promise<[string, number, string][]> {
   await (await start(url)).stop();
+  // With these statistics, PostgreSQL expects an actor to have few receipts.
+  await sql(
+    url,
+    `INSERT INTO durable_receipt SELECT 'other/' || n, 'id ' || n, 1, NULL, 'null' FROM generate_series(1, 20000) AS n;
+    ANALYZE durable_receipt`,
+  );
   if (count > 0) await sql(url, addingCopies("account/busy", count));
-  const times: number[] = [];
-  const pagesOfAsks = async () =>
-    await receiptPagesOf(url, async () => {
+  const ids = Array.from({ length: ASKS }, () => effectId({}));
+  const rows: [string, number, string][] = [];
+  for (const name of ["an ask", "a repeat"]) {
+    const times: number[] = [];
+    const pages = await receiptPagesOf(url, async () => {
       await using node = await start(url);
-      for (let n = 0; n < ASKS; n++) {
-        times.push(await timeOf(() => deposit(node, "busy")));
+      for (const id of ids) {
+        times.push(await timeOf(() => deposit(node, "busy", id)));
       }
-    }) / ASKS;
-  const pages = await pagesOfAsks();
-  await sql(url, "VACUUM ANALYZE durable_receipt");
-  const analyzedPages = await pagesOfAsks();
+    });
+    rows.push(
+      [`${name}, median`, median(times), "ms"],
+      [
+        `${name}, with its share of trimming`,
+        pages / ASKS,
+        "pages of receipts",
+      ],
+    );
+  }
 
   await using node = await start(url);
   await using store = new PostgresStore(url);
@@ -124,10 +138,7 @@ async function measure(
     "SELECT key FROM durable_receipt WHERE id = 'account/busy' AND body IS NOT NULL";
   assert.deepEqual(await sql(url, left), []);
   return [
-    ["an ask, median", median(times), "ms"],
-    ["an ask, mean", times.reduce((sum, ms) => sum + ms) / times.length, "ms"],
-    ["an ask, without statistics", pages, "pages of receipts"],
-    ["an ask, with statistics", analyzedPages, "pages of receipts"],
+    ...rows,
     ["delete", deletionMs, "ms"],
     ["the cleaner erases the replies", erasureMs / 1_000, "s"],
     ["the slowest ask of another actor meanwhile", otherMsMax, "ms"],

@@ -221,18 +221,24 @@ async function sweepsUnforeseen(database: Database): Promise<void> {
   );
 }
 
+/** PostgreSQL's statistics say that an actor has few receipts, as most do. */
 async function readsNoCopies(database: Database): Promise<void> {
   await (await database.start()).stop();
+  await database.run(
+    `INSERT INTO durable_receipt SELECT 'other/' || n, 'id ' || n, 1, NULL, 'null' FROM generate_series(1, 20000) AS n;
+    ANALYZE durable_receipt`,
+  );
   const pagesFor = (key: string) =>
     receiptPagesOf(database.source, async () => {
       await using node = await database.start();
-      await addAll(node, key, effectIds(400));
+      const ids = effectIds(400);
+      await addAll(node, key, [...ids, ...ids.slice(0, 100)]);
       await node.actor("member", key).delete();
     });
-  await database.run(addingCopies("member/large", 100_000));
+  await database.run(addingCopies("member/large", 50_000));
   const small = await pagesFor("small"), large = await pagesFor("large");
-  // Reading each copy once would take 100,000 more.
-  assert.ok(large < small + 30_000, `${large} pages, against ${small}`);
+  // Reading each copy once would take 50,000 more.
+  assert.ok(large < small + 25_000, `${large} pages, against ${small}`);
 }
 
 /** A new index would wait until the backup has ended. */
@@ -293,7 +299,8 @@ const onBoth = {
 const onPostgres = {
   "the cleaner removes 100,000 receipts that the statistics don't know":
     sweepsUnforeseen,
-  "asks and a deletion don't read an actor's 100,000 copies": readsNoCopies,
+  "asks, their repeats and a deletion don't read all copies of an actor":
+    readsNoCopies,
   "receipts need no new index, so a node starts during a backup":
     startsDuringBackup,
   "a failed trimming fails no append, and the cleaner reports and repeats it":
