@@ -10,10 +10,12 @@ import {
 } from "xstate";
 import { kinds, movingKinds, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
+  answer,
   change,
   eventsOf,
   log,
   machineOf,
+  patient,
   shop,
   type Step,
 } from "./machines.ts";
@@ -33,7 +35,9 @@ function mall(
     sold: { actions: log },
     evict: { actions: stopChild("shop") },
   };
-  return machineOf({ ...start, on }, { shop: shop(tellsParent("sold")) });
+  return machineOf({ ...start, on }, {
+    shop: shop([tellsParent("sold"), answer(({ event }) => event.n)]),
+  });
 }
 
 const spawned = { entry: spawnChild("shop", { id: "shop" }) };
@@ -153,17 +157,46 @@ testKinds(
 
 testKinds(
   kinds,
-  "an event that is forwarded to a full child is refused or reported",
+  "an ask that is forwarded waits for the child's reply, or is refused if the child is full",
   async (cluster) => {
     const { actor } = await cluster.run(mall(), { postponedMax: 3 });
-    const asks = eventsOf("buy", upTo(8)).map((event) => actor.ask(event));
-    const refused = (await cluster.outcomes(asks)).filter((outcome) =>
-      outcome === "busy"
-    );
-    actor.send({ type: "open" });
+    const asks = eventsOf("buy", upTo(5)).map((event) => actor.ask(event));
+    actor.send({ type: "buy", n: 6 });
+    cluster.sleep(500).then(() => actor.send({ type: "open" }));
+    assert.deepEqual(await cluster.outcomes(asks), [1, 2, 3, "busy", "busy"]);
     await cluster.advance(3_000);
     assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
-    assert.equal(refused.length + cluster.dropped.length, 5);
+    assert.equal(cluster.dropped.length, 1);
+  },
+);
+
+testKinds(
+  kinds,
+  "an ask that waits at a child is withdrawn when it times out",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall());
+    const asked = actor.ask({ type: "buy", n: 1 }, { timeoutMs: 500 });
+    actor.send({ type: "buy", n: 2 });
+    assert.deepEqual(await cluster.outcomes([asked]), ["timeout"]);
+    await cluster.advance(200);
+    actor.send({ type: "open" });
+    await cluster.advance(500);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [2]);
+  },
+);
+
+testKinds(
+  movingKinds,
+  "an ask that waits at a child gets its reply after a move",
+  async (cluster) => {
+    const { host, actor } = await cluster.run(mall());
+    const asks = eventsOf("buy", upTo(2)).map((event) =>
+      actor.ask(event, patient)
+    );
+    await cluster.startHost(mall());
+    await cluster.stop(host);
+    actor.send({ type: "open" });
+    assert.deepEqual(await cluster.outcomes(asks), upTo(2));
   },
 );
 

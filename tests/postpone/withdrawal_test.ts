@@ -305,3 +305,26 @@ testKinds(
     assert.equal(await cluster.settle(retried), 1);
   },
 );
+
+testKinds(
+  ["saved"],
+  "a kill fails the callers of a saved actor, and withdraws their asks unless those have an id",
+  async (cluster) => {
+    const { host, actor } = await cluster.run(shop());
+    const withId = () =>
+      actor.ask({ type: "buy", n: 2 }, { ...patient, id: "once" });
+    const asks = [actor.ask({ type: "buy", n: 1 }, patient), withId()];
+    actor.send({ type: "buy", n: 3 });
+    await cluster.advance(500);
+    cluster.kill(host);
+    await cluster.startHost(shop());
+    assert.deepEqual(await cluster.outcomes(asks), [
+      "noconnection",
+      "noconnection",
+    ]);
+    await cluster.advance(30_000);
+    const retried = withId();
+    assert.deepEqual(await boughtAfterOpen(cluster, actor), [2, 3]);
+    assert.equal(await cluster.settle(retried), 2);
+  },
+);

@@ -221,7 +221,7 @@ class Rounds {
     );
     for (const event of leaving) model.withdraw(event);
     if (leaving.length > 0 && this.#setting.random.next() < 0.15) {
-      // The callers give up while the actor moves. A saved actor that is killed would forget who has left.
+      // The callers give up while the actor moves. A kill would fail those of a saved actor before that.
       await this.#cluster.advance(patienceMs - 500);
       await this.#replaceHost(this.#cluster.kind === "durable");
     }
@@ -311,10 +311,12 @@ class Rounds {
     if (this.#isLocal || cluster.kind === "named") return;
     const how = mayKill && random.next() < 0.5 ? "kill" : "stop";
     this.#tell(`${how} of the host`);
-    // A saved actor loses its callers with its node, but not their events.
+    // The callers of a saved actor fail with its node, which withdraws their asks unless those have an id.
     if (how === "kill" && cluster.kind === "saved") {
-      for (const { n } of this.#model.waiting) {
-        if (this.#answers.has(n)) this.#cutOff.add(n);
+      for (const event of this.#model.waiting) {
+        if (!this.#answers.has(event.n)) continue;
+        this.#cutOff.add(event.n);
+        if (!this.#ids.has(event.n)) this.#model.withdraw(event);
       }
     }
     const next = await cluster.start();
