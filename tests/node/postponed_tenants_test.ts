@@ -13,7 +13,7 @@ import {
 import { asEach, type Stage } from "./tenant_stage.ts";
 import { kinds, tenant } from "./tenants.ts";
 
-const ofRelease = `assign, action, async action, ${ofTimer}`;
+const ofRelease = `guard, assign, action, async action, ${ofTimer}`;
 
 /** Closes the actor, and lets each tenant send events that it postpones. */
 async function postponeSome(stage: Stage, node: any): Promise<void> {
