@@ -175,7 +175,7 @@ export function pairs(firsts: Labels, seconds: Labels): readonly Labels[] {
   return firsts.flatMap((first) => seconds.map((second) => [first, second]));
 }
 
-function summed(samples: readonly Sample[]): readonly Sample[] {
+export function summed(samples: readonly Sample[]): readonly Sample[] {
   const sums = new Map<string, Cell>();
   for (const { labels, value } of samples) {
     const zero = (): Cell => ({ labels, value: 0 });

@@ -5,7 +5,8 @@
  */
 import type { Detectors } from "../problems/detectors/mod.ts";
 import { kinds } from "../problems/kinds.ts";
-import { gauge } from "./node_samples.ts";
+import { ActorLabels } from "./actor_labels.ts";
+import { gauge, summed } from "./node_samples.ts";
 import type { Family } from "./registry.ts";
 
 export function problemFamilies(detectors: Detectors): readonly Family[] {
@@ -19,12 +20,27 @@ export function problemFamilies(detectors: Detectors): readonly Family[] {
     }));
   });
   const help = "Current problems, which GET /v1/problems explains.";
-  return [{
-    name: "rookery_operations_total",
-    help:
-      "Events and work of stored actors, and functions of serve, by outcome: ok or failed.",
-    type: "counter",
-    labels: ["type", "operation", "outcome"],
-    samples: detectors.operations.counts,
-  }, gauge("rookery_problems", help, ["kind", "severity"], samples)];
+  return [
+    {
+      name: "rookery_operations_total",
+      help:
+        "Events and work of stored actors, and functions of serve, by outcome: ok or failed.",
+      type: "counter",
+      labels: ["type", "operation", "outcome"],
+      samples: detectors.operations.counts,
+    },
+    gauge("rookery_problems", help, ["kind", "severity"], samples),
+    postponedFamily(detectors),
+  ];
+}
+
+function postponedFamily({ stalls }: Detectors): Family {
+  const names = new ActorLabels();
+  const samples = stalls.list().map(({ actor, count }) => ({
+    labels: names.of(`actors/${actor.split("/")[0]}`),
+    value: count,
+  }));
+  const help =
+    "Events that wait because of postpone, for each named actor or type that has any.";
+  return gauge("rookery_postponed_events", help, ["actor"], summed(samples));
 }

@@ -37,6 +37,8 @@ const rows = {
   discovery_refused: { criticalAfterMs: Infinity, holdsMs: Infinity },
   node_unreachable: { criticalAfterMs: Infinity },
   peer_refused: { criticalAfterMs: Infinity },
+  // A machine may wait for hours on purpose.
+  postponed_stalled: { criticalAfterMs: Infinity },
   message_dropped: { criticalAfterMs: Infinity },
   code_failed: { criticalAfterMs: Infinity },
   advice: { criticalAfterMs: Infinity },

@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { assign, fromPromise } from "xstate";
-import { startNode } from "../../mod.ts";
+import { postpone, startNode } from "../../mod.ts";
 import { Run, type Test } from "../../src/explore/run.ts";
 import type { ExploreHost } from "../../src/sim/mod.ts";
 import { Secret } from "../../src/wire/secret.ts";
@@ -304,4 +304,38 @@ Deno.test("the attempts of a client that finds no node share one line", async ()
   assert.deepEqual(story.match(/request \d+: no node is up.*/g), [
     "request 2: no node is up  (first of 29 similar lines)",
   ]);
+});
+
+/** The story of a run that fails while an account is busy with the first of three deposits. */
+function busyStory(on: object): Promise<string> {
+  const src = fromPromise(() => new Promise(() => {}));
+  const states = {
+    idle: { on: { deposit: "saving" } },
+    saving: { invoke: { src, onDone: "idle" }, on },
+  };
+  return failureOf(testOf((node) => {
+    node.host("account", machine({ initial: "idle", states }));
+  }, async ({ request, sleep }) => {
+    for (const n of [1, 2, 3]) {
+      await request((node) =>
+        node.actor("account", "1").send({ type: "deposit", n })
+      );
+    }
+    await sleep(2_000);
+    assert.fail("Too little money");
+  }));
+}
+
+Deno.test("a story ends with the events that are still postponed", async () => {
+  const story = await busyStory({ deposit: postpone });
+  assert.match(story, /account\/1 deposit: postponed in saving {"n":2}/);
+  assert.match(
+    story,
+    /account\/1 has 2 "deposit" postponed, for \d\.\d+ s\n\n/,
+  );
+});
+
+Deno.test("a story names postpone once if a busy state has ignored events", async () => {
+  const story = await busyStory({});
+  assert.equal(story.match(/on: { deposit: postpone }/g)?.length, 1, story);
 });

@@ -14,8 +14,9 @@ import type {
 } from "xstate";
 import type { Logic } from "../../otp/mod.ts";
 import { actionsOf, type ChartAction } from "./action.ts";
-import { type ChartGuard, guardOf } from "./guard.ts";
+import { type ChartGuard, guardOf, ownGuardOf } from "./guard.ts";
 import { type ChartTrigger, triggerOf } from "./trigger.ts";
+import { isPostpone } from "../../otp/postpone.ts";
 
 /** A state with all nested states. The root is the machine itself. */
 export interface ChartNode {
@@ -154,13 +155,17 @@ function transitionOf(
   transition: AnyTransitionDefinition,
   place: number,
 ): ChartTransition {
-  const { actions, description, guard, reenter, target } = transition;
+  const { actions, description, reenter, target } = transition;
+  const guard = ownGuardOf(transition);
   return {
     id: idOf(node, place),
     trigger: triggerOf(node, transition),
     ...(guard !== undefined && { guard: guardOf(guard) }),
     ...(target && { targets: target.map(({ id }) => id) }),
-    actions: actionsOf(actions),
+    // A bundler may have renamed the action of `postpone`.
+    actions: isPostpone(transition)
+      ? [{ name: "postpone", isInline: true }]
+      : actionsOf(actions),
     reenter,
     ...(description !== undefined && { description }),
   };

@@ -13,6 +13,8 @@ import type { Json, StateValue } from "../watch/frame.ts";
 import { placeholder } from "../watch/json_placeholder.ts";
 import { jsonOf } from "../watch/json_value.ts";
 import type { SavedKey } from "../watch/keyed.ts";
+import { storedWaiters } from "../../durable/operate/waiting.ts";
+import { countsOf } from "../../otp/postponed_counts.ts";
 
 /** A key may have thousands of children, each with a timer. */
 const timersMax = 20;
@@ -25,6 +27,7 @@ export function savedKeyOf(
   const machine = row && parseRecord(row.state).machine;
   if (!machine) return null;
   const { value = {}, status, context } = machine.snapshot;
+  const postponed = countsOf(storedWaiters(machine));
   return {
     value: value as StateValue,
     status: status === "done" ? "done" : "active",
@@ -35,6 +38,7 @@ export function savedKeyOf(
         const child = decodeURIComponent(from.slice(1));
         return { name: child ? `${child}: ${name}` : name, atMs: dueAtMs };
       }),
+    ...postponed.length > 0 && { postponed },
     ...row.dueAtMs !== null && { dueAtMs: row.dueAtMs },
   };
 }

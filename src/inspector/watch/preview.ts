@@ -16,6 +16,7 @@ import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
 import { withLimit } from "../../otp/microsteps.ts";
+import { postponesOf } from "../../otp/postponing_machines.ts";
 
 /** An action as `transition()` returns it. */
 interface Action {
@@ -55,6 +56,9 @@ function predict(
   const request = { ...event };
   if (!("reply" in request)) {
     Object.defineProperty(request, "reply", { value: previewReply });
+  }
+  if (postponesOf(before as never, request).length > 0) {
+    return { reason: "The actor would postpone this event" };
   }
   try {
     const taken = transitionsFor(before, request);

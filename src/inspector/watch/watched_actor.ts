@@ -21,6 +21,8 @@ import type { ActorDetail, ActorRow, StateValue } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
 import { type MachineState, stateOf } from "./state.ts";
 import { asChild, asSupervisor } from "./supervision.ts";
+import { countsOf, waitersOf } from "../../otp/postponed_counts.ts";
+import { postponedOf } from "../../otp/postponed_events.ts";
 
 /** Restarts and last crash of the actor at a path. */
 export type RowTrouble = Pick<ActorRow, "restarts" | "crash">;
@@ -94,7 +96,8 @@ export class WatchedActor {
   detail(): ActorDetail {
     const { ref, id } = this;
     const systemId = systemIdOf(ref);
-    const input = inputOf(ref);
+    const input = inputOf(ref), events = postponedOf(ref);
+    const postponed = events ? countsOf(waitersOf(events, ref)) : [];
     return {
       id,
       ...(systemId !== undefined && { systemId }),
@@ -102,6 +105,7 @@ export class WatchedActor {
       ...(input !== undefined && { input: jsonOf(input) }),
       mailbox: mailboxDepth(ref),
       timers: timersOf(ref),
+      ...(postponed.length > 0 && { postponed }),
       ...asSupervisor(ref),
       ...asChild(ref),
     };

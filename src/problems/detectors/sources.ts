@@ -3,6 +3,7 @@
  *
  * @module
  */
+import type { Waiter } from "../../otp/postponed_counts.ts";
 
 export interface Sources {
   readonly durable: {
@@ -30,6 +31,8 @@ export interface DurableState {
   unhosted(): readonly { type: string; isElsewhere: boolean }[];
   /** The types for which events are stuck in outboxes. */
   awaited(): readonly string[];
+  /** Reads the postponed events in the row of a durable or saved actor. */
+  postponed(actor: string): Promise<readonly Waiter[]>;
 }
 
 export interface SavingState {

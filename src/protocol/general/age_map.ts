@@ -51,6 +51,10 @@ export class AgeMap<Value> {
     return this.#oldest = this.#order.next().value;
   }
 
+  entries(): Iterable<readonly [key: string, value: Value]> {
+    return this.#entries.entries();
+  }
+
   values(): Iterable<Value> {
     return this.#entries.values();
   }

@@ -17,6 +17,7 @@ import { Context } from "./context.tsx";
 import { CrashCard } from "./crash_card.tsx";
 import { EventList } from "./event_list.tsx";
 import { NextList } from "./next_list.tsx";
+import { PostponedList } from "./postponed_list.tsx";
 
 export function ActorPanel(): JSX.Element {
   const row = selectedRow.value;
@@ -28,6 +29,7 @@ export function ActorPanel(): JSX.Element {
     <section class="story" aria-label="Selected actor" key={selectedPath.value}>
       {part.value === "cluster" && <ActorHead />}
       <div class="story-top" ref={top}>
+        {!crash && <PostponedList />}
         {crash
           ? <CrashCard crash={crash} chart={chart ?? undefined} />
           : showsSubtree.value

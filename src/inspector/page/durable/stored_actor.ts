@@ -15,6 +15,7 @@ export function storedActorOf(
   chart: ChartNode | undefined,
 ): NonNullable<typeof stored.value> {
   const { id, status, context, timers } = actor;
+  const postponed = actor.waiting?.postponedEvents;
   const valueOf = (text: string) =>
     chart && !actor.isFunction ? stateValueOf(chart, text) : text;
   // A function is in the state `running` until it is done, also after the failure that has parked it.
@@ -53,7 +54,7 @@ export function storedActorOf(
     row,
     detail: context === undefined
       ? undefined
-      : { id, context, timers, mailbox: 0 },
+      : { id, context, timers, postponed, mailbox: 0 },
     history: new HistoryReader(id, [frame]).history,
     logs: actor.logs ?? [],
   };

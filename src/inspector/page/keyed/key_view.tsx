@@ -237,12 +237,12 @@ function wakingText(
 function showSaved(
   id: string,
   type: DurableType,
-  { value, status, context, timers }: SavedKey,
+  { value, status, context, timers, postponed }: SavedKey,
   reader: HistoryReader,
 ): void {
   const row = absentRow(id, type, { status, value });
   reader.add({ atMs: nowMs(), all: [row] });
-  const detail = { id, context, timers, mailbox: 0 }, { history } = reader;
+  const detail = { id, context, timers, postponed, mailbox: 0 }, { history } = reader;
   stored.value = { row, detail, history, logs: [], isAsleep: true };
 }
 

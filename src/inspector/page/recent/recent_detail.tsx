@@ -65,6 +65,7 @@ export function RecentDetail(
             <div class="hint">{printable(event.payload) || "No payload"}</div>
             <Details event={event} />
           </div>
+          {event.advice && <p class="recent-note">{printable(event.advice)}</p>}
           {isBrief && (
             <p class="recent-note hint">
               <HowToGetDetails />

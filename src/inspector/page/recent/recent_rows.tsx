@@ -113,5 +113,5 @@ export function Outcome({ event }: { readonly event: Found }): JSX.Element {
 
 function toneOf({ outcome }: Found): "look" | "died" | undefined {
   if (!isTrouble(outcome)) return undefined;
-  return outcome === "ignored" ? "look" : "died";
+  return outcome === "ignored" || outcome === "withdrawn" ? "look" : "died";
 }
