@@ -1,15 +1,15 @@
 import assert from "node:assert/strict";
-import { postpone, reply } from "rookery";
+import { postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { fromPromise, sendTo } from "xstate";
-import { change, machineOf } from "../postpone/machines.ts";
+import { answer, change, machineOf } from "../postpone/machines.ts";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
-import { chartOf, panelOf } from "../support/browser/page.ts";
+import { chartOf, openPart, panelOf } from "../support/browser/page.ts";
 
 const browser = openBrowser();
 
@@ -33,7 +33,7 @@ const account = machineOf({
           actions: change(({ event }) => ({ caller: event.reply })),
         },
         close: {},
-        balance: { actions: reply(0) },
+        balance: { actions: answer(() => 0) },
       },
     },
     saving: {
@@ -68,19 +68,31 @@ for (const [kind, options] of Object.entries(stores)) {
         actor.send({ type });
       }
       const place = options ? "durable=account/1" : "path=actors/account";
-      await using visit = await browser.visit(`${shown.loginAddress}&${place}`);
+      const address = `${shown.loginAddress}&${place}`;
+      const theme = kind === "durable" ? "dark" : "light";
+      await using visit = await browser.visit(address, { theme });
       const { page } = visit, panel = panelOf(page);
       const rows = panel.getByRole("region", { name: "Postponed" })
         .getByRole("listitem");
       await rows.filter({ hasText: /^3depositoldest for / }).waitFor();
       await rows.filter({ hasText: /^1printin printerfor / }).waitFor();
-      await chartOf(page).getByText("postpone").filter({ visible: true })
+      await chartOf(page).locator("svg").getByText("postpone").filter({
+        visible: true,
+      })
         .first().waitFor();
       assert.equal(await page.getByText("canWait").count(), 0);
       if (kind === "durable") await page.getByText("Owed replies: 1").waitFor();
       await visit.screenshot(`postponed_${kind}`);
-      if (kind === "named") assert.deepEqual(await violations(page), []);
+      if (kind === "named") assert.deepEqual(await violations(page, kind), []);
       assert.equal(await overflowPx(page), 0);
+
+      if (kind === "durable") {
+        await using phone = await browser.visit(address, { device: "phone" });
+        await openPart(phone.page, "Events", "phone");
+        await phone.page.getByRole("region", { name: "Postponed" }).waitFor();
+        await phone.screenshot("postponed_phone");
+        assert.equal(await overflowPx(phone.page), 0);
+      }
 
       actor.send({ type: "balance" });
       if (kind !== "durable") {

@@ -11,7 +11,14 @@ import {
   testKinds,
   upTo,
 } from "./cluster.ts";
-import { account, eventsOf, log, machineOf, shop } from "./machines.ts";
+import {
+  account,
+  eventsOf,
+  log,
+  machineOf,
+  shop,
+  type Step,
+} from "./machines.ts";
 
 const minuteMs = 60_000;
 
@@ -181,5 +188,33 @@ testKinds(
       waiting.text,
       /Postponed events: 1 "buy" in till for 30 s, 2 "pay" for up to 20 s$/,
     );
+  },
+);
+
+testKinds(
+  ["durable"],
+  "waiting() doesn't offer an event that would only wait",
+  async (cluster) => {
+    const isSmall = ({ event }: Step): boolean => event.n < 10;
+    const node = await alone(
+      cluster,
+      machineOf({
+        initial: "closed",
+        states: {
+          closed: {
+            on: {
+              buy: postpone,
+              take: [{ guard: isSmall, actions: log }, postpone],
+              knock: { ...postpone, target: "open" },
+            },
+          },
+          open: {},
+        },
+      }),
+    );
+    cluster.actorAt(node).send({ type: "buy" });
+    await cluster.advance(1_000);
+    const { text } = await cluster.settle(cluster.actorAt(node).waiting());
+    assert.match(text, /^Waits for the event "take" or "knock"\./);
   },
 );

@@ -23,7 +23,7 @@ export function busyAdvice(
     const next = takerAfter(busy, type, tree);
     if (!next) continue;
     const key = /^\w+$/.test(type) ? type : JSON.stringify(type);
-    return `"${busy.key}" was busy, and only "${next.key}" takes "${type}". ` +
+    return `"${busy.key}" was busy, and "${next.key}" would have taken "${type}". ` +
       `Ignoring a repeat, such as a double click, is right. ` +
       `If each of these events is a new request, give "${busy.key}" on: { ${key}: postpone }`;
   }

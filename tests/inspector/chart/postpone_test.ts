@@ -1,9 +1,10 @@
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
-import { createMachine } from "xstate";
+import { createActor, createMachine } from "xstate";
 import { busyAdvice } from "../../../src/inspector/chart/busy_advice.ts";
 import { type ChartNode, chartOf } from "../../../src/inspector/chart/chart.ts";
 import { mermaidOf } from "../../../src/inspector/chart/mermaid.ts";
+import { previewOf } from "../../../src/inspector/watch/preview.ts";
 import { readDiagram } from "./mermaid_grammar.ts";
 
 function chartWith(states: object): ChartNode {
@@ -38,7 +39,7 @@ Deno.test("the advice follows several busy states, always and initial states", (
   });
   assert.match(
     busyAdvice(chart, "saving", "cash.in")!,
-    /^"saving" was busy, and only "idle" takes "cash.in".* on: { "cash.in": postpone }$/,
+    /^"saving" was busy, and "idle" would have taken "cash.in".* on: { "cash.in": postpone }$/,
   );
   assert.equal(busyAdvice(chart, "saving", "typo"), undefined);
 });
@@ -51,4 +52,12 @@ Deno.test("a state that forbids an event, or runs nothing, gets no advice", () =
   });
   assert.equal(busyAdvice(chart, "saving", "pay"), undefined);
   assert.equal(busyAdvice(chart, "resting", "pay"), undefined);
+});
+
+Deno.test("a preview doesn't call a postponed event ignored", () => {
+  const machine = createMachine({ on: { buy: postpone } });
+  const state = createActor(machine).getSnapshot();
+  assert.deepEqual(previewOf(machine, state, { type: "buy" }, undefined), {
+    reason: "The actor would postpone this event",
+  });
 });

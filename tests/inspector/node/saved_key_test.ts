@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { assign, setup } from "xstate";
 import { savedKeyOf } from "../../../src/inspector/node/saved_key.ts";
@@ -61,5 +62,21 @@ Deno.test("a save shows its state, its values, and the timers of children too", 
   });
   await sim.settle(node.actor("lot", "1").delete());
   assert.equal(await read(), null);
+  await sim.settle(node.stop());
+});
+
+Deno.test("a save shows the events that are postponed in it", async () => {
+  const sim = simulation({ seed: 1 }), store = new MemoryStore();
+  const node = await sim.settle(
+    runNode({ topologies: {}, durable: { store } }, {
+      world: sim.host("10.0.0.1"),
+    }),
+  );
+  const closed = setup({}).createMachine({ on: { bid: postpone } });
+  node.host("lot", closed, { store: { everyMs: 100 } });
+  node.actor("lot", "1").send({ type: "bid" });
+  await sim.advanceAsync(5_000);
+  const { postponed } = savedKeyOf(await store.load("lot/1"), references)!;
+  assert.deepEqual(postponed?.map((it) => [it.type, it.count]), [["bid", 1]]);
   await sim.settle(node.stop());
 });

@@ -242,7 +242,8 @@ function showSaved(
 ): void {
   const row = absentRow(id, type, { status, value });
   reader.add({ atMs: nowMs(), all: [row] });
-  const detail = { id, context, timers, postponed, mailbox: 0 }, { history } = reader;
+  const detail = { id, context, timers, postponed, mailbox: 0 },
+    { history } = reader;
   stored.value = { row, detail, history, logs: [], isAsleep: true };
 }
 
