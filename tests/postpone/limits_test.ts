@@ -127,6 +127,7 @@ testKinds(
     actor.send({ type: "open" });
     assert.deepEqual(await cluster.outcomes([...waiting, buy(2)]), [1, 1, 2]);
     assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2]);
+    assert.deepEqual(cluster.dropped, [], "the caller has seen the refusal");
   },
 );
 

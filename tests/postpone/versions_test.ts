@@ -122,7 +122,9 @@ for (const [what, audited] of [["has", postpone], ["lacks", pay]] as const) {
       assert.deepEqual(await cluster.outcomes(asks), ["TypeError", 3]);
       await cluster.advance(2_000);
       assert.deepEqual((await cluster.contextOf(actor)).log, [3]);
-      assert.equal(cluster.dropped.length, 1);
+      // The ask may be reported too, since its caller may not have reached the new host yet.
+      assert.match(cluster.dropped[0]!, /received 1$/);
+      assert(cluster.dropped.length <= 2);
     },
   );
 }
