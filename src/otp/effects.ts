@@ -127,6 +127,3 @@ class DeferredOutbox implements Outbox {
 function scopeOf(self: AnyRef): Scope {
   return (self as unknown as { readonly _actorScope: Scope })._actorScope;
 }
-
-/** The `reply` of an event that is only previewed. Computing an answer can have effects, so the action `reply` skips it. */
-export function previewReply(): void {}

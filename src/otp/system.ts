@@ -17,6 +17,7 @@ import type { AnyRef, AnyState, Logic } from "./logic.ts";
 import { isInCrash, isInStep, keepLastEvents, noteCleared } from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
+import { reporters } from "./reply_hooks.ts";
 
 type System = AnyRef["system"];
 
@@ -224,16 +225,6 @@ export function reportLate(ref: AnyRef, error: unknown): void {
   adopt(ref).record({ type: "crashed", path: pathOf(ref), error }, ref);
 }
 
-/**
- * Reports the failure of a reply that no caller gets. The actor goes on.
- *
- * @throws Outside Rookery, where nothing else would show the error.
- */
-export function reportUnheard(ref: AnyRef, cause: unknown): void {
-  const message = `A reply of ${ref.id} failed, and no caller waits for it`;
-  if (!reportSurvived(ref, new Error(message, { cause }))) throw cause;
-}
-
 /** Reports an error that doesn't end its actor. Returns false outside Rookery. */
 export function reportSurvived(ref: AnyRef, error: Error): boolean {
   const listener = lateErrors.get(ref.system);
@@ -242,6 +233,8 @@ export function reportSurvived(ref: AnyRef, error: Error): boolean {
   else adopted?.lifecycle.listenerFailed(error);
   return !!(listener ?? adopted);
 }
+
+reporters.push(reportSurvived);
 
 /** Advanced. Ends `ref` and its descendants: newest first, children before their parents. Safe to call twice. */
 export function terminate(ref: AnyRef): void {

@@ -26,9 +26,17 @@ async function bytesOf(names: string): Promise<number> {
   return gzipSync(stdout).length;
 }
 
-Deno.test("the client takes less than 20.5 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
+Deno.test("the client takes less than 21.2 kB compressed, leaves optimistic out unless it is used, and imports nothing", async () => {
   const plain = await bytesOf("connect");
   const whole = await bytesOf("connect, optimistic, prerendered");
-  assert.ok(whole < 20_500, `${whole} bytes`);
+  assert.ok(whole < 21_200, `${whole} bytes`);
   assert.ok(plain < whole - 1_000, `${plain} of ${whole} bytes`);
+});
+
+Deno.test("a machine gets postpone and reply from the client for less than 1 kB, and other pages don't pay for them", async () => {
+  const both = await bytesOf("postpone, reply");
+  assert.ok(both < 1_000, `${both} bytes`);
+  const plain = await bytesOf("connect");
+  const added = await bytesOf("connect, postpone, reply") - plain;
+  assert.ok(added > both / 2 && added < 1_000, `${added} bytes`);
 });

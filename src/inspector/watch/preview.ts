@@ -9,7 +9,7 @@ import {
   transition,
 } from "xstate";
 import { transitionsFor } from "../../otp/accessors.ts";
-import { previewReply } from "../../otp/effects.ts";
+import { previewReply } from "../../otp/reply_hooks.ts";
 import type { AnyState, Logic } from "../../otp/mod.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { chartOf, transitionId } from "../chart/chart.ts";
