@@ -5,7 +5,11 @@
  */
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
-import { CLIENT_SILENCE_MS, EntryFlag } from "../../src/protocol/served.ts";
+import {
+  CLIENT_SILENCE_MS,
+  EntryFlag,
+  LEFT_FLAG,
+} from "../../src/protocol/served.ts";
 import { type Asked, batches, PlayedServer, shown } from "./played_server.ts";
 
 /** The first pause after a failure lies between these, in ms. */
@@ -50,7 +54,7 @@ Deno.test("an event is repeated at once after a timeout, and otherwise after a p
   (await server.one()).write([0, failure("unavailable")]);
   assert.deepEqual(await server.next(BEFORE_PAUSE_MS), []);
   const [[n, , , flags]] = (await server.one(PAUSE_MS)).body.events;
-  assert.deepEqual([n, flags], [1, EntryFlag.AGAIN]);
+  assert.deepEqual([n, flags % LEFT_FLAG], [1, EntryFlag.AGAIN]);
 });
 
 Deno.test("a batch without an answer is given up and repeated, and the error of its event names that cause", async () => {

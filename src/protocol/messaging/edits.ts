@@ -3,6 +3,7 @@
  *
  * - Each snapshot comes with _marks_: for each lane with edits, the number of its last event in that snapshot. Any mark may
  *   be missing, so they are neither stored nor moved.
+ * - A mark may be past an edit that is postponed. So each snapshot also comes with the numbers of those.
  * - A host processes the retry of an edit only if that names it. So the client learns of each new host before its edit can
  *   kill that one too, even if the server dies with the host.
  *
@@ -23,6 +24,27 @@ export type SentMarks = readonly [
   id: number,
   byLane: Readonly<Record<string, number>>,
 ];
+
+/** The numbers of the edits that are postponed, by lane. */
+export type WaitingEdits = Readonly<Record<string, readonly number[]>>;
+
+/** Stays with the postponed event of a page, also through moves and restarts. */
+export interface PagePlace {
+  readonly lane: string;
+  readonly n: number;
+  readonly isEdit: boolean;
+}
+
+/** Undefined if none of the places is that of an edit. */
+export function waitingEditsOf(
+  places: Iterable<PagePlace | undefined>,
+): WaitingEdits | undefined {
+  let byLane: Record<string, number[]> | undefined;
+  for (const place of places) {
+    if (place?.isEdit) ((byLane ??= {})[place.lane] ??= []).push(place.n);
+  }
+  return byLane;
+}
 
 export class Marks {
   readonly #byLane = new Map<string, { n: number; version: number }>();

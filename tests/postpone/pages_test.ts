@@ -1,0 +1,346 @@
+// deno-lint-ignore-file no-explicit-any
+import assert from "node:assert/strict";
+import { optimistic } from "rookery/client";
+import {
+  type Cluster,
+  kinds,
+  movingKinds,
+  outcomeOf,
+  storedKinds,
+  upTo,
+} from "./cluster.ts";
+import { shop, testPages } from "./pages.ts";
+
+const buy = (item: string) => ({ type: "buy", item });
+
+/** Returns how long a call takes. */
+async function msOf(cluster: Cluster, call: Promise<unknown>): Promise<number> {
+  const startMs = cluster.sim.clock.nowMs();
+  await cluster.settle(call);
+  return cluster.sim.clock.nowMs() - startMs;
+}
+
+/** Returns a store that predicts purchases and notes, and each state that it shows. */
+async function edited(
+  cluster: Cluster,
+  actor: any,
+): Promise<{ store: any; shown: string[] }> {
+  const store: any = optimistic(
+    actor,
+    ({ sold, notes }: any, { type, item }: any): any =>
+      type === "note" ? { notes: notes + item } : { sold: sold + item },
+  );
+  const shown: string[] = [];
+  store.subscribe({
+    next(view: any): void {
+      const text = `${view.sold}|${view.notes}`;
+      if (text !== shown.at(-1)) shown.push(text);
+    },
+    error() {},
+  });
+  await cluster.advance(1_000);
+  return { store, shown };
+}
+
+testPages(
+  kinds,
+  "a page can send what ends the wait of its own event",
+  async (site, cluster) => {
+    await site.start();
+    for (const server of [0, 1] as const) {
+      site.server = server;
+      const { actor } = await site.page();
+      const bought = actor.ask(buy("ab"[server]!));
+      if (server === 0) {
+        assert.ok(
+          await msOf(cluster, actor.send({ type: "open" })) < 500,
+        );
+      }
+      assert.equal(await cluster.settle(bought), "ab".slice(0, server + 1));
+    }
+    assert.deepEqual(site.errors, []);
+  },
+);
+
+testPages(
+  kinds,
+  "a page on the actor's own node reads the actor while its event waits",
+  async (site, cluster) => {
+    await site.start();
+    site.server = 1;
+    const { actor } = await site.page();
+    const bought = actor.ask(buy("a"));
+    assert.ok(await msOf(cluster, actor.snapshot()) < 500);
+    await cluster.settle(actor.send({ type: "open" }));
+    assert.equal(await cluster.settle(bought), "a");
+  },
+);
+
+testPages(
+  movingKinds,
+  "waiting events use up neither a browser's connections nor its user's allowance",
+  async (site, cluster) => {
+    await site.start({}, { unansweredEvents: 4 });
+    const { actor } = await site.page();
+    const bought = [], items = [..."abcdefghijklmnopqrst"];
+    for (const item of items) {
+      bought.push(outcomeOf(actor.ask(buy(item))));
+      await cluster.advance(200);
+    }
+    assert.ok(await msOf(cluster, actor.send({ type: "open" })) < 500);
+    const all = Promise.all(bought);
+    assert.ok(await msOf(cluster, all) < 1_000);
+    assert.deepEqual(
+      await all,
+      upTo(20).map((n) => items.slice(0, n).join("")),
+    );
+  },
+);
+
+testPages(
+  movingKinds,
+  "in a batch, an event that waits briefly is authorized once",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    await cluster.settle(
+      Promise.all([actor.ask(buy("a")), actor.send({ type: "open" })]),
+    );
+    assert.equal(site.authorized, 2);
+  },
+  ["batches", "socket"],
+);
+
+testPages(
+  movingKinds,
+  "in batches, a late reply holds up no later event",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const called = actor.ask({ type: "call" });
+    await cluster.advance(100);
+    assert.ok(await msOf(cluster, actor.send({ type: "answer" })) < 500);
+    assert.equal(await cluster.settle(called), "hello");
+  },
+  ["batches", "socket"],
+);
+
+testPages(
+  movingKinds,
+  "events keep their places through a long wait and a change of server, and nothing is reported",
+  async (site, cluster) => {
+    await site.start();
+    const bought = [];
+    for (const item of "abc") {
+      const { actor } = await site.page();
+      bought.push(outcomeOf(actor.ask(buy(item), { timeoutMs: 600_000 })));
+      await cluster.advance(100);
+    }
+    site.own.send(buy("d"));
+    await cluster.advance(70_000);
+    site.reroute(undefined);
+    await cluster.advance(5_000);
+    site.reroute(1);
+    await cluster.advance(70_000);
+    assert.equal(await site.open(), "abcd");
+    assert.deepEqual(await cluster.settle(Promise.all(bought)), [
+      "a",
+      "ab",
+      "abc",
+    ]);
+    assert.deepEqual(site.errors, []);
+  },
+);
+
+testPages(
+  movingKinds,
+  "an event that was withdrawn while its page was offline is handled once when that is back",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const bought = outcomeOf(actor.ask(buy("a"), { timeoutMs: 600_000 }));
+    await cluster.advance(1_000);
+    site.reroute(undefined);
+    await cluster.advance(61_000);
+    assert.equal(await site.open(), "");
+    site.reroute(1);
+    assert.equal(await cluster.settle(bought), "a");
+    await cluster.advance(30_000);
+    assert.equal((await cluster.contextOf(site.own)).sold, "a");
+  },
+);
+
+testPages(
+  kinds,
+  "a page withdraws an ask when it times out, aborts or closes",
+  async (site, cluster) => {
+    await site.start();
+    const stop = new AbortController();
+    const { actor } = await site.page(), other = await site.page();
+    const outcomes = Promise.all([
+      actor.ask(buy("a"), { timeoutMs: 500 }),
+      actor.ask(buy("b"), { signal: stop.signal }),
+      other.actor.ask(buy("c")),
+      actor.ask(buy("d")),
+    ].map(outcomeOf));
+    await cluster.advance(1_000);
+    stop.abort();
+    other.client.close();
+    await cluster.advance(100);
+    assert.equal(await site.open(), "d");
+    assert.deepEqual(await cluster.settle(outcomes), [
+      "timeout",
+      "AbortError",
+      "closed",
+      "d",
+    ]);
+  },
+);
+
+testPages(
+  movingKinds,
+  "a page's next event doesn't overtake the withdrawal of its ask",
+  async (site, cluster) => {
+    await site.start();
+    const stop = new AbortController(), { actor } = await site.page();
+    const opened = actor.ask(buy("a"), { signal: stop.signal })
+      .catch(() => actor.send({ type: "open" }));
+    await cluster.advance(1_000);
+    stop.abort();
+    await cluster.settle(opened);
+    assert.equal((await cluster.contextOf(site.own)).sold, "");
+  },
+);
+
+testPages(
+  movingKinds,
+  "the events of a page that vanishes wait until their deadlines, also on the actor's next host",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    void outcomeOf(actor.ask(buy("a"), { timeoutMs: 20_000 }));
+    void outcomeOf(actor.send(buy("b"), { timeoutMs: 20_000 }));
+    void outcomeOf(actor.ask(buy("c")));
+    void outcomeOf(actor.ask(buy("d"), { timeoutMs: 2_000, id: "mine" }));
+    await cluster.advance(1_000);
+    const untilMs = cluster.sim.clock.nowMs() + 20_000;
+    site.reroute(undefined);
+    await cluster.startHost(shop);
+    await cluster.stop(site.host);
+    await cluster.advance(untilMs - cluster.sim.clock.nowMs());
+    assert.equal(await site.open(), "cd");
+  },
+);
+
+testPages(
+  movingKinds,
+  "closing a client withdraws neither a send nor an ask with the program's id",
+  async (site, cluster) => {
+    await site.start();
+    const { actor, client } = await site.page();
+    void outcomeOf(actor.send(buy("a")));
+    void outcomeOf(actor.ask(buy("b"), { id: "mine" }));
+    await cluster.advance(1_000);
+    client.close();
+    await cluster.advance(1_000);
+    assert.equal(await site.open(), "ab");
+    const next = await site.page();
+    assert.equal(
+      await cluster.settle(next.actor.ask(buy("b"), { id: "mine" })),
+      "ab",
+    );
+  },
+);
+
+testPages(
+  movingKinds,
+  "an ask that has timed out runs once if the program repeats it with the error's id",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const { id } = await cluster.settle<any>(
+      actor.ask(buy("a"), { timeoutMs: 500 }).catch((error: unknown) => error),
+    );
+    const bought = actor.ask(buy("a"), { id });
+    await cluster.settle(actor.send({ type: "open" }));
+    assert.equal(await cluster.settle(bought), "a");
+    assert.equal(await cluster.settle(actor.ask(buy("a"), { id })), "a");
+  },
+);
+
+testPages(
+  kinds,
+  "a full actor refuses a page at once, and has room again after the page that filled it has left",
+  async (site, cluster) => {
+    await site.start({ postponedMax: 2 });
+    const { actor, client } = await site.page();
+    for (const item of "ab") void outcomeOf(actor.ask(buy(item)));
+    await cluster.advance(500);
+    const refused = assert.rejects(actor.ask(buy("c")), {
+      code: "refused",
+      message: /busy/,
+      isUncertain: false,
+    });
+    assert.ok(await msOf(cluster, refused) < 500);
+    site.reroute(undefined);
+    client.close();
+    await cluster.advance(30_000);
+    site.reroute(0);
+    const bought = (await site.page()).actor.ask(buy("d"));
+    await cluster.advance(500);
+    assert.equal(await site.open(), "d");
+    await cluster.settle(bought);
+  },
+);
+
+testPages(
+  movingKinds,
+  "edits stay on the page while they wait, also when a later one overtakes them",
+  async (site, cluster) => {
+    await site.start();
+    await site.open();
+    const { store, shown } = await edited(cluster, (await site.page()).actor);
+    const edits = [..."abc"].map((item) => store.send({ type: "slow", item }));
+    await cluster.settle(store.send({ type: "note", item: "x" }));
+    assert.equal((await cluster.contextOf(site.own)).sold, "a");
+    await cluster.settle(Promise.all(edits));
+    await cluster.advance(5_000);
+    assert.deepEqual(shown, ["|", "a|", "ab|", "abc|", "abc|x"]);
+    assert.equal(store.getSnapshot().unconfirmed, 0);
+  },
+);
+
+testPages(
+  movingKinds,
+  "an edit is taken back if there is no room for it, or if its turn comes in a state that ignores it",
+  async (site, cluster) => {
+    await site.start({ postponedMax: 1 });
+    const { store, shown } = await edited(cluster, (await site.page()).actor);
+    const outcomes = Promise.all(
+      [..."ab"].map((item) => outcomeOf(store.send(buy(item)))),
+    );
+    await cluster.advance(100_000);
+    site.own.send({ type: "leave" });
+    assert.deepEqual(await cluster.settle(outcomes), ["unhandled", "refused"]);
+    assert.deepEqual(shown, ["|", "a|", "ab|", "a|", "|"]);
+  },
+);
+
+testPages(
+  storedKinds,
+  "a waiting edit stays on the page and runs once when its host is killed",
+  async (site, cluster) => {
+    await site.start();
+    const { store, shown } = await edited(cluster, (await site.page()).actor);
+    const edit = store.send(buy("a"));
+    await cluster.advance(1_000);
+    await cluster.startHost(shop);
+    cluster.kill(site.host);
+    await cluster.advance(70_000);
+    await cluster.settle(store.send({ type: "note", item: "x" }));
+    assert.equal(await site.open(), "a");
+    await cluster.settle(edit);
+    await cluster.advance(5_000);
+    assert.deepEqual(shown, ["|", "a|", "a|x"]);
+  },
+);
