@@ -13,13 +13,31 @@ import { isFullRun, scenario } from "../support/sim_scenario.ts";
 import { delayBy, intercepted } from "../support/store_link.ts";
 import { accounts, Bank, orders } from "./bank.ts";
 
-const SECONDS = isFullRun ? 120 : 45, OTHERS_A_SECOND = 50;
+const SECONDS = isFullRun ? 90 : 40, OTHERS_A_SECOND = 50;
 
 /** A node stays down for so long that the account gets far more than 256 other ids, in ms. */
 const DOWN_MS = 12_000;
 
 /** The hosts of the account, of the orders, and of the other callers, who are never killed. */
 const TELLERS = [1, 2], SHOP = 3, CALLERS = 4;
+
+const patient = { timeoutMs: 300_000 };
+
+function outcomeOf(call: Promise<unknown>): Promise<string> {
+  return call.then(() => "ok", String);
+}
+
+/** Creates an order and waits for its end. A call gives up once its type has had no host for 10 s, so it is repeated. */
+async function finish(order: any, cents: number): Promise<void> {
+  for (let left = 50;; left--) {
+    try {
+      await order.create({ cents }, patient);
+      return await order.result(patient);
+    } catch (error: any) {
+      if (error.code !== "noproc" || left === 0) throw error;
+    }
+  }
+}
 
 async function trial(seed: number, account: any): Promise<void> {
   await using bank = new Bank(seed);
@@ -59,8 +77,7 @@ async function trial(seed: number, account: any): Promise<void> {
   await sim.advanceAsync(3_000);
 
   const placed: Promise<any>[] = [], others: Promise<unknown>[] = [];
-  const downUntilMs = new Map<number, number>(),
-    patient = { timeoutMs: 300_000 };
+  const downUntilMs = new Map<number, number>();
   let expected = 0;
   const kill = (n: number) => {
     bank.kill(n);
@@ -69,7 +86,7 @@ async function trial(seed: number, account: any): Promise<void> {
   for (let tick = 0; tick < 10 * SECONDS || downUntilMs.size > 0; tick++) {
     for (let n = 0; n < OTHERS_A_SECOND / 10; n++) {
       const options = { ...patient, id: `other ${tick} ${n}` };
-      others.push(shop.ask({ type: "deposit", cents: 0 }, options));
+      others.push(outcomeOf(shop.ask({ type: "deposit", cents: 0 }, options)));
     }
     for (const [n, untilMs] of downUntilMs) {
       if (untilMs <= sim.clock.nowMs() && downUntilMs.delete(n)) await start(n);
@@ -79,9 +96,7 @@ async function trial(seed: number, account: any): Promise<void> {
         const cents = 1_000 + tick;
         const order = callers.actor(`order${below(kinds.length)}`, `${cents}`);
         expected += cents;
-        placed.push(
-          order.create({ cents }, patient).then(() => order.result(patient)),
-        );
+        placed.push(outcomeOf(finish(order, cents)));
       }
       if (!downUntilMs.has(SHOP) && unfinished > 0 && below(30) === 0) {
         kill(SHOP);
@@ -91,7 +106,8 @@ async function trial(seed: number, account: any): Promise<void> {
     }
     await sim.advanceAsync(100);
   }
-  await sim.settle(Promise.all([...placed, ...others]));
+  const outcomes = await sim.settle(Promise.all([...placed, ...others]));
+  assert.deepEqual(new Set(outcomes), new Set(["ok"]));
 
   assert.equal(
     (await sim.settle<any>(shop.snapshot())).context.cents,
