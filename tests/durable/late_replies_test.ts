@@ -301,6 +301,32 @@ Deno.test("owed replies cause no further walk of the state", async () => {
   assert.equal(await readsFor(true), prompt);
 });
 
+Deno.test("a waiting caller adds no read to other requests, and gets its answer without delay, also on another node", async () => {
+  const fleet = new Fleet(true),
+    { node, actor, settle } = await hosting(desk, {}, fleet);
+  const outsider = await fleet.start({
+    hosts: false,
+    durable: undefined as never,
+  });
+  await fleet.pass(6_000);
+  for (const caller of [node, outsider.node]) {
+    const answer = caller.actor("it", "1").ask(wait("ann"));
+    await fleet.pass(100);
+    fleet.calls = {};
+    for (const _ of keysUpTo(50)) {
+      await settle(actor.ask({ type: "note" }));
+      await fleet.pass(5);
+    }
+    // The poller reads heads too.
+    assert.ok(
+      (fleet.calls.readHeads ?? 0) < 10,
+      `${fleet.calls.readHeads} reads`,
+    );
+    actor.send({ type: "serve" });
+    assert.ok(await fleet.time(answer) < 20);
+  }
+});
+
 Deno.test("1,000 answers in one step displace neither each other nor an id, also in a store without receipts", async () => {
   for (
     const store of [new MemoryStore(), withoutCoordination(new MemoryStore())]

@@ -11,7 +11,9 @@ import type { LogAccess } from "../store/log_access.ts";
 
 interface Watcher {
   /** The latest state that it knows. */
-  readonly seq: number;
+  seq: number;
+  /** Whether it waits only for an answer to an owed request, and needs no snapshot. */
+  readonly isForAnswers: boolean;
   readonly settle: (outcome: Outcome) => void;
 }
 
@@ -49,6 +51,7 @@ export class Watchers {
     seq: number,
     waitMs: number,
     signal?: AbortSignal,
+    isForAnswers = false,
   ): Promise<Outcome> {
     return new Promise((resolve) => {
       const all = this.#waiting.get(id) ?? new Set();
@@ -59,7 +62,7 @@ export class Watchers {
         signal?.removeEventListener("abort", stop);
         resolve(outcome);
       };
-      const watcher = { seq, settle };
+      const watcher = { seq, isForAnswers, settle };
       const stop = (): void => settle(unchanged);
       const timer = waitMs < Infinity
         ? this.#clock.setTimeout(stop, waitMs)
@@ -72,7 +75,17 @@ export class Watchers {
   /** This node has stored a state. Each request gets an outcome of its own. */
   stored(id: string, seq: number, view: () => Outcome): void {
     for (const watcher of this.#waiting.get(id) ?? []) {
-      if (watcher.seq < seq) watcher.settle(view());
+      if (watcher.seq >= seq) continue;
+      if (!watcher.isForAnswers) watcher.settle(view());
+      // An append of another replica may have brought an answer.
+      else if (++watcher.seq < seq) watcher.settle({ type: "done" });
+    }
+  }
+
+  /** This node has stored a state that ends the wait for an owed request. */
+  answered(id: string): void {
+    for (const { isForAnswers, settle } of this.#waiting.get(id) ?? []) {
+      if (isForAnswers) settle({ type: "done" });
     }
   }
 

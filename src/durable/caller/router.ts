@@ -32,6 +32,7 @@ export interface Local {
       seq: number,
       waitMs: number,
       signal?: AbortSignal,
+      isForAnswers?: boolean,
     ): Promise<Outcome>;
   };
 }
@@ -44,6 +45,8 @@ export interface Watch extends Pick<Message, "mirror"> {
   /** How long another node may keep the request, in ms. It doesn't learn that the caller has left. */
   readonly remoteMs: number;
   readonly signal: AbortSignal | undefined;
+  /** As in the message `watch`. */
+  readonly isForAnswers?: true;
 }
 
 export class Router {
@@ -125,14 +128,20 @@ export class Router {
     if (to === undefined) return Promise.resolve({ type: "done" });
     const node = this.connected(to) ?? this.#links.node;
     return node === this.#links.node
-      ? this.#local()!.host.watch(id, watch.seq, watch.leftMs, watch.signal)
+      ? this.#local()!.host.watch(
+        id,
+        watch.seq,
+        watch.leftMs,
+        watch.signal,
+        watch.isForAnswers,
+      )
       : this.#watchAt(node, id, watch);
   }
 
   async #watchAt(
     node: string,
     id: string,
-    { seq, leftMs, remoteMs, signal, mirror }: Watch,
+    { seq, leftMs, remoteMs, signal, mirror, isForAnswers }: Watch,
   ): Promise<Outcome> {
     const waitMs = Math.min(leftMs, remoteMs);
     const batch: Batch = {
@@ -144,6 +153,7 @@ export class Router {
         seq,
         waitMs,
         ...mirror && { mirror },
+        ...isForAnswers && { isForAnswers },
       }],
     };
     const [outcome] = await this.#links.deliver(
