@@ -68,6 +68,8 @@ export interface Sent {
   readonly from?: string;
   /** Scheme, host and port; `http://127.0.0.1:8080` by default. */
   readonly base?: string;
+  /** Closes the connection. */
+  readonly signal?: AbortSignal;
 }
 
 interface Answer {
@@ -138,6 +140,7 @@ export class RestWorld implements AsyncDisposable {
       method,
       headers: { ...who, ...headers },
       ...(body !== undefined && { body }),
+      signal: sent.signal ?? null,
     });
     const { from: address = "127.0.0.1" } = sent;
     return this.node.http!.fetch(request, { address, port: 50_000 });

@@ -66,6 +66,8 @@ export class Site {
   server: 0 | 1 | undefined = 0;
   readonly cluster: Cluster;
   readonly way: Way;
+  /** Tests of compatibility replace these with an earlier release's. */
+  connect: typeof connect = connect;
   host!: Node;
   /** The shop, as the program of a server reaches it. */
   own!: Actor;
@@ -106,7 +108,7 @@ export class Site {
 
   /** Returns a page that follows the shop, and so knows what its server offers. */
   async page(): Promise<{ client: any; actor: any }> {
-    const client = connect<any>("http://localhost/api", {
+    const client = this.connect<any>("http://localhost/api", {
       clock: this.cluster.sim.clock,
       random: new SeededRandom(this.#clients.length + 1),
       fetch: this.#browserFetch(),

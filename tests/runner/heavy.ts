@@ -77,6 +77,7 @@ export const heavy: readonly string[] = [
   "tests/postpone/moves_test.ts",
   "tests/postpone/outboxes_test.ts",
   "tests/postpone/overload_test.ts",
+  "tests/postpone/pages_test.ts",
   "tests/postpone/selection_test.ts",
   "tests/postpone/versions_test.ts",
   "tests/postpone/withdrawal_test.ts",
