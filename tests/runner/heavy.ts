@@ -79,6 +79,7 @@ export const heavy: readonly string[] = [
   "tests/postpone/overload_test.ts",
   "tests/postpone/pages_test.ts",
   "tests/postpone/selection_test.ts",
+  "tests/postpone/stalls_test.ts",
   "tests/postpone/versions_test.ts",
   "tests/postpone/withdrawal_test.ts",
   "tests/problems/detectors_test.ts",
