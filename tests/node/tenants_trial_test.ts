@@ -159,11 +159,11 @@ scene("a timer keeps its tenant when a later one takes its id", kinds, {
   await stage.wait(1_000);
 });
 
-for (const count of [16, 18]) {
-  const isBeyond = count > 16;
+for (const count of [17, 18]) {
+  const isBeyond = count > 17;
   const name = isBeyond
     ? "exception: the timers beyond 16 share one tenant"
-    : "16 timers keep their tenants";
+    : "16 timers keep their tenants, and so does a lone further one";
   scene(
     name,
     stored,
