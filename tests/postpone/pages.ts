@@ -29,13 +29,20 @@ export const shop = createMachine({
   context: { sold: "", notes: "" } as any,
   initial: "closed",
   states: {
-    closed: { on: { buy: postpone, slow: postpone, open: "open" } },
+    closed: {
+      on: { buy: postpone, slow: postpone, crash: postpone, open: "open" },
+    },
     open: {
       on: {
         buy: {
           actions: [sell, reply(({ context }: any) => context.sold) as any],
         },
         slow: { target: "packing", actions: sell },
+        crash: {
+          actions() {
+            throw new Error("crash");
+          },
+        },
       },
     },
     packing: { on: { slow: postpone }, after: { 1_000: "open" } },
@@ -88,7 +95,7 @@ export class Site {
     this.own = actor;
     const exposed = {
       spawned: this.cluster.kind === "named",
-      events: ["buy", "slow", "open", "note", "call", "answer"],
+      events: ["buy", "slow", "crash", "open", "note", "call", "answer"],
       authorize: ({ event }: any) => (event && this.authorized++, true),
       view: {
         snapshot: ({ context: { sold, notes } }: any) => ({ sold, notes }),

@@ -344,3 +344,20 @@ testPages(
     assert.deepEqual(shown, ["|", "a|", "a|x"]);
   },
 );
+
+testPages(
+  ["keyed"],
+  "a waiting event that crashes its actor doesn't reach the next actor with that key",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const outcomes = Promise.all(
+      [actor.ask(buy("a")), actor.send({ type: "crash" })].map(outcomeOf),
+    );
+    await cluster.advance(1_000);
+    site.own.send({ type: "open" });
+    assert.ok(await msOf(cluster, outcomes) < 1_000);
+    assert.equal(await site.open(), "");
+    assert.equal((await cluster.settle(site.own.snapshot())).value, "open");
+  },
+);
