@@ -57,7 +57,7 @@ function predict(
   if (!("reply" in request)) {
     Object.defineProperty(request, "reply", { value: previewReply });
   }
-  if (postponesOf(before as never, request).length > 0) {
+  if (postponesOf(before as never, request)?.length) {
     return { reason: "The actor would postpone this event" };
   }
   try {
