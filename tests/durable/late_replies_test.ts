@@ -16,6 +16,7 @@ import {
   sendTo,
   spawnChild,
 } from "xstate";
+import { z } from "zod";
 import { desk, outcomeOf } from "./desk.ts";
 import { Fleet, keysUpTo } from "./fleet.ts";
 import { RewindingStore } from "./rewinding_store.ts";
@@ -743,4 +744,68 @@ Deno.test("a prompt reply takes one append and no read, and stores nothing for l
     (await fleet.store.load("counter/1"))!.state,
     /owed|rookery\.reply/,
   );
+});
+
+Deno.test("an answer that an actor gives as it finishes reaches its caller, although the actor is deleted at once", async () => {
+  const { actor, fleet, settle } = await hosting(createMachine({
+    context: {},
+    initial: "open",
+    states: {
+      open: { on: { pay: { target: "paying", actions: keep } } },
+      paying: {
+        invoke: {
+          src: fromPromise(() => sleep(fleet, 500).then(() => "paid")),
+          onDone: { target: "paid", actions: withTo },
+        },
+      },
+      paid: { type: "final" },
+    },
+  } as any));
+  const { node: caller } = await fleet.start({ hosts: false, warnings: false });
+  await fleet.sim.advanceAsync(5_000);
+  await settle(actor.create());
+  const deleted = actor.result().then(() => actor.delete());
+  const asked = caller.actor("it", "1").ask({ type: "pay" });
+  assert.deepEqual(await settle(Promise.all([asked, deleted])), [
+    "paid",
+    undefined,
+  ]);
+});
+
+Deno.test("a kept reply outlasts a context schema that wraps functions", async () => {
+  const context = z.object({
+    caller: z.function({ input: [z.any()], output: z.void() }).optional(),
+  });
+  const approve = reply(() => "yes", {
+    to: ({ context }: any) => context.caller,
+  });
+  const { node, fleet, settle, start } = await hosting(
+    createMachine({
+      context: {},
+      on: { request: { actions: keep }, approve: { actions: approve } },
+    } as any),
+    { context },
+  );
+  const { node: caller } = await fleet.start({ hosts: false, warnings: false });
+  const asked = caller.actor("it", "1").ask({ type: "request" }, patient);
+  await fleet.sim.advanceAsync(5_000);
+  await settle(node.stop());
+  await settle((await start()).actor.ask({ type: "approve" }));
+  assert.equal(await settle(asked), "yes");
+});
+
+Deno.test("an answer that its caller has fetched isn't written again", async () => {
+  const { actor, fleet, settle } = await hosting(
+    saving([withTo, clear], (): Promise<void> => sleep(fleet, 100)),
+  );
+  const tags: string[] = [], { store } = fleet as any;
+  const append = store.append.bind(store);
+  store.append = (...given: any[]) => {
+    tags.push(...JSON.stringify(given).match(/"body":"[^}]*saved/g) ?? []);
+    return append(...given);
+  };
+  for (let left = 3; left > 0; left--) {
+    await settle(actor.ask({ type: "save" }));
+  }
+  assert.equal(tags.length, 3);
 });

@@ -6,6 +6,7 @@
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
+import { LastAnswers } from "../actor/last_answers.ts";
 import type { Outcome } from "../format/message.ts";
 import type { LogAccess } from "../store/log_access.ts";
 
@@ -21,6 +22,7 @@ const unchanged: Outcome = { type: "done", isUnchanged: true };
 
 export class Watchers {
   logs: LogAccess | undefined;
+  readonly lastAnswers: LastAnswers = new LastAnswers();
   readonly #clock: Clock;
   readonly #seqOf: (id: string) => Promise<number>;
   readonly #waiting = new Map<string, Set<Watcher>>();
