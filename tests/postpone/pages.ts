@@ -24,13 +24,21 @@ const sell = assign(({ context, event }: any) => ({
   sold: context.sold + event.item,
 }));
 
-/** A `slow` purchase makes the next ones wait for a second. */
+const keepReply = assign(({ event }: any) => ({ caller: event.reply }));
+
+/** An `order` gets its reply late. A `slow` purchase makes the next ones wait for a second. */
 export const shop = createMachine({
   context: { sold: "", notes: "" } as any,
   initial: "closed",
   states: {
     closed: {
-      on: { buy: postpone, slow: postpone, crash: postpone, open: "open" },
+      on: {
+        buy: postpone,
+        slow: postpone,
+        crash: postpone,
+        order: postpone,
+        open: "open",
+      },
     },
     open: {
       on: {
@@ -38,6 +46,7 @@ export const shop = createMachine({
           actions: [sell, reply(({ context }: any) => context.sold) as any],
         },
         slow: { target: "packing", actions: sell },
+        order: { actions: [sell, keepReply] },
         crash: {
           actions() {
             throw new Error("crash");
@@ -55,7 +64,7 @@ export const shop = createMachine({
         notes: context.notes + event.item,
       })),
     },
-    call: { actions: assign(({ event }: any) => ({ caller: event.reply })) },
+    call: { actions: keepReply },
     answer: {
       actions: reply(() => "hello", {
         to: ({ context }: any) => context.caller,
@@ -93,23 +102,8 @@ export class Site {
     const { host, caller, actor } = await this.cluster.run(shop, options);
     this.host = host;
     this.own = actor;
-    const exposed = {
-      spawned: this.cluster.kind === "named",
-      events: ["buy", "slow", "crash", "open", "note", "call", "answer"],
-      authorize: ({ event }: any) => (event && this.authorized++, true),
-      view: {
-        snapshot: ({ context: { sold, notes } }: any) => ({ sold, notes }),
-        replies: { buy: (sold: string) => sold, call: (text: string) => text },
-      },
-    };
     for (const node of [caller, host]) {
-      this.#apis.push(serve(node, { [name]: exposed } as any, {
-        clock: this.cluster.sim.clock,
-        batches: this.way === "batches",
-        socket: this.way === "socket",
-        limits,
-        onError: (error) => this.errors.push(error),
-      }));
+      this.#apis.push(this.#apiAt(node, serve, limits));
     }
   }
 
@@ -131,6 +125,23 @@ export class Site {
     return { client, actor };
   }
 
+  /** Replaces the first server by one of an earlier release. */
+  async replaceServer(node: Node, serving: typeof serve): Promise<void> {
+    this.#apis[0] = this.#apiAt(node, serving, {});
+    await this.cluster.meet();
+  }
+
+  /** A request to the first server that no client has made. */
+  post(operation: string, body: object, id: string): Promise<Response> {
+    return this.cluster.settle(this.#apis[0](
+      new Request(`http://localhost/api/${operation}`, {
+        method: "POST",
+        headers: { "content-type": "application/json", "idempotency-key": id },
+        body: JSON.stringify({ type: name, key: "1", ...body }),
+      }),
+    ));
+  }
+
   /** Breaks all connections. */
   reroute(server: Site["server"]): void {
     this.server = server;
@@ -146,6 +157,38 @@ export class Site {
 
   close(): void {
     for (const client of this.#clients) client.close();
+  }
+
+  #apiAt(node: Node, serving: typeof serve, limits: object): any {
+    const exposed = {
+      spawned: this.cluster.kind === "named",
+      events: [
+        "buy",
+        "slow",
+        "crash",
+        "order",
+        "open",
+        "note",
+        "call",
+        "answer",
+      ],
+      authorize: ({ event }: any) => (event && this.authorized++, true),
+      view: {
+        snapshot: ({ context: { sold, notes } }: any) => ({ sold, notes }),
+        replies: {
+          buy: (sold: string) => sold,
+          call: (text: string) => text,
+          order: (text: string) => text,
+        },
+      },
+    };
+    return serving(node, { [name]: exposed } as any, {
+      clock: this.cluster.sim.clock,
+      batches: this.way === "batches",
+      socket: this.way === "socket",
+      limits,
+      onError: (error) => this.errors.push(error),
+    });
   }
 
   /** A request waits while the page has no connection left. */

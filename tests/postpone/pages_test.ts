@@ -361,3 +361,76 @@ testPages(
     assert.equal((await cluster.settle(site.own.snapshot())).value, "open");
   },
 );
+
+testPages(
+  kinds,
+  "a server reports no error when a page withdraws its ask",
+  async (site, cluster) => {
+    await site.start();
+    const stop = new AbortController(), { actor } = await site.page();
+    void outcomeOf(actor.ask(buy("a"), { signal: stop.signal }));
+    await cluster.advance(500);
+    stop.abort();
+    await cluster.advance(40_000);
+    assert.deepEqual(site.errors, []);
+  },
+);
+
+testPages(
+  movingKinds,
+  "a withdrawal never delivers an event that the actor doesn't have",
+  async (site, cluster) => {
+    await site.start();
+    await site.open();
+    const place = {
+      lane: "abcde",
+      n: 1,
+      keep: 0,
+      attempt: 1,
+      patience: [0, 0],
+    };
+    const { status } = await site.post(
+      "send",
+      { event: buy("a"), place },
+      "~abcde.1",
+    );
+    assert.equal(status, 200);
+    assert.equal((await cluster.contextOf(site.own)).sold, "");
+  },
+  ["alone"],
+);
+
+testPages(
+  movingKinds,
+  "an event that has had its step isn't withdrawn while it waits for its reply",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const ordered = outcomeOf(
+      actor.ask({ type: "order", item: "a" }, { timeoutMs: 600_000 }),
+    );
+    await cluster.advance(1_000);
+    site.reroute(undefined);
+    assert.equal(await site.open(), "a");
+    await cluster.advance(70_000);
+    site.reroute(0);
+    await cluster.advance(10_000);
+    site.own.send({ type: "answer" });
+    assert.deepEqual(await cluster.settle(ordered), "hello");
+    assert.equal((await cluster.contextOf(site.own)).sold, "a");
+  },
+);
+
+testPages(
+  ["keyed"],
+  "waiting events that need several requests aren't gathered again and again",
+  async (site, cluster) => {
+    await site.start({}, { batchEvents: 1 });
+    const { actor } = await site.page();
+    for (const item of "abc") void outcomeOf(actor.ask(buy(item)));
+    await cluster.advance(5_000);
+    assert.ok(site.authorized <= 6, `${site.authorized} attempts`);
+    assert.equal(await site.open(), "abc");
+  },
+  ["batches"],
+);
