@@ -341,3 +341,26 @@ testKinds(
     );
   },
 );
+
+testKinds(
+  kinds,
+  "a step tests only the first waiting event of a type, unless a guard reads the payload",
+  async (cluster) => {
+    let tests = 0;
+    const isOpen = ({ context }: Step) => (tests++, context.isOpen);
+    const actor = cluster.actorAt(
+      await cluster.startHost(machineOf({
+        context: { isOpen: false, log: [] },
+        on: {
+          buy: [{ guard: isOpen, actions: log }, postpone],
+          note: { actions: log },
+        },
+      })),
+    );
+    for (const event of eventsOf("buy", upTo(100))) actor.send(event);
+    await cluster.advance(100);
+    tests = 0;
+    await cluster.settle(actor.ask({ type: "note", n: 0 }));
+    assert(tests > 0 && tests < 10, `the guard ran ${tests} times`);
+  },
+);

@@ -148,6 +148,8 @@ class Traffic {
     for (const { n, outcome, gaveUpAtMs } of this.#calls) {
       const isHandled = log.includes(n);
       if (!isHandled && this.ignored.has(n)) continue;
+      // An earlier release has refused only the retry, so the first attempt may still have waited.
+      if (isMixed && outcome === "refused" && gaveUpAtMs) continue;
       const story = `${n} got ${outcome}, and was ${
         isHandled ? "handled" : "not handled"
       }`;
