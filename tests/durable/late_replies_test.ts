@@ -809,3 +809,17 @@ Deno.test("an answer that its caller has fetched isn't written again", async () 
   }
   assert.equal(tags.length, 3);
 });
+
+Deno.test("after a kill, a promised answer fails its request, although the state still has the reply", async () => {
+  const never = reply(() => new Promise(() => {}), {
+    to: ({ context }: any) => context.caller,
+  });
+  const { fleet, settle, start, kill } = await hosting(saving(never));
+  const { node: caller } = await fleet.start({ hosts: false, warnings: false });
+  const asked = caller.actor("it", "1").ask({ type: "save" }, patient);
+  const outcome = asked.catch((error) => error.code);
+  await fleet.sim.advanceAsync(5_000);
+  kill();
+  await start();
+  assert.equal(await settle(outcome), "exit");
+});
