@@ -254,7 +254,7 @@ for (const bad of [[1], [150], [200], [7, 8, 100]]) {
         "an undone turn must run no custom action",
       );
       assert.deepEqual(cluster.dropped, bad.map(() => "broken"));
-      // Going on one by one would take 200 appends, and trying one release fewer each time would take thousands of steps.
+      // Going on one by one would take up to 200 appends.
       const appends = await seq() - before;
       assert(appends <= 12 * bad.length, `${appends} appends`);
       assert(steps <= 1_000, `${steps} steps`);
