@@ -213,7 +213,12 @@ class Rounds {
       // The rule doesn't say whether an event without room leads to the target of its `postpone`.
       if (type === "query" && model.isFull) continue;
       events.push(this.#newEvent(type));
+      const booms = model.waiting.filter(({ type }) => type === "boom");
       model.arrive(events.at(-1)!);
+      // A durable actor makes room only in later turns if a released event throws. Until then it may refuse events as busy.
+      const hasThrown = booms.some(({ n }) => model.outcomes.has(n));
+      const isDurable = this.#cluster.kind === "durable";
+      if (hasThrown && isDurable && this.#setting.postponedMax) break;
     }
     for (const event of events) this.#sendSomehow(event);
     const leaving = events.filter(({ n }) =>
