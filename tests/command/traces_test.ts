@@ -3,9 +3,9 @@ import { AsyncLocalStorage } from "node:async_hooks";
 import { context, SpanStatusCode, trace } from "@opentelemetry/api";
 import { AsyncLocalStorageContextManager } from "@opentelemetry/context-async-hooks";
 import { type ReadableSpan, TracerProvider } from "@opentelemetry/sdk-trace";
-import { startNode } from "rookery";
+import { postpone, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { pool } from "rookery/otp";
+import { pool, supervisor } from "rookery/otp";
 import {
   assign,
   createMachine,
@@ -15,6 +15,7 @@ import {
   setup,
 } from "xstate";
 import { areDifferent, callersContext } from "../../src/ports/async_context.ts";
+import { eventually } from "../support/eventually.ts";
 import { Replicas } from "../durable/replicas.ts";
 import {
   clusterSettings,
@@ -311,4 +312,68 @@ Deno.test("callers that differ only in their trace cause no warning of shared co
   assert.ok(
     areDifferent(capture(), new AsyncLocalStorage().run("ann", capture)),
   );
+});
+
+Deno.test("the step of a postponed event, and its work, are in the trace of its sender", async () => {
+  const durable = { store: new MemoryStore() };
+  await using node = await startNode({ topologies: {}, durable });
+  const seen: string[] = [], senders = new Map<unknown, string>();
+  const pay = fromPromise(({ input }) => {
+    const id = trace.getActiveSpan()?.spanContext().traceId;
+    seen.push(`${input} in the trace of ${senders.get(id)}`);
+    return Promise.resolve();
+  });
+  node.host(
+    "seat",
+    createMachine({
+      initial: "free",
+      states: {
+        free: { on: { buy: "paying" } },
+        paying: {
+          on: { buy: postpone },
+          invoke: { src: pay, input: ({ event }) => event.by, onDone: "free" },
+        },
+      },
+    }),
+  );
+  await Promise.all(
+    ["ann", "bob"].map((by) =>
+      tracer.startActiveSpan(by, (span) => {
+        senders.set(span.spanContext().traceId, by);
+        return node.actor("seat", "1").ask({ type: "buy", by });
+      })
+    ),
+  );
+  await eventually(() => assert.equal(seen.length, 2));
+  assert.deepEqual(seen, [
+    "ann in the trace of ann",
+    "bob in the trace of bob",
+  ]);
+});
+
+Deno.test("with a tracer, the children of a restarted supervisor still don't restart as their crasher", async () => {
+  await using node = await startNode({ topologies: {}, warnings: false });
+  const tenant = new AsyncLocalStorage<string>(), starts: unknown[] = [];
+  let crash = () => {};
+  const logic = createMachine({
+    entry: ({ self }) => {
+      crash = () => self.send({ type: "crash" });
+      starts.push(tenant.getStore());
+    },
+    on: { crash: { actions: () => JSON.parse("{") } },
+  });
+  node.spawn(
+    "pollers",
+    supervisor({
+      id: "pollers",
+      strategy: "one_for_one",
+      intensity: { restarts: 1, withinMs: 600_000 },
+      children: [{ id: "poller", logic }],
+    }),
+  );
+  for (const count of [2, 3, 4]) {
+    tenant.run("bob", crash);
+    await eventually(() => assert.equal(starts.length, count));
+  }
+  assert.deepEqual(starts, Array(4).fill(undefined));
 });

@@ -12,6 +12,7 @@ import {
   type SpanOptions,
   type Tracer,
 } from "../../protocol/tracing.ts";
+import type { Postponed } from "../../otp/postponed_events.ts";
 import type { LoadedActor } from "./loaded_actor.ts";
 import type { Item } from "./turn.ts";
 import type { Run } from "../../statecharts/run.ts";
@@ -58,6 +59,14 @@ export class ActorSpans {
       kind: isAsked ? "SERVER" : "CONSUMER",
       parent: message.trace,
       attributes: { event },
+    }, step);
+  }
+
+  /** Processes a postponed event, below the step that has postponed it. */
+  release(actor: LoadedActor, waiting: Postponed, step: () => void): void {
+    this.#step(actor, "process", {
+      parent: waiting.trace,
+      attributes: { event: waiting.event.type },
     }, step);
   }
 
