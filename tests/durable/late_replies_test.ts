@@ -772,10 +772,8 @@ Deno.test("an answer that an actor gives as it finishes reaches its caller, alth
   ]);
 });
 
-Deno.test("a kept reply outlasts a context schema that wraps functions", async () => {
-  const context = z.object({
-    caller: z.function({ input: [z.any()], output: z.void() }).optional(),
-  });
+Deno.test("a kept reply outlasts a context schema that passes it on", async () => {
+  const context = z.object({ caller: z.custom().optional() });
   const approve = reply(() => "yes", {
     to: ({ context }: any) => context.caller,
   });

@@ -14,7 +14,8 @@ import {
   setup,
   stopChild,
 } from "xstate";
-import { kinds, testKinds } from "./cluster.ts";
+import { kinds, storedKinds, testKinds } from "./cluster.ts";
+import { change, logAndAnswer, shop } from "./machines.ts";
 
 // These machines have no types, so their shared actions can have none either.
 const count = assign(({ context }) => ({ count: context.count + 1 })) as never;
@@ -184,5 +185,25 @@ testKinds(
     await assert.rejects(cluster.settle(first), /deleted before its reply/);
     actor.send({ type: "open" });
     assert.equal(await cluster.settle(buy()), "sold");
+  },
+);
+
+testKinds(
+  storedKinds,
+  "a released event that throws makes a full actor refuse none of the events behind it",
+  async (cluster) => {
+    const check = change(({ event }) => {
+      if (event.n === 1) throw new Error("broken");
+      return {};
+    });
+    const machine = shop([check, ...logAndAnswer]);
+    const host = await cluster.startHost(machine, { postponedMax: 2 });
+    const actor = cluster.actorAt(host);
+    for (const n of [1, 2]) actor.send({ type: "buy", n });
+    await cluster.advance(500);
+    actor.send({ type: "open" });
+    const asks = [{ type: "buy", n: 3 }, { type: "ping" }]
+      .map((event) => actor.ask(event));
+    assert.deepEqual(await cluster.outcomes(asks), [3, "pong"]);
   },
 );

@@ -78,6 +78,8 @@ export class Site {
   readonly errors: unknown[] = [];
   /** How often `authorize` has seen an event. */
   authorized = 0;
+  /** How long `authorize` takes for an event. */
+  authorizeMs = 0;
   /** The server that new connections reach. With none, they fail. */
   server: 0 | 1 | undefined = 0;
   readonly cluster: Cluster;
@@ -142,6 +144,11 @@ export class Site {
     ));
   }
 
+  /** Passes a request to the first server. */
+  answer(request: Request): Promise<Response> {
+    return this.#apis[0](request);
+  }
+
   /** Breaks all connections. */
   reroute(server: Site["server"]): void {
     this.server = server;
@@ -172,7 +179,11 @@ export class Site {
         "call",
         "answer",
       ],
-      authorize: ({ event }: any) => (event && this.authorized++, true),
+      authorize: ({ event }: any) => {
+        if (event) this.authorized++;
+        if (!event || this.authorizeMs === 0) return true;
+        return this.cluster.sleep(this.authorizeMs).then(() => true);
+      },
       view: {
         snapshot: ({ context: { sold, notes } }: any) => ({ sold, notes }),
         replies: {

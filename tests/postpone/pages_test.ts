@@ -434,3 +434,38 @@ testPages(
   },
   ["batches"],
 );
+
+testPages(
+  ["named"],
+  "an ask that its page aborts during authorize doesn't wait",
+  async (site, cluster) => {
+    await site.start();
+    site.authorizeMs = 400;
+    const stop = new AbortController(), { actor } = await site.page();
+    void outcomeOf(actor.ask(buy("a"), { signal: stop.signal }));
+    await cluster.advance(50);
+    stop.abort();
+    await cluster.advance(1_000);
+    assert.equal(await site.open(), "");
+  },
+);
+
+testPages(
+  ["named"],
+  "a quick ask doesn't read the signal of its request, of which Deno would warn",
+  async (site, cluster) => {
+    await site.start();
+    let reads = 0;
+    const request = new Request("http://localhost/api/ask", {
+      method: "POST",
+      headers: { "content-type": "application/json" },
+      body: JSON.stringify({ type: "desk", event: { type: "note", item: "" } }),
+    });
+    const { signal } = request;
+    Object.defineProperty(request, "signal", { get: () => (reads++, signal) });
+    assert.equal((await cluster.settle(site.answer(request))).status, 200);
+    await cluster.advance(1_000);
+    assert.equal(reads, 0);
+  },
+  ["alone"],
+);

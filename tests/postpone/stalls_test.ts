@@ -218,3 +218,16 @@ testKinds(
     assert.match(text, /^Waits for the event "take" or "knock"\./);
   },
 );
+
+testKinds(
+  ["durable"],
+  "an ask whose caller was killed is no stall once its time is over",
+  async (cluster) => {
+    const { host, caller, actor } = await cluster.run(shop());
+    actor.ask({ type: "buy", n: 1 });
+    await cluster.advance(1_000);
+    cluster.kill(caller);
+    await cluster.advance(10 * minuteMs);
+    assert.deepEqual(await stallsOf(cluster, host), []);
+  },
+);

@@ -215,7 +215,7 @@ class Rounds {
       events.push(this.#newEvent(type));
       const booms = model.waiting.filter(({ type }) => type === "boom");
       model.arrive(events.at(-1)!);
-      // A durable actor makes room only in later turns if a released event throws. Until then it may refuse events as busy.
+      // A durable actor makes room only in later turns if a released event throws. Until then its limit is not exact.
       const hasThrown = booms.some(({ n }) => model.outcomes.has(n));
       const isDurable = this.#cluster.kind === "durable";
       if (hasThrown && isDurable && this.#setting.postponedMax) break;
