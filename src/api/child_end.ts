@@ -4,6 +4,7 @@
  * @module
  */
 import type { Postponed } from "../otp/postponed_events.ts";
+import { snapshotOf } from "../otp/system.ts";
 import { ActorError } from "./actor_error.ts";
 import { hostError } from "./host_error.ts";
 
@@ -11,8 +12,9 @@ import { hostError } from "./host_error.ts";
 export function childEndError(
   { event, machine, queue: { root } }: Postponed,
 ): Error | undefined {
-  const { status, error } = machine._snapshot;
-  if (root._snapshot.status !== "active" || status === "active") return;
+  const { status, error } = snapshotOf(machine as never)!;
+  const isRunning = snapshotOf(root as never)!.status === "active";
+  if (!isRunning || status === "active") return undefined;
   const ending = status === "error" ? `crashed: ${error}` : "ended";
   const message =
     `The child ${machine.id} of ${root.id} had postponed "${event.type}", and has ${ending}`;

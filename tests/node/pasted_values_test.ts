@@ -144,7 +144,7 @@ Deno.test("nodes that are named after 0.0.0.0 learn of that only if they can't c
   }
 });
 
-Deno.test("a node prints one warning for an invalid restart, unless warnings are off", async () => {
+Deno.test("a node prints one warning for each actor with an invalid restart, unless warnings are off", async () => {
   const sim = simulation({ seed: 1 }),
     { warn } = console,
     printed: string[] = [];
@@ -165,7 +165,8 @@ Deno.test("a node prints one warning for an invalid restart, unless warnings are
       await sim.settle(node.stop());
       assert.deepEqual(
         printed,
-        warnings ? ["rookery: a has restart: unless-stopped"] : [],
+        [...warnings ? "ab" : ""]
+          .map((name) => `rookery: ${name} has restart: unless-stopped`),
       );
     }
   } finally {
