@@ -59,6 +59,8 @@ export class Stage {
   readonly #sim: ReturnType<typeof simulation> | undefined;
   readonly #nodes: any[] = [];
   readonly #failed = new Set<string>();
+  /** The sleeps on the real clock, whose timers must have fired when the test ends. */
+  readonly #sleeps: Promise<void>[] = [];
 
   constructor(kind: Kind, isReal: boolean) {
     this.kind = kind;
@@ -288,6 +290,7 @@ export class Stage {
   async [Symbol.asyncDispose](): Promise<void> {
     this.isWatching = false;
     for (const node of this.#nodes) await this.settle(node.stop());
+    for (const sleep of this.#sleeps) await sleep;
   }
 
   #work(): any {
@@ -367,8 +370,9 @@ export class Stage {
 
   #sleep(ms: number): Promise<void> {
     const clock = this.#sim?.clock;
-    return clock
-      ? new Promise((resolve) => clock.setTimeout(resolve, ms))
-      : pause(ms);
+    if (clock) return new Promise((resolve) => clock.setTimeout(resolve, ms));
+    const sleep = pause(ms);
+    this.#sleeps.push(sleep);
+    return sleep;
   }
 }
