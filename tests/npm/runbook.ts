@@ -87,6 +87,7 @@ export async function testRunbooks(
       COOKIE: env.COOKIE,
       STORE: store,
       TYPE: "invoice",
+      "TYPE/KEY": "invoice/0",
       FILE: "machines.mjs",
       NAME: "shop@127.0.0.1",
       TEXT,
