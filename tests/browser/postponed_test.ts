@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
 import { postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { fromPromise, sendTo } from "xstate";
@@ -55,6 +56,8 @@ for (const [kind, options] of Object.entries(stores)) {
     name: `an actor shows its postponed events, and their steps (${kind})`,
     ignore,
     fn: async () => {
+      // A drain that is cut short leaves a timer of 10 ms, which Deno would take for a leak.
+      await using _lastTimer = { [Symbol.asyncDispose]: () => pause(20) };
       const durable = { store: new MemoryStore() };
       await using shown = await startInspectedNode({ durable, drain_ms: 0 });
       const { node } = shown;
@@ -63,7 +66,8 @@ for (const [kind, options] of Object.entries(stores)) {
       const actor = options
         ? node.actor("account", "1")
         : node.actor("account");
-      const owed = actor.ask({ type: "deposit" }, patiently).catch(() => {});
+      // Nobody answers, so this ask fails when the node stops.
+      actor.ask({ type: "deposit" }, patiently).catch(() => {});
       for (const type of ["deposit", "deposit", "deposit", "close", "print"]) {
         actor.send({ type });
       }
@@ -106,8 +110,6 @@ for (const [kind, options] of Object.entries(stores)) {
       // The event list has the deposit that has waited, after the event that let it go.
       await panel.locator(".event").first().filter({ hasText: /^deposit/ })
         .waitFor();
-      await node.stop();
-      await owed;
     },
   });
 }
