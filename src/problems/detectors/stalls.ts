@@ -112,7 +112,7 @@ export class Stalls {
         if (this.#known.get(actor) !== known) return;
         this.#see(actor, headOf(waiters) === known.head ? waiters : []);
       };
-      // The store reports its own failures, and whoever loads the actor reports an unreadable row.
+      // A failed read needs no report here: the store reports its own failures, and the next load reports an unreadable row.
       read(actor).then(compare, () => compare([]));
     }
   }
