@@ -62,14 +62,18 @@ export function testDatabases(folder: string, check: Check): void {
   }
 }
 
-/** The files of the first release that wrote any of them, and those of the latest release. */
+/**
+ * The files of the first release that wrote any of them, and those of the latest release. Files from a commit that
+ * `releases.ts` doesn't name belong to a release in preparation, and count too.
+ */
 function oldestAndLatest(names: readonly string[]): readonly string[] {
   const oldest = releases.find((release) =>
     names.includes(`${release}.sqlite`)
   );
-  return names.filter((name) =>
-    [oldest, released].includes(name.split(".")[0])
-  );
+  return names.filter((name) => {
+    const commit = name.split(".")[0]!;
+    return [oldest, released].includes(commit) || !releases.includes(commit);
+  });
 }
 
 async function newPlace(

@@ -1,0 +1,127 @@
+import assert from "node:assert/strict";
+import type { NodeEvent } from "rookery";
+import { eventually } from "../support/eventually.ts";
+import { testDatabases } from "./databases.ts";
+import { crashedAtMs, dayMs, minuteMs } from "./stored/bank.ts";
+import { type Office, startOffice } from "./stored/postponed/office.ts";
+
+const patient = { timeoutMs: 60_000 };
+
+/**
+ * The visitors of each type, in the order in which they came. The deadline of "impatient" has passed. A saved actor also
+ * withdraws "patient", since an ask without an id has no caller after a load.
+ */
+const visitors = {
+  desk: ["sent", "with id", "patient", "sent later", "enqueued", "page"],
+  savedDesk: ["sent", "with id", "sent later", "page"],
+  lobby: ["sent", "with id", "patient", "sent later", "enqueued"],
+} as const;
+
+testDatabases("stored/postponed", async (t, source) => {
+  const events: NodeEvent[] = [];
+  const start = (afterMs: number) =>
+    startOffice(
+      source,
+      crashedAtMs + afterMs,
+      () => Promise.resolve(),
+      (event) => events.push(event),
+    );
+
+  {
+    await using node = await start(5 * minuteMs);
+    await t.step(
+      "the timer that ends a pause fires without a call",
+      () => checkHotline(node),
+    );
+    for (const type of ["desk", "savedDesk", "lobby"] as const) {
+      await t.step(
+        `${type}: waiting events are handled once, in order`,
+        () => checkVisitors(node, type),
+      );
+    }
+    await t.step("owed answers reach their retries", () => checkKitchen(node));
+  }
+
+  await t.step("kept ids outlast weeks and the latest 256", async () => {
+    await using node = await start(20 * dayMs);
+    await checkTill(node);
+  });
+
+  await t.step("the nodes report no failure", () => {
+    const alarms = /^(store_(rewound|failed)|actor_crashed|message_dropped)/;
+    assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
+  });
+});
+
+async function checkHotline(node: Office): Promise<void> {
+  await eventually(async () => {
+    const { actors } = await node.list("hotline", { state: "open" });
+    assert.equal(actors.length, 1);
+  });
+  const { context } = await node.actor("hotline", "1").snapshot(patient);
+  assert.deepEqual(context.served, ["first", "second"]);
+}
+
+async function checkVisitors(
+  node: Office,
+  type: keyof typeof visitors,
+): Promise<void> {
+  const actor = node.actor(type, "1");
+  const retry = () =>
+    actor.ask({ type: "visit", name: "retry" }, { id: "visit", ...patient });
+  const early = retry();
+  actor.send({ type: "visit", name: "new" });
+  actor.send({ type: "open" });
+  assert.equal(await early, "served with id");
+  assert.equal(await retry(), "served with id");
+  assert.deepEqual(
+    await actor.ask({ type: "list" }, patient),
+    [...visitors[type], "new"],
+  );
+}
+
+async function checkKitchen(node: Office): Promise<void> {
+  const kitchen = node.actor("kitchen", "1");
+  const retry = (dish: string) =>
+    kitchen.ask({ type: "order", dish }, { id: dish, ...patient });
+  const finish = (dish: string) =>
+    kitchen.ask({ type: "finish", dish }, patient);
+
+  // The tea was finished before the crash, and the promise of the cake was lost in it.
+  assert.equal(await retry("tea"), "one tea");
+  await assert.rejects(retry("cake"), { code: "exit" });
+
+  const [soup] = await Promise.all([retry("soup"), finish("soup")]);
+  assert.equal(soup, "one soup");
+  await finish("salad");
+  assert.equal(await retry("salad"), "one salad");
+
+  // The order of the water has no id, so only the count shows that it is answered.
+  assert.equal((await kitchen.waiting()).owedReplies, 1);
+  const { context } = await finish("water");
+  assert.equal((await kitchen.waiting()).owedReplies, undefined);
+  assert.deepEqual(
+    context.orders.map(({ dish }) => dish),
+    ["soup", "salad", "tea", "cake", "water"],
+  );
+}
+
+async function checkTill(node: Office): Promise<void> {
+  const till = node.actor("till", "1");
+  const pay = (id: string) => till.ask({ type: "pay" }, { id, ...patient });
+  const buy = (id: string) =>
+    till.ask({ type: "buy", receipt: "again" }, { id, ...patient });
+
+  // These displace the ordinary receipts, so that only `keepIdsMs` protects the stored ids.
+  const roundCount = 8, roundSize = 50;
+  for (let round = 0; round < roundCount; round++) {
+    await Promise.all(
+      Array.from({ length: roundSize }, (_, at) => pay(`${round} ${at}`)),
+    );
+  }
+
+  assert.equal(await buy("short reply"), "thanks");
+  await assert.rejects(buy("long reply"), /reply is no longer kept/);
+  const { context } = await pay("no reply");
+  assert.equal(context.payments, 3 + roundCount * roundSize);
+}
