@@ -65,6 +65,11 @@ export const shop = createMachine({
       })),
     },
     call: { actions: keepReply },
+    isAborted: {
+      actions: reply(({ context }: any) =>
+        context.caller.signal.aborted
+      ) as any,
+    },
     answer: {
       actions: reply(() => "hello", {
         to: ({ context }: any) => context.caller,

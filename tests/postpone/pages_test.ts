@@ -452,20 +452,59 @@ testPages(
 
 testPages(
   ["named"],
-  "a quick ask doesn't read the signal of its request, of which Deno would warn",
+  "an ask that isn't postponed doesn't read the signal of its request, of which Deno would warn",
   async (site, cluster) => {
     await site.start();
     let reads = 0;
     const request = new Request("http://localhost/api/ask", {
       method: "POST",
       headers: { "content-type": "application/json" },
-      body: JSON.stringify({ type: "desk", event: { type: "note", item: "" } }),
+      body: JSON.stringify({ type: "desk", event: { type: "call" } }),
     });
     const { signal } = request;
     Object.defineProperty(request, "signal", { get: () => (reads++, signal) });
-    assert.equal((await cluster.settle(site.answer(request))).status, 200);
+    const response = site.answer(request);
     await cluster.advance(1_000);
+    site.own.send({ type: "answer" });
+    assert.equal((await cluster.settle(response)).status, 200);
     assert.equal(reads, 0);
   },
   ["alone"],
+);
+
+// A machine may have passed the signal on to `fetch`, whose rejection would crash it.
+for (const [type, how] of [["call", "at once"], ["order", "after a wait"]]) {
+  testPages(
+    ["named"],
+    `a page that leaves doesn't abort the signal of an ask that was taken ${how}`,
+    async (site, cluster) => {
+      await site.start();
+      const stop = new AbortController(), { actor } = await site.page();
+      void outcomeOf(actor.ask({ type, item: "a" }, { signal: stop.signal }));
+      await cluster.advance(500);
+      await site.open();
+      stop.abort();
+      await cluster.advance(1_000);
+      const isAborted = site.own.ask({ type: "isAborted" });
+      assert.equal(await cluster.settle(isAborted), false);
+    },
+  );
+}
+
+testPages(
+  ["named"],
+  "a page withdraws an ask right after it has made it, on either server",
+  async (site, cluster) => {
+    await site.start();
+    for (const server of [0, 1] as const) {
+      site.server = server;
+      const stop = new AbortController(), { actor } = await site.page();
+      void outcomeOf(actor.ask(buy("a"), { signal: stop.signal }));
+      await cluster.advance(20);
+      stop.abort();
+      await cluster.advance(50);
+    }
+    assert.equal(await site.open(), "");
+    assert.deepEqual(site.errors, []);
+  },
 );
