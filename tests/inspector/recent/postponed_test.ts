@@ -87,6 +87,17 @@ for (const kind of kinds) {
   });
 }
 
+Deno.test("an ignored event is listed although a mistake in its machine prevents advice", async () => {
+  await using cluster = new Cluster();
+  const node = await start(cluster);
+  startActor(node, "named", "door", {
+    initial: "shut",
+    states: { shut: {}, rare: { initial: "typo", states: { one: {} } } },
+  }).send({ type: "knock" });
+  await cluster.sim.advanceAsync(100);
+  assert.match(recentEvents([node]), /knock +ignored/);
+});
+
 Deno.test("the guard of postpone never shows as a false one", async () => {
   await using cluster = new Cluster();
   const node = await start(cluster);
