@@ -1,8 +1,8 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import { fileURLToPath } from "node:url";
-import { startNode } from "rookery";
-import { createMachine, fromPromise, setup } from "xstate";
+import { postpone, startNode } from "rookery";
+import { assign, createMachine, fromPromise, setup } from "xstate";
 import { fromDurable, fromSteps, SqliteStore } from "rookery/durable";
 import { stepLines } from "../../src/cli/step_lines.ts";
 import type { Waiting } from "../../src/api/durable_waiting.ts";
@@ -118,6 +118,22 @@ Deno.test("durable list prints pages that fit a terminal", async () => {
     2,
     'error: Unknown status "dead". Use active, done or parked',
   ]);
+});
+
+Deno.test("durable list shows the postponed events and owed replies of actors that only wait for an event", async () => {
+  const keep = assign(({ event }) => ({ caller: event.reply }));
+  const seat = createMachine({
+    id: "seat",
+    on: { HOLD: postpone, WATCH: { actions: keep } },
+  });
+  const world = new World(), node = world.start("a", [seat]);
+  node.ask("seat/1", { type: "HOLD" }).catch(() => {});
+  node.ask("seat/2", { type: "WATCH" }).catch(() => {});
+  await world.pass(1_000);
+  await using store = await fileOf(world);
+  const { out } = await store.run("list");
+  assert.match(out[1]!, /^seat\/1 .*Postponed events: 1/);
+  assert.match(out[2]!, /^seat\/2 .*Owed replies: 1/);
 });
 
 Deno.test("durable counts and history show what happened", async () => {

@@ -75,10 +75,7 @@ export async function list(
           actor.isParkedFunction ? "" : value,
           timeText(changedAtMs, nowMs),
         ],
-        actor.reason ??
-          (["nothing", "event"].includes(actor.waiting.for)
-            ? ""
-            : actor.waiting.text),
+        actor.reason ?? (isIdle(actor.waiting) ? "" : actor.waiting.text),
       ]);
       printLines(tableLines(columns, rows));
       if (actors.length === limit && limit > 0) {
@@ -87,6 +84,11 @@ export async function list(
     }
     return storeCodes.ok;
   });
+}
+
+/** Whether there is nothing to say about what comes next. Operators must see waiting events and callers before a rollback. */
+function isIdle({ for: reason, postponed, owedReplies }: Waiting): boolean {
+  return ["nothing", "event"].includes(reason) && !postponed && !owedReplies;
 }
 
 /** In a list by time, `--after` has the time, a slash and the id. */
