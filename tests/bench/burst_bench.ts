@@ -2,6 +2,7 @@
  * The CPU time for each event when 10 or 1,000 callers ask one busy machine at once, so that it postpones all but one. Its
  * work is an empty promise. The floor is plain XState with a queue outside the machine. Variables:
  *
+ * - `POSTPONE=0` measures the same machines without `postpone`, whose callers then queue as those of the floor do.
  * - `ONLY` selects some of the kinds of actor.
  * - `ROUNDS` is the number of alternating rounds, of which the median counts. Default: 7.
  *
@@ -26,6 +27,8 @@ import { median, roundsOr, type Row, selected } from "./table.ts";
 
 const few = 10;
 const many = 1_000;
+
+const postpones = process.env["POSTPONE"] !== "0";
 
 /** In these rounds, V8 still compiles code. */
 const warmUpRounds = 2;
@@ -104,22 +107,28 @@ function account(answer: unknown, whileSaving: object): AnyStateMachine {
 function floor(): Deposit {
   const answer = ({ context }: Step) => context.caller(context.sum);
   const actor = createActor(account(answer, {})).start();
+  return queued(() =>
+    new Promise((reply) => actor.send({ type: "deposit", reply }))
+  );
+}
+
+/** Lets each deposit begin only when the one before it has its answer. */
+function queued(deposit: Deposit): Deposit {
   let last = Promise.resolve(0);
-  return () =>
-    last = last.then(() =>
-      new Promise((reply) => actor.send({ type: "deposit", reply }))
-    );
+  return () => last = last.then(deposit);
 }
 
 function actorOf(node: Node, kind: string): Deposit {
   const answer = reply((({ context }: Step) => context.sum) as never, {
     to: (({ context }: Step) => context.caller) as never,
   });
-  const machine = account(answer, { deposit: postpone });
+  const machine = account(answer, postpones ? { deposit: postpone } : {});
   if (kind === "named") node.spawn(kind, machine);
   else node.host(kind, machine, hostOptions[kind]);
   const actor = kind === "named" ? node.actor(kind) : node.actor(kind, "1");
-  return () => actor.ask({ type: "deposit" }, { timeoutMs: 120_000 });
+  const deposit: Deposit = () =>
+    actor.ask({ type: "deposit" }, { timeoutMs: 120_000 });
+  return postpones ? deposit : queued(deposit);
 }
 
 /** Makes the deposits in bursts of one for each caller, and checks their answers. Returns the CPU time for each, in µs. */

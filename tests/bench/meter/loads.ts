@@ -92,6 +92,19 @@ export const loads: Readonly<Record<string, Load>> = {
     ms: 0.02,
     start: (port) => named(port, order),
   },
+  /** Like `named`, with an event that the counters ignore. */
+  ignored: {
+    needs: "port",
+    window: 6_400,
+    ms: 0.02,
+    async start(port) {
+      const [caller, callee] = await pair(port);
+      callee.spawn("counter", counter);
+      const actor = caller.actor("counter");
+      return () =>
+        assert.rejects(actor.ask({ type: "other" }), { code: "unhandled" });
+    },
+  },
   /** Like `named`, with keyed actors that have no store. */
   keyed: {
     needs: "port",
