@@ -331,3 +331,22 @@ Deno.test(
     }
   },
 );
+
+Deno.test("on SQLite, other writes get many turns while the cleaner removes a day's ids", async () => {
+  const folder = await Deno.makeTempDir();
+  try {
+    const database = new Database(`${folder}/a.db`);
+    await using store = database.newStore();
+    await store.open();
+    await database.run(addingCopies("t/busy", 12_000));
+    let isDone = false, writes = 0;
+    const cleaning = store.removeExpired(Date.now() + 30 * DAY_MS)
+      .finally(() => isDone = true);
+    while (!isDone) await store.append([appendOf(`t/${writes++}`)]);
+    await cleaning;
+    assert.equal(await database.count("true"), 0);
+    assert.ok(writes >= 20, `${writes} writes`);
+  } finally {
+    await Deno.remove(folder, { recursive: true });
+  }
+});
