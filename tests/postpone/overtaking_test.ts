@@ -1,0 +1,172 @@
+/** An event that is ready goes before the machine's own timers and results, which may leave the state that would take it. */
+import assert from "node:assert/strict";
+import { postpone } from "rookery";
+import { type AnyStateMachine, forwardTo, sendParent, sendTo } from "xstate";
+import { kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import { change, eventsOf, log, logs, machineOf } from "./machines.ts";
+
+/** Lends itself to one `job` after another, for 20 s each, until it closes after a minute. */
+const lender = machineOf({
+  initial: "open",
+  states: {
+    open: {
+      after: { 60_000: "closed" },
+      initial: "free",
+      states: {
+        free: { on: { job: { target: "held", actions: log } } },
+        held: { on: { job: postpone }, after: { 20_000: "free" } },
+      },
+    },
+    closed: {},
+  },
+});
+
+testKinds(
+  storedKinds,
+  "an event goes between two timers that have come due in an outage",
+  async (cluster) => {
+    const { host, actor } = await cluster.run(lender);
+    for (const event of eventsOf("job", upTo(2))) actor.send(event);
+    await cluster.advance(1_000);
+    await cluster.stop(host);
+    await cluster.advance(100_000);
+    await cluster.startHost(lender);
+    const { value, context } = await cluster.settle(actor.snapshot());
+    assert.deepEqual([value, context.log], ["closed", upTo(2)]);
+  },
+);
+
+testKinds(
+  kinds,
+  "an event goes before a timer without a delay",
+  async (cluster) => {
+    const { actor } = await cluster.run(machineOf({
+      initial: "busy",
+      states: {
+        busy: { on: { job: postpone }, after: { 60_000: "idle" } },
+        idle: { on: { job: { actions: log } }, after: { 0: "closed" } },
+        closed: {},
+      },
+    }));
+    for (const event of eventsOf("job", upTo(2))) actor.send(event);
+    await cluster.advance(70_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(2));
+  },
+);
+
+const ready = sendParent({ type: "ready" });
+
+const fail = change(() => {
+  throw new Error("broken");
+});
+
+/** Its child does `onGo` for the event `go`. `handlers` get the child's end. Each `job` keeps it busy if `isSlow`. */
+function parentOf(
+  onGo: object,
+  handlers: object,
+  isSlow: boolean = false,
+): AnyStateMachine {
+  const child = machineOf({
+    initial: "waiting",
+    states: {
+      waiting: { on: { go: onGo } },
+      over: { type: "final" },
+      failing: { on: { go: { actions: fail } } },
+    },
+  });
+  return machineOf({
+    invoke: { id: "child", src: "child", ...handlers },
+    on: { go: { actions: forwardTo("child") } },
+    initial: "busy",
+    states: {
+      busy: { on: { job: postpone, ready: "idle" } },
+      idle: {
+        on: {
+          job: { actions: log, ...isSlow && { target: "slow" } },
+          bye: { actions: logs(() => "bye") },
+        },
+      },
+      slow: { on: { "*": postpone } },
+      closed: {},
+    },
+  }, { child });
+}
+
+const close = { target: ".closed", actions: logs(() => "end") };
+
+const finish = { target: "over", actions: ready };
+
+/** The child sends itself the event that fails it, so that its parent gets `ready` first. */
+const crash = {
+  target: "failing",
+  actions: [ready, sendTo(({ self }) => self, { type: "go" })],
+};
+
+const bye = { actions: [ready, sendParent({ type: "bye" })] };
+
+for (
+  const [sentence, machine, expected] of [
+    ["its result", parentOf(finish, { onDone: close }), [1, 2, "end"]],
+    ["its error", parentOf(crash, { onError: close }), [1, 2, "end"]],
+    ["another event", parentOf(bye, {}), [1, 2, "bye"]],
+    [
+      'a result that "*" must not hold',
+      parentOf(finish, { onDone: close }, true),
+      [1, "end"],
+    ],
+  ] as const
+) {
+  testKinds(
+    kinds,
+    `a full actor's events go between the event by which a child ends their wait and ${sentence}`,
+    async (cluster) => {
+      const { actor } = await cluster.run(machine, { postponedMax: 2 });
+      for (const event of eventsOf("job", upTo(2))) actor.send(event);
+      actor.send({ type: "go" });
+      await cluster.advance(3_000);
+      assert.deepEqual((await cluster.contextOf(actor)).log, expected);
+      assert.deepEqual(cluster.dropped, []);
+    },
+  );
+}
+
+testKinds(
+  storedKinds,
+  "a child's error without a handler undoes the step that has made an event ready",
+  async (cluster) => {
+    const { actor } = await cluster.run(parentOf(crash, {}));
+    actor.send({ type: "job", n: 1 });
+    await assert.rejects(cluster.settle(actor.ask({ type: "go" })), /broken/);
+    const { value, context } = await cluster.settle(actor.snapshot());
+    assert.deepEqual([value, context.log], ["busy", []]);
+  },
+);
+
+testKinds(
+  kinds,
+  "the result of a child that was left doesn't reach the child that a ready event starts",
+  async (cluster) => {
+    const child = machineOf({
+      initial: "working",
+      states: {
+        working: { after: { 10_000: finish } },
+        over: { type: "final" },
+      },
+    });
+    const { actor } = await cluster.run(machineOf({
+      initial: "idle",
+      states: {
+        idle: { on: { job: { target: "busy", actions: log } } },
+        busy: {
+          invoke: { id: "child", src: "child", onDone: "closed" },
+          on: { job: postpone, ready: "idle" },
+        },
+        closed: {},
+      },
+    }, { child }));
+    for (const event of eventsOf("job", upTo(3))) actor.send(event);
+    await cluster.advance(40_000);
+    const { value, context } = await cluster.settle(actor.snapshot());
+    assert.deepEqual([value, context.log], ["idle", upTo(3)]);
+  },
+);
