@@ -161,9 +161,10 @@ export class Cluster implements AsyncDisposable {
     return this.advance(meetingMs);
   }
 
-  async stop(node: Node): Promise<void> {
-    this.#running.delete(node);
-    await this.settle(node.stop());
+  /** Stops all these nodes at the same time. */
+  async stop(...nodes: readonly Node[]): Promise<void> {
+    for (const node of nodes) this.#running.delete(node);
+    await this.settle(Promise.all(nodes.map((node) => node.stop())));
   }
 
   kill(node: Node): void {

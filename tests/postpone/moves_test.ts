@@ -297,3 +297,23 @@ for (const id of [undefined, "buy"]) {
     },
   );
 }
+
+testKinds(
+  storedKinds,
+  "an actor goes on with its ready events by itself after all its hosts have stopped together",
+  async (cluster) => {
+    let done = 0;
+    const machine = account(cluster.work(300), () => done++);
+    const hosts = [
+      await cluster.startHost(machine),
+      await cluster.startHost(machine),
+    ];
+    const actor = cluster.actorAt(hosts[0]!);
+    for (const event of eventsOf("deposit", upTo(50))) actor.send(event);
+    await cluster.advance(500);
+    await cluster.stop(...hosts);
+    await cluster.startHost(machine);
+    await cluster.advance(120_000);
+    assert.equal(done, 50);
+  },
+);
