@@ -2,6 +2,8 @@
 // sender is on another node, or its actor has moved or restarted since, it runs in that of `startNode` or `host`.
 // deno-lint-ignore-file no-explicit-any -- one machine serves as every kind of actor
 import assert from "node:assert/strict";
+import { storedKinds, testKinds } from "../postpone/cluster.ts";
+import { type Step, twoShops } from "../postpone/machines.ts";
 import {
   cluster,
   hosted,
@@ -109,3 +111,22 @@ scene("after a restart, a postponed event sees the start", stored, {
   await stage.ask(await stage.ready(), "dan", { type: "open" });
   await stage.wait(1_000);
 });
+
+testKinds(
+  storedKinds,
+  "the postponed events of two children keep their senders after another step has failed",
+  async (cluster) => {
+    const seen: string[] = [];
+    const note = ({ event }: Step) =>
+      seen.push(`${event.by} as ${tenant.getStore()}`);
+    const actor = cluster.actorAt(await cluster.startHost(twoShops(note)));
+    for (const [by, at] of [["ann", "b"], ["bob", "1"], ["cat", "b"]]) {
+      tenant.run(by!, () => actor.send({ type: "buy", by, at }));
+      await cluster.advance(50);
+    }
+    await assert.rejects(cluster.settle(actor.ask({ type: "crash" })));
+    await cluster.settle(actor.ask({ type: "open" }));
+    await cluster.advance(50);
+    assert.deepEqual(seen.sort(), ["ann as ann", "bob as bob", "cat as cat"]);
+  },
+);

@@ -9,6 +9,7 @@ import {
   type AnyStateMachine,
   assign,
   createMachine,
+  forwardTo,
 } from "xstate";
 
 export interface Step {
@@ -74,6 +75,23 @@ export function shop(
     },
     ...more,
   });
+}
+
+/** Forwards each `buy` to the shop that it names in `at`, "b" or "1". `open` opens both, `crash` throws, and `stay` waits at "1" for ever. */
+export function twoShops(buy: unknown, context: object = {}): AnyStateMachine {
+  const fail = change(() => {
+    throw new Error("broken");
+  });
+  return machineOf({
+    context,
+    invoke: [{ id: "b", src: "shop" }, { id: "1", src: "shop" }],
+    on: {
+      buy: { actions: forwardTo(({ event }) => event.at) },
+      open: { actions: [forwardTo("b"), forwardTo("1")] },
+      stay: { actions: forwardTo("1") },
+      crash: { actions: fail },
+    },
+  }, { shop: shop(buy, { on: { stay: postpone } }) });
 }
 
 /** Runs `save` after each `deposit`, and lets further ones wait meanwhile. */
