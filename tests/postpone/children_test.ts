@@ -18,6 +18,7 @@ import {
   patient,
   shop,
   type Step,
+  twoShops,
 } from "./machines.ts";
 
 function tellsParent(type: string): unknown {
@@ -216,5 +217,103 @@ testKinds(
     await cluster.advance(30_000);
     assert.deepEqual((await cluster.contextOf(actor)).log, upTo(10));
     assert.deepEqual(cluster.dropped, []);
+  },
+);
+
+/** Counts each `buy` in its own log, and forwards it to a child that postpones both `buy` and `look`. */
+function countingMall(buy: unknown): AnyStateMachine {
+  const forward = forwardTo("shop");
+  const child = machineOf({
+    initial: "closed",
+    states: {
+      closed: { on: { buy: postpone, look: postpone, open: "open" } },
+      open: { on: { buy: { actions: buy } } },
+    },
+  });
+  return machineOf({
+    invoke: { id: "shop", src: "child" },
+    on: {
+      buy: { actions: [log, forward] },
+      look: { actions: forward },
+      open: { actions: forward },
+    },
+  }, { child });
+}
+
+function failsIf(isBroken: (step: Step) => boolean): unknown {
+  return change((step) => {
+    if (isBroken(step)) throw new Error("broken");
+    return {};
+  });
+}
+
+for (const moves of [false, true]) {
+  testKinds(
+    storedKinds,
+    `a request with an id counts once in the parent, although it fails later in a child${
+      moves ? ", after a move" : ""
+    }`,
+    async (cluster) => {
+      let isBroken = true;
+      const machine = countingMall(failsIf(() => isBroken));
+      const { host, actor } = await cluster.run(machine);
+      const buy = () =>
+        actor.ask({ type: "buy", n: 1 }, { ...patient, id: "a" });
+      const first = buy();
+      await cluster.advance(100);
+      if (moves) {
+        await cluster.startHost(machine);
+        await cluster.stop(host);
+      }
+      actor.send({ type: "open" });
+      await assert.rejects(cluster.settle(first), /broken/);
+      isBroken = false;
+      await assert.rejects(cluster.settle(buy()), /broken/);
+      assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+    },
+  );
+}
+
+for (const type of ["buy", "look"]) {
+  testKinds(
+    movingKinds,
+    `a request with an id counts once in the parent, although the child is full of "${type}"`,
+    async (cluster) => {
+      const machine = countingMall(answer(() => "sold"));
+      const { actor } = await cluster.run(machine, { postponedMax: 1 });
+      const buy = () => actor.ask({ type: "buy", n: 1 }, { id: "a" });
+      actor.send({ type, n: 0 });
+      const [first] = await cluster.outcomes([buy()]);
+      await cluster.settle(actor.ask({ type: "open" }));
+      const [second] = await cluster.outcomes([buy()]);
+      // Only `busy` invites a retry, so it must mean that the parent has taken no step.
+      const hasStepped = type === "look" && cluster.kind !== "durable";
+      assert.deepEqual(
+        [first, second],
+        hasStepped ? ["RangeError", "RangeError"] : ["busy", "sold"],
+      );
+      const { log } = await cluster.contextOf(actor);
+      assert.deepEqual(log, type === "buy" ? [0, 1] : [1]);
+    },
+  );
+}
+
+testKinds(
+  ["durable"],
+  "an event that throws at one child fails alone, although the other child's events are stored first",
+  async (cluster) => {
+    // With answers of this size, a turn ends after six releases. So the broken event is the first of a turn.
+    const context = { padding: "p".repeat(200_000) };
+    const machine = twoShops(failsIf(({ event }) => event.n === 7), context);
+    const { actor } = await cluster.run(machine);
+    actor.send({ type: "stay" });
+    const asks = eventsOf("buy", upTo(10))
+      .map((event) => actor.ask({ ...event, at: event.n % 2 ? "b" : "1" }));
+    actor.send({ type: "open" });
+    const results = await cluster.settle(Promise.allSettled(asks));
+    assert.deepEqual(
+      upTo(10).filter((n) => results[n - 1]!.status === "rejected"),
+      [7],
+    );
   },
 );
