@@ -12,9 +12,7 @@ import { NEVER_MS } from "../../statecharts/timers.ts";
 export function firstTaskAtMs(text: string): number | null {
   const record = parseRecord(text), { machine, bookkeeping } = record;
   if (!machine) return null;
-  // Only the machine can tell whether one of its postponed events is ready.
   const isBusy = "present" in record || bookkeeping.unconfirmed?.length ||
-    machine.postponed ||
     childrenIn(machine.snapshot).some(([, { effectId }]) =>
       effectId !== undefined
     );
