@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
 import { type AnyStateMachine, forwardTo, sendParent, sendTo } from "xstate";
-import { kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import { kinds, movingKinds, storedKinds, testKinds, upTo } from "./cluster.ts";
 import { change, eventsOf, log, logs, machineOf } from "./machines.ts";
 
 /** Lends itself to one `job` after another, for 20 s each, until it closes after a minute. */
@@ -168,5 +168,49 @@ testKinds(
     await cluster.advance(40_000);
     const { value, context } = await cluster.settle(actor.snapshot());
     assert.deepEqual([value, context.log], ["idle", upTo(3)]);
+  },
+);
+
+testKinds(
+  movingKinds,
+  "no timer overtakes the events that are ready while their key is about to move",
+  async (cluster) => {
+    const job = { target: "busy", actions: log };
+    const machine = machineOf({
+      initial: "new",
+      states: {
+        new: { on: { job } },
+        busy: {
+          invoke: { src: cluster.work(310), onDone: "idle" },
+          on: { job: postpone },
+        },
+        idle: { on: { job }, after: { 0: "closed" } },
+        closed: {},
+      },
+    });
+    const { host, actor } = await cluster.run(machine);
+    for (const event of eventsOf("job", upTo(80))) actor.send(event);
+    await cluster.startHost(machine);
+    await cluster.stop(host);
+    await cluster.advance(60_000);
+    const { value, context } = await cluster.settle(actor.snapshot());
+    assert.deepEqual([value, context.log], ["closed", upTo(80)]);
+  },
+);
+
+testKinds(
+  kinds,
+  "a new event doesn't overtake one of its type whose guard has come to pass without a step",
+  async (cluster) => {
+    let isOpen = false;
+    const job = [{ guard: () => isOpen, actions: log }, postpone];
+    const { actor } = await cluster.run(machineOf({ on: { job } }), {
+      postponedMax: 2,
+    });
+    for (const event of eventsOf("job", upTo(2))) actor.send(event);
+    await cluster.advance(100);
+    isOpen = true;
+    await cluster.settle(actor.ask({ type: "job", n: 3 }));
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
   },
 );
