@@ -86,7 +86,7 @@ export function twoShops(buy: unknown, context: object = {}): AnyStateMachine {
     context,
     invoke: [{ id: "b", src: "shop" }, { id: "1", src: "shop" }],
     on: {
-      buy: { actions: forwardTo(({ event }) => event.at) },
+      buy: { actions: forwardTo(({ event }: Step) => event.at) },
       open: { actions: [forwardTo("b"), forwardTo("1")] },
       stay: { actions: forwardTo("1") },
       crash: { actions: fail },
