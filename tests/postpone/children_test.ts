@@ -227,7 +227,7 @@ function countingMall(buy: unknown): AnyStateMachine {
     initial: "closed",
     states: {
       closed: { on: { buy: postpone, look: postpone, open: "open" } },
-      open: { on: { buy: { actions: buy } } },
+      open: { on: buy ? { buy: { actions: buy } } : {} },
     },
   });
   return machineOf({
@@ -315,5 +315,20 @@ testKinds(
       upTo(10).filter((n) => results[n - 1]!.status === "rejected"),
       [7],
     );
+  },
+);
+
+testKinds(
+  movingKinds,
+  "a request with an id counts once in the parent, although a child ignores it later",
+  async (cluster) => {
+    const { actor } = await cluster.run(countingMall(undefined));
+    const buy = () => actor.ask({ type: "buy", n: 1 }, { id: "a" });
+    const first = buy();
+    await cluster.advance(100);
+    actor.send({ type: "open" });
+    assert.deepEqual(await cluster.outcomes([first]), ["unhandled"]);
+    assert.deepEqual(await cluster.outcomes([buy()]), ["unhandled"]);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
   },
 );
