@@ -139,11 +139,14 @@ export class Site {
   }
 
   /** A request to the first server that no client has made. */
-  post(operation: string, body: object, id: string): Promise<Response> {
+  post(operation: string, body: object, id?: string): Promise<Response> {
     return this.cluster.settle(this.#apis[0](
       new Request(`http://localhost/api/${operation}`, {
         method: "POST",
-        headers: { "content-type": "application/json", "idempotency-key": id },
+        headers: {
+          "content-type": "application/json",
+          ...id && { "idempotency-key": id },
+        },
         body: JSON.stringify({ type: name, key: "1", ...body }),
       }),
     ));

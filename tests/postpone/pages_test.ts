@@ -508,3 +508,76 @@ testPages(
     assert.deepEqual(site.errors, []);
   },
 );
+
+testPages(
+  movingKinds,
+  "an event with a client's own id is withdrawn 5 minutes after its last attempt, and a later retry runs once",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    const attempt = (item: string) =>
+      cluster.outcomes([actor.ask(buy(item), { id: item, timeoutMs: 500 })]);
+    await attempt("a");
+    await attempt("b");
+    await cluster.outcomes([
+      site.own.ask(buy("c"), { id: "c", timeoutMs: 500 }),
+    ]);
+    await cluster.advance(60_000);
+    await attempt("b");
+    await cluster.advance(280_000);
+    assert.equal(await site.open(), "bc");
+    assert.deepEqual(await attempt("a"), ["bca"]);
+    assert.deepEqual(await attempt("a"), ["bca"]);
+    assert.deepEqual(await attempt("b"), ["b"]);
+  },
+);
+
+testPages(
+  movingKinds,
+  "a plain request with an Idempotency-Key is withdrawn 5 minutes after its last attempt, also on the actor's next host",
+  async (site, cluster) => {
+    await site.start();
+    const attempt = async (operation: string, item: string) => {
+      const body = { event: buy(item), timeoutMs: 500 };
+      return (await site.post(operation, body, item)).status;
+    };
+    assert.equal(await attempt("ask", "a"), 504);
+    await attempt("send", "b");
+    await attempt("ask", "c");
+    await cluster.advance(60_000);
+    await attempt("ask", "c");
+    await cluster.startHost(shop);
+    await cluster.stop(site.host);
+    await cluster.advance(260_000);
+    assert.equal(await site.open(), "c");
+    for (const item of "aac") assert.equal(await attempt("ask", item), 200);
+    assert.equal((await cluster.contextOf(site.own)).sold, "ca");
+  },
+  ["alone"],
+);
+
+testPages(
+  ["durable"],
+  "the ids of waiting requests count towards the limit of characters, until they leave",
+  async (site, cluster) => {
+    await site.start();
+    // Each quote is escaped twice, so that such an id takes over 1,000 of the 262,144 characters.
+    const attempt = (n: number) =>
+      site.post(
+        "ask",
+        { event: buy("a"), timeoutMs: 50 },
+        `${n}`.padEnd(255, '"'),
+      );
+    for (const n of upTo(270)) await attempt(n);
+    const { postponed } = await cluster.settle(site.own.waiting());
+    assert.ok(postponed! > 200 && postponed! < 256, `${postponed} events wait`);
+    await assert.rejects(cluster.settle(site.own.ask(buy("b"))), {
+      code: "busy",
+      message: /since their ids take \d+ more/,
+    });
+    await cluster.advance(300_000);
+    site.own.send(buy("c"));
+    assert.equal(await site.open(), "c");
+  },
+  ["alone"],
+);
