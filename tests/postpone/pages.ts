@@ -78,6 +78,22 @@ export const shop = createMachine({
   },
 });
 
+/** A request for the shop that no client has made. */
+export function plainRequest(
+  operation: string,
+  body: object,
+  id?: string,
+): Request {
+  return new Request(`http://localhost/api/${operation}`, {
+    method: "POST",
+    headers: {
+      "content-type": "application/json",
+      ...id && { "idempotency-key": id },
+    },
+    body: JSON.stringify({ type: name, key: "1", ...body }),
+  });
+}
+
 export class Site {
   /** What the servers have reported. */
   readonly errors: unknown[] = [];
@@ -140,16 +156,7 @@ export class Site {
 
   /** A request to the first server that no client has made. */
   post(operation: string, body: object, id?: string): Promise<Response> {
-    return this.cluster.settle(this.#apis[0](
-      new Request(`http://localhost/api/${operation}`, {
-        method: "POST",
-        headers: {
-          "content-type": "application/json",
-          ...id && { "idempotency-key": id },
-        },
-        body: JSON.stringify({ type: name, key: "1", ...body }),
-      }),
-    ));
+    return this.cluster.settle(this.answer(plainRequest(operation, body, id)));
   }
 
   /** Passes a request to the first server. */

@@ -1,15 +1,24 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
+import { someOf } from "../support/sim_scenario.ts";
+import { intercepted } from "../support/store_link.ts";
 import {
-  type Cluster,
+  Cluster,
   kinds,
   movingKinds,
   outcomeOf,
   storedKinds,
   upTo,
 } from "./cluster.ts";
-import { shop, testPages } from "./pages.ts";
+import {
+  plainRequest,
+  shop,
+  Site,
+  testPages,
+  type Way,
+  ways,
+} from "./pages.ts";
 
 const buy = (item: string) => ({ type: "buy", item });
 
@@ -581,3 +590,64 @@ testPages(
   },
   ["alone"],
 );
+
+/** Runs a test with a durable shop. `receipts` has each receipt that a commit has written. */
+async function withReceipts(
+  way: Way,
+  test: (
+    site: Site,
+    receipts: { key: string; body: string | null }[],
+  ) => Promise<void>,
+): Promise<void> {
+  const receipts: any[] = [];
+  await using cluster = new Cluster("durable", {
+    link: (store) =>
+      intercepted(store, (call, _method, given) => {
+        receipts.push(
+          ...given.flat().flatMap((each: any) => each?.commit?.receipts ?? []),
+        );
+        return call();
+      }),
+  });
+  const site = new Site(cluster, way);
+  try {
+    await site.start();
+    await test(site, receipts);
+  } finally {
+    site.close();
+  }
+}
+
+const storesNone =
+  "a durable actor stores no snapshot for the postponed event of a client";
+
+for (const way of someOf(storesNone, ways)) {
+  Deno.test(`${storesNone} (${way})`, () =>
+    withReceipts(way, async (site, receipts) => {
+      const { cluster } = site, { actor } = await site.page();
+      const slow = (item: string) => ({ type: "slow", item });
+      const snapshots = () =>
+        receipts.filter(({ body }) => body?.includes("sold")).length;
+      const answers = Promise.all([
+        actor.ask(slow("a")),
+        actor.send(slow("b")),
+        actor.ask(slow("c"), { id: "mine" }),
+      ]);
+      await cluster.advance(500);
+      const posted = Promise.all(
+        [undefined, "key"].map((id) =>
+          site.answer(plainRequest("ask", { event: slow("p") }, id))
+        ),
+      );
+      await cluster.advance(500);
+      await site.open();
+      assert.equal((await cluster.settle(answers))[0].sold, "a");
+      for (const response of await cluster.settle(posted)) {
+        assert.match((await response.json()).snapshot.sold, /^abcp/);
+      }
+      assert.equal(snapshots(), 0);
+      site.own.send(slow("d"));
+      await cluster.settle(site.own.ask(slow("e")));
+      assert.equal(snapshots(), 1);
+    }));
+}
