@@ -651,3 +651,62 @@ for (const way of someOf(storesNone, ways)) {
       assert.equal(snapshots(), 1);
     }));
 }
+
+testPages(
+  movingKinds,
+  "a client that closes its socket withdraws an ask that it doesn't yet know to wait, and no other event",
+  async (site, cluster) => {
+    await site.start();
+    site.authorizeMs = 400;
+    const { actor, client } = await site.page();
+    void outcomeOf(actor.ask(buy("a")));
+    void outcomeOf(actor.send(buy("b")));
+    void outcomeOf(actor.ask(buy("c"), { id: "mine" }));
+    void outcomeOf(actor.ask({ type: "note", item: "x" }));
+    await cluster.advance(50);
+    client.close();
+    await cluster.advance(2_000);
+    assert.equal(await site.open(), "bc");
+    assert.equal((await cluster.contextOf(site.own)).notes, "x");
+    assert.equal(site.authorized, 4);
+    assert.deepEqual(site.errors, []);
+  },
+  ["socket"],
+);
+
+testPages(
+  movingKinds,
+  "a client that closes its socket needs no further request to withdraw an ask",
+  async (site, cluster) => {
+    await site.start();
+    const { actor, client } = await site.page();
+    void outcomeOf(actor.ask(buy("a")));
+    await cluster.advance(500);
+    site.server = undefined;
+    client.close();
+    await cluster.advance(500);
+    assert.equal(await site.open(), "");
+    await cluster.advance(40_000);
+    assert.deepEqual(site.errors, []);
+  },
+  ["socket"],
+);
+
+testPages(
+  movingKinds,
+  "an ask keeps its place if its connection breaks before the first answer",
+  async (site, cluster) => {
+    await site.start();
+    site.authorizeMs = 400;
+    const { actor } = await site.page();
+    const bought = outcomeOf(actor.ask(buy("a")));
+    await cluster.advance(50);
+    site.reroute(undefined);
+    await cluster.advance(2_000);
+    site.own.send(buy("b"));
+    site.reroute(1);
+    await cluster.advance(10_000);
+    assert.equal(await site.open(), "ab");
+    assert.equal(await cluster.settle(bought), "a");
+  },
+);
