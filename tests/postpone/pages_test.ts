@@ -1,6 +1,8 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
+import { effectId } from "rookery/durable";
 import { optimistic } from "rookery/client";
+import { KEPT_PREFIX } from "../../src/durable/format/receipts.ts";
 import { someOf } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import {
@@ -710,3 +712,14 @@ testPages(
     assert.equal(await cluster.settle(bought), "a");
   },
 );
+
+Deno.test("a client can't have its id kept like one of work", () =>
+  withReceipts("alone", async (site, receipts) => {
+    const event = { type: "note", item: "x" }, id = effectId({});
+    const copies = () =>
+      receipts.filter(({ key }) => key.startsWith(KEPT_PREFIX)).length;
+    assert.equal((await site.post("ask", { event }, id)).status, 200);
+    assert.equal(copies(), 0);
+    await site.cluster.settle(site.own.ask(event, { id }));
+    assert.equal(copies(), 1);
+  }));
