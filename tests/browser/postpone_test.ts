@@ -6,7 +6,9 @@ import { serve } from "rookery/serve";
 import { shop } from "../postpone/pages.ts";
 import { launchChromium, noBrowser } from "../support/browser/browser.ts";
 import { eventually } from "../support/eventually.ts";
+import { needs, whereIs } from "../support/needs.ts";
 import { patienceMs } from "../support/node_process.ts";
+import { someOf } from "../support/sim_scenario.ts";
 
 const html = `<!doctype html><p id="sold"></p><p id="answers"></p>
 <script type="module">
@@ -21,11 +23,8 @@ const html = `<!doctype html><p id="sold"></p><p id="answers"></p>
   Object.assign(window, { actor, store, stopping: stop, exported: [typeof postpone.guard, typeof reply] });
 </script>`;
 
-Deno.test({
-  name:
-    "a page in Chromium withdraws one postponed ask, ends the wait of another, and keeps its waiting edits, over a WebSocket",
-  ignore: noBrowser,
-}, async () => {
+/** Serves the page and a durable shop. `options` are those of `serve`. */
+async function startShop(made: AsyncDisposableStack, options: object) {
   const { stdout: script } = await new Deno.Command(Deno.execPath(), {
     args: [
       ...["bundle", "--quiet", "--platform=browser"],
@@ -33,7 +32,6 @@ Deno.test({
     ],
     stderr: "inherit",
   }).output();
-  await using made = new AsyncDisposableStack();
   const folder = made.adopt(
     await Deno.makeTempDir(),
     (path) => Deno.remove(path, { recursive: true }),
@@ -49,7 +47,7 @@ Deno.test({
   const errors: unknown[] = [], paths: string[] = [];
   const api: any = serve(node, {
     shop: {
-      events: ["buy", "slow", "open"],
+      events: ["buy", "slow", "open", "note"],
       authorize: () => true,
       view: {
         snapshot: ({ context: { sold } }: any) => ({ sold }),
@@ -57,7 +55,7 @@ Deno.test({
       },
     },
   } as any, {
-    upgrade: Deno.upgradeWebSocket,
+    ...options,
     onError: (error) => errors.push(error),
   });
   const listening = { hostname: "127.0.0.1", port: 0, onListen() {} };
@@ -70,6 +68,24 @@ Deno.test({
       headers: { "content-type": isScript ? "text/javascript" : "text/html" },
     });
   }));
+  const own: any = node.actor("shop", "1");
+  const waitFor = (count: number): Promise<unknown> =>
+    eventually(async () =>
+      assert.equal((await own.waiting()).postponed ?? 0, count)
+    );
+  const origin = `http://127.0.0.1:${server.addr.port}`;
+  return { origin, own, errors, paths, waitFor };
+}
+
+Deno.test({
+  name:
+    "a page in Chromium withdraws one postponed ask, ends the wait of another, and keeps its waiting edits, over a WebSocket",
+  ignore: noBrowser,
+}, async () => {
+  await using made = new AsyncDisposableStack();
+  const { origin, own, errors, paths, waitFor } = await startShop(made, {
+    upgrade: Deno.upgradeWebSocket,
+  });
   const page = await made.use(await launchChromium()).newPage();
   page.setDefaultTimeout(patienceMs);
   const isOnSocket = page.waitForEvent("websocket").then((socket) =>
@@ -78,15 +94,10 @@ Deno.test({
       ({ payload }) => String(payload).includes("bodyBytes"),
     )
   );
-  await page.goto(`http://127.0.0.1:${server.addr.port}`);
+  await page.goto(origin);
   await isOnSocket;
   const shows = (id: string, hasText: RegExp): Promise<void> =>
     page.locator(`#${id}`, { hasText }).waitFor();
-  const own: any = node.actor("shop", "1");
-  const waitFor = (count: number): Promise<unknown> =>
-    eventually(async () =>
-      assert.equal((await own.waiting()).postponed, count)
-    );
   await shows("sold", /^;$/);
   assert.deepEqual(await page.evaluate("exported"), ["function", "function"]);
 
@@ -106,3 +117,53 @@ Deno.test({
   assert.ok(!paths.includes("/api/events") && !paths.includes("/api/ask"));
   assert.deepEqual(errors, []);
 });
+
+const leaves =
+  "a page in Chromium withdraws its ask when it is closed or left, and the Back button brings the ask back";
+const ways = {
+  alone: {},
+  batches: { batches: true },
+  socket: { upgrade: Deno.upgradeWebSocket },
+};
+
+for (const [way, options] of someOf(leaves, Object.entries(ways))) {
+  Deno.test(`${leaves} (${way})`, { ignore: needs("chromium") }, async () => {
+    await using made = new AsyncDisposableStack();
+    const { origin, own, errors, waitFor } = await startShop(made, options);
+    // Playwright would turn off the cache for the Back button, which the headless shell lacks.
+    const browser = made.use(
+      await launchChromium(whereIs("chromium"), [
+        "--disable-back-forward-cache",
+      ]),
+    );
+    const buy = async (item: string) => {
+      const page = await browser.newPage();
+      page.setDefaultTimeout(patienceMs);
+      await page.goto(origin);
+      await page.locator("#sold", { hasText: ";" }).waitFor();
+      // Once a later event has its answer, the page knows that the ask waits.
+      await page.evaluate(
+        `buy("${item}"), actor.send({ type: "note", item: "" })`,
+      );
+      await waitFor(1);
+      return page;
+    };
+    await (await buy("x")).close({ runBeforeUnload: true });
+    await waitFor(0);
+
+    const page = await buy("a");
+    await page.goto(`${origin}/elsewhere`);
+    await waitFor(0);
+    await page.evaluate("history.back()");
+    await waitFor(1);
+    await own.ask({ type: "open" });
+    await eventually(async () =>
+      assert.equal(
+        await page.evaluate(`document.getElementById("answers").textContent`),
+        "a;",
+      )
+    );
+    assert.equal((await own.snapshot()).context.sold, "a");
+    assert.deepEqual(errors, []);
+  });
+}
