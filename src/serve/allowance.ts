@@ -16,6 +16,9 @@ const WAIT_MS_MAX = 5_000;
 /** A user's unanswered events may fill the windows of so many pages or actors. */
 const WINDOWS_MAX = 8;
 
+/** For so many waiting events of a user, the server awaits the outcome, unless `unansweredEvents` allows more. */
+const FOLLOWED_MAX = 2_048;
+
 /** A user may start the subscriptions of so many full clients at once. */
 const CLIENTS_MAX = 4;
 
@@ -28,6 +31,8 @@ type Limits = Required<
 
 interface Use {
   unanswered: number;
+  /** The attempts at events that wait at their actors. They don't count as `unanswered`. */
+  followed: number;
   /** When the events so far would have been over at the allowed rate. */
   busyUntilMs: number;
   /** The same for subscriptions, which delay no event. */
@@ -77,6 +82,26 @@ export class Allowances {
     this.#uses.get(user)!.unanswered--;
   }
 
+  /**
+   * Counts an attempt at a waiting event until the returned function is called. Call it before `answered`. An actor limits
+   * its waiting events, but not how often each is repeated, and each attempt keeps its event in memory.
+   *
+   * @throws {Refusal} If the user has too many. The event stays at its actor, and its client asks again later.
+   */
+  follow(user: unknown): () => void {
+    const use = this.#uses.get(user)!, { unansweredEvents } = this.#limits;
+    if (
+      use.followed >= Math.max(FOLLOWED_MAX, WINDOWS_MAX * unansweredEvents)
+    ) {
+      throw new Refusal(
+        "unavailable",
+        "This user has too many events that wait",
+      );
+    }
+    use.followed++;
+    return () => use.followed--;
+  }
+
   /** Counts a subscription of this user, and returns 0. Beyond the rate, it returns after how many ms to ask again. */
   subscribe(user: unknown): number {
     const { eventsPerSecond, subscriptions } = this.#limits;
@@ -101,13 +126,15 @@ export class Allowances {
     const uses = this.#uses;
     const use = {
       unanswered: 0,
+      followed: 0,
       busyUntilMs: nowMs,
       subscribingUntilMs: nowMs,
     };
     if (uses.size > this.#sweepAt) {
       for (const [other, old] of uses) {
         const untilMs = Math.max(old.busyUntilMs, old.subscribingUntilMs);
-        if (old.unanswered === 0 && untilMs <= nowMs) uses.delete(other);
+        const isQuiet = old.unanswered === 0 && old.followed === 0;
+        if (isQuiet && untilMs <= nowMs) uses.delete(other);
       }
       this.#sweepAt = 2 * uses.size + USES_MIN;
     }
