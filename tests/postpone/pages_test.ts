@@ -748,3 +748,20 @@ testPages(
   },
   ["socket"],
 );
+
+testPages(
+  movingKinds,
+  "a page's retry with the id of a waiting event holds up no later event",
+  async (site, cluster) => {
+    await site.start();
+    const { actor } = await site.page();
+    await cluster.outcomes([
+      actor.ask(buy("a"), { id: "mine", timeoutMs: 500 }),
+    ]);
+    const bought = outcomeOf(actor.ask(buy("a"), { id: "mine" }));
+    const noted = outcomeOf(actor.send({ type: "note", item: "x" }));
+    assert.ok(await msOf(cluster, noted) < 500);
+    assert.ok(await msOf(cluster, actor.send({ type: "open" })) < 500);
+    assert.equal(await cluster.settle(bought), "a");
+  },
+);
