@@ -19,6 +19,9 @@ const WINDOWS_MAX = 8;
 /** For so many waiting events of a user, the server awaits the outcome, unless `unansweredEvents` allows more. */
 const FOLLOWED_MAX = 2_048;
 
+/** A longer event counts as several. */
+const FOLLOWED_CHARS = 2_048;
+
 /** A user may start the subscriptions of so many full clients at once. */
 const CLIENTS_MAX = 4;
 
@@ -88,7 +91,7 @@ export class Allowances {
    *
    * @throws {Refusal} If the user has too many. The event stays at its actor, and its client asks again later.
    */
-  follow(user: unknown): () => void {
+  follow(user: unknown, chars: number): () => void {
     const use = this.#uses.get(user)!, { unansweredEvents } = this.#limits;
     if (
       use.followed >= Math.max(FOLLOWED_MAX, WINDOWS_MAX * unansweredEvents)
@@ -98,8 +101,9 @@ export class Allowances {
         "This user has too many events that wait",
       );
     }
-    use.followed++;
-    return () => use.followed--;
+    const count = Math.ceil(chars / FOLLOWED_CHARS);
+    use.followed += count;
+    return () => use.followed -= count;
   }
 
   /** Counts a subscription of this user, and returns 0. Beyond the rate, it returns after how many ms to ask again. */

@@ -724,30 +724,35 @@ Deno.test("a client can't have its id kept like one of work", () =>
     assert.equal(copies(), 1);
   }));
 
-testPages(
-  ["durable"],
-  "a server keeps open only 2,048 repetitions of one user's waiting events, and all get their answer",
-  async (site, cluster) => {
-    await site.start();
-    site.server = 1;
-    const { actor } = await site.page();
-    const ask = () => outcomeOf(actor.ask(buy("a"), { id: "same" }));
-    const bought = upTo(2_048).map(ask);
-    await cluster.advance(4_000);
-    const beyond = ask();
-    await cluster.advance(1_500);
-    // Only the last one had to be repeated.
-    assert.ok(
-      site.authorized > 2_049 && site.authorized < 2_060,
-      `${site.authorized} attempts`,
-    );
-    await cluster.settle(actor.send({ type: "open" }));
-    const answers = await cluster.settle(Promise.all([...bought, beyond]));
-    assert.deepEqual(new Set(answers), new Set("a"));
-    assert.deepEqual(site.errors, []);
-  },
-  ["socket"],
-);
+for (const [count, chars] of [[2_048, 10], [205, 20_000]] as const) {
+  testPages(
+    ["durable"],
+    `a server keeps open only ${count} of a user's attempts with ${chars} characters, and all get their answer`,
+    async (site, cluster) => {
+      await site.start();
+      site.server = 1;
+      const { actor } = await site.page();
+      const ask = () =>
+        outcomeOf(
+          actor.ask({ ...buy("a"), pad: "p".repeat(chars) }, { id: "same" }),
+        );
+      const bought = upTo(count).map(ask);
+      await cluster.advance(4_000);
+      const beyond = ask();
+      await cluster.advance(1_500);
+      // Only the last one had to be repeated.
+      assert.ok(
+        site.authorized > count + 1 && site.authorized < count + 12,
+        `${site.authorized} attempts`,
+      );
+      await cluster.settle(actor.send({ type: "open" }));
+      const answers = await cluster.settle(Promise.all([...bought, beyond]));
+      assert.deepEqual(new Set(answers), new Set("a"));
+      assert.deepEqual(site.errors, []);
+    },
+    ["socket"],
+  );
+}
 
 testPages(
   movingKinds,
