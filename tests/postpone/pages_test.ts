@@ -584,7 +584,7 @@ testPages(
     assert.ok(postponed! > 200 && postponed! < 256, `${postponed} events wait`);
     await assert.rejects(cluster.settle(site.own.ask(buy("b"))), {
       code: "busy",
-      message: /since their ids take \d+ more/,
+      message: /its 2\d\d postponed events have reached the limit/,
     });
     await cluster.advance(300_000);
     site.own.send(buy("c"));

@@ -1,0 +1,161 @@
+/** An ask that a parent forwards may wait at several children, and the parent may keep its `reply` too. */
+import assert from "node:assert/strict";
+import { reply } from "rookery";
+import { type AnyStateMachine, forwardTo, sendParent } from "xstate";
+import { findRefused } from "../../src/durable/operate/refused.ts";
+import { kinds, movingKinds, testKinds } from "./cluster.ts";
+import {
+  answer,
+  change,
+  log,
+  logs,
+  machineOf,
+  patient,
+  shop,
+  type Step,
+} from "./machines.ts";
+
+const buy = { type: "buy", n: 1 };
+
+function sold(by: string): unknown {
+  return sendParent({ type: "sold", n: by });
+}
+
+/** Forwards `buy` to the shops `a` and `b`, which have these actions for it, and open one by one. */
+function mall(a: unknown, b: unknown): AnyStateMachine {
+  const open = forwardTo((({ event }: Step) => event.shop) as never);
+  return machineOf({
+    invoke: [{ id: "a", src: "a" }, { id: "b", src: "b" }],
+    on: {
+      buy: { actions: [forwardTo("a"), forwardTo("b")] },
+      open: { actions: open },
+      sold: { actions: log },
+    },
+  }, { a: shop(a), b: shop(b) });
+}
+
+/** Keeps the caller of `buy`, forwards that to a shop, and answers at `decide`. */
+function keeper(sell: unknown, config: object = {}): AnyStateMachine {
+  const keep = change(({ event }) => ({ caller: event.reply }));
+  const to = (({ context }: Step) => context.caller) as never;
+  return machineOf({
+    invoke: { id: "a", src: "a" },
+    on: {
+      buy: { actions: [keep, forwardTo("a")] },
+      open: { actions: forwardTo("a") },
+      sold: { actions: log },
+      decide: { actions: reply((() => "parent") as never, { to }) },
+    },
+    ...config,
+  }, { a: shop(sell) });
+}
+
+testKinds(
+  kinds,
+  "an ask that times out is withdrawn from each child at which it waits",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall(sold("a"), sold("b")));
+    const asked = actor.ask(buy, { timeoutMs: 500 });
+    assert.deepEqual(await cluster.outcomes([asked]), ["timeout"]);
+    await cluster.advance(500);
+    for (const shop of "ab") actor.send({ type: "open", shop });
+    await cluster.advance(500);
+    assert.deepEqual((await cluster.contextOf(actor)).log, []);
+  },
+);
+
+testKinds(
+  kinds,
+  "an ask that one child has answered stays at the other beyond its timeout",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      mall([sold("a"), answer(() => "a")], sold("b")),
+    );
+    const asked = actor.ask(buy, { timeoutMs: 2_000 });
+    await cluster.advance(500);
+    actor.send({ type: "open", shop: "a" });
+    assert.deepEqual(await cluster.outcomes([asked]), ["a"]);
+    await cluster.advance(5_000);
+    actor.send({ type: "open", shop: "b" });
+    await cluster.advance(500);
+    assert.deepEqual((await cluster.contextOf(actor)).log, ["a", "b"]);
+  },
+);
+
+testKinds(
+  kinds,
+  "an ask gets the reply of the second child, if the first takes it without one",
+  async (cluster) => {
+    const { actor } = await cluster.run(mall(sold("a"), answer(() => "b")));
+    const asked = actor.ask(buy, patient);
+    for (const shop of "ab") {
+      await cluster.advance(500);
+      actor.send({ type: "open", shop });
+    }
+    assert.deepEqual(await cluster.outcomes([asked]), ["b"]);
+  },
+);
+
+for (
+  const [who, sell] of [
+    ["child", answer(() => "child")],
+    ["parent", sold("a")],
+  ] as const
+) {
+  const sentence =
+    `the ${who} answers an ask that the parent has kept and the child has postponed`;
+  for (const moves of [false, true]) {
+    testKinds(
+      moves ? movingKinds : kinds,
+      moves ? `${sentence}, after a move` : sentence,
+      async (cluster) => {
+        const { host, actor } = await cluster.run(keeper(sell));
+        const asked = actor.ask(buy, patient);
+        await cluster.advance(500);
+        if (moves) {
+          await cluster.startHost(keeper(sell));
+          await cluster.stop(host);
+        }
+        actor.send({ type: "open" });
+        await cluster.advance(500);
+        actor.send({ type: "decide" });
+        assert.deepEqual(await cluster.outcomes([asked]), [who]);
+      },
+      { settings: { drain_ms: 200 } },
+    );
+  }
+}
+
+testKinds(
+  kinds,
+  "an ask that the parent has answered stays at its child",
+  async (cluster) => {
+    const { actor } = await cluster.run(keeper(sold("a")));
+    const asked = actor.ask(buy, { timeoutMs: 2_000 });
+    await cluster.advance(500);
+    actor.send({ type: "decide" });
+    assert.deepEqual(await cluster.outcomes([asked]), ["parent"]);
+    await cluster.advance(5_000);
+    actor.send({ type: "open" });
+    await cluster.advance(500);
+    assert.deepEqual((await cluster.contextOf(actor)).log, ["a"]);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "an event that fails later in a child is reported, and isn't kept for a retry that would repeat the parent's step",
+  async (cluster) => {
+    const fail = logs(() => {
+      throw new Error("bug");
+    });
+    const host = await cluster.startHost(mall(fail, sold("b")));
+    const actor = cluster.actorAt(host);
+    await cluster.settle(actor.enqueue(buy));
+    await cluster.advance(2_000);
+    actor.send({ type: "open", shop: "a" });
+    await cluster.advance(2_000);
+    assert.equal(cluster.dropped.length, 1);
+    assert.deepEqual(await findRefused(cluster.store, undefined), []);
+  },
+);
