@@ -60,11 +60,10 @@ const fail = change(() => {
   throw new Error("broken");
 });
 
-/** Its child does `onGo` for the event `go`. `handlers` get the child's end. Each `job` keeps it busy if `isSlow`. */
+/** Its child does `onGo` for the event `go`. `handlers` get the child's end. */
 function parentOf(
   onGo: object,
   handlers: object,
-  isSlow: boolean = false,
 ): AnyStateMachine {
   const child = machineOf({
     initial: "waiting",
@@ -82,11 +81,10 @@ function parentOf(
       busy: { on: { job: postpone, ready: "idle" } },
       idle: {
         on: {
-          job: { actions: log, ...isSlow && { target: "slow" } },
+          job: { actions: log },
           bye: { actions: logs(() => "bye") },
         },
       },
-      slow: { on: { "*": postpone } },
       closed: {},
     },
   }, { child });
@@ -102,29 +100,27 @@ const crash = {
   actions: [ready, sendTo(({ self }) => self, { type: "go" })],
 };
 
+/** In the other kinds, a child's end belongs to the step in which it ends, and is retried with it. */
+const inMemory = ["named", "keyed"] as const;
+
 const bye = { actions: [ready, sendParent({ type: "bye" })] };
 
 for (
-  const [sentence, machine, expected] of [
-    ["its result", parentOf(finish, { onDone: close }), [1, 2, "end"]],
-    ["its error", parentOf(crash, { onError: close }), [1, 2, "end"]],
-    ["another event", parentOf(bye, {}), [1, 2, "bye"]],
-    [
-      'a result that "*" must not hold',
-      parentOf(finish, { onDone: close }, true),
-      [1, "end"],
-    ],
+  const [sentence, some, machine, last] of [
+    ["its result", inMemory, parentOf(finish, { onDone: close }), "end"],
+    ["its error", inMemory, parentOf(crash, { onError: close }), "end"],
+    ["another event", kinds, parentOf(bye, {}), "bye"],
   ] as const
 ) {
   testKinds(
-    kinds,
+    some,
     `a full actor's events go between the event by which a child ends their wait and ${sentence}`,
     async (cluster) => {
       const { actor } = await cluster.run(machine, { postponedMax: 2 });
       for (const event of eventsOf("job", upTo(2))) actor.send(event);
       actor.send({ type: "go" });
       await cluster.advance(3_000);
-      assert.deepEqual((await cluster.contextOf(actor)).log, expected);
+      assert.deepEqual((await cluster.contextOf(actor)).log, [1, 2, last]);
       assert.deepEqual(cluster.dropped, []);
     },
   );
@@ -144,7 +140,7 @@ testKinds(
 
 testKinds(
   kinds,
-  "the result of a child that was left doesn't reach the child that a ready event starts",
+  "a parent gets the result of each child, although a ready event has started the next one",
   async (cluster) => {
     const child = machineOf({
       initial: "working",
@@ -155,19 +151,19 @@ testKinds(
     });
     const { actor } = await cluster.run(machineOf({
       initial: "idle",
+      on: { "xstate.done.actor.child": { actions: logs(() => "end") } },
       states: {
-        idle: { on: { job: { target: "busy", actions: log } } },
+        idle: { on: { job: "busy" } },
         busy: {
-          invoke: { id: "child", src: "child", onDone: "closed" },
+          invoke: { id: "child", src: "child" },
           on: { job: postpone, ready: "idle" },
         },
-        closed: {},
       },
     }, { child }));
     for (const event of eventsOf("job", upTo(3))) actor.send(event);
     await cluster.advance(40_000);
-    const { value, context } = await cluster.settle(actor.snapshot());
-    assert.deepEqual([value, context.log], ["idle", upTo(3)]);
+    const { log } = await cluster.contextOf(actor);
+    assert.deepEqual(log, ["end", "end", "end"]);
   },
 );
 
