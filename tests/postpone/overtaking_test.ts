@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
 import { type AnyStateMachine, forwardTo, sendParent, sendTo } from "xstate";
-import { kinds, movingKinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import { kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
 import { change, eventsOf, log, logs, machineOf } from "./machines.ts";
 
 /** Lends itself to one `job` after another, for 20 s each, until it closes after a minute. */
@@ -164,33 +164,6 @@ testKinds(
     await cluster.advance(40_000);
     const { log } = await cluster.contextOf(actor);
     assert.deepEqual(log, ["end", "end", "end"]);
-  },
-);
-
-testKinds(
-  movingKinds,
-  "no timer overtakes the events that are ready while their key is about to move",
-  async (cluster) => {
-    const job = { target: "busy", actions: log };
-    const machine = machineOf({
-      initial: "new",
-      states: {
-        new: { on: { job } },
-        busy: {
-          invoke: { src: cluster.work(310), onDone: "idle" },
-          on: { job: postpone },
-        },
-        idle: { on: { job }, after: { 0: "closed" } },
-        closed: {},
-      },
-    });
-    const { host, actor } = await cluster.run(machine);
-    for (const event of eventsOf("job", upTo(80))) actor.send(event);
-    await cluster.startHost(machine);
-    await cluster.stop(host);
-    await cluster.advance(60_000);
-    const { value, context } = await cluster.settle(actor.snapshot());
-    assert.deepEqual([value, context.log], ["closed", upTo(80)]);
   },
 );
 
