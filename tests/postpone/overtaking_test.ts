@@ -1,9 +1,23 @@
 /** An event that is ready goes before the machine's own timers and results, which may leave the state that would take it. */
 import assert from "node:assert/strict";
 import { postpone } from "rookery";
-import { type AnyStateMachine, forwardTo, sendParent, sendTo } from "xstate";
+import {
+  type AnyStateMachine,
+  forwardTo,
+  raise,
+  sendParent,
+  sendTo,
+} from "xstate";
 import { kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
-import { change, eventsOf, log, logs, machineOf } from "./machines.ts";
+import {
+  answer,
+  change,
+  eventsOf,
+  log,
+  logs,
+  machineOf,
+  type Step,
+} from "./machines.ts";
 
 /** Lends itself to one `job` after another, for 20 s each, until it closes after a minute. */
 const lender = machineOf({
@@ -33,6 +47,43 @@ testKinds(
     await cluster.startHost(lender);
     const { value, context } = await cluster.settle(actor.snapshot());
     assert.deepEqual([value, context.log], ["closed", upTo(2)]);
+  },
+);
+
+testKinds(
+  storedKinds,
+  "no call overtakes an overdue timer, however many events go between those before it",
+  async (cluster) => {
+    const free = (by: number) =>
+      change(({ context }) => ({ free: context.free + by }));
+    const guard = ({ context }: Step) => context.free > 0;
+    const machine = machineOf({
+      context: { free: 0 },
+      initial: "open",
+      states: {
+        open: {
+          entry: upTo(40).map((n) =>
+            raise({ type: "expire" }, { delay: 20_000 + n })
+          ),
+          after: { 60_000: "closed" },
+          on: {
+            bid: { actions: answer(() => "accepted") },
+            expire: { actions: free(1) },
+            take: [{ guard, actions: free(-1) }, postpone],
+          },
+        },
+        closed: { on: { bid: { actions: answer(() => "too late") } } },
+      },
+    });
+    const { host, actor } = await cluster.run(machine);
+    for (const event of eventsOf("take", upTo(40))) actor.send(event);
+    await cluster.advance(1_000);
+    await cluster.stop(host);
+    await cluster.advance(100_000);
+    const next = await cluster.start();
+    cluster.host(next, machine);
+    const bid = cluster.actorAt(next).ask({ type: "bid" });
+    assert.equal(await cluster.settle(bid), "too late");
   },
 );
 
