@@ -311,3 +311,21 @@ Deno.test("plain XState ignores postpone, also with a target", () => {
   actor.send({ type: "open" });
   assert.deepEqual(actor.getSnapshot().context.log, [2]);
 });
+
+testKinds(
+  ["named"],
+  "a state postpones although a later one has the same id",
+  async (cluster) => {
+    const { actor } = await cluster.run(machineOf({
+      initial: "busy",
+      states: {
+        busy: { id: "same", on: { job: postpone }, after: { 60_000: "idle" } },
+        idle: { on: { job: { actions: log } } },
+        other: { id: "same" },
+      },
+    }));
+    actor.send({ type: "job", n: 1 });
+    await cluster.advance(70_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+  },
+);
