@@ -287,11 +287,7 @@ for (const type of ["buy", "look"]) {
       await cluster.settle(actor.ask({ type: "open" }));
       const [second] = await cluster.outcomes([buy()]);
       // Only `busy` invites a retry, so it must mean that the parent has taken no step.
-      const hasStepped = type === "look" && cluster.kind !== "durable";
-      assert.deepEqual(
-        [first, second],
-        hasStepped ? ["RangeError", "RangeError"] : ["busy", "sold"],
-      );
+      assert.deepEqual([first, second], ["busy", "sold"]);
       const { log } = await cluster.contextOf(actor);
       assert.deepEqual(log, type === "buy" ? [0, 1] : [1]);
     },
