@@ -119,7 +119,7 @@ Deno.test({
 });
 
 const leaves =
-  "a page in Chromium withdraws its ask when it is closed or left, and the Back button brings the ask back";
+  "a page in Chromium withdraws its ask when it is closed, but keeps its place while the Back button can bring it back";
 const ways = {
   alone: {},
   batches: { batches: true },
@@ -153,9 +153,9 @@ for (const [way, options] of someOf(leaves, Object.entries(ways))) {
 
     const page = await buy("a");
     await page.goto(`${origin}/elsewhere`);
-    await waitFor(0);
+    own.send({ type: "buy", item: "b" });
+    await waitFor(2);
     await page.evaluate("history.back()");
-    await waitFor(1);
     await own.ask({ type: "open" });
     await eventually(async () =>
       assert.equal(
@@ -163,7 +163,7 @@ for (const [way, options] of someOf(leaves, Object.entries(ways))) {
         "a;",
       )
     );
-    assert.equal((await own.snapshot()).context.sold, "a");
+    assert.equal((await own.snapshot()).context.sold, "ab");
     assert.deepEqual(errors, []);
   });
 }
