@@ -338,7 +338,7 @@ Deno.test("on SQLite, other writes get many turns while the cleaner removes a da
     const database = new Database(`${folder}/a.db`);
     await using store = database.newStore();
     await store.open();
-    await database.run(addingCopies("t/busy", 12_000, DAY_MS));
+    await database.run(addingCopies("t/busy", 30_000, DAY_MS));
     let isDone = false, writes = 0;
     const cleaning = store.removeExpired(2 * DAY_MS)
       .finally(() => isDone = true);
