@@ -8,7 +8,7 @@ import { type Node, postpone, reply } from "rookery";
 import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { SeededRandom } from "rookery/sim";
-import { assign, createMachine } from "xstate";
+import { type AnyStateMachine, assign, createMachine } from "xstate";
 import { someOf } from "../support/sim_scenario.ts";
 import { type Actor, Cluster, type Kind, name } from "./cluster.ts";
 
@@ -121,8 +121,12 @@ export class Site {
   }
 
   /** The first server is on another node than the shop, and the second on the same. */
-  async start(options: object = {}, limits: object = {}): Promise<void> {
-    const { host, caller, actor } = await this.cluster.run(shop, options);
+  async start(
+    options: object = {},
+    limits: object = {},
+    machine: AnyStateMachine = shop,
+  ): Promise<void> {
+    const { host, caller, actor } = await this.cluster.run(machine, options);
     this.host = host;
     this.own = actor;
     for (const node of [caller, host]) {

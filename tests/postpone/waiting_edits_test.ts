@@ -1,7 +1,8 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import { optimistic } from "rookery/client";
-import { movingKinds } from "./cluster.ts";
+import { assign, createMachine, forwardTo } from "xstate";
+import { movingKinds, outcomeOf } from "./cluster.ts";
 import { shop, testPages } from "./pages.ts";
 
 // A host forgets the marks of edits when it reloads its actor, and they don't move with it.
@@ -41,3 +42,55 @@ for (const moves of [false, true]) {
     },
   );
 }
+
+/** Notes each purchase itself, and forwards it to a shop. */
+const mall = createMachine({
+  context: { sold: "" },
+  invoke: { id: "shop", src: "shop" },
+  on: {
+    buy: {
+      actions: [
+        assign({ sold: ({ context, event }) => context.sold + event.item }),
+        forwardTo("shop"),
+      ],
+    },
+    open: { actions: forwardTo("shop") },
+  },
+}, { actors: { shop } });
+
+testPages(
+  movingKinds,
+  "an edit that waits at a child shows once, since the parent has taken it",
+  async (site, cluster) => {
+    await site.start({}, {}, mall);
+    const store: any = optimistic(
+      (await site.page()).actor,
+      ({ sold }: any, { item }: any): any => ({ sold: sold + item }),
+    );
+    const shown = new Set<string>();
+    store.subscribe({ next: ({ sold }: any) => shown.add(sold), error() {} });
+    await cluster.advance(1_000);
+    const edit = store.send({ type: "buy", item: "a" });
+    await cluster.advance(3_000);
+    await site.open();
+    await cluster.settle(edit);
+    assert.deepEqual([...shown], ["", "a"]);
+  },
+);
+
+testPages(
+  movingKinds,
+  "the retry of an ask that was withdrawn from a child is refused, and doesn't repeat the parent's step",
+  async (site, cluster) => {
+    await site.start({}, {}, mall);
+    const { actor } = await site.page(), buy = { type: "buy", item: "a" };
+    const { id } = await cluster.settle<any>(
+      actor.ask(buy, { timeoutMs: 500 }).catch((error: unknown) => error),
+    );
+    await cluster.advance(2_000);
+    await site.open();
+    const retry = outcomeOf(actor.ask(buy, { id }));
+    assert.equal(await cluster.settle(retry), "refused");
+    assert.equal((await cluster.contextOf(site.own)).sold, "a");
+  },
+);
