@@ -28,7 +28,7 @@ testDatabases("stored/postponed", async (t, source) => {
     );
 
   {
-    await using node = await start(5 * minuteMs);
+    await using node = await start(3 * minuteMs);
     await t.step(
       "the timer that ends a pause fires without a call",
       () => checkHotline(node),

@@ -19,7 +19,7 @@ const node = await startOffice(Deno.args[0]!, crashedAtMs, () => {
   return Promise.reject("no line");
 });
 
-/** The test continues five minutes after the crash, which is between these two deadlines. */
+/** The test continues three minutes after the crash: between these two deadlines, and before that of the page's id. */
 const patient = { timeoutMs: 60 * minuteMs },
   impatient = { timeoutMs: 2 * minuteMs };
 
