@@ -234,3 +234,44 @@ testKinds(
     assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
   },
 );
+
+testKinds(
+  ["durable"],
+  "a call gets its turn although timers and the events that they free never pause",
+  async (cluster) => {
+    const child = machineOf({
+      initial: "idle",
+      states: {
+        idle: { on: { job: "pausing" } },
+        pausing: { on: { job: postpone }, after: { 100: "idle" } },
+      },
+    });
+    const to = (({ event }: Step) => `child ${event.n}`) as never;
+    const actor = cluster.actorAt(
+      await cluster.startHost(machineOf({
+        invoke: upTo(12).map((n) => ({ id: `child ${n}`, src: "child" })),
+        on: {
+          job: { actions: sendTo(to, { type: "job" } as never) },
+          ping: { actions: answer(() => "pong") },
+        },
+      }, { child })),
+    );
+    for (let round = 0; round < 40; round++) {
+      for (const event of eventsOf("job", upTo(12))) actor.send(event);
+    }
+    await cluster.advance(1_000);
+    const ping = actor.ask({ type: "ping" }, { timeoutMs: 1_000 });
+    assert.equal(await cluster.settle(ping), "pong");
+  },
+  {
+    link(store, { clock }) {
+      const append = store.append.bind(store);
+      return Object.assign(store, {
+        append: async (...given: Parameters<typeof append>) => {
+          await new Promise<void>((end) => clock.setTimeout(end, 10));
+          return await append(...given);
+        },
+      });
+    },
+  },
+);
