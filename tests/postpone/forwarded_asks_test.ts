@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { type AnyStateMachine, forwardTo, sendParent } from "xstate";
 import { findRefused } from "../../src/durable/operate/refused.ts";
-import { kinds, movingKinds, testKinds } from "./cluster.ts";
+import { kinds, movingKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
   change,
@@ -29,6 +29,7 @@ function mall(a: unknown, b: unknown): AnyStateMachine {
     on: {
       buy: { actions: [forwardTo("a"), forwardTo("b")] },
       open: { actions: open },
+      note: { actions: answer(() => null) },
       sold: { actions: log },
     },
   }, { a: shop(a), b: shop(b) });
@@ -157,5 +158,50 @@ testKinds(
     await cluster.advance(2_000);
     assert.equal(cluster.dropped.length, 1);
     assert.deepEqual(await findRefused(cluster.store, undefined), []);
+  },
+);
+
+testKinds(
+  kinds,
+  "a child that has kept the reply answers, although its sibling takes the ask later without one",
+  async (cluster) => {
+    const keep = change(({ event }) => ({ caller: event.reply }));
+    const to = (({ context }: Step) => context.caller) as never;
+    const late = { actions: reply((() => "late") as never, { to }) };
+    const { actor } = await cluster.run(
+      mall(undefined, sold("b")).provide({
+        actors: { a: shop(keep, { after: { 60_000: late } }) },
+      }),
+    );
+    const asked = actor.ask(buy, patient);
+    for (const shop of "ab") {
+      await cluster.advance(500);
+      actor.send({ type: "open", shop });
+    }
+    assert.deepEqual(await cluster.outcomes([asked]), ["late"]);
+  },
+);
+
+testKinds(
+  ["durable"],
+  "with keepIdsMs, the id of an ask that has failed in a child outlasts the latest 256",
+  async (cluster) => {
+    let isBroken = true;
+    const fail = answer(() => {
+      if (isBroken) throw new Error("bug");
+    });
+    const { actor } = await cluster.run(mall(fail, sold("b")), {
+      keepIdsMs: 3_600_000,
+    });
+    const attempt = () => assert.rejects(actor.ask(buy, { id: "a" }), /bug/);
+    const first = attempt();
+    await cluster.advance(500);
+    actor.send({ type: "open", shop: "a" });
+    await cluster.settle(first);
+    isBroken = false;
+    for (const n of upTo(400)) {
+      await cluster.settle(actor.ask({ type: "note" }, { id: `${n}` }));
+    }
+    await cluster.settle(attempt());
   },
 );
