@@ -328,3 +328,44 @@ testKinds(
     assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
   },
 );
+
+/** Logs each `buy`, and forwards everything to a child that postpones all but `open`. */
+function wildcardMall(): AnyStateMachine {
+  const child = machineOf({
+    initial: "closed",
+    states: {
+      closed: { on: { "*": postpone, open: "open" } },
+      open: { on: { buy: { actions: answer(() => "sold") } } },
+    },
+  });
+  const forward = forwardTo("shop");
+  return machineOf({
+    invoke: { id: "shop", src: "child" },
+    on: {
+      buy: { actions: [log, forward] },
+      look: { actions: forward },
+      open: { actions: forward },
+    },
+  }, { child });
+}
+
+testKinds(kinds, 'a child postpones with "*"', async (cluster) => {
+  const { actor } = await cluster.run(wildcardMall());
+  const asked = actor.ask({ type: "buy", n: 1 });
+  actor.send({ type: "open" });
+  assert.deepEqual(await cluster.outcomes([asked]), ["sold"]);
+});
+
+testKinds(
+  movingKinds,
+  'a request with an id counts once in the parent, although the child is full under "*"',
+  async (cluster) => {
+    const { actor } = await cluster.run(wildcardMall(), { postponedMax: 1 });
+    const buy = () => actor.ask({ type: "buy", n: 1 }, { id: "a" });
+    actor.send({ type: "look" });
+    await assert.rejects(cluster.settle(buy()), /postponedMax/);
+    await cluster.settle(actor.ask({ type: "open" }));
+    await cluster.outcomes([buy()]);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+  },
+);
