@@ -205,3 +205,19 @@ testKinds(
     await cluster.settle(attempt());
   },
 );
+
+testKinds(
+  ["durable"],
+  "an event that fails later at the actor itself is kept for a retry",
+  async (cluster) => {
+    const fail = logs(() => {
+      throw new Error("bug");
+    });
+    const actor = cluster.actorAt(await cluster.startHost(shop(fail)));
+    await cluster.settle(actor.enqueue(buy));
+    await cluster.advance(2_000);
+    actor.send({ type: "open" });
+    await cluster.advance(2_000);
+    assert.equal((await findRefused(cluster.store, undefined)).length, 1);
+  },
+);
