@@ -221,3 +221,22 @@ testKinds(
     assert.equal((await findRefused(cluster.store, undefined)).length, 1);
   },
 );
+
+testKinds(
+  ["durable"],
+  "a parent's custom action gets an error if it answers an ask that waits at a child",
+  async (cluster) => {
+    let thrown: unknown;
+    const answerNow = ({ event }: Step) => {
+      try {
+        event.reply("parent");
+      } catch (error) {
+        thrown = error;
+      }
+    };
+    const on = { buy: { actions: [forwardTo("a"), answerNow] } };
+    const { actor } = await cluster.run(keeper(sold("a"), { on }));
+    await cluster.outcomes([actor.ask(buy, { timeoutMs: 500 })]);
+    assert.match(String(thrown), /^TypeError: Cannot reply to buy/);
+  },
+);
