@@ -1,7 +1,8 @@
 import assert from "node:assert/strict";
 import type { NodeEvent } from "rookery";
+import { keptKeyOf } from "../../src/durable/format/receipts.ts";
 import { eventually } from "../support/eventually.ts";
-import { testDatabases } from "./databases.ts";
+import { storeAt, testDatabases } from "./databases.ts";
 import { crashedAtMs, dayMs, minuteMs } from "./stored/bank.ts";
 import { type Office, startOffice } from "./stored/postponed/office.ts";
 
@@ -27,6 +28,11 @@ testDatabases("stored/postponed", async (t, source) => {
       (event) => events.push(event),
     );
 
+  await t.step(
+    "the cleaner erases the replies that a deletion has left to it",
+    () => checkErasure(source),
+  );
+
   {
     await using node = await start(3 * minuteMs);
     await t.step(
@@ -39,6 +45,10 @@ testDatabases("stored/postponed", async (t, source) => {
         () => checkVisitors(node, type),
       );
     }
+    await t.step(
+      "a parent that has kept the reply answers, and not its child's step",
+      () => checkUsher(node),
+    );
     await t.step("owed answers reach their retries", () => checkKitchen(node));
   }
 
@@ -52,6 +62,17 @@ testDatabases("stored/postponed", async (t, source) => {
     assert.deepEqual(events.filter(({ type }) => alarms.test(type)), []);
   });
 });
+
+async function checkErasure(source: string): Promise<void> {
+  await using store = storeAt(source);
+  await store.open();
+  const key = keptKeyOf({ id: "secret", isKept: true })!;
+  const read = async () =>
+    (await store.readReceipts([["till/closed", key]]))[0]!.body;
+  assert.match(String(await read()), /secret/);
+  await store.removeExpired(crashedAtMs);
+  assert.equal(await read(), null);
+}
 
 async function checkHotline(node: Office): Promise<void> {
   await eventually(async () => {
@@ -78,6 +99,17 @@ async function checkVisitors(
     await actor.ask({ type: "list" }, patient),
     [...visitors[type], "new"],
   );
+}
+
+async function checkUsher(node: Office): Promise<void> {
+  const usher = node.actor("usher", "1");
+  await usher.ask({ type: "open" }, patient);
+  await eventually(async () =>
+    assert.equal((await usher.waiting()).postponed, undefined)
+  );
+  await usher.ask({ type: "greet" }, patient);
+  const retry = { type: "visit", name: "retry" } as const;
+  assert.equal(await usher.ask(retry, { id: "visit", ...patient }), "welcome");
 }
 
 async function checkKitchen(node: Office): Promise<void> {

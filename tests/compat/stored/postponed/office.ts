@@ -69,6 +69,41 @@ const lobby = setup({
   },
 });
 
+/** Opens like a desk, but doesn't answer its visitors. */
+const gate = serving.createMachine({
+  initial: "closed",
+  context: { served: [] },
+  states: {
+    closed: { on: { visit: postpone, open: "open" } },
+    open: { on: { visit: "passed" } },
+    passed: {},
+  },
+});
+
+/** Keeps the `reply` of a visitor who waits in a child machine, and answers at `greet`. */
+const usher = setup({
+  types: {
+    context: {} as { caller?: Reply<string> },
+    events: {} as Visit | { type: "open" } | { type: "greet" },
+  },
+  actors: { gate },
+}).createMachine({
+  context: {},
+  invoke: { id: "gate", src: "gate" },
+  on: {
+    visit: {
+      actions: [
+        assign(({ event }) => ({ caller: event.reply })),
+        forwardTo("gate"),
+      ],
+    },
+    open: { actions: forwardTo("gate") },
+    greet: {
+      actions: reply(() => "welcome", { to: ({ context }) => context.caller }),
+    },
+  },
+});
+
 /** While `connect` fails, a waiting visitor leads to a new attempt whenever the timer `rookery.postponed` fires. */
 const hotline = serving.createMachine({
   context: { served: [] },
@@ -139,6 +174,7 @@ export type Office = Node<{
   desk: ByKey<typeof desk>;
   savedDesk: ByKey<typeof desk>;
   lobby: ByKey<typeof lobby>;
+  usher: ByKey<typeof usher>;
   hotline: ByKey<typeof hotline>;
   kitchen: ByKey<typeof kitchen>;
   till: ByKey<typeof till>;
@@ -160,6 +196,7 @@ export async function startOffice(
   node.host("desk", desk);
   node.host("savedDesk", desk, { store: { everyMs: 100 } });
   node.host("lobby", lobby);
+  node.host("usher", usher);
   node.host("hotline", hotline);
   node.host("kitchen", kitchen);
   node.host("till", till, { keepIdsMs: 30 * dayMs });

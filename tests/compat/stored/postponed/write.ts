@@ -55,6 +55,11 @@ for (const type of ["desk", "savedDesk", "lobby"] as const) {
   await sleep(1_000);
 }
 
+void node.actor("usher", "1").ask({ type: "visit", name: "guest" }, {
+  id: "visit",
+  ...patient,
+});
+
 const kitchen = node.actor("kitchen", "1");
 for (const dish of ["soup", "salad", "tea", "cake"]) {
   void kitchen.ask({ type: "order", dish }, { id: dish, ...patient });
@@ -69,6 +74,17 @@ await till.ask({ type: "buy", receipt: "thanks" }, { id: "short reply" });
 await till.ask({ type: "buy", receipt: "x".repeat(1_100) }, {
   id: "long reply",
 });
+
+// An actor with over 1,000 kept ids leaves their replies to the cleaner when it is deleted. The program ends before that runs.
+const closed = node.actor("till", "closed");
+await closed.ask({ type: "buy", receipt: "secret" }, { id: "secret" });
+for (let round = 0; round < 20; round++) {
+  await Promise.all(Array.from(
+    { length: 50 },
+    (_, at) => closed.ask({ type: "pay" }, { id: `${round} ${at}` }),
+  ));
+}
+await closed.delete();
 
 // The timer exists only in the pause after a repeated attempt, so the program ends in such a pause.
 const hotline = node.actor("hotline", "1");
