@@ -8,7 +8,7 @@ import {
   sendParent,
   sendTo,
 } from "xstate";
-import { kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import { Cluster, kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
 import {
   answer,
   change,
@@ -87,6 +87,59 @@ testKinds(
   },
 );
 
+/** Takes bids for a minute. `open` has its other rules. */
+function auction(open: object): AnyStateMachine {
+  const says = (text: string) => ({ bid: { actions: answer(() => text) } });
+  return machineOf({
+    initial: "open",
+    on: says("accepted"),
+    states: {
+      open: { after: { 60_000: "closed" }, ...open },
+      closed: { on: says("too late") },
+    },
+  });
+}
+
+/** A `job` waits for 20 s, and then has these actions. */
+function heldFor20s(actions: unknown): object {
+  return {
+    initial: "held",
+    states: {
+      held: { on: { job: postpone }, after: { 20_000: "free" } },
+      free: { on: { job: { actions } } },
+    },
+  };
+}
+
+const fail = change(() => {
+  throw new Error("broken");
+});
+
+for (
+  const [cause, before, after] of [
+    ["a new version takes a waiting event", { on: { job: postpone } }, {
+      on: { job: { actions: log } },
+    }],
+    ["an earlier timer frees an event that throws", heldFor20s(fail)],
+  ] as const
+) {
+  testKinds(
+    storedKinds,
+    `no call overtakes an overdue timer if ${cause}`,
+    async (cluster) => {
+      const { host, actor } = await cluster.run(auction(before));
+      actor.send({ type: "job", n: 1 });
+      await cluster.advance(1_000);
+      await cluster.stop(host);
+      await cluster.advance(100_000);
+      const next = await cluster.start();
+      cluster.host(next, auction(after ?? before));
+      const bid = cluster.actorAt(next).ask({ type: "bid" });
+      assert.equal(await cluster.settle(bid), "too late");
+    },
+  );
+}
+
 testKinds(
   kinds,
   "an event goes before a timer without a delay",
@@ -106,10 +159,6 @@ testKinds(
 );
 
 const ready = sendParent({ type: "ready" });
-
-const fail = change(() => {
-  throw new Error("broken");
-});
 
 /** Its child does `onGo` for the event `go`. `handlers` get the child's end. */
 function parentOf(
@@ -275,3 +324,57 @@ testKinds(
     },
   },
 );
+
+Deno.test("no call overtakes an overdue timer after an event has cancelled one that it went before", async () => {
+  let hangsUntilMs = 0;
+  await using cluster = new Cluster("durable", {
+    link(store, { clock }) {
+      const append = store.append.bind(store);
+      return Object.assign(store, {
+        append: async (...given: Parameters<typeof append>) => {
+          const leftMs = hangsUntilMs - clock.nowMs();
+          if (leftMs > 0) await cluster.sleep(leftMs);
+          return await append(...given);
+        },
+      });
+    },
+  });
+  const phase = (afterMs: number, job: object) => ({
+    initial: "held",
+    states: {
+      held: { on: { job: postpone }, after: { [afterMs]: "free" } },
+      free: { on: { job } },
+    },
+  });
+  const actor = cluster.actorAt(
+    await cluster.startHost(machineOf({
+      initial: "first",
+      on: { note: { actions: log } },
+      states: {
+        // Both timers are due together, and the job leaves before the second.
+        first: {
+          type: "parallel",
+          states: {
+            a: phase(1_000, { target: "#second" }),
+            b: { after: { 1_000: { actions: log } } },
+          },
+        },
+        second: {
+          id: "second",
+          after: { 3_000: "closed" },
+          ...phase(2_000, { actions: log }),
+        },
+        closed: {},
+      },
+    })),
+  );
+  actor.send({ type: "job", n: 1 });
+  await cluster.advance(1_200);
+  actor.send({ type: "job", n: 2 });
+  await cluster.advance(200);
+  hangsUntilMs = cluster.sim.clock.nowMs() + 5_000;
+  actor.send({ type: "note", n: 3 });
+  await cluster.advance(4_500);
+  const { value } = await cluster.settle(actor.ask({ type: "note", n: 4 }));
+  assert.equal(value, "closed");
+});
