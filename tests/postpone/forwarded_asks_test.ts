@@ -240,3 +240,34 @@ testKinds(
     assert.match(String(thrown), /^TypeError: Cannot reply to buy/);
   },
 );
+
+testKinds(
+  ["durable"],
+  "with keepIdsMs, the id of an ask whose child a new version has removed outlasts the latest 256",
+  async (cluster) => {
+    const options = { keepIdsMs: 3_600_000 };
+    const { host, actor } = await cluster.run(
+      mall(sold("a"), sold("b")),
+      options,
+    );
+    const attempt = () =>
+      assert.rejects(actor.ask(buy, { id: "a", ...patient }), /no longer runs/);
+    const first = attempt();
+    await cluster.advance(500);
+    await cluster.stop(host);
+    const next = machineOf({
+      on: { buy: { actions: log }, note: { actions: answer(() => null) } },
+    });
+    await cluster.startHost(next, {
+      ...options,
+      version: 2,
+      migrate: (stored: object) => ({ ...stored, children: {} }),
+    });
+    await cluster.settle(first);
+    for (const n of upTo(400)) {
+      await cluster.settle(actor.ask({ type: "note" }, { id: `${n}` }));
+    }
+    await cluster.settle(attempt());
+    assert.deepEqual((await cluster.contextOf(actor)).log, []);
+  },
+);
