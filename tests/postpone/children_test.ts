@@ -344,6 +344,7 @@ function wildcardMall(): AnyStateMachine {
     on: {
       buy: { actions: [log, forward] },
       look: { actions: forward },
+      browse: { actions: forward },
       open: { actions: forward },
     },
   }, { child });
@@ -357,15 +358,42 @@ testKinds(kinds, 'a child postpones with "*"', async (cluster) => {
 });
 
 testKinds(
+  ["named", "keyed", "saved"],
+  'a child that is full under "*" takes one event of a further type, and its parent refuses the next before its step',
+  async (cluster) => {
+    const { actor } = await cluster.run(wildcardMall(), { postponedMax: 3 });
+    for (const event of eventsOf("look", upTo(3))) actor.send(event);
+    const [first, second] = eventsOf("buy", upTo(2))
+      .map((event) => actor.ask(event, patient));
+    assert.deepEqual(await cluster.outcomes([second!]), ["busy"]);
+    actor.send({ type: "open" });
+    assert.deepEqual(await cluster.outcomes([first!]), ["sold"]);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+  },
+);
+
+testKinds(
   movingKinds,
-  'a request with an id counts once in the parent, although the child is full under "*"',
+  'a request with an id counts once in the parent, although the child has twice its limit under "*"',
   async (cluster) => {
     const { actor } = await cluster.run(wildcardMall(), { postponedMax: 1 });
     const buy = () => actor.ask({ type: "buy", n: 1 }, { id: "a" });
-    actor.send({ type: "look" });
+    for (const type of ["look", "browse"]) actor.send({ type });
     await assert.rejects(cluster.settle(buy()), /postponedMax/);
     await cluster.settle(actor.ask({ type: "open" }));
     await cluster.outcomes([buy()]);
     assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
   },
 );
+
+testKinds(kinds, "a child's postpone can't have actions", async (cluster) => {
+  const child = machineOf({ on: { buy: { ...postpone, actions: log } } });
+  const machine = machineOf({
+    on: { start: { actions: spawnChild("child") } },
+  }, { child });
+  const { actor } = await cluster.run(machine);
+  await assert.rejects(
+    cluster.settle(actor.ask({ type: "start" })),
+    /postpone for "buy" .* has actions/,
+  );
+});

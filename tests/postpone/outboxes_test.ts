@@ -2,7 +2,7 @@
 import assert from "node:assert/strict";
 import { type Node, postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { enqueueActions } from "xstate";
+import { enqueueActions, forwardTo, sendParent } from "xstate";
 import { movingKinds, name, testKinds, upTo } from "./cluster.ts";
 import {
   change,
@@ -189,5 +189,44 @@ testKinds(
     actor.ask({ type: "audit" }, patient);
     await cluster.advance(15_000);
     assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+  },
+);
+
+testKinds(
+  movingKinds,
+  'no stored event is lost at a child that is full of another type under "*"',
+  async (cluster) => {
+    const tell = sendParent(
+      (({ event }: Step) => ({ type: "taken", n: event.n })) as never,
+    );
+    const child = machineOf({
+      initial: "closed",
+      states: {
+        closed: { on: { "*": postpone, open: "open" } },
+        open: { on: { paid: { actions: tell } } },
+      },
+    });
+    const forward = { actions: forwardTo("child") };
+    const machine = machineOf({
+      invoke: { id: "child", src: "child" },
+      on: {
+        buy: forward,
+        paid: forward,
+        open: forward,
+        taken: { actions: log },
+      },
+    }, { child });
+    const node = await cluster.startHost(machine, { postponedMax: 5 });
+    const pay = sends(node, name, () => eventsOf("paid", upTo(3)));
+    node.host("bank", machineOf({ on: { pay: { actions: pay } } }));
+    await cluster.meet();
+    const actor = cluster.actorAt(node);
+    for (const event of eventsOf("buy", upTo(5))) actor.send(event);
+    await cluster.advance(500);
+    node.actor("bank", "1").send({ type: "pay" });
+    await cluster.advance(3_000);
+    await cluster.settle(actor.ask({ type: "open" }));
+    await cluster.advance(30_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
   },
 );
