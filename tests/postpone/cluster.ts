@@ -262,6 +262,19 @@ export class Cluster implements AsyncDisposable {
   }
 }
 
+/** A `link` whose appends take so long. It changes the store itself, so it suits only one node with a store. */
+export function slowAppends(ms: number): NonNullable<ClusterOptions["link"]> {
+  return (store, { clock }) => {
+    const append = store.append.bind(store);
+    return Object.assign(store, {
+      append: async (...given: Parameters<typeof append>) => {
+        await new Promise<void>((end) => clock.setTimeout(end, ms));
+        return await append(...given);
+      },
+    });
+  };
+}
+
 /** Resolves to the reply of a call. If it fails, resolves to the error's code, or else to its name. */
 export function outcomeOf(call: Promise<unknown>): Promise<unknown> {
   return call.catch((error) =>

@@ -2,8 +2,8 @@
 import assert from "node:assert/strict";
 import { type Node, postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { enqueueActions, forwardTo, sendParent } from "xstate";
-import { movingKinds, name, testKinds, upTo } from "./cluster.ts";
+import { enqueueActions, forwardTo, fromPromise, sendParent } from "xstate";
+import { movingKinds, name, slowAppends, testKinds, upTo } from "./cluster.ts";
 import {
   change,
   eventsOf,
@@ -229,4 +229,41 @@ testKinds(
     await cluster.advance(30_000);
     assert.deepEqual((await cluster.contextOf(actor)).log, upTo(3));
   },
+);
+
+testKinds(
+  ["durable"],
+  "an actor with an inbox goes on if it is retried while a ready event waits for room in the outbox",
+  async (cluster) => {
+    let isDown = true;
+    const sync = fromPromise(() =>
+      isDown ? Promise.reject(new Error("down")) : Promise.resolve()
+    );
+    const node = await cluster.start(), actor = cluster.actorAt(node);
+    const items = sends(node, "depot", () => eventsOf("item", upTo(100)));
+    const machine = shop(items, {
+      invoke: { src: "sync" },
+      on: { note: { actions: log } },
+    }).provide({ actors: { sync } });
+    cluster.host(node, machine, {
+      work: { sync: { attempts: 2, pauseMs: 4_000 } },
+    });
+    for (const event of eventsOf("buy", upTo(15))) actor.send(event);
+    actor.send({ type: "open" });
+    await cluster.advance(10_000);
+    const { postponed, text } = await cluster.settle(actor.waiting());
+    assert.equal(postponed, 5);
+    assert.match(text, /^Parked/);
+    await cluster.settle(actor.enqueue({ type: "note", n: 1 }));
+    await cluster.advance(1_000);
+    isDown = false;
+    await cluster.settle(node.actor(name, "1").retry());
+    await cluster.advance(3_000);
+    // The note waits behind the ready events, and those for their recipient.
+    node.host("depot", machineOf({}), { store: false });
+    await cluster.advance(60_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, [1]);
+  },
+  // Without a delay, an endless row of turns would stop the simulated clock.
+  { link: slowAppends(10) },
 );

@@ -8,7 +8,14 @@ import {
   sendParent,
   sendTo,
 } from "xstate";
-import { Cluster, kinds, storedKinds, testKinds, upTo } from "./cluster.ts";
+import {
+  Cluster,
+  kinds,
+  slowAppends,
+  storedKinds,
+  testKinds,
+  upTo,
+} from "./cluster.ts";
 import {
   answer,
   change,
@@ -312,17 +319,7 @@ testKinds(
     const ping = actor.ask({ type: "ping" }, { timeoutMs: 1_000 });
     assert.equal(await cluster.settle(ping), "pong");
   },
-  {
-    link(store, { clock }) {
-      const append = store.append.bind(store);
-      return Object.assign(store, {
-        append: async (...given: Parameters<typeof append>) => {
-          await new Promise<void>((end) => clock.setTimeout(end, 10));
-          return await append(...given);
-        },
-      });
-    },
-  },
+  { link: slowAppends(10) },
 );
 
 Deno.test("no call overtakes an overdue timer after an event has cancelled one that it went before", async () => {
