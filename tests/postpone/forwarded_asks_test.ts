@@ -271,3 +271,28 @@ testKinds(
     assert.deepEqual((await cluster.contextOf(actor)).log, []);
   },
 );
+
+for (const fate of ["waits", "has ended"]) {
+  testKinds(
+    movingKinds,
+    `a retry gets the answer that the parent has given, although the child that postponed the ask ${fate}`,
+    async (cluster) => {
+      const { actor } = await cluster.run(keeper(sold("a"), {
+        invoke: [],
+        initial: "trying",
+        states: {
+          trying: { invoke: { id: "a", src: "a" }, on: { quit: "over" } },
+          over: {},
+        },
+      }));
+      const attempt = () => actor.ask(buy, { id: "a" });
+      const first = attempt();
+      await cluster.advance(500);
+      actor.send({ type: "decide" });
+      assert.deepEqual(await cluster.outcomes([first]), ["parent"]);
+      if (fate === "has ended") actor.send({ type: "quit" });
+      await cluster.advance(500);
+      assert.deepEqual(await cluster.outcomes([attempt()]), ["parent"]);
+    },
+  );
+}
