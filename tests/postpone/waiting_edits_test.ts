@@ -45,7 +45,7 @@ for (const moves of [false, true]) {
 
 /** Notes each purchase itself, and forwards it to a shop. */
 const mall = createMachine({
-  context: { sold: "" },
+  context: { sold: "", notes: "" },
   invoke: { id: "shop", src: "shop" },
   on: {
     buy: {
@@ -55,6 +55,7 @@ const mall = createMachine({
       ],
     },
     open: { actions: forwardTo("shop") },
+    note: { actions: assign({ notes: "x" }) },
   },
 }, { actors: { shop } });
 
@@ -71,6 +72,9 @@ testPages(
     store.subscribe({ next: ({ sold }: any) => shown.add(sold), error() {} });
     await cluster.advance(1_000);
     const edit = store.send({ type: "buy", item: "a" });
+    await cluster.advance(3_000);
+    // This makes the host send the page a new snapshot, with the edits that wait.
+    site.own.send({ type: "note" });
     await cluster.advance(3_000);
     await site.open();
     await cluster.settle(edit);
