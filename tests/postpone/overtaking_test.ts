@@ -375,3 +375,34 @@ Deno.test("no call overtakes an overdue timer after an event has cancelled one t
   const { value } = await cluster.settle(actor.ask({ type: "note", n: 4 }));
   assert.equal(value, "closed");
 });
+
+testKinds(
+  ["durable"],
+  "an event that throws fails alone, although an older one leads to a target and straight back",
+  async (cluster) => {
+    const actor = cluster.actorAt(
+      await cluster.startHost(machineOf({
+        initial: "closed",
+        after: { 3_000: { actions: logs(() => "timer") } },
+        states: {
+          closed: { on: { job: postpone, note: postpone, open: "idle" } },
+          idle: {
+            on: {
+              job: { ...postpone, target: "checking" },
+              note: { actions: fail },
+            },
+          },
+          checking: { always: "idle" },
+        },
+      })),
+    );
+    actor.send({ type: "job" });
+    const note = actor.ask({ type: "note" });
+    await cluster.advance(500);
+    actor.send({ type: "open" });
+    await assert.rejects(cluster.settle(note), /broken/);
+    await cluster.advance(5_000);
+    assert.deepEqual((await cluster.contextOf(actor)).log, ["timer"]);
+  },
+  { link: slowAppends(50) },
+);
