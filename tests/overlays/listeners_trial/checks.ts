@@ -3,8 +3,8 @@
  *
  * - twice: No state of a key takes an event twice, and no durable key acts on one twice. Nor does a listener that stays on
  *   its box, except for the last moments before a kill, and a client's short run between two kills and two wildcards.
- * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type. The exception is
- *   a key whose box was killed while the key was waiting to start.
+ * - silent: A listener that lacks an event gets a gap before the next event of that publisher and type. The exceptions are
+ *   a key whose box was killed while the key was waiting to start, and a late listener that is taken for a key's successor.
  * - lost: The listeners of a program's first tick lack nothing after a cut or a kill.
  * - stale: They get nothing that was published while the program was stopped.
  * - order: They get the events of a publisher in one order, across listeners and types. `scenes.ts` checks that for backlogs.
@@ -60,6 +60,7 @@ export class Listener {
   /** The runs in which the key has got an event. */
   readonly #keyRuns = new Set<Run>();
   #gaps = 0;
+  #followsKey = false;
   /** When the key got its first event. It need not have earlier ones. */
   #firstAtMs: number | undefined;
 
@@ -78,13 +79,16 @@ export class Listener {
   /** Listens with a function, or with a named machine. */
   start(
     run: Run,
-    { isMachine, isWide, getsBacklog, mayMiss }: {
+    { isMachine, isWide, getsBacklog, followsKey, mayMiss }: {
       isMachine: boolean;
       isWide: boolean;
       getsBacklog: boolean;
+      /** Whether it starts late, with the same types as a key that may have come and gone in this run. */
+      followsKey: boolean;
       mayMiss(): boolean;
     },
   ) {
+    this.#followsKey = followsKey;
     const onMissed = () => {
       if (run.hasEnded) return;
       this.#gaps++;
@@ -182,7 +186,8 @@ export class Listener {
       must(mayRepeat, `twice: ${text}`);
     } else this.#last.set(lane, { n, gaps: this.#gaps, run });
     if (last && n > last.n + 1) {
-      must(this.#gaps > last.gaps, `silent: ${text}`);
+      const isExcused = this.#followsKey && last.run !== run;
+      must(this.#gaps > last.gaps || isExcused, `silent: ${text}`);
       must(!getsBacklog || last.run.stops < run.stops, `lost: ${text}`);
     }
     if (getsBacklog && atMs > run.startedAtMs + 1_000) {

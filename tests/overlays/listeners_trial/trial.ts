@@ -228,9 +228,11 @@ export class Trial {
         (!getsBacklog || program.stopped.size > 0 || hasLateOnes);
       const isWide = this.varies && !isMachine && this.#below(2) === 0;
       program.subscribed.add(`${listener.name} ${isWide ? "*" : "list"}`);
-      const start = () =>
-        run.isStopping ||
-        listener.start(run, { isMachine, isWide, getsBacklog, mayMiss });
+      const types = `${isWide ? ["*"] : [...new Set(listener.list)]}`;
+      const followsKey = afterMs > 0 &&
+        keys.some(({ list }) => `${[...new Set(list)]}` === types);
+      const how = { isMachine, isWide, getsBacklog, followsKey, mayMiss };
+      const start = () => run.isStopping || listener.start(run, how);
       if (afterMs === 0) start();
       else run.world.clock.setTimeout(start, afterMs);
     }
