@@ -89,6 +89,21 @@ testKinds(
   },
 );
 
+const misuses = {
+  "with actions": [{ buy: { ...postpone, actions: () => {} } }, /has actions/],
+  'with a guard under "*"': [
+    { "*": { ...postpone, guard: () => true } },
+    /can't have a guard/,
+  ],
+} as const;
+
+for (const [how, [on, error]] of Object.entries(misuses)) {
+  testKinds(kinds, `postpone ${how} is refused`, async (cluster) => {
+    const node = await cluster.start(), machine = createMachine({ on });
+    assert.throws(() => cluster.host(node, machine), error);
+  });
+}
+
 const copies = { spread: (event: object) => ({ ...event }), structuredClone };
 
 for (const [how, copy] of Object.entries(copies)) {
