@@ -5,6 +5,7 @@ import { MemoryStore } from "rookery/durable";
 import { enqueueActions, forwardTo, fromPromise, sendParent } from "xstate";
 import { movingKinds, name, slowAppends, testKinds, upTo } from "./cluster.ts";
 import {
+  answer,
   change,
   eventsOf,
   log,
@@ -266,4 +267,37 @@ testKinds(
   },
   // Without a delay, an endless row of turns would stop the simulated clock.
   { link: slowAppends(10) },
+);
+
+testKinds(
+  ["durable"],
+  "no call overtakes an overdue timer while a child's ready event waits for room in the outbox",
+  async (cluster) => {
+    const auctionAt = (node: Node) => {
+      const items = sends(node, "depot", () => eventsOf("item", upTo(100)));
+      const forward = { actions: forwardTo("shop") };
+      const says = (text: string) => ({ actions: answer(() => text) });
+      return machineOf({
+        invoke: { id: "shop", src: "shop" },
+        on: { buy: forward, open: forward, bid: says("accepted") },
+        initial: "open",
+        states: {
+          open: { after: { 20_000: { actions: log }, 60_000: "closed" } },
+          closed: { on: { bid: says("too late") } },
+        },
+      }, { shop: shop(items) });
+    };
+    const first = await cluster.start(), actor = cluster.actorAt(first);
+    cluster.host(first, auctionAt(first));
+    for (const event of eventsOf("buy", upTo(15))) actor.send(event);
+    actor.send({ type: "open" });
+    await cluster.advance(1_000);
+    assert.equal((await cluster.settle(actor.waiting())).postponed, 5);
+    await cluster.stop(first);
+    await cluster.advance(100_000);
+    const next = await cluster.start();
+    cluster.host(next, auctionAt(next));
+    const bid = cluster.actorAt(next).ask({ type: "bid" });
+    assert.equal(await cluster.settle(bid), "too late");
+  },
 );
