@@ -20,17 +20,13 @@ interface Export {
 
 const modules = [
   "mod.ts",
-  "src/compat/exports.ts",
   "src/client/mod.ts",
   "src/durable/mod.ts",
   "src/otp/mod.ts",
   "src/serve/mod.ts",
 ];
 const documentation = documentationOf<{ symbols: Export[] }>(modules);
-const deprecated = exportsOf("src/compat/exports.ts").map(({ name }) => name);
-const current = exportsOf("mod.ts").filter(({ name }) =>
-  !deprecated.includes(name)
-);
+const current = exportsOf("mod.ts");
 
 Deno.test("docs/reference/api.md lists what rookery exports", () => {
   const { text } = all.find(({ path }) => path === "docs/reference/api.md")!;
@@ -40,27 +36,7 @@ Deno.test("docs/reference/api.md lists what rookery exports", () => {
   assert.deepEqual(listed, current.map(({ name }) => name).sort());
 });
 
-Deno.test("deprecated exports name their replacement, and only our own documentation lists them", async () => {
-  assert(deprecated.length > 100);
-  const unexplained = exportsOf("src/compat/exports.ts").filter((
-    { declarations },
-  ) =>
-    !declarations[0]!.jsDoc?.tags?.some(({ kind, doc }) =>
-      kind === "deprecated" && doc
-    )
-  );
-  assert.deepEqual(unexplained.map(({ name }) => name), []);
-
-  // JSR's pages show what `deno doc` finds in the sources as they are.
-  const { nodes } = JSON.parse((await deno("doc", "--json", "mod.ts")).stdout);
-  const shown: Export[] = nodes[new URL("mod.ts", root).href].symbols;
-  assert.deepEqual(
-    shown.map(({ name }) => name).sort(),
-    current.map(({ name }) => name).sort(),
-  );
-});
-
-Deno.test("each current function and class of rookery, serve and client has an example that uses it", () => {
+Deno.test("each function and class of rookery, serve and client has an example that uses it", () => {
   const callable = [
     ...current,
     ...exportsOf("src/serve/mod.ts"),
@@ -135,17 +111,4 @@ function declares(file: URL, name: string): boolean {
 
 function exportsOf(path: string): readonly Export[] {
   return documentation.get(path)!.symbols;
-}
-
-/** Runs a command of Deno that must succeed. */
-async function deno(...args: string[]) {
-  const { success, ...output } = await new Deno.Command(Deno.execPath(), {
-    args,
-    cwd: root,
-    env: { NO_COLOR: "1" },
-  }).output();
-  const [stdout, stderr] = [output.stdout, output.stderr]
-    .map((bytes) => new TextDecoder().decode(bytes)) as [string, string];
-  assert(success, stderr);
-  return { stdout, stderr };
 }

@@ -29,7 +29,7 @@ async function printing(settings: NodeSettings) {
         if ("problem" in event) return;
         events.push(event);
         printed.push(line(event, created));
-        log.logEvent(event, false, created);
+        log.logEvent(event, created);
       },
     }),
   );

@@ -172,7 +172,7 @@ Deno.test("an exporter gets no more series of a histogram than Prometheus does",
   assert.equal(seen.size, seriesMax + 1);
 });
 
-Deno.test("OpenTelemetry gets a gauge of seconds under both names, and 0 for a series that has ended", async () => {
+Deno.test("OpenTelemetry gets a gauge of seconds with its suffix, and 0 for a series that has ended", async () => {
   let collect: (result: object) => Promise<void>;
   const meter = {
     createObservableGauge: (name: string) => name,
@@ -194,7 +194,6 @@ Deno.test("OpenTelemetry gets a gauge of seconds under both names, and 0 for a s
     const seen: unknown[] = [];
     await collect!({ observe: (...given: unknown[]) => seen.push(given) });
     assert.deepEqual(seen, [
-      ["rookery.keyed_unsaved", value, { type: "room" }],
       ["rookery.keyed_unsaved_seconds", value, { type: "room" }],
     ]);
     samples = [];

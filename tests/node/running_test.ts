@@ -15,7 +15,6 @@ Deno.test("peers() lists known peers and their states", async () => {
     address: "10.0.0.2",
     state: "alive",
     lastSeenAtMs: view!.lastSeenAtMs,
-    heardAtMs: view!.lastSeenAtMs,
   });
   assert.ok(sim.clock.nowMs() - view!.lastSeenAtMs <= 10);
   await peer.stop();

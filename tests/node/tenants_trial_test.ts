@@ -593,9 +593,9 @@ scene(
     const machine = stage.machine("1"),
       intensity = { restarts: 0, withinMs: 1_000 };
     const node = await stage.start({}, (node) => {
-      node.supervisor("team", { strategy: "one_for_all" });
+      const team = node.supervisor("team", { strategy: "one_for_all" });
       for (const key of ["a", "b"]) {
-        node.spawn(key, machine, { input: { key }, supervisor: "team" });
+        team.spawn(key, machine, { input: { key } });
       }
       node.spawn("alone", machine, { input: {} });
       node.spawn("slow", machine, { input: {}, intensity });

@@ -6,14 +6,14 @@
  */
 import process from "node:process";
 import { setTimeout as sleep } from "node:timers/promises";
-import { defineOverlay, type NodeSettingsInput, startNode } from "rookery";
+import { defineOverlay, type NodeSettings, startNode } from "rookery";
 import { assign, createMachine } from "xstate";
 import { patienceMs } from "../support/netns_process.ts";
 
 export interface Options {
   /** Differs for each process. */
   readonly name: string;
-  readonly settings: NodeSettingsInput;
+  readonly settings: NodeSettings;
 }
 
 export type Line =

@@ -130,21 +130,6 @@ export const exceptions: readonly Exception[] = [
     because: "it loads the sources of an earlier release",
   },
   {
-    place: "tests/keyed/release_test.ts",
-    only: "bundles",
-    because: "it loads the sources of an earlier release",
-  },
-  {
-    place: "tests/overlays/listeners_trial/mixed_test.ts",
-    only: "bundles",
-    because: "it loads the sources of an earlier release",
-  },
-  {
-    place: "tests/processes/typed/earlier_release_test.ts",
-    only: "bundles",
-    because: "it loads the sources of an earlier release",
-  },
-  {
     place: "tests/overlays/trial/delivery_test.ts",
     tests: /^members of release/,
     only: "bundles",

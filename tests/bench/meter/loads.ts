@@ -8,7 +8,7 @@ import process from "node:process";
 import { assign, createMachine, fromPromise, setup } from "xstate";
 import {
   type Node,
-  type NodeSettingsInput,
+  type NodeSettings,
   type Reply,
   reply,
   startNode,
@@ -39,7 +39,7 @@ const common = {
 /** Those that the load has started. */
 export const nodes: Node[] = [];
 
-async function newNode(settings: NodeSettingsInput): Promise<Node> {
+async function newNode(settings: NodeSettings): Promise<Node> {
   const node = await startNode(settings);
   nodes.push(node);
   return node;
