@@ -124,7 +124,7 @@ For a [durable actor](../guides/durable.md), name its type and add its key: \`PO
 event may have been processed: repeat the request with the same \`Idempotency-Key\`, at any node.
 
 An event is plain JSON. If the actor expects a \`Date\`, let its \`accepts\` schema convert the string.
-Send integers beyond 2^53 as strings: the node rounds them, and publishes \`serve_warning\` once for each route.
+Send integers beyond 2^53 as strings: a body with an integer that JavaScript would round gets status 400.
 
 ## Differences from gossiperl
 

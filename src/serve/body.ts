@@ -46,7 +46,7 @@ async function unread(
   const isRaw = kept instanceof Uint8Array ||
     (typeof kept === "string" && !(bytesIn(JSON.stringify(kept)) <= sent));
   if (!isRaw) checkWritable(kept);
-  const body = isRaw ? kept as BodyInit : JSON.stringify(kept);
+  const body = isRaw ? kept as BodyInit : JSON.stringify(kept, unrounded);
   if (typeof body === "string" && wasReplaced(body, sent)) {
     throw new Refusal("invalid", "The body is not UTF-8");
   }
@@ -55,6 +55,16 @@ async function unread(
     headers: request.headers,
     body,
   });
+}
+
+/** A parser has dropped the digits that would show whether it has rounded a large integer. */
+function unrounded(_name: string, value: unknown): unknown {
+  if (typeof value !== "number") return value;
+  if (Math.abs(value) <= Number.MAX_SAFE_INTEGER) return value;
+  throw new Refusal(
+    "invalid",
+    "The body has an integer beyond 2^53, which the server's JSON parser may have rounded. Send it as a string",
+  );
 }
 
 /** The size of the text that the client has sent. NaN if it came in chunks or compressed. */

@@ -4,7 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { Buffer } from "node:buffer";
 import { writeFile } from "node:fs/promises";
 import { httpOf } from "../../src/cli/options/http.ts";
 import { loggingOf } from "../../src/cli/options/log.ts";
@@ -50,7 +49,6 @@ Deno.test("other invisible characters stay in a secret, and a warning names them
     "\na:horse": "starts with a blank line",
     " a:horse": "starts with a space",
     "a:horse\n# ours": "has several lines",
-    "a\0:\0h\0": "has zero bytes",
   };
   for (const [secret, flaw] of Object.entries(flaws)) {
     const { err, authorization } = await run(
@@ -146,27 +144,4 @@ Deno.test("a variable in a settings file gets a warning that doesn't show it", a
     assert.doesNotMatch(err, /HORSE/);
   }
   assert.equal((await check("pa$$word")).err, "");
-});
-
-Deno.test("a secret or a settings file that isn't UTF-8 gets a warning", async () => {
-  const secret = await run(
-    ["overlays", "--user", "@FILE"],
-    Buffer.from("a:José", "latin1"),
-  );
-  assert.match(
-    secret.err,
-    /^warning: The secret in FILE has bytes that aren't UTF-8/,
-  );
-
-  const settings = '{\n"topologies": { "gossip": { "secret": "José" } } }';
-  const check = (bytes: Uint8Array) => run(["check", "FILE"], bytes);
-  const latin1 = await check(Buffer.from(settings, "latin1"));
-  assert.equal(latin1.code, 0);
-  assert.match(latin1.err, /^warning: FILE:2:43 this is not UTF-8/);
-  const utf16 = await check(Buffer.from(`\uFEFF${settings}`, "utf16le"));
-  assert.deepEqual([utf16.code, utf16.err], [
-    0,
-    "note: reading FILE as UTF-16",
-  ]);
-  assert.equal((await check(Buffer.from(settings))).err, "");
 });

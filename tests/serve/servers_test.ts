@@ -189,7 +189,7 @@ Deno.test("behind a parser, an event with a reserved key fails alone, not with i
   ]);
 });
 
-Deno.test("behind a parser, a body that is encoded twice or isn't UTF-8 is refused", async () => {
+Deno.test("behind a parser, a body that is encoded twice, isn't UTF-8 or has a rounded integer is refused", async () => {
   const call = (text: string): string =>
     JSON.stringify({
       type: "account",
@@ -214,6 +214,7 @@ Deno.test("behind a parser, a body that is encoded twice or isn't UTF-8 is refus
         call("Gr\uFFFDße"),
         JSON.stringify(call("a")),
         Uint8Array.from(call("Grüße"), (char) => char.charCodeAt(0)),
+        call("id").replace('"id"', "9007199254740993"),
       ]
     ) {
       const response = await fetch(`${site.url}/send`, {
@@ -224,7 +225,7 @@ Deno.test("behind a parser, a body that is encoded twice or isn't UTF-8 is refus
       await response.arrayBuffer();
       statuses.push(response.status);
     }
-    assert.deepEqual(statuses, [200, 400, 400], name);
+    assert.deepEqual(statuses, [200, 400, 400, 400], name);
   }
 });
 

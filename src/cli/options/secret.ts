@@ -9,6 +9,7 @@ import { isPermitted } from "../../ports/permissions.ts";
 import { printable } from "../../protocol/general/reason.ts";
 import { shellWord } from "../shell_word.ts";
 import { readBytes } from "../../wire/bytes.ts";
+import { documentText } from "../../wire/text.ts";
 
 /** The command line is wrong. */
 export class UsageError extends Error {}
@@ -44,8 +45,6 @@ export async function readSecret(argument: string): Promise<string> {
 
 /** What editors and shells add to a secret unnoticed. */
 const flaws: readonly (readonly [RegExp, string])[] = [
-  [/\0/, "has zero bytes, as in a file saved as UTF-16 instead of UTF-8"],
-  [/\uFFFD/, "has bytes that aren't UTF-8, which all read as U+FFFD"],
   [/^\uFEFF/, "starts with a byte order mark"],
   [/\r$/, "ends with a carriage return"],
   [/\n[^\S\n]*$/, "ends with a blank line"],
@@ -55,32 +54,52 @@ const flaws: readonly (readonly [RegExp, string])[] = [
   [/\n/, "has several lines"],
 ];
 
-/** Returns the argument itself, the text of `@FILE`, or for `-` that of standard input. Errors call it `what`. */
+/**
+ * Returns the argument itself, the text of `@FILE`, or for `-` that of standard input. Errors call it `what`.
+ *
+ * @throws {UsageError} If it can't be read or isn't UTF-8.
+ */
 export async function readText(
   argument: string,
   what: string,
 ): Promise<string> {
   if (argument === "-") {
-    return new TextDecoder().decode(await readStdinBytes(what));
+    return decoded(await readStdinBytes(what), `${what} from standard input`);
   }
   if (argument.startsWith("@")) return readFile(argument.slice(1), what);
-  return argument;
+  // The runtime has already decoded the argument, with U+FFFD in place of invalid bytes.
+  if (!argument.includes("\uFFFD")) return argument;
+  throw new UsageError(
+    `Cannot read ${what}: the argument is not UTF-8. If you mean the character U+FFFD, pass the text with @FILE`,
+  );
 }
 
-/** Like {@linkcode readFileBytes}, for UTF-8. */
-export function readFile(path: string, what: string): string {
-  return new TextDecoder().decode(readFileBytes(path, what));
+/** @throws {UsageError} If the bytes aren't UTF-8. The error calls them `what`. */
+export function decoded(bytes: Uint8Array, what: string): string {
+  const text = documentText(bytes);
+  if (text !== undefined) return text;
+  throw new UsageError(printable(
+    `Cannot read ${what}: it is not UTF-8, but perhaps UTF-16, Windows-1252 or binary. Save it as UTF-8`,
+  ));
 }
 
 /**
- * Reads a file. Errors call it `what`.
+ * Reads a text file. Errors call it `what`.
  *
- * @throws {UsageError} If the file can't be read or is too long.
+ * @throws {UsageError} If the file can't be read, is too long or isn't UTF-8.
  */
-export function readFileBytes(
+export function readFile(
   path: string,
   what: string,
-  bytesMax = textBytesMax,
+  bytesMax: number = textBytesMax,
+): string {
+  return decoded(readFileBytes(path, what, bytesMax), `${what} from ${path}`);
+}
+
+function readFileBytes(
+  path: string,
+  what: string,
+  bytesMax: number,
 ): Uint8Array {
   // Without the permission, reading would open a prompt.
   if (!isPermitted({ name: "read", path })) {
@@ -120,7 +139,7 @@ function firstBytes(path: string, count: number): Uint8Array {
 }
 
 /** Reads all of standard input. Errors call it `what`. */
-export async function readStdinBytes(what: string): Promise<Uint8Array> {
+async function readStdinBytes(what: string): Promise<Uint8Array> {
   if (stdinReader !== undefined) {
     throw new UsageError(
       `Cannot read ${what} from standard input: already used for ${stdinReader}`,

@@ -7,7 +7,9 @@ import {
   problemDocument,
   problemType,
 } from "../../protocol/problem_document.ts";
+import { hasRoundedInteger } from "../../protocol/general/rounding.ts";
 import { readBytes } from "../../wire/bytes.ts";
+import { documentText } from "../../wire/text.ts";
 
 /** In bytes, for options or a login. */
 const bodyBytesMax = 4_096;
@@ -37,7 +39,15 @@ export async function objectOf(
     if (!bytes) {
       return problem(413, `The body is larger than ${bytesMax} bytes`);
     }
-    const value = JSON.parse(new TextDecoder().decode(bytes));
+    const text = documentText(bytes);
+    if (text === undefined) return problem(400, "The body is not UTF-8");
+    const value = JSON.parse(text);
+    if (hasRoundedInteger(text)) {
+      return problem(
+        400,
+        "The body has an integer that JavaScript can't hold exactly. Send it as a string",
+      );
+    }
     if (typeof value === "object" && value !== null) return value;
   } catch {
     // Not JSON, or the connection ended early.

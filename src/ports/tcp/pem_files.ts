@@ -20,5 +20,5 @@ export function pemFileFault(
     )
     : attempt(() => createPrivateKey(text));
   if (isReadable) return undefined;
-  return `${path} has no readable ${kind}. Expected unencrypted PEM, a text that begins with a line such as -----BEGIN ${kind.toUpperCase()}-----`;
+  return `${path} has no readable ${kind}. Expected unencrypted PEM, a text in UTF-8 that begins with a line such as -----BEGIN ${kind.toUpperCase()}-----`;
 }

@@ -2,8 +2,9 @@
  * Parses the text of a settings file or of an argument: JSON with comments and trailing commas. Finds the line and column of each
  * setting.
  *
- * Never throws. Refuses invalid text, duplicate names (parsers disagree on which one counts), and text that is too long
- * or too deeply nested. Messages never quote the text, which may contain a key.
+ * Never throws. Refuses invalid text, duplicate names (parsers disagree on which one counts), integers that
+ * parsing would round, and text that is too long or too deeply nested.
+ * Messages never quote the text, which may contain a key.
  *
  * @module
  */
@@ -15,6 +16,7 @@ import {
   printParseErrorCode,
 } from "jsonc-parser";
 import { printable } from "../general/reason.ts";
+import { isRoundedInteger } from "../general/rounding.ts";
 
 /** A position in a text. Lines and columns start at 1; columns count UTF-16 units. */
 export interface Place {
@@ -29,8 +31,6 @@ export interface Problem extends Place {
 
 export interface ConfigurationText {
   readonly value: unknown;
-  /** Names that an object has twice, if that is allowed. */
-  readonly duplicates: readonly Problem[];
   /** The values that are neither objects nor lists, each with the text that it was read from. */
   scalars(): Iterable<Scalar>;
   /** The position of the setting at `path`, or where it would be. */
@@ -65,7 +65,7 @@ const openBrace = 1,
 
 export function readText(
   given: string,
-  limits = { depthMax, allowsDuplicates: false },
+  levelsMax: number = depthMax,
 ): ReadText {
   const text = given.replace(/^\uFEFF/, " ");
   const placeAt = placesIn(text);
@@ -76,9 +76,9 @@ export function readText(
   if (text.length > textCharsMax) {
     return refuse(`the file is longer than ${textCharsMax} characters`);
   }
-  const tooDeep = offsetTooDeep(text, limits.depthMax);
+  const tooDeep = offsetTooDeep(text, levelsMax);
   if (tooDeep !== undefined) {
-    return refuse(`nested deeper than ${limits.depthMax} levels`, tooDeep);
+    return refuse(`nested deeper than ${levelsMax} levels`, tooDeep);
   }
   const errors: ParseError[] = [];
   const tree = parseTree(text, errors, { allowTrailingComma: true });
@@ -89,15 +89,20 @@ export function readText(
     return { ok: false, problems: problemsOf(errors, text, placeAt) };
   }
   const duplicates = namesTwice(tree, placeAt);
-  if (duplicates.length > 0 && !limits.allowsDuplicates) {
+  if (duplicates.length > 0) {
     return { ok: false, problems: duplicates };
   }
   const placeOf = (path: readonly string[]) => placeAt(offsetOf(tree, path));
   const scalars = () => scalarsOf(tree, text, []);
-  return {
-    ok: true,
-    value: { value: valueOf(tree), duplicates, scalars, placeOf },
-  };
+  for (const { path, value, written } of scalars()) {
+    if (typeof value !== "number" || !isRoundedInteger(written)) continue;
+    const name = printable(path.join(".")).slice(0, 200) || "this";
+    return refuse(
+      `${name} is an integer that JavaScript can't hold exactly. Write it as a string`,
+      offsetOf(tree, path),
+    );
+  }
+  return { ok: true, value: { value: valueOf(tree), scalars, placeOf } };
 }
 
 function* scalarsOf(
@@ -233,7 +238,7 @@ function propertiesOf({ children = [] }: Node): readonly [Node, Node][] {
 type PlaceAt = (offset: number) => Place;
 
 /** Finds lines and columns. The line starts are computed once. */
-export function placesIn(text: string): PlaceAt {
+function placesIn(text: string): PlaceAt {
   let starts: number[] | undefined;
   return (offset) => {
     starts ??= [
