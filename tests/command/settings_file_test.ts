@@ -88,16 +88,16 @@ Deno.test("check reports problems with line and column", async () => {
   });
 });
 
-Deno.test("check warns of the placeholder of a secret", async () => {
+Deno.test("check refuses the placeholder of a secret", async () => {
   await withFile(
-    '{"distribution": {\n"cookie": "protected"}}',
+    '{"distribution": {\n"cookie": "${COOKIE}"}}',
     async (path) => {
       const { code, err } = await ran([`--allow-read=${path}`], [
         "check",
         path,
       ]);
-      assert.equal(code, 0);
-      assert.match(err, /^Warning: .*:2:1 distribution.cookie: "protected" is/);
+      assert.equal(code, 1);
+      assert.match(err, /:2:1 distribution.cookie: this is a placeholder/);
     },
   );
 });

@@ -1,16 +1,17 @@
 /**
- * In a change of settings, "protected" stands for the present secret. At a start, it gets a warning.
+ * In a change of settings, "protected" stands for the present secret. Every other placeholder is refused.
  *
  * @module
  */
 import assert from "node:assert/strict";
+import { connectOverlay, SettingsError, startNode } from "../../mod.ts";
 import { Reconfiguration } from "../../src/http/reconfiguration.ts";
 import { nodeSettingsOf } from "../../src/protocol/settings/configuration.ts";
 import { withPresentSecrets } from "../../src/protocol/settings/placeholders.ts";
 import { readConfiguration } from "../../src/protocol/settings/read_configuration.ts";
 import { Secret } from "../../src/wire/secret.ts";
 import { cluster } from "../support/sim_cluster.ts";
-import { configuredOnly, eventsOf } from "../support/sim_distribution.ts";
+import { configuredOnly } from "../support/sim_distribution.ts";
 
 const overlayWith = (key: string) => ({
   port: 6666,
@@ -64,7 +65,8 @@ Deno.test("a node keeps its cookie if a change has the placeholder", async () =>
   await using formed = await cluster(2, { seed: 1 }, configuredOnly());
   const { sim, members: [a, b] } = formed;
   await sim.settle(a.node.reconfigureDistribution({ cookie: "protected" }));
-  assert.equal(await sim.settle(a.node.connect(b.name)), true);
+  await sim.settle(a.node.connect(b.name));
+  assert.deepEqual(a.node.nodes().map(({ node }) => node), [b.name]);
 });
 
 Deno.test("a placeholder in a list of keys stands for the key with its id, and is refused without one", () => {
@@ -119,26 +121,67 @@ Deno.test("a reloaded file with placeholders keeps the secrets in force", async 
   assert.deepEqual(node.overlays.names(), ["office"]);
 });
 
-Deno.test("each placeholder at a start gets a warning", async () => {
-  const { overlays, ...settings } = settingsWith("protected");
-  await using formed = await cluster(1, { seed: 1 }, settings);
-  const { sim, members: [member] } = formed;
-  await sim.settle(member.node.overlays.add("office", overlays.office));
-  await sim.settle(
-    member.node.topologies.add("late", { port: 4000, secret: "protected" }),
-  );
-  assert.deepEqual(
-    eventsOf(member, "distribution_warning").filter(({ reason }) =>
-      reason === "placeholder_secret"
-    ).map(({ message }) => message.split(":")[0]),
-    [
-      "topologies.gossip.secret",
-      "distribution.cookie",
-      "topologies.late.secret",
-    ],
-  );
-  assert.deepEqual(
-    eventsOf(member, "overlay_warning").map(({ setting }) => setting),
-    ["symmetric_key", "symmetric_keys.0.key", "secret"],
-  );
+const placeholders = [
+  ...["protected", "undefined", "null", "[object Promise]"],
+  ...["${KEY}", "${KEY:-x}", "${env.KEY}", "cluster-of-the-shop-${KEY}"],
+  ...["$KEY", "$(KEY)", "$(cat /run/key)", "%KEY%", "{{ .Values.key }}"],
+];
+
+/** The settings that a refusal names. */
+async function refusedIn(attempt: Promise<unknown>): Promise<string[]> {
+  const error = await attempt.then(() => "accepted", (error) => error);
+  assert.ok(error instanceof SettingsError, String(error));
+  for (const problem of error.problems) {
+    assert.match(problem, /Give the secret itself$/);
+  }
+  return error.problems.map((problem) => problem.split(":")[0]!);
+}
+
+Deno.test("a placeholder is refused wherever a secret is given, also in a simulation", async () => {
+  const { overlays, ...real } = settingsWith("real");
+  await using formed = await cluster(1, { seed: 1 }, real);
+  const { sim, members: [{ node }] } = formed;
+  await sim.settle(node.overlays.add("office", overlays.office));
+  const world = sim.host("10.0.0.9");
+  const ofOverlay = ["symmetric_key", "symmetric_keys.0.key", "secret"];
+  const ofNode = [
+    "topologies.gossip.secret",
+    "distribution.cookie",
+    ...ofOverlay.map((name) => `overlays.office.${name}`),
+    "http.superuser.password",
+  ];
+  for (const secret of placeholders) {
+    const http = { superuser: { username: "root", password: secret } };
+    const settings = { ...settingsWith(secret), http };
+    const overlay = overlayWith(secret);
+    const client = { port: 6667, symmetric_key: secret };
+    const attempts: [Promise<unknown>, string[]][] = [
+      [startNode(settings, world), ofNode],
+      [node.overlays.add("late", overlay), ofOverlay],
+      [node.topologies.add("late", { secret }), ["topologies.late.secret"]],
+      [node.reconfigureHttp(http), ["superuser.password"]],
+      [connectOverlay(client, world), ["symmetric_key"]],
+    ];
+    if (secret !== "protected") {
+      attempts.push(
+        [node.overlays.reconfigure("office", overlay), ofOverlay],
+        [node.topologies.reconfigure("gossip", { secret }), ["secret"]],
+        [node.reconfigureDistribution({ cookie: secret }), ["cookie"]],
+      );
+    }
+    assert.deepEqual(
+      await sim.settle(Promise.all(attempts.map(([it]) => refusedIn(it)))),
+      attempts.map(([, names]) => names),
+    );
+    const read = readConfiguration(JSON.stringify(settings));
+    assert.ok(!read.ok);
+    assert.equal(read.problems.length, ofNode.length);
+  }
+});
+
+Deno.test("a secret may contain the characters and words of placeholders", () => {
+  const secrets = ["pa$$WORD", "$2b$12$abc", "100%SURE%", "not undefined"];
+  for (const secret of [...secrets, "a{{b}}", "x$(y)z", "q${9!}"]) {
+    assert.ok(readConfiguration(JSON.stringify(settingsWith(secret))).ok);
+  }
 });
