@@ -1,11 +1,9 @@
 import assert from "node:assert/strict";
-import { pathToFileURL } from "node:url";
 import type { Locator, Page } from "playwright-core";
 import { defineOverlay, publishTo } from "rookery";
 import * as v from "valibot";
 import { MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise, setup } from "xstate";
-import { needsRelease, releaseFolder } from "../compat/checkout.ts";
 import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import {
   noBrowser as ignore,
@@ -25,7 +23,6 @@ import {
   panelOf,
   selectActor,
   sideOf,
-  subjectsOf,
 } from "../support/browser/page.ts";
 import { freePort } from "../support/free_port.ts";
 import { textOf } from "../../src/problems/wording.ts";
@@ -286,58 +283,5 @@ Deno.test({
       .waitFor();
     await chartShown(page);
     assert.equal(await regionOf(page, "Problems").count(), 0);
-  },
-});
-
-/** Version 0.6.0, the last release without a table of problems. */
-const release = "0723c01b";
-
-Deno.test({
-  name:
-    "the problems of a node of 0.6.0 are unknown, and its overlays and supervisors still show",
-  ignore: ignore || needsRelease(release),
-  fn: async () => {
-    const folder = releaseFolder(release);
-    const earlier = await import(pathToFileURL(`${folder}/mod.ts`).href);
-    const cluster = clusterSettings();
-    await using shown = await startInspectedNode(cluster);
-    await using old = await earlier.startNode({
-      ...cluster,
-      name: "old@127.0.0.1",
-      topologies: {},
-      overlays: {
-        town: {
-          ip: "127.0.0.1",
-          port: freePort(),
-          symmetric_key: "the key of the town, which is long",
-        },
-      },
-    });
-    old.overlays.subscribe("town", ["tickets"]);
-    old.supervisor("desk", {});
-    await old.connect(shown.node.name);
-    assert.equal(
-      (await fetch(`${shown.address}inspector/problems`, { method: "HEAD" }))
-        .status,
-      401,
-    );
-    await using visit = await browser.visit(shown.loginAddress);
-    const { page } = visit;
-    await sideOf(page).getByRole("button", { name: /^Problems.*1 ?unknown/ })
-      .click();
-    await page.locator(".problem", { hasText: "old@" }).getByText(
-      "a release before 0.7.0",
-    ).waitFor();
-    await sideOf(page).getByRole("button", { name: /^desk/ }).click();
-    await page.getByRole("tree", { name: "Actors below desk" }).getByRole(
-      "treeitem",
-      { name: /^desk, supervisor/ },
-    ).click();
-    // A click on the top card opens its own statechart.
-    await panelOf(page).getByText("child.start").first().waitFor();
-    await sideOf(page).getByRole("button", { name: /^Cluster/ }).click();
-    await subjectsOf(page).getByRole("button", { name: /^overlay town/ })
-      .click();
-    await regionOf(page, "Subscribers").getByText("tickets").waitFor();
   },
 });

@@ -19,8 +19,7 @@ export interface ProblemRow {
   readonly kind: string;
   readonly severity: "critical" | "warning";
   readonly subject: string;
-  /** A node of 0.7 sends none. */
-  readonly link?: ProblemLink;
+  readonly link: ProblemLink;
   /** The cause, and what to do. */
   readonly text: string;
   /** Not a date, because the clocks of nodes differ. */

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { Node, NodeSettingsInput } from "rookery";
+import type { Node, NodeSettings } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import type { BusyAnswer } from "../../../src/protocol/busy.ts";
 import { activityText } from "../../../src/protocol/busy_text.ts";
@@ -28,7 +28,7 @@ export class BusyCluster extends Cluster {
   };
 
   /** All such nodes share one thread, so the actors of one are other code for the rest. */
-  async startTimed(settings: NodeSettingsInput = {}): Promise<Node> {
+  async startTimed(settings: NodeSettings = {}): Promise<Node> {
     const { clock } = this.sim, durable = { store: this.#store };
     const node = await this.start({ durable, ...settings });
     const startMs = clock.nowMs();

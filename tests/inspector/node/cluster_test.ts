@@ -306,7 +306,7 @@ Deno.test("actors that a stuck descendant holds up are counted and listed, once 
   assert.deepEqual(await stuck({ keyPrefix: "1" }), ["order/1"]);
   assert.deepEqual(await stuck({ after: "order/1" }), ["order/2"]);
   for (
-    const more of [{ orHeldUp: false }, { values: ["x"] }, { value: "wait" }]
+    const more of [{ orHeldUp: false }, { values: ["x"] }, { values: ["wait"] }]
   ) {
     assert.deepEqual(await stuck(more), []);
   }

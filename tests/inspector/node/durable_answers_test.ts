@@ -75,7 +75,7 @@ Deno.test("viewers page through durable actors, and find those in a state or wit
   }
   assert.deepEqual(seen, keys.map((key) => `order/${key}`));
 
-  const paid = { what: "list", type: "order", value: "paid" } as const;
+  const paid = { what: "list", type: "order", values: ["paid"] } as const;
   const [done, ...others] = await ask<DurableActor[]>(paid);
   assert.equal(done?.id, "order/1007");
   assert.equal(done.status, "done");
@@ -240,9 +240,9 @@ Deno.test("only the detail of an actor has all steps, and a retry of an unknown 
 Deno.test("a parked function isn't labelled running, and a viewer can accept its new way", async () => {
   class Declined extends Error {}
   await using shop: Shop = new Shop(async ({ step }) => {
-    await step("pay", () => Promise.reject(new Declined())).catch((error) =>
-      error instanceof Declined ? step("refund", shop.work("refund")) : ""
-    );
+    await step("pay", () => Promise.reject(new Declined())).catch((
+      error: unknown,
+    ) => error instanceof Declined ? step("refund", shop.work("refund")) : "");
     await step("mail", shop.work("mail"));
   });
   shop.failing.add("mail");

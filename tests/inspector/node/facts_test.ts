@@ -86,7 +86,6 @@ Deno.test("long lists are cut, and their full length is given", () => {
     ip: "::1",
     port: 1,
     lastSeenAtMs: 1,
-    heardAtMs: 1,
     local: false,
   });
   const members = Array.from({ length: 10_000 }, (_, index) => member(index));

@@ -79,7 +79,6 @@ Deno.test("nodes that are silent, fail or aren't asked are unknown", async () =>
   const answer = (name: string): Promise<unknown> => {
     if (name === "1") return new Promise(() => {});
     if (name === "2") return Promise.reject(new Error("2 has no inspector"));
-    if (name === "3") return Promise.reject({ refusal: "malformed" });
     return Promise.resolve({ rows: [], unlisted: 0 });
   };
   const tables = await sim.settle(problemsOf({
@@ -97,7 +96,6 @@ Deno.test("nodes that are silent, fail or aren't asked are unknown", async () =>
     [
       "1: It does not respond",
       "2: 2 has no inspector",
-      "3: It runs a release before 0.7.0. Read its log",
       "128: Only 128 nodes are asked",
     ],
   );

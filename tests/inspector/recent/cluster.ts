@@ -8,7 +8,7 @@ import assert from "node:assert/strict";
 import {
   type Endpoint,
   type Node,
-  type NodeSettingsInput,
+  type NodeSettings,
   startNode,
 } from "rookery";
 import { simulation } from "rookery/sim";
@@ -35,7 +35,7 @@ export class Cluster {
 
   /** Starts `a@10.0.0.1`, then `b@10.0.0.2` and so on, each connected to the first. */
   async start(
-    settings: NodeSettingsInput = { recent_events: true },
+    settings: NodeSettings = { recent_events: true },
     start = startNode,
   ): Promise<Node> {
     const { sim } = this, at = this.#nodes.length, address = `10.0.0.${at + 1}`;

@@ -114,9 +114,7 @@ function hasSteps({ isFunction, waiting }: DurableDetail): boolean {
 }
 
 function State({ actor }: { readonly actor: DurableDetail }): JSX.Element {
-  const { id, status, changedAtMs, isFunction } = actor;
-  // Nodes of earlier releases say `running`.
-  const value = isFunction && status === "parked" ? "" : actor.value;
+  const { id, status, changedAtMs, value } = actor;
   const isPast = playhead.value !== undefined;
   const shown = isPast ? stateText(valueShown.value ?? "") : value;
   const tone = isTroubled(actor) ? "troubled" : "plain";

@@ -97,7 +97,7 @@ export function WaitsFor(
 
 function waitingText(actor: DurableActor): string {
   const { waiting, reason } = actor;
-  // Nodes of earlier releases send no sentence.
+  // The saves of keys in memory have no sentence.
   if (!waiting) return briefText(actor);
   return reason === undefined || "error" in waiting
     ? waiting.text

@@ -22,7 +22,7 @@ export function Refused(
       what: "refused",
       ...scope,
     });
-    // Earlier releases don't know the request, and the surrounding view says why a store fails.
+    // The surrounding view says why a store fails.
     refusals.value = "answer" in found ? found.answer : null;
   });
   if (!refusals.value?.count) return null;

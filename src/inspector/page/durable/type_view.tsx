@@ -83,12 +83,7 @@ export function TypeView({ name }: { readonly name: string }): JSX.Element {
     oldest.value,
     (value) => [values?.includes(value) ?? true],
   ).get(true);
-  // Nodes of earlier releases know only `value`.
-  const scope = {
-    type: name,
-    values,
-    value: values?.length === 1 ? values[0] : undefined,
-  };
+  const scope = { type: name, values };
   const query = {
     ...scope,
     ...choice.value,

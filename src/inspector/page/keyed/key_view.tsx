@@ -205,7 +205,7 @@ function useCrash(
         what: "crashes",
         id,
       });
-      // Nodes of earlier releases keep none.
+      // The key's own request says why the node doesn't answer.
       if (!("answer" in found) || !found.answer) return;
       // Each node has its own keys for charts.
       const crashes = found.answer.map(({ chart: _, ...crash }) => crash);

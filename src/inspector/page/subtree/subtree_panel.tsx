@@ -78,7 +78,7 @@ function Legend({ top }: { readonly top: Branch }): JSX.Element {
 }
 
 function Strategy({ top: { row } }: { readonly top: Branch }): JSX.Element {
-  // Earlier releases send the strategy only with the details.
+  // Older recordings have the strategy only with the details.
   const { strategy = row.strategy, sharedBudget } = detail.value ?? {};
   return (
     <section class="panel-part" aria-label="Restarts">
