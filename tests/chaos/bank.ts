@@ -1,5 +1,5 @@
 /**
- * The machines of the bank. They also run on the latest release, in ../compat/upgrade_test.ts.
+ * The machines of the bank.
  *
  * @module
  */

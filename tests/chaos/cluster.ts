@@ -12,9 +12,6 @@ import type { Database } from "./database.ts";
 import { type Audit, Log } from "./log.ts";
 import type { ReplicaOptions } from "./replica.ts";
 
-/** The root of this checkout. */
-export const today: URL = new URL("../../", import.meta.url);
-
 /** At most one replica runs in each. */
 export const slots: readonly number[] = [0, 1, 2];
 
@@ -78,14 +75,10 @@ export class Cluster implements AsyncDisposable {
     return this.#running.get(slot)!;
   }
 
-  /** Starts a replica with the Rookery of a checkout. */
-  async start(slot: number, checkout: URL = today): Promise<void> {
-    const replica = this.#spawn(slot, checkout, false);
+  async start(slot: number): Promise<void> {
+    const replica = this.#spawn(slot, false);
     this.#running.set(slot, replica);
-    assert.equal(
-      await replica.process.waitFor(/^ready/),
-      `ready ${new URL("mod.ts", checkout)}`,
-    );
+    await replica.process.waitFor(/^ready/);
   }
 
   /** Ends the load of a replica, and waits until its calls have ended. */
@@ -134,11 +127,11 @@ export class Cluster implements AsyncDisposable {
   }
 
   /** Stops the replicas, and has a new one read the bank. */
-  async audit(checkout: URL = today): Promise<History> {
+  async audit(): Promise<History> {
     const { query } = this.#options.database;
     const survivors = [...this.#running.values()].map(({ name }) => name);
     await Promise.all([...this.#running.keys()].map((slot) => this.stop(slot)));
-    await this.#spawn(0, checkout, true).process.waitFor(/^stopped$/);
+    await this.#spawn(0, true).process.waitFor(/^stopped$/);
     const { log } = this;
     return {
       log,
@@ -156,7 +149,7 @@ export class Cluster implements AsyncDisposable {
     }
   }
 
-  #spawn(slot: number, checkout: URL, isAuditor: boolean): Replica {
+  #spawn(slot: number, isAuditor: boolean): Replica {
     const {
       folder,
       seed,
@@ -193,7 +186,6 @@ export class Cluster implements AsyncDisposable {
       Deno.execPath(),
       "run",
       "--allow-all",
-      `--config=${fileURLToPath(new URL("deno.json", checkout))}`,
       fileURLToPath(new URL("replica.ts", import.meta.url)),
       JSON.stringify(options),
     ], { input: true, env: skewed(options.skewMs) });

@@ -1,7 +1,7 @@
 /**
  * A process of the bank. Its argument is a `ReplicaOptions` as JSON.
  *
- * It prints `ready` and the URL of the Rookery that it runs. A line of input ends its load, and it answers `calm` when its
+ * It prints `ready`. A line of input ends its load, and it answers `calm` when its
  * last call has ended. On SIGTERM it stops its node, and prints `stopped`. It exits when its input ends, so that it never outlives the test.
  *
  * @module
@@ -78,7 +78,7 @@ function serve(): void {
     beatMs = performance.now();
     if (ms > 150) write({ type: "stall", ms });
   }, 100);
-  console.log("ready", import.meta.resolve("rookery"));
+  console.log("ready");
 }
 
 async function audit(): Promise<void> {

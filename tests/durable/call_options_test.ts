@@ -68,7 +68,7 @@ Deno.test("every call refuses a database client, whatever its option is called",
 });
 
 Deno.test("other unknown options cause one warning, and enqueue refuses them", async () => {
-  const { node, durable, each, warnings } = await setUp();
+  const { durable, each, warnings } = await setUp();
   const { signal } = new AbortController();
   for (const call of each({ timeoutMs: 100, signal, tx: undefined })) {
     await call();
@@ -78,8 +78,6 @@ Deno.test("other unknown options cause one warning, and enqueue refuses them", a
   // Once for durable actors, and once for the others.
   assert.deepEqual(warnings(), ["timeout", "onDone", "timeout", "onDone"]);
   await assert.rejects(durable.enqueue(add, { delay: 1 } as never), TypeError);
-  node.host("other", counter, { colour: "red" } as never);
-  assert.equal(warnings()[2], "colour");
 });
 
 Deno.test("a node warns of a limited number of names", async () => {

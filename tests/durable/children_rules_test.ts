@@ -33,7 +33,6 @@ import { DataRefused } from "../../src/durable/store/append_rows.ts";
 import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
 import { intercepted } from "../support/store_link.ts";
 import { Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
-import { withoutCoordination } from "./world.ts";
 
 const actions = (act: (given: AnyEventObject) => void) => ({
   actions: enqueueActions(act as never),
@@ -159,60 +158,53 @@ async function setUp(below: string[], given: DurableStore = new MemoryStore()) {
   };
 }
 
-const stores = {
-  "with inboxes": () => new MemoryStore(),
-  "without inboxes": () => withoutCoordination(new MemoryStore()),
-};
+Deno.test("events for a child keep their order by id and by reference", async () => {
+  const { ask, root, fleet } = await setUp(["a"], new MemoryStore());
+  await ask(down(1, { type: "up", event: { type: "note" } }));
+  seen.length = 0;
+  await ask({ type: "mix", ways: ["ref", "id", "ref", "ref", "id"] });
+  assert.deepEqual(seen.splice(0), [0, 1, 2, 3, 4]);
+  await fleet.sim.settle(
+    root.ask({ type: "mix", ways: ["id", "ref", "stop"] }),
+  );
+  await ask({ type: "mix", ways: ["ref"] });
+  assert.deepEqual(seen, [0, 1]);
+});
 
-for (const [kind, open] of Object.entries(stores)) {
-  Deno.test(`events for a child keep their order by id and by reference, ${kind}`, async () => {
-    const { ask, root, fleet } = await setUp(["a"], open());
-    await ask(down(1, { type: "up", event: { type: "note" } }));
-    seen.length = 0;
-    await ask({ type: "mix", ways: ["ref", "id", "ref", "ref", "id"] });
-    assert.deepEqual(seen.splice(0), [0, 1, 2, 3, 4]);
-    await fleet.sim.settle(
-      root.ask({ type: "mix", ways: ["id", "ref", "stop"] }),
-    );
-    await ask({ type: "mix", ways: ["ref"] });
-    assert.deepEqual(seen, [0, 1]);
+Deno.test("a grandchild reaches its root, but neither brings it back nor reaches its successor", async () => {
+  const { ask, root, fleet, node, logged, ids, refused } = await setUp(
+    ["a", "b"],
+    new MemoryStore(),
+  );
+  const { sim } = fleet;
+  const up = (text: string) => ({
+    type: "up",
+    event: { type: "note", text },
   });
-
-  Deno.test(`a grandchild reaches its root, but neither brings it back nor reaches its successor, ${kind}`, async () => {
-    const { ask, root, fleet, node, logged, ids, refused } = await setUp(
-      ["a", "b"],
-      open(),
-    );
-    const { sim } = fleet;
-    const up = (text: string) => ({
-      type: "up",
-      event: { type: "note", text },
-    });
-    await ask(down(2, { type: "work" }));
-    const fromWork = roots.pop()!;
-    await ask(down(2, up("step")));
-    fromWork.send({ type: "note", text: "work" });
-    await fleet.pass(1_000);
-    assert.deepEqual(await logged(), ["step", "work"]);
-    const key = (await ids()).find((id) => id.startsWith("b/"))!.slice(2);
-    const sendLate = async () => {
-      await sim.settle(node.actor("b", key).ask(up("late")));
-      fromWork.send({ type: "note", text: "late" });
-      await fleet.pass(3_000);
-    };
-    // The grandchild outlasts its root for as long as its deletion is refused.
-    refused.pattern = /^b\/.*"deletions"/;
-    await sim.settle(root.delete());
-    await sendLate();
-    assert.deepEqual(await ids(), [`b/${key}`]);
-    await sim.settle(root.create({}));
-    await sendLate();
-    assert.deepEqual(await logged(), []);
-    refused.pattern = undefined;
+  await ask(down(2, { type: "work" }));
+  const fromWork = roots.pop()!;
+  await ask(down(2, up("step")));
+  fromWork.send({ type: "note", text: "work" });
+  await fleet.pass(1_000);
+  assert.deepEqual(await logged(), ["step", "work"]);
+  const key = (await ids()).find((id) => id.startsWith("b/"))!.slice(2);
+  const sendLate = async () => {
+    await sim.settle(node.actor("b", key).ask(up("late")));
+    fromWork.send({ type: "note", text: "late" });
     await fleet.pass(3_000);
-    assert.deepEqual(await ids(), ["root/1"]);
-  });
-}
+  };
+  // The grandchild outlasts its root for as long as its deletion is refused.
+  refused.pattern = /^b\/.*"deletions"/;
+  await sim.settle(root.delete());
+  await sendLate();
+  assert.deepEqual(await ids(), [`b/${key}`]);
+  await sim.settle(root.create({}));
+  await sendLate();
+  assert.deepEqual(await logged(), []);
+  refused.pattern = undefined;
+  await fleet.pass(3_000);
+  assert.deepEqual(await ids(), ["root/1"]);
+});
 
 Deno.test("the children of a successor reach it", async () => {
   const { ask, root, fleet, logged } = await setUp(["a", "b"]);

@@ -5,7 +5,7 @@ import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { counter } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 const add = { type: "add" };
 
@@ -35,7 +35,7 @@ Deno.test("an enqueued event waits for a host, and is reported if it is refused"
   await actor.enqueue(add);
   await all.sim.advanceAsync(100);
   assert.equal((await all.sim.settle(actor.snapshot())).context.n, 2);
-  const plain = await all.start(withoutCoordination(all.store));
+  const plain = await all.start(minimalStore(all.store));
   await assert.rejects(plain.actor("counter", "1").enqueue(add), /no inboxes/);
 });
 

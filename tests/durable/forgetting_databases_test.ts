@@ -1,15 +1,11 @@
-/** Forgetting and lists by time on SQLite and PostgreSQL, in real time, also beside a release that lacks them. */
+/** Forgetting and lists by time on SQLite and PostgreSQL, in real time, also on what a release without them has stored. */
 import assert from "node:assert/strict";
 import { execFile } from "node:child_process";
 import { promisify } from "node:util";
 import pg from "pg";
 import { PostgresStore } from "rookery/durable";
 import { ran } from "../cli/client_world.ts";
-import {
-  needsRelease,
-  releaseFolder,
-  thirdRelease,
-} from "../compat/checkout.ts";
+import { needsRelease, releaseFolder } from "../compat/checkout.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
@@ -19,7 +15,10 @@ import { appendOf } from "./append_of.ts";
 /** More than a page of the cleaner, in each half. tests/bench/forgetting_bench.ts has 100,000. */
 const ACTORS = 1_100;
 
-/** Runs calls such as `create:a` on a node of the third release. */
+/** The last release whose rows have no times. */
+const withoutTimes = "1d90da6a";
+
+/** Runs calls such as `create:a` on a node of that release. */
 const released = `
   import { startNode } from "rookery";
   import { createMachine } from "xstate";
@@ -31,11 +30,11 @@ const released = `
     await node.actor("job", key)[method](method === "ask" ? { type: "go" } : undefined);
   }`;
 
-async function besideRelease(store: string, folder: string): Promise<void> {
+async function afterRelease(store: string, folder: string): Promise<void> {
   const old = (...calls: string[]) =>
     promisify(execFile)(Deno.execPath(), [
       ...["run", "--allow-all", "--no-check"],
-      `--config=${releaseFolder(thirdRelease)}/deno.json`,
+      `--config=${releaseFolder(withoutTimes)}/deno.json`,
       ...[`${folder}/calls.ts`, store, ...calls],
     ]);
   const command = (...args: string[]) =>
@@ -43,15 +42,14 @@ async function besideRelease(store: string, folder: string): Promise<void> {
   const list = (...more: string[]) => command("list", "job", ...more);
   await old("create:b", "create:a", "create:gone", "create:c", "delete:c");
   assert.match((await list("--order", "newest")).err, /durable migrate/);
-  assert.equal(
-    (await command("delete", "job/gone")).code,
-    0,
-  );
+  assert.equal((await command("migrate")).code, 0);
+  assert.equal((await command("delete", "job/gone")).code, 0);
   {
     await using node = await startAt(store, 0);
     await node.actor("job", "z").create();
     await node.actor("job", "y").create();
-    await old("create:x", "ask:z", "create:w", "delete:w");
+    await node.actor("job", "x").create();
+    await node.actor("job", "z").ask({ type: "go" });
     for (const where of [{}, { owner: "Zoë" }]) {
       const { actors } = await node.list("job", { where, order: "oldest" });
       assert.deepEqual(
@@ -73,14 +71,13 @@ async function besideRelease(store: string, folder: string): Promise<void> {
   for (const wrong of [["latest"], ["newest", "--after", "job/x"]]) {
     assert.equal((await list("--order", ...wrong)).code, 2);
   }
-  // The release's deletion has no time, so the time of `w` begins when a cleaner finds it, which also deletes `z`.
+  // The release's deletion of `c` has no time, so its time begins when a cleaner finds it. The first round also deletes `z`.
   for (const [days, left] of [[2, 6], [4, 4]]) {
     await using _node = await startAt(store, days!);
     await eventually(async () =>
       assert.equal((await rowCounts(store)).durable_actor, left)
     );
   }
-  await old("create:c", "ask:a");
 }
 
 Deno.test("forgotten actors leave nothing in memory", () =>
@@ -103,11 +100,12 @@ for (const name of ["SQLite", "PostgreSQL"]) {
       async () => churnDatabase(await newStore(), ACTORS),
     );
     await t.step({
-      name: "lists and forgetting cope with what the third release writes",
-      ignore: needsRelease(thirdRelease),
+      name:
+        "lists and forgetting cope with what a release without times has stored",
+      ignore: needsRelease(withoutTimes),
       async fn() {
         await Deno.writeTextFile(`${folder}/calls.ts`, released);
-        await besideRelease(await newStore(), folder);
+        await afterRelease(await newStore(), folder);
       },
     });
     if (!server) return;

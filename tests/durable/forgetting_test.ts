@@ -14,7 +14,7 @@ import { isFullRun } from "../support/sim_scenario.ts";
 import { intercepted } from "../support/store_link.ts";
 import { counter, Fleet, type FleetNode, keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 const DAY_MS = 24 * 3_600_000, MINUTE_MS = 60_000;
 const forgets = { forgetDeletedAfterMs: DAY_MS };
@@ -137,7 +137,7 @@ Deno.test("forgetDeletedAfterMs is at least a day, and needs a store that can fo
   node.host("note", note, { forgetDeletedAfterMs: Infinity });
   await all.sim.advanceAsync(2 * MINUTE_MS);
   assert.deepEqual(all.reported("store_warning"), []);
-  const plain = await all.start(withoutCoordination(new MemoryStore()));
+  const plain = await all.start(minimalStore(new MemoryStore()));
   assert.throws(() => plain.host("note", note, forgets), /can't forget/);
 });
 
@@ -229,21 +229,6 @@ Deno.test("an append that a paused replica sends after the forgetting doesn't to
   // Its event counts as new.
   assert.equal(await fleet.add(other.node), 3);
   assert.ok((await store.load("note/new"))!.seq > highest);
-});
-
-Deno.test("nothing is forgotten while a replica of an earlier release hosts the type", async () => {
-  const fleet = new Notes();
-  const { node } = await fleet.host();
-  await fleet.add(node);
-  await fleet.delete(node);
-  const about = { node: "old", leaseMs: 1e9, types: [["note", ""]] };
-  await fleet.store.takeLease!("old.1", JSON.stringify(about));
-  await fleet.pass(2_000);
-  await fleet.later();
-  assert.ok(await fleet.has());
-  await fleet.store.endLease!("old.1");
-  await fleet.later(0);
-  assert.ok(!await fleet.has());
 });
 
 Deno.test("deleted children are forgotten, and so is their parent", async () => {

@@ -5,7 +5,7 @@ import { createMachine, fromCallback } from "xstate";
 import { createWithin, enqueue } from "../../src/durable/caller/enqueue.ts";
 import type { Batch } from "../../src/durable/format/message.ts";
 import { counter, Fleet } from "./fleet.ts";
-import { type TestNode, withoutCoordination, World } from "./world.ts";
+import { minimalStore, type TestNode, World } from "./world.ts";
 
 const machine = createMachine({
   id: "m",
@@ -96,8 +96,8 @@ Deno.test("waiting() takes the first step of an actor that a transaction has cre
   assert.equal((await fleet.sim.settle(waiting)).for, "event");
 });
 
-Deno.test("host says what is wrong with its arguments, and warns once for each type", async () => {
-  const { node, reported } = await new Fleet().start();
+Deno.test("host says what is wrong with its arguments", async () => {
+  const { node } = await new Fleet().start();
   assert.throws(
     () => node.host("m", fromCallback(() => {}) as unknown as typeof machine),
     /only machines can be stored/,
@@ -106,10 +106,7 @@ Deno.test("host says what is wrong with its arguments, and warns once for each t
     () => node.host("m", machine, { deleteDoneAfterMs: -1 }),
     RangeError,
   );
-  for (const replace of [false, true]) {
-    node.host("m", machine, { replace, odd: 1 } as never);
-  }
-  assert.equal(reported("store_warning").length, 1);
+  node.host("m", machine);
   await assert.rejects(
     node.actor("m", "1").schedule("", { cron: "0 0 * * *" }, { type: "note" }),
     /its name must be a string that isn't empty/,
@@ -236,7 +233,7 @@ Deno.test("a draining replica takes events itself if no other one is left", asyn
 });
 
 Deno.test("a store that can't forget actors is not asked to", async () => {
-  const fleet = new Fleet(false, withoutCoordination(new MemoryStore()));
+  const fleet = new Fleet(false, minimalStore(new MemoryStore()));
   const { reported } = await fleet.start();
   await fleet.pass(61_000);
   assert.deepEqual(reported("store_warning"), []);

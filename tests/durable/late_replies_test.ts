@@ -1,12 +1,7 @@
 // deno-lint-ignore-file no-explicit-any -- the machines keep untyped events
 import assert from "node:assert/strict";
-import { type Actor, postpone, reply } from "rookery";
-import {
-  effectId,
-  fromDurable,
-  type HostOptions,
-  MemoryStore,
-} from "rookery/durable";
+import { postpone, reply } from "rookery";
+import { effectId, fromDurable, type HostOptions } from "rookery/durable";
 import {
   type AnyStateMachine,
   assign,
@@ -20,7 +15,6 @@ import { z } from "zod";
 import { desk, outcomeOf } from "./desk.ts";
 import { Fleet, keysUpTo } from "./fleet.ts";
 import { RewindingStore } from "./rewinding_store.ts";
-import { withoutCoordination } from "./world.ts";
 
 const patient = { timeoutMs: 7_200_000 };
 const keep = assign(({ event }: any) => ({ caller: event.reply }));
@@ -73,7 +67,7 @@ Deno.test("one machine answers late in all four kinds, with `to` or in a custom 
   const { node, settle } = await hosting();
   for (const [form, done] of Object.entries({ withTo, byHand })) {
     const machine = saving([done, clear]);
-    const actors: Actor<any, any>[] = [node.spawn(form, machine)];
+    const actors: any[] = [node.spawn(form, machine)];
     const kinds = {
       keyed: { store: false },
       saved: { store: { everyMs: 100 } },
@@ -328,19 +322,15 @@ Deno.test("a waiting caller adds no read to other requests, and gets its answer 
   }
 });
 
-Deno.test("1,000 answers in one step displace neither each other nor an id, also in a store without receipts", async () => {
-  for (
-    const store of [new MemoryStore(), withoutCoordination(new MemoryStore())]
-  ) {
-    const { actor, settle } = await hosting(desk, {}, new Fleet(false, store));
-    const note = () => settle(actor.ask({ type: "note" }, { id: "early" }));
-    await note();
-    const names = keysUpTo(1_000);
-    const answers = Promise.all(names.map((name) => actor.ask(wait(name))));
-    actor.send({ type: "serve" });
-    assert.deepEqual(await settle(answers), names);
-    assert.equal((await note()).context.steps, 1_001);
-  }
+Deno.test("1,000 answers in one step displace neither each other nor an id", async () => {
+  const { actor, settle } = await hosting(desk);
+  const note = () => settle(actor.ask({ type: "note" }, { id: "early" }));
+  await note();
+  const names = keysUpTo(1_000);
+  const answers = Promise.all(names.map((name) => actor.ask(wait(name))));
+  actor.send({ type: "serve" });
+  assert.deepEqual(await settle(answers), names);
+  assert.equal((await note()).context.steps, 1_001);
 });
 
 Deno.test("long answers reach another node in parts", async () => {

@@ -23,7 +23,6 @@ class Replicas {
     const access = {
       store,
       coordination,
-      isCoordinated: true,
       health: { fails: (): boolean => false },
       probe: (): Promise<void> => Promise.resolve(),
     };

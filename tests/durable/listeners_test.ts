@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { useSelector } from "@xstate/react";
 import { createElement } from "react";
 import { renderToString } from "react-dom/server";
-import type { Actor, ByKey } from "rookery";
+import type { ByKey } from "rookery";
 import { createActor, createMachine, fromCallback } from "xstate";
 import {
   isPossible,
@@ -186,10 +186,10 @@ Deno.test("without a subscriber, no guard runs for an event that wasn't sent", a
   await using all = new Replicas();
   const node = await all.start();
   node.host("kept", machine);
-  const actors: Actor<{ type: string }>[] = [
-    node.actor("kept", "1"),
-    node.spawn("plain", machine),
-  ];
+  const actors: {
+    ask(event: { type: "poke" }): Promise<unknown>;
+    snapshot(): Promise<unknown>;
+  }[] = [node.actor("kept", "1"), node.spawn("plain", machine)];
   for (const actor of actors) {
     await all.sim.settle(
       Promise.all([actor.ask({ type: "poke" }), actor.snapshot()]),

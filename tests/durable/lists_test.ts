@@ -5,7 +5,7 @@ import { assign, createMachine, setup } from "xstate";
 import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 const order = setup({
   types: {
@@ -84,12 +84,12 @@ class Orders extends Replicas<Actors> {
   }
 }
 
-for (const isPlain of [false, true]) {
-  Deno.test(`lists find states within parallel ones (plain store: ${isPlain})`, async () => {
+for (const isMinimal of [false, true]) {
+  Deno.test(`lists find states within parallel ones (minimal store: ${isMinimal})`, async () => {
     await using all = new Orders();
     const node = await all.host(
       {},
-      isPlain ? withoutCoordination(all.store) : all.store,
+      isMinimal ? minimalStore(all.store) : all.store,
     );
     await all.give(node, keysUpTo(9));
     for (const key of "178") {

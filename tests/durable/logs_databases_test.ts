@@ -1,24 +1,18 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { DatabaseSync } from "node:sqlite";
-import { fileURLToPath, pathToFileURL } from "node:url";
+import { fileURLToPath } from "node:url";
 import { Worker } from "node:worker_threads";
 import { type ByKey, startNode } from "rookery";
 import { append, logOf } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { WorkerInbox } from "../../src/durable/store/sqlite/worker_inbox.ts";
-import {
-  needsRelease,
-  releaseFolder,
-  thirdRelease,
-} from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
 import { hostShip, names, points } from "./steps_process.ts";
 
-const lacksPostgres = needs("postgres"),
-  lacksRelease = needsRelease(thirdRelease);
+const lacksPostgres = needs("postgres");
 const timeoutMs = 120_000;
 
 let server: PostgresServer, folder: string;
@@ -72,9 +66,9 @@ async function count(source: string, rows: string) {
 }
 
 for (const kind of ["SQLite", "PostgreSQL"]) {
-  const ignore = kind === "PostgreSQL" && lacksPostgres || lacksRelease;
+  const ignore = kind === "PostgreSQL" && lacksPostgres;
   Deno.test(
-    `${kind}: logs reach other replicas and end with their actor, also if a release without logs deletes it`,
+    `${kind}: logs reach other replicas and end with their actor`,
     { ignore },
     async () => {
       const store = kind === "SQLite"
@@ -98,29 +92,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
       };
       assert.equal(await say("a\0🐦"), "1=a\0🐦 1=o 2=k");
 
-      const old = (path: string) =>
-        import(
-          pathToFileURL(`${releaseFolder(thirdRelease)}/src/${path}`).href
-        );
-      const stores = await old("durable/mod.ts");
-      await using released =
-        new (stores[kind === "SQLite" ? "SqliteStore" : "PostgresStore"])(
-          store,
-        );
-      await released.open();
-      const { seq, state } = await released.load("chat/1");
-      const { bookkeeping, machine: { lastNumber } } = JSON.parse(state);
-      const tombstone = {
-        id: "chat/1",
-        seq,
-        state: JSON.stringify({ bookkeeping, lastNumber }),
-        status: "deleted",
-        value: "",
-        dueAtMs: null,
-        writer: "command",
-        steps: [],
-      };
-      assert.deepEqual(await released.append([tombstone]), [true]);
+      await actor.delete({ timeoutMs });
       assert.equal(await count(store, "durable_entry"), 0);
       assert.equal(await say("b"), "2=b 3=o 4=k");
 

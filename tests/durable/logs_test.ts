@@ -27,7 +27,7 @@ import { StoreAccess } from "../../src/durable/store/store_access.ts";
 import { connecting } from "../support/sim_distribution.ts";
 import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 type Work = (
   given: { self: AnyActorRef; signal: AbortSignal },
@@ -253,7 +253,7 @@ Deno.test("large messages are relayed in several calls of the store", async () =
     if (method === "relayLetters") sizes.push((given[0] as unknown[]).length);
     return call();
   });
-  const access = new StoreAccess(store, undefined as never, () => 0);
+  const access = new StoreAccess(store, () => 0);
   await Promise.all([..."1234567"].map((to) => access.relay({ to, body })));
   assert.deepEqual(sizes, [3, 3, 1]);
 });
@@ -663,7 +663,7 @@ Deno.test("readers wait while unsealText fails, and the node warns once", async 
 
 Deno.test("another store refuses logs", async () => {
   await using chats = new Chats();
-  const store = withoutCoordination(chats.store),
+  const store = minimalStore(chats.store),
     lacks = /doesn't support logs/;
   const { ask, think, values } = await chats.open({}, store);
   chats.work = ({ self }) => logOf(self, "answer").pipe([]);

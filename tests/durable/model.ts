@@ -37,7 +37,7 @@ const types = [
   "BAD",
 ];
 
-const weathers = ["rough", "mild", "rough", "plain"] as const;
+const weathers = ["rough", "mild", "rough", "rough"] as const;
 
 /** Returns what went wrong in the run of a seed. */
 export async function violationsOf(
@@ -105,9 +105,8 @@ class Run {
 
   /** The work never fails, so it may start again only if the lease of its last run was revoked, or cut its drain short. */
   #started(id: string, { node }: Process): void {
-    const { weather, endedLeases, drainedLeases } = this.#cluster;
+    const { endedLeases, drainedLeases } = this.#cluster;
     const before = this.#starts.get(id), lease = node.replica.lease.id;
-    if (weather === "plain") return;
     if (endedLeases.has(lease)) {
       this.#wrong.push(`${id} started under an ended lease`);
     }

@@ -18,7 +18,6 @@ import {
   mortalStore,
   TestNode,
   type TypeOptions,
-  withoutCoordination,
 } from "./world.ts";
 
 /** Breaks a safety rule in the store that a node sees, to check that the model notices. */
@@ -31,9 +30,8 @@ export interface Mutation {
 /**
  * - `mild`: nodes join, stop, stall briefly and lack connections, and the store fails for all of them. No lease may be lost.
  * - `rough`: nodes also crash, stall for long and lose the store alone, and any call may be late, fail or lose its answer.
- * - `plain`: rough, on a store without coordination.
  */
-export type Weather = "mild" | "rough" | "plain";
+export type Weather = "mild" | "rough";
 
 export interface Process {
   node: TestNode;
@@ -150,14 +148,13 @@ export class ModelCluster {
 
   /** Makes the store refuse a third of all states for a while. */
   constrain(): void {
-    if (this.weather === "plain") return;
     this.#constraintUntilMs = this.clock.nowMs() + this.below(4_000);
   }
 
   /** Ends all failures, and waits until nothing is left to do. Returns whether that happens. */
   async calmDown(): Promise<boolean> {
     const isLooping = this.weather === "rough" && this.happens(0.15);
-    if (this.weather === "plain" || this.#fails(0.3)) this.crashAll();
+    if (this.#fails(0.3)) this.crashAll();
     this.#isCalm = true;
     if (isLooping) await this.#crashLoop();
     for (const name of names) this.#start(name);
@@ -235,13 +232,11 @@ export class ModelCluster {
       name,
       process: `${name}${++this.#started}`,
       clock: this.#clockOf(process),
-      store: this.weather === "plain" ? withoutCoordination(store) : store,
+      store,
       machines: [this.#machineFor(process)],
       options: this.#options(),
       peers: () =>
-        (this.#isCalm && this.weather === "plain"
-          ? names
-          : this.#views.get(name) ?? [])
+        (this.#views.get(name) ?? [])
           .flatMap((other) =>
             other === name ? [] : this.#processes.get(other)?.node ?? []
           ),

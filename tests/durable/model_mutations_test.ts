@@ -44,8 +44,6 @@ const SEEDS_MAX = 200;
 
 /** Where a rule matters, unless it is in rough weather. */
 const weathers: Readonly<Record<string, Weather>> = {
-  "messages to other actors are forgotten": "plain",
-  "a new actor numbers its messages like a deleted one": "plain",
   "renewals don't count": "mild",
   "a node counts its own outage as the silence of others": "mild",
 };
@@ -351,9 +349,6 @@ function mutations(): Readonly<Record<string, Mutation>> {
     "answers are forgotten": forgetting(({ bookkeeping }) => {
       for (const sender of bookkeeping.senders) delete sender.answers;
     }),
-    "messages to other actors are forgotten": forgetting(({ bookkeeping }) => {
-      bookkeeping.outbox = [];
-    }),
     "timers are forgotten": forgetting(({ machine }) => {
       // A missing delay would count as new, and start again.
       for (const timer of machine?.timers ?? []) timer.dueAtMs = 8e15;
@@ -371,11 +366,6 @@ function mutations(): Readonly<Record<string, Mutation>> {
         child.effectId = "same";
       }
     }),
-    "a new actor numbers its messages like a deleted one": forgetting(
-      ({ machine, bookkeeping }) => {
-        if (!machine) bookkeeping.lastSent = 0;
-      },
-    ),
     "interrupted work is not resumed": (store) =>
       changed(store, {
         findFree: async (...given) =>
@@ -393,8 +383,6 @@ interface StoredRecord {
   readonly bookkeeping: {
     senders: { answers?: unknown }[];
     answers: unknown[];
-    outbox: unknown[];
-    lastSent: number;
   };
 }
 

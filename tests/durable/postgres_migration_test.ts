@@ -3,7 +3,6 @@ import assert from "node:assert/strict";
 import { execFileSync } from "node:child_process";
 import pg from "pg";
 import { openStore } from "../../src/durable/store/open_store.ts";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
@@ -109,58 +108,6 @@ for (
     },
   );
 }
-
-Deno.test(
-  "PostgreSQL: a migration passes beside replicas of 0.2.0 that create actors",
-  { ignore: ignore || needsRelease("7b9f72ef") },
-  async () => {
-    await using stack = new AsyncDisposableStack();
-    const folder = stack.adopt(
-      await Deno.makeTempDir(),
-      (path) => Deno.remove(path, { recursive: true }),
-    );
-    checkOutRelease(folder, "7b9f72ef");
-    await Deno.copyFile(
-      new URL("creating_replica.ts", import.meta.url),
-      `${folder}/replica.ts`,
-    );
-    const url = await server.newDatabase();
-    const replicas = ["a", "b"].map((name) =>
-      stack.use(new Deno.Command(Deno.execPath(), {
-        args: ["run", "-A", "--no-check", "--quiet", "replica.ts", url, name],
-        cwd: folder,
-        stdin: "piped",
-        stdout: "piped",
-      }).spawn())
-    );
-    const outputs = replicas.map(({ stdout }) => new Response(stdout).text());
-    const created = async () =>
-      Number((await sql(url, "SELECT count(*) FROM durable_actor"))[0]);
-    try {
-      await eventually(async () =>
-        assert.equal(
-          (await sql(
-            url,
-            "SELECT FROM durable_actor WHERE id IN ('order/a', 'order/b')",
-          )).length,
-          2,
-        )
-      );
-      // Each creation now keeps its row for a moment before it reads the floor, as on a busy server.
-      await sql(
-        url,
-        `CREATE FUNCTION slow() RETURNS trigger LANGUAGE plpgsql AS 'BEGIN PERFORM pg_sleep(0.005); RETURN NEW; END';
-      CREATE TRIGGER slow BEFORE INSERT ON durable_actor FOR EACH ROW EXECUTE FUNCTION slow()`,
-      );
-      assert.deepEqual(await migrateWatched(stack, url), []);
-      const before = await created();
-      await eventually(async () => assert.ok(await created() > before + 20));
-    } finally {
-      await Promise.all(replicas.map(({ stdin }) => stdin.close()));
-    }
-    assert.deepEqual(await Promise.all(outputs), ["ready\n0\n", "ready\n0\n"]);
-  },
-);
 
 Deno.test(
   "PostgreSQL: filling a new table keeps no row locked while another one is in use",

@@ -152,11 +152,7 @@ test(
         },
       }),
     );
-    const access = new StoreAccess(
-      store,
-      { node: "", hostsOf: () => [] },
-      () => 0,
-    );
+    const access = new StoreAccess(store, () => 0);
     const readAll = (
       id: string,
     ) => [

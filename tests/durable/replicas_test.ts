@@ -3,7 +3,7 @@ import { type Append, MemoryStore } from "rookery/durable";
 import { assign, createMachine } from "xstate";
 import type { Batch } from "../../src/durable/format/message.ts";
 import { counter, Fleet, keysUpTo } from "./fleet.ts";
-import { withoutCoordination, World } from "./world.ts";
+import { World } from "./world.ts";
 
 for (const hosts of [true, false]) {
   Deno.test(`an unconnected node that hosts ${hosts ? "the type" : "nothing"} reaches a busy actor within a second`, async () => {
@@ -120,18 +120,6 @@ Deno.test("an actor sends to one in the store of a connected node", async () => 
       .context.n,
     1,
   );
-});
-
-Deno.test("on a store without coordination, connected nodes run work once and take it over", async () => {
-  const fleet = new Fleet(true, withoutCoordination(new MemoryStore()));
-  const [a, b] = await fleet.several(2);
-  await a.jobs(20, 20_000);
-  await b.jobs(20, 0, "note");
-  await fleet.pass(10_000);
-  assert.equal(fleet.runs.length, 20);
-  a.kill();
-  await fleet.pass(22_000);
-  assert.equal(await fleet.finished(), 20);
 });
 
 Deno.test("a subclass that encrypts sees every text, also if it copies only the fields that it knows", async () => {

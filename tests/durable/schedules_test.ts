@@ -4,7 +4,7 @@ import { type DurableStore, now } from "rookery/durable";
 import { assign, createMachine, fromPromise, setup } from "xstate";
 import { intercepted } from "../support/store_link.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 const HOUR = 3_600_000, DAY = 24 * HOUR;
 const run = { type: "run" };
@@ -54,10 +54,10 @@ class Reports extends Replicas {
   }
 }
 
-for (const isPlain of [false, true]) {
-  Deno.test(`a schedule that every replica declares occurs once (plain store: ${isPlain})`, async () => {
+for (const isMinimal of [false, true]) {
+  Deno.test(`a schedule that every replica declares occurs once (minimal store: ${isMinimal})`, async () => {
     await using all = new Reports();
-    const store = isPlain ? withoutCoordination(all.store) : all.store;
+    const store = isMinimal ? minimalStore(all.store) : all.store;
     const a = await all.host(store), b = await all.host(store);
     for (const node of [a, b]) await all.declare(node, "* * * * *");
     assert.equal((await all.store.load("report/all"))?.seq, 1);

@@ -8,14 +8,14 @@ import type { Node } from "rookery";
 import {
   type DurableStore,
   fromSteps,
-  type StepsArgumentsWithPolicy,
+  type StepsArguments,
   type WorkPolicy,
 } from "rookery/durable";
 import { assign, setup } from "xstate";
 import { STEPS_PREFIX } from "../../src/durable/format/logs.ts";
 import { Replicas } from "./replicas.ts";
 
-type Steps = (given: StepsArgumentsWithPolicy<unknown>) => Promise<unknown>;
+type Steps = (given: StepsArguments<unknown>) => Promise<unknown>;
 
 /** Hosts a function as `ship`, and in a machine with `onError` as `order`. */
 export class Shop extends Replicas {

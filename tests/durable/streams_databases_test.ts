@@ -1,25 +1,24 @@
 import assert from "node:assert/strict";
 import { pathToFileURL } from "node:url";
-import { type ByKey, startNode } from "rookery";
-import { logOf } from "rookery/durable";
+import { type ByKey, type Node, startNode } from "rookery";
+import type { logOf } from "rookery/durable";
 import { createMachine, fromPromise } from "xstate";
 import { GROUP_CHARS } from "../../src/durable/store/grouped_reads.ts";
 import {
   isFullPage,
   StoreAccess,
 } from "../../src/durable/store/store_access.ts";
-import {
-  fourthRelease,
-  needsRelease,
-  releaseFolder,
-} from "../compat/checkout.ts";
+import { needsRelease, releaseFolder } from "../compat/checkout.ts";
 import { storeAt } from "../compat/databases.ts";
 import { needs } from "../support/needs.ts";
 import { PostgresServer } from "../support/postgres.ts";
 import { intercepted } from "../support/store_link.ts";
 
+/** Version 0.2.0 recorded no runs, and shared stores with the releases up to 0.13.0, which did. */
+const withoutRuns = "7b9f72ef", withRuns = "e0fb5d7a";
+
 const lacksPostgres = needs("postgres"),
-  lacksRelease = needsRelease(fourthRelease);
+  lacksRelease = needsRelease(withoutRuns);
 const timeoutMs = 120_000;
 
 let server: PostgresServer, folder: string;
@@ -65,7 +64,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
     kind === "SQLite" ? `${folder}/${name}.db` : server.newSchema();
 
   Deno.test(
-    `${kind}: a loop throws if a replica of 0.2.0 has ended its run, begun another, or deleted the actor`,
+    `${kind}: a loop throws if a replica of 0.2.0 has begun another run, or deleted the actor`,
     {
       ignore: ignore || lacksRelease,
     },
@@ -75,9 +74,39 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
         durable: { store: await newStore("runs"), lease_ms: 60_000 },
         drain_ms: 0,
       };
-      const released = (path: string) =>
-        import(pathToFileURL(`${releaseFolder(fourthRelease)}/${path}`).href);
+      const released = async (commit: string) => {
+        const at = (path: string) =>
+          import(pathToFileURL(`${releaseFolder(commit)}/${path}`).href);
+        const { logOf } = await at("src/durable/mod.ts");
+        const node = await (await at("mod.ts")).startNode(settings);
+        return { node, logOf };
+      };
       const never = new Promise(() => {});
+      const say = async (node: Node<Actors>, key: string, text: string) => {
+        const actor = node.actor("chat", key);
+        await actor.ask({ type: "say", text }, { timeoutMs });
+        if (text === "slow") return;
+        await actor.waitFor(({ value }) => value === "idle", { timeoutMs });
+      };
+      const keys = ["asked", "answered", "deleted", "kept"];
+      {
+        const release = await released(withRuns);
+        await using node = release.node;
+        const chat = chatOf(release.logOf, () => {});
+        node.host("chat", chat, { logs: { answer: { pipedBy: "think" } } });
+        for (const key of keys) await say(node, key, key);
+      }
+      {
+        const release = await released(withoutRuns);
+        await using node = release.node;
+        node.host(
+          "chat",
+          chatOf(release.logOf, (text) => text === "slow" && never),
+        );
+        await say(node, "asked", "slow");
+        await say(node, "answered", "other");
+        await node.actor("chat", "deleted").delete({ timeoutMs });
+      }
       await using reader = await startNode<Actors>(settings);
       const answer = (key: string) =>
         Array.fromAsync(
@@ -87,39 +116,9 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
             (entries) => entries.map(({ value }) => value).join(""),
             ({ code }) => code,
           );
-      const say = (node: typeof reader, key: string, text: string) =>
-        node.actor("chat", key).ask({ type: "say", text }, { timeoutMs });
-      {
-        await using node = await startNode<Actors>(settings);
-        const chat = chatOf(logOf, (text) => text === "slow" && never);
-        node.host("chat", chat, { logs: { answer: { pipedBy: "think" } } });
-        const keys = ["asked", "answered", "deleted", "kept"];
-        for (const key of keys) await say(node, key, key);
-        assert.deepEqual(await Promise.all(keys.map(answer)), keys);
-        await say(node, "open", "slow");
-      }
-      const open = answer("open");
-      await using old = await (await released("mod.ts")).startNode(settings);
-      old.host(
-        "chat",
-        chatOf(
-          (await released("src/durable/mod.ts")).logOf,
-          (text) => text === "new" && never,
-        ),
-      );
-      await say(old, "asked", "new");
-      await say(old, "answered", "other");
-      await old.actor("chat", "answered").waitFor(
-        ({ value }: { value: string }) => value === "idle",
-        { timeoutMs },
-      );
-      await old.actor("chat", "deleted").delete({ timeoutMs });
       assert.deepEqual(
-        await Promise.all([
-          open,
-          ...["asked", "answered", "deleted", "kept"].map(answer),
-        ]),
-        ["unrecorded", "unrecorded", "unrecorded", "deleted", "kept"],
+        await Promise.all(keys.map(answer)),
+        ["unrecorded", "unrecorded", "deleted", "kept"],
       );
     },
   );
@@ -164,7 +163,7 @@ for (const kind of ["SQLite", "PostgreSQL"]) {
         sizes.push(JSON.stringify(result).length);
         return result;
       });
-      const access = new StoreAccess(measured, undefined as never, Date.now);
+      const access = new StoreAccess(measured, Date.now);
       const inboxes = await Promise.all(ids.map((id) => access.inbox(id)));
       assert.deepEqual(
         inboxes.map((entries) => entries.map(({ body }) => parseInt(body))),

@@ -5,7 +5,7 @@ import { assign, fromCallback, fromPromise, setup } from "xstate";
 import { intercepted } from "../support/store_link.ts";
 import { keysUpTo } from "./fleet.ts";
 import { Replicas } from "./replicas.ts";
-import { withoutCoordination } from "./world.ts";
+import { minimalStore } from "./world.ts";
 
 interface Job {
   readonly key: string;
@@ -122,10 +122,10 @@ function assertRate(
   }
 }
 
-for (const isPlain of [false, true]) {
-  Deno.test(`attempts share an effect id across nodes, pause ever longer, and end in onError (plain store: ${isPlain})`, async () => {
+for (const isMinimal of [false, true]) {
+  Deno.test(`attempts share an effect id across nodes, pause ever longer, and end in onError (minimal store: ${isMinimal})`, async () => {
     await using all = new Jobs();
-    const store = isPlain ? withoutCoordination(all.store) : all.store;
+    const store = isMinimal ? minimalStore(all.store) : all.store;
     const policy = { attempts: 12, pauseMs: 4_000, pauseMsMax: 16_000 };
     const first = await all.host(policy, store);
     await all.create(first, [{ key: "a", ms: 0, errors: keysUpTo(20) }]);
@@ -348,7 +348,7 @@ Deno.test("an actor that no longer fits its machine doesn't block the queue", as
 
 Deno.test("host lists all bad options with their places", async () => {
   await using all = new Jobs();
-  const node = await all.start(withoutCoordination(all.store));
+  const node = await all.start(minimalStore(all.store));
   const options = {
     deleteDoneAfterMs: -1,
     index: { "a b": 1 },
@@ -387,6 +387,7 @@ Deno.test("host refuses a mistyped or misplaced option, which would leave work w
       works: { works: { run } },
       indexes: { indexes: {} },
       requirecreate: { requirecreate: true },
+      title: { title: "Jobs" },
       concurrency: run,
       limits: { work: {}, limits: { run } },
       "index.rookery.failing": { index: { "rookery.failing": () => true } },
@@ -398,6 +399,4 @@ Deno.test("host refuses a mistyped or misplaced option, which would leave work w
         message.startsWith(`Cannot host job:\n- ${place}: `),
     );
   }
-  // Released programs may pass more than the options.
-  node.host("job", all.machine, { title: "Jobs" } as never);
 });

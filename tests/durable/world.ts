@@ -223,7 +223,7 @@ export function mortalClock(clock: Clock, isUp: () => boolean): Clock {
 }
 
 /** A store with only the required methods. */
-export function withoutCoordination(store: DurableStore): DurableStore {
+export function minimalStore(store: DurableStore): DurableStore {
   return {
     open: () => store.open(),
     load: (id) => store.load(id),
@@ -233,6 +233,17 @@ export function withoutCoordination(store: DurableStore): DurableStore {
     counts: (type) => store.counts(type),
     history: (...given) => store.history(...given),
     done: (...given) => store.done(...given),
+    takeLease: (...given) => store.takeLease(...given),
+    renewLease: (...given) => store.renewLease(...given),
+    endLease: (...given) => store.endLease(...given),
+    findFree: (page) => store.findFree(page),
+    readHeads: (ids) => store.readHeads(ids),
+    readReceipts: (...given) => store.readReceipts(...given),
+    readInboxes: (...given) => store.readInboxes(...given),
+    postponeInboxes: (...given) => store.postponeInboxes(...given),
+    relayLetters: (...given) => store.relayLetters(...given),
+    pollNews: (query) => store.pollNews(query),
+    removeExpired: (...given) => store.removeExpired(...given),
     [Symbol.asyncDispose]: () => Promise.resolve(),
   };
 }

@@ -14,7 +14,7 @@ Deno.test("a host sends a parcel once, and nothing more until that is answered",
   const first = a.join();
   assert.deepEqual(first.parcels.map(({ id }) => id), [ofB]);
   assert.deepEqual(a.next(1_000), []);
-  first.answer([ofB]);
+  first.answer({ accepted: [ofB], unfit: [] });
   assert.deepEqual(a.next().map(({ listing }) => listing.removed), [[ofB]]);
   assert.equal(a.host.copies.size, 0);
 });
@@ -24,7 +24,7 @@ Deno.test("a host lists a key once, however often the directory changes", () => 
   a.call(ofB, "work");
   const first = a.join();
   assert.deepEqual(first.listing.added, [ofB]);
-  first.answer([]);
+  first.answer({ accepted: [], unfit: [] });
   a.see("bc");
   a.see("b");
   assert.deepEqual(a.next(100), []);
@@ -41,14 +41,14 @@ Deno.test("a host whose message wasn't understood pauses, and then lists all key
 Deno.test("a host with a new pid lists all keys again", () => {
   const a = new OneHost();
   a.call(ofB, "work");
-  a.join().answer([]);
+  a.join().answer({ accepted: [], unfit: [] });
   a.changePid();
   assert.deepEqual([a.next()[0]?.listing], [holding(ofB).listing]);
 });
 
 Deno.test("a host that stops doesn't wait for one that has gone", () => {
   const a = new OneHost();
-  a.join().answer([]);
+  a.join().answer({ accepted: [], unfit: [] });
   a.see("");
   a.host.withdraw();
   assert.deepEqual(a.next(), []);
@@ -61,7 +61,7 @@ Deno.test("a host takes no parcel from a stranger, or for a key that isn't its o
   a.see("b");
   assert.equal(a.hear("b", { parcels, from: "an earlier run of b" }), null);
   assert.equal(a.host.copies.size, 0);
-  assert.deepEqual(a.hear("b", { parcels }), [ofA]);
+  assert.deepEqual(a.hear("b", { parcels }), { accepted: [ofA], unfit: [] });
   assert.deepEqual([...a.host.copies.values()].map(({ id }) => id), [ofA]);
 });
 
@@ -71,10 +71,13 @@ Deno.test("a key that is offered neither starts nor arrives here until the offer
   const offer = a.join();
   // The key belongs to a again, but b may have taken it.
   a.see("b", "b");
-  assert.deepEqual(a.hear("b", { parcels: offer.parcels }), []);
+  assert.deepEqual(a.hear("b", { parcels: offer.parcels }), {
+    accepted: [],
+    unfit: [],
+  });
   a.next(100);
   assert.deepEqual(a.host.admit(ofB), { code: "noproc", holder: undefined });
-  offer.answer([]);
+  offer.answer({ accepted: [], unfit: [] });
   a.next(100);
   assert.equal(a.call(ofB).getSnapshot().context.n, 2);
   assert.deepEqual(a.lost, []);
@@ -85,7 +88,7 @@ Deno.test("a refused parcel keeps its unsent events, and one without an answer d
   a.call(ofB);
   a.holdEvent(ofB, "hello");
   const first = a.join();
-  first.answer([]);
+  first.answer({ accepted: [], unfit: [] });
   const second = a.next(100)[0]!;
   assert.deepEqual(first.parcels[0]!.unsent, [["hall/1", "hello", "hello"]]);
   assert.deepEqual([second.parcels, a.dropped], [first.parcels, []]);
@@ -97,7 +100,7 @@ Deno.test("a refused parcel keeps its unsent events, and one without an answer d
 
 Deno.test("a host asks for at most 100 keys at once", () => {
   const a = new OneHost(), ids = keysOf("a", 101);
-  a.join().answer([]);
+  a.join().answer({ accepted: [], unfit: [] });
   a.hear("b", holding(...ids));
   for (const id of ids) {
     assert.deepEqual(a.host.admit(id), { code: "noproc", holder: "b" });

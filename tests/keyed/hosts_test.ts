@@ -31,6 +31,7 @@ function rig() {
       takers: takers.nodes,
       hosts: ["A"],
       doubles: [],
+      revision: 0,
       ...{ isListed: true, isSettled: true, isOpen: true, isDone: false },
       ...changes,
     };

@@ -1,7 +1,6 @@
 import assert from "node:assert/strict";
 import {
   withLoadedReplies,
-  withoutReplies,
   withSavedReplies,
 } from "../../src/keyed/kept_replies.ts";
 import { decodeValue } from "../../src/wire/values/decode.ts";
@@ -28,13 +27,11 @@ const state = encodeValue(stateWith(reply, reply, actor), {
   replies: () => ["/reply", index++],
 });
 
-Deno.test("a host of 0.3.0 and a durable one read each reply as undefined, and all else as it is", () => {
-  for (const text of [withoutReplies(state), withSavedReplies(state)]) {
-    assert.deepEqual(
-      decodeValue(text, references),
-      stateWith(undefined, undefined, ["reply"]),
-    );
-  }
+Deno.test("a durable host reads each reply as undefined, and all else as it is", () => {
+  assert.deepEqual(
+    decodeValue(withSavedReplies(state), references),
+    stateWith(undefined, undefined, ["reply"]),
+  );
 });
 
 Deno.test("the replies of a save are replies again once it is loaded, and nothing else is", () => {

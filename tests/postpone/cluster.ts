@@ -10,10 +10,9 @@ import {
   type NodeSettings,
   startNode,
 } from "rookery";
-import { type DurableStore, MemoryStore, PostgresStore } from "rookery/durable";
+import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
 import { type AnyEventObject, type AnyStateMachine, fromPromise } from "xstate";
-import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { mortalStore } from "../support/store_link.ts";
 
 export type Kind = "named" | "keyed" | "saved" | "durable";
@@ -37,19 +36,10 @@ export interface Actor {
   waiting(): Promise<{ readonly postponed?: number; readonly text: string }>;
 }
 
-/** What the tests need of today's code, or of an earlier release. */
-export interface Release {
-  readonly startNode: typeof startNode;
-  readonly PostgresStore: typeof PostgresStore;
-  readonly ON_SIMULATED_TIME: symbol;
-}
-
-export const today: Release = { startNode, PostgresStore, ON_SIMULATED_TIME };
-
 /** A database whose calls take real time. The simulated clock stands still while it works. */
 export interface RealDatabase {
   /** Returns the store of a further node. */
-  connect(release: Release): DurableStore;
+  connect(): DurableStore;
   readonly isBusy: boolean;
   idle(): Promise<void>;
 }
@@ -102,26 +92,24 @@ export class Cluster implements AsyncDisposable {
   /** Starts a node that has the store. */
   start(
     settings: NodeSettings = {},
-    release: Release = today,
   ): Promise<Node> {
-    return this.#start(release, (address) => ({
+    return this.#start((address) => ({
       ...settings,
-      durable: { store: this.#storeAt(address, release), ...settings.durable },
+      durable: { store: this.#storeAt(address), ...settings.durable },
     }));
   }
 
   /** Starts a node without a store. */
   startCaller(): Promise<Node> {
-    return this.#start(today, () => ({}));
+    return this.#start(() => ({}));
   }
 
   /** Starts a node that runs the machine, and waits until it has met the others. */
   async startHost(
     machine: AnyStateMachine,
     options: object = {},
-    release?: Release,
   ): Promise<Node> {
-    const node = await this.start({}, release);
+    const node = await this.start();
     this.host(node, machine, options);
     await this.meet();
     return node;
@@ -232,7 +220,6 @@ export class Cluster implements AsyncDisposable {
   }
 
   async #start(
-    release: Release,
     settingsAt: (address: string) => NodeSettings,
   ): Promise<Node> {
     const address = `10.0.0.${++this.#started}`;
@@ -243,7 +230,7 @@ export class Cluster implements AsyncDisposable {
       ...settingsAt(address),
     };
     const node = await this.settle(
-      release.startNode(settings, this.sim.host(address)),
+      startNode(settings, this.sim.host(address)),
     );
     this.#running.set(node, address);
     node.events.subscribe((event) => {
@@ -252,9 +239,9 @@ export class Cluster implements AsyncDisposable {
     return node;
   }
 
-  #storeAt(address: string, release: Release): DurableStore {
+  #storeAt(address: string): DurableStore {
     const { database, link } = this.#options;
-    const store = database?.connect(release) ?? this.store;
+    const store = database?.connect() ?? this.store;
     return mortalStore(
       link?.(store, this.sim) ?? store,
       () => !this.#killed.has(address),

@@ -4,9 +4,10 @@
  *
  * @module
  */
-import type { DurableStore } from "rookery/durable";
+import { type DurableStore, PostgresStore } from "rookery/durable";
+import { ON_SIMULATED_TIME } from "../../src/durable/store/simulated_time.ts";
 import { intercepted } from "../support/store_link.ts";
-import type { RealDatabase, Release } from "./cluster.ts";
+import type { RealDatabase } from "./cluster.ts";
 
 export class PostgresDatabase implements RealDatabase, AsyncDisposable {
   readonly #url: string;
@@ -21,7 +22,7 @@ export class PostgresDatabase implements RealDatabase, AsyncDisposable {
     return this.#calls.size > 0;
   }
 
-  connect({ PostgresStore, ON_SIMULATED_TIME }: Release): DurableStore {
+  connect(): DurableStore {
     const store = new PostgresStore(this.#url);
     this.#stores.push(store);
     return intercepted(store, (call) => this.#track(call()), {

@@ -105,8 +105,6 @@ export class Site {
   server: 0 | 1 | undefined = 0;
   readonly cluster: Cluster;
   readonly way: Way;
-  /** Tests of compatibility replace these with an earlier release's. */
-  connect: typeof connect = connect;
   host!: Node;
   /** The shop, as the program of a server reaches it. */
   own!: Actor;
@@ -130,13 +128,13 @@ export class Site {
     this.host = host;
     this.own = actor;
     for (const node of [caller, host]) {
-      this.#apis.push(this.#apiAt(node, serve, limits));
+      this.#apis.push(this.#apiAt(node, limits));
     }
   }
 
   /** Returns a page that follows the shop, and so knows what its server offers. */
   async page(): Promise<{ client: any; actor: any }> {
-    const client = this.connect<any>("http://localhost/api", {
+    const client = connect<any>("http://localhost/api", {
       clock: this.cluster.sim.clock,
       random: new SeededRandom(this.#clients.length + 1),
       fetch: this.#browserFetch(),
@@ -150,12 +148,6 @@ export class Site {
     actor.subscribe({ error() {} });
     await this.cluster.advance(2_000);
     return { client, actor };
-  }
-
-  /** Replaces the first server by one of an earlier release. */
-  async replaceServer(node: Node, serving: typeof serve): Promise<void> {
-    this.#apis[0] = this.#apiAt(node, serving, {});
-    await this.cluster.meet();
   }
 
   /** A request to the first server that no client has made. */
@@ -185,7 +177,7 @@ export class Site {
     for (const client of this.#clients) client.close();
   }
 
-  #apiAt(node: Node, serving: typeof serve, limits: object): any {
+  #apiAt(node: Node, limits: object): any {
     const exposed = {
       spawned: this.cluster.kind === "named",
       events: [
@@ -212,7 +204,7 @@ export class Site {
         },
       },
     };
-    return serving(node, { [name]: exposed } as any, {
+    return serve(node, { [name]: exposed } as any, {
       clock: this.cluster.sim.clock,
       batches: this.way === "batches",
       socket: this.way === "socket",

@@ -13,7 +13,7 @@ import {
 import { defineOverlay } from "../../mod.ts";
 import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type RunningNode, runNode } from "../../src/node.ts";
-import type { NodeSettingsInput as Settings } from "../../src/protocol/settings/node.ts";
+import type { NodeSettings as Settings } from "../../src/protocol/settings/node.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
 import type { Finding } from "../../src/problems/finding.ts";

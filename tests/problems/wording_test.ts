@@ -115,7 +115,7 @@ const texts: Readonly<Record<Cause["code"], string>> = {
   stopped_after_flush:
     "lost events: it stopped while a member was silent. Check that the member runs, and that nothing blocks its event loop",
   too_large:
-    "lost events: a member that isn't Rookery 0.6 or later takes only about 12,000 bytes. Upgrade it, or publish smaller events",
+    "lost events: a member that runs gossiperl takes only about 12,000 bytes. Publish smaller events",
   wrong_key:
     "cannot decrypt datagrams: give all members the same symmetric_key and cipher. If they belong to someone else, rename your overlay",
   wrong_secret:
@@ -211,18 +211,23 @@ Deno.test("each part has its subject", () => {
   }
 });
 
-Deno.test("a link needs no subject, and leads where the subject did in 0.7", () => {
-  const place = (row: Parameters<typeof placeOf>[0]) =>
-    placeOf(row, ["order"], new Map());
-  for (const [about, subject] of subjects) {
-    // That release has no problems of runs.
-    const expected = about.part === "run"
-      ? { durable: "order" }
-      : place({ subject });
-    assert.deepEqual(
-      place({ subject: "", link: linkOf(about) }),
-      expected,
-      subject,
-    );
+Deno.test("the link of a problem leads to the view of its subject", () => {
+  const order = { durable: "order" }, cluster = { view: "cluster" };
+  const expected: Readonly<Record<string, object>> = {
+    store: { path: "durable/store" },
+    lease: { path: "durable/lease" },
+    epmd: { path: "distribution/epmd" },
+    http: { path: "http" },
+    overlay: { ...cluster, subject: "overlay town" },
+    node: cluster,
+    actor: { durable: "order/7" },
+    actors: order,
+    queue: order,
+    run: order,
+  };
+  for (const [part, place] of Object.entries(expected)) {
+    const [about] = subjects.find(([about]) => about.part === part)!;
+    const row = { link: linkOf(about) };
+    assert.deepEqual(placeOf(row, ["order"], new Map()), place, part);
   }
 });

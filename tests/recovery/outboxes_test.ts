@@ -15,7 +15,6 @@ import {
   sendTo,
 } from "xstate";
 import { range, Sites } from "./sites.ts";
-import { withoutCoordination } from "../durable/world.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
 
 /** An outbox has room for three of these. */
@@ -90,31 +89,6 @@ for (const length of [2, 5]) {
     assert.deepEqual(arrived, nodes.map(() => range(4)));
   });
 }
-
-Deno.test("a full actor loses no event to itself in a store without inboxes", async () => {
-  await using all = new Sites();
-  const node = await all.start(withoutCoordination(new MemoryStore()));
-  const self = refTo("loop", "1"), arrived: number[] = [];
-  node.host(
-    "loop",
-    createMachine({
-      on: {
-        begin: {
-          actions: range(3).map((n) =>
-            sendTo(self, { type: "first", n, text })
-          ),
-        },
-        first: {
-          actions: sendTo(self, ({ event }) => ({ ...event, type: "second" })),
-        },
-        second: { actions: ({ event }) => arrived.push(event.n) },
-      },
-    }),
-  );
-  await all.sim.settle(node.actor("loop", "1").ask({ type: "begin" }));
-  await all.sim.advanceAsync(5_000);
-  assert.deepEqual(arrived, range(3));
-});
 
 Deno.test("two actors that take turns stop at their limits while a third is away", async () => {
   await using all = new Sites();
@@ -423,24 +397,6 @@ Deno.test("a deleted actor delivers its full outbox after a refused call", async
   const arrived = hostCloud(await all.start());
   await all.sim.advanceAsync(3_000);
   assert.equal(arrived.length, 3);
-});
-
-Deno.test("a schedule outlasts a full outbox in a store without inboxes", async () => {
-  await using all = new Sites();
-  const node = await all.start(withoutCoordination(new MemoryStore()));
-  const hub = node.actor("hub", "1");
-  const actions = sendTo(refTo("cloud", "1"), { type: "item" });
-  const entry = range(1_000).map(() => actions);
-  node.host("hub", createMachine({ entry, on: { tick: { actions } } }));
-  await all.sim.settle(hub.create());
-  await all.sim.settle(
-    hub.schedule("tick", { cron: "* * * * *" }, { type: "tick" }),
-  );
-  await all.sim.advanceAsync(250_000);
-  const arrived = hostCloud(node);
-  await all.sim.advanceAsync(15_000);
-  // One occurrence has waited in the outbox, and one stands for those that were missed.
-  assert.equal(arrived.length, 1_002);
 });
 
 Deno.test("an idle actor stays loaded until its inbox goes on", async () => {

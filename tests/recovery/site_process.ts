@@ -3,14 +3,14 @@
  *
  * @module
  */
+import { startNode } from "rookery";
 import process from "node:process";
 import { createInterface } from "node:readline";
 import { hostSite } from "./trial/application.ts";
-import { today } from "./versions.ts";
 
 const { site, settings } = JSON.parse(Deno.args[0]!);
-const node = await today.startNode(settings);
-hostSite(node, today, site, {
+const node = await startNode(settings);
+hostSite(node, site, {
   service: () => new Promise((resolve) => setTimeout(resolve, 300)),
   pad: () => "",
   beat: () => {},

@@ -1,5 +1,5 @@
 /**
- * Full outboxes on real databases, after an upgrade from 0.7.0 and after a rollback to it.
+ * Full outboxes on real databases, after an upgrade from 0.7.0.
  *
  * @module
  */
@@ -117,42 +117,21 @@ async function checkUpgrade(old: Version, store: string): Promise<void> {
   }
 }
 
-async function checkRollback(old: Version, store: string): Promise<void> {
-  for (const version of [today, old]) {
-    await using node = await start(version, store);
-    node.host("top", relay(version, "middle", "middle"));
-    node.host("middle", relay(version, "bottom", "bottom"));
-    node.host("bottom", relay(version, "cloud"));
-    if (version === today) {
-      for (const n of range(12)) {
-        await node.actor("top", "1").enqueue({ type: "item", n, hops: 3 });
-      }
-      await untilOutboxes(store, { top: 3, middle: 6, bottom: 3 });
-    } else {
-      node.host("cloud", relay(version, "cloud"));
-      await checkArrival(node, "cloud", 12);
-    }
-  }
-}
-
 const folder = Deno.realPathSync(Deno.makeTempDirSync());
 Deno.test.afterAll(() => Deno.removeSync(folder, { recursive: true }));
 
 for (const kind of ["SQLite", "PostgreSQL"]) {
   Deno.test({
-    name: `full outboxes on ${kind}`,
+    name: `a store that has deadlocked drains after the upgrade, on ${kind}`,
     ignore: needsRelease(deadlocking) ||
       kind === "PostgreSQL" && needs("postgres"),
-  }, async (test) => {
+  }, async () => {
     await using stack = new AsyncDisposableStack();
     checkOutRelease(folder, deadlocking);
     const old = await versionIn(folder);
     const store = kind === "SQLite"
       ? `${folder}/store.db`
       : await stack.use(await PostgresServer.start()).newSchema();
-    await test.step("a store that has deadlocked drains after the upgrade", () =>
-      checkUpgrade(old, store));
-    await test.step("a row above the limit drains after a rollback", () =>
-      checkRollback(old, store));
+    await checkUpgrade(old, store);
   });
 }

@@ -4,14 +4,12 @@
  * @module
  */
 import { pathToFileURL } from "node:url";
-import { defineOverlay, startNode } from "rookery";
-import { fromDurable, fromSteps, refTo } from "rookery/durable";
+import { startNode } from "rookery";
+import { fromDurable, refTo } from "rookery/durable";
 
 export const today = {
-  defineOverlay,
   startNode,
   fromDurable,
-  fromSteps,
   refTo,
 };
 export type Version = typeof today;

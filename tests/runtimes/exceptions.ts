@@ -118,20 +118,8 @@ export const exceptions: readonly Exception[] = [
     because: "only Deno has permissions",
   },
   {
-    place: "tests/durable/logs_databases_test.ts",
-    tests: /a release without logs/,
-    only: "bundles",
-    because: "it loads the sources of an earlier release",
-  },
-  {
     place: "tests/durable/streams_databases_test.ts",
     tests: /a replica of 0\.2\.0/,
-    only: "bundles",
-    because: "it loads the sources of an earlier release",
-  },
-  {
-    place: "tests/overlays/trial/delivery_test.ts",
-    tests: /^members of release/,
     only: "bundles",
     because: "it loads the sources of an earlier release",
   },
@@ -163,11 +151,6 @@ export const exceptions: readonly Exception[] = [
     place: "tests/durable/second_copy_test.ts",
     only: "bundles",
     because: "it loads a copy of the sources",
-  },
-  {
-    place: "tests/durable/postgres_migration_test.ts",
-    tests: /beside replicas of 0\.2\.0/,
-    because: "it starts an earlier release, which needs Deno's import maps",
   },
   {
     place: "tests/wire/values/values_test.ts",

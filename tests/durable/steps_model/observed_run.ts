@@ -4,7 +4,7 @@
  * @module
  */
 import process from "node:process";
-import type { StepsArgumentsWithPolicy } from "rookery/durable";
+import type { StepsArguments } from "rookery/durable";
 import type { Replica } from "./cluster.ts";
 import { type Causes, Interpreter } from "./interpreter.ts";
 import type { Attempt, Got, Observed, Oracle } from "./oracle.ts";
@@ -33,7 +33,7 @@ export class ObservedRun {
   readonly #stage: Stage;
   readonly #oracle: Oracle;
   readonly #replica: Replica;
-  readonly #given: StepsArgumentsWithPolicy<unknown>;
+  readonly #given: StepsArguments<unknown>;
   readonly #number: number;
   readonly #interpreter: Interpreter;
   readonly #observed: Observed[] = [];
@@ -53,7 +53,7 @@ export class ObservedRun {
   constructor(
     stage: Stage,
     replica: Replica,
-    given: StepsArgumentsWithPolicy<unknown>,
+    given: StepsArguments<unknown>,
   ) {
     const oracle = this.#oracle = stage.oracle;
     this.#stage = stage;

@@ -32,8 +32,6 @@ export interface DeskOptions {
   readonly onStep?: (n: number) => void;
   /** Called when the timer fires that the event `n` has set by entering `saving`. */
   readonly onTick?: (n: number) => void;
-  /** Stands in for `postpone` in the machine of a release that lacks it. */
-  readonly instead?: object;
 }
 
 /** The events that `saving` and `connecting` postpone by name. */
@@ -51,10 +49,9 @@ export const heldWhileBusy: readonly string[] = [
 export const heldWhileLocked: readonly string[] = ["deposit", "mark", "boom"];
 
 export function desk(options: DeskOptions): AnyStateMachine {
-  const { work, isWild, isLarge, onStep, onTick, instead } = options;
-  const wait = instead ?? postpone;
+  const { work, isWild, isLarge, onStep, onTick } = options;
   const waits = (types: readonly string[]) =>
-    Object.fromEntries(types.map((type) => [type, wait]));
+    Object.fromEntries(types.map((type) => [type, postpone]));
   type Step = { context: { log: number[]; taken: string[] }; event: DeskEvent };
   // The machine is built from parts, whose types XState can't infer.
   const change = (to: (step: Step) => object) => assign(to as never);
@@ -78,7 +75,7 @@ export function desk(options: DeskOptions): AnyStateMachine {
   const unlock = { target: "idle", actions: answered };
   const src = fromPromise(work);
   return createMachine({
-    version: instead ? "1" : "2",
+    version: "2",
     context: {
       log: [],
       taken: [],
@@ -90,7 +87,7 @@ export function desk(options: DeskOptions): AnyStateMachine {
     initial: "idle",
     on: {
       note: { actions: answered },
-      take: [{ guard: isFree, actions: [take, ...answered] }, wait],
+      take: [{ guard: isFree, actions: [take, ...answered] }, postpone],
       give: { actions: [give, ...answered] },
       tick: { actions: ({ event }: Step) => onTick?.(event.n) },
     },
@@ -101,7 +98,7 @@ export function desk(options: DeskOptions): AnyStateMachine {
           quiet: { target: "saving", actions: log },
           mark: { actions: log },
           lock: { target: "locked", actions: answered },
-          query: { ...wait, target: "connecting" },
+          query: { ...postpone, target: "connecting" },
           boom: { actions: fail },
           finish: { target: "over", actions: answered },
         },

@@ -9,8 +9,8 @@
  */
 import assert from "node:assert/strict";
 import type { DurableAskOptions, Node } from "rookery";
-import type { Actor, Kind, RealDatabase, Release } from "../cluster.ts";
-import { desk, type DeskEvent } from "./desk.ts";
+import type { Actor, Kind, RealDatabase } from "../cluster.ts";
+import { desk } from "./desk.ts";
 import { answerOf, delayMsMax, type Setting, settingOf } from "./setting.ts";
 
 /** How long after its caller has given up an event may have its step. A timeout can be 100 ms late, and its news must travel. */
@@ -31,17 +31,12 @@ interface Call {
 
 export interface StormOptions {
   readonly database?: RealDatabase | undefined;
-  /**
-   * A release without `postpone` that hosts the type too. Its machine ignores what arrives while it saves, and it refuses
-   * an actor whose events wait.
-   */
-  readonly earlier?: Release;
 }
 
 export async function playStorm(
   seed: number,
   kind: Kind,
-  { database, earlier }: StormOptions = {},
+  { database }: StormOptions = {},
 ): Promise<void> {
   const setting = settingOf(seed, kind, database);
   const { random, isWild, isLarge, options } = setting;
@@ -54,14 +49,6 @@ export async function playStorm(
   const machine = desk({ work, isWild, isLarge, onStep });
   const callers = [await cluster.startCaller(), await cluster.startCaller()];
   let host = await cluster.startHost(machine, options);
-  const instead = {
-    guard: ({ event }: { event: DeskEvent }) => !traffic.ignored.add(event.n),
-  };
-  const earlierHost = earlier && await cluster.startHost(
-    desk({ work, isWild: false, isLarge, instead }),
-    {},
-    earlier,
-  );
   const writer = kind === "durable" && await cluster.start({ topologies: {} });
 
   traffic.start(writer ? [...callers, writer] : callers);
@@ -73,10 +60,6 @@ export async function playStorm(
     host = next;
   }
   traffic.isOver = true;
-  if (earlierHost) {
-    await cluster.advance(30_000);
-    await cluster.stop(earlierHost);
-  }
   await cluster.advance(patientMs + 20_000);
 
   const { value, context } = await cluster.settle(
@@ -84,15 +67,13 @@ export async function playStorm(
   );
   assert.equal(value, "idle");
   traffic.checkOrder(context.log);
-  traffic.checkOutcomes(context.log, earlier !== undefined);
+  traffic.checkOutcomes(context.log);
   // A fault can delay an event on its way, or lose the news of an abort.
-  if (faults === 0 && !earlier) traffic.checkWithdrawals();
+  if (faults === 0) traffic.checkWithdrawals();
 }
 
 class Traffic {
   isOver = false;
-  /** The events that the machine of an earlier release has ignored. */
-  readonly ignored = new Set<number>();
   readonly #setting: Setting;
   /** Whether a kill may take the actor back to its last save. */
   readonly #mayForget: boolean;
@@ -132,13 +113,12 @@ class Traffic {
     }
   }
 
-  checkOutcomes(log: readonly number[], isMixed: boolean): void {
+  checkOutcomes(log: readonly number[]): void {
     const { cluster, postponedMax } = this.#setting;
     const mayBeHandled = ["reply", "sent", "stored", "timeout", "aborted"];
     const mayBeMissing = [
       ...["timeout", "aborted"],
       ...postponedMax ? ["busy", "sent"] : [],
-      ...isMixed ? ["refused", "sent"] : [],
     ];
     if (this.#mayForget) {
       mayBeHandled.push("noconnection");
@@ -147,9 +127,6 @@ class Traffic {
     let lostSends = 0;
     for (const { n, outcome, gaveUpAtMs } of this.#calls) {
       const isHandled = log.includes(n);
-      if (!isHandled && this.ignored.has(n)) continue;
-      // An earlier release has refused only the retry, so the first attempt may still have waited.
-      if (isMixed && outcome === "refused" && gaveUpAtMs) continue;
       const story = `${n} got ${outcome}, and was ${
         isHandled ? "handled" : "not handled"
       }`;
@@ -163,7 +140,7 @@ class Traffic {
     if (this.#mayForget) return;
     const { dropped } = cluster;
     assert(
-      isMixed ? dropped.length >= lostSends : dropped.length === lostSends,
+      dropped.length === lostSends,
       `${lostSends} events were lost, and these were reported: ${dropped}`,
     );
   }

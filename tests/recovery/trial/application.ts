@@ -4,6 +4,7 @@
  * @module
  */
 import type { Node } from "rookery";
+import { fromDurable, fromSteps, refTo } from "rookery/durable";
 import {
   type AnyActorLogic,
   type AnyEventObject,
@@ -16,7 +17,6 @@ import {
   sendTo,
 } from "xstate";
 import { range } from "../sites.ts";
-import type { Version } from "../versions.ts";
 import type { Extra } from "./plan.ts";
 
 /** The period of the steady traffic and of timers, and the longest backoff of work. */
@@ -48,7 +48,6 @@ const sink = (around: Surroundings): AnyStateMachine =>
   });
 
 function relay(
-  { refTo }: Version,
   around: Surroundings,
   more: object = {},
 ): AnyStateMachine {
@@ -96,7 +95,7 @@ function relay(
   });
 }
 
-function job({ refTo }: Version, work: AnyActorLogic): AnyStateMachine {
+function job(work: AnyActorLogic): AnyStateMachine {
   return createMachine({
     context: { id: "", to: ["", ""] },
     initial: "new",
@@ -131,7 +130,6 @@ function job({ refTo }: Version, work: AnyActorLogic): AnyStateMachine {
 
 export function hostSite(
   node: Node,
-  version: Version,
   site: number,
   around: Surroundings,
 ): void {
@@ -140,20 +138,20 @@ export function hostSite(
     src: "child",
     input: ({ self }: { self: unknown }) => ({ parent: self }),
   };
-  const actors = { child: version.fromDurable(`child${site}`) };
-  node.host(`relay${site}`, relay(version, around));
+  const actors = { child: fromDurable(`child${site}`) };
+  node.host(`relay${site}`, relay(around));
   node.host(`sink${site}`, sink(around));
   node.host(
     `child${site}`,
-    relay(version, around, {
+    relay(around, {
       context: ({ input }: { input: unknown }) => input,
     }),
   );
   node.host(
     `parent${site}`,
-    relay(version, around, { invoke }).provide({ actors }),
+    relay(around, { invoke }).provide({ actors }),
   );
-  node.host(`saved${site}`, relay(version, around), {
+  node.host(`saved${site}`, relay(around), {
     store: { everyMs: 500 },
   });
   if (site > 0) return;
@@ -165,14 +163,14 @@ export function hostSite(
     concurrency: 4,
     rate: { count: 2, perMs: 1_000 },
   };
-  const steps = version.fromSteps(async ({ step }) => {
+  const steps = fromSteps(async ({ step }) => {
     await step("reserve", () => 1);
     await step("charge", around.service);
   });
-  node.host("job0", job(version, fromPromise(around.service)), {
+  node.host("job0", job(fromPromise(around.service)), {
     work: { work },
   });
-  node.host("steps0", job(version, steps), { work: { work } });
+  node.host("steps0", job(steps), { work: { work } });
   node.host(
     "memory0",
     createMachine({

@@ -3,13 +3,12 @@
  *
  * @module
  */
-import type { Node } from "rookery";
+import { defineOverlay, type Node, startNode } from "rookery";
 import { type DurableStore, MemoryStore } from "rookery/durable";
 import { type Simulation, simulation } from "rookery/sim";
 import type { Append } from "../../../src/ports/store.ts";
 import type { Clock } from "../../../src/ports/world.ts";
 import { range, secret } from "../sites.ts";
-import { today, type Version } from "../versions.ts";
 import { hang, intercepted } from "../../support/store_link.ts";
 import { hostSite } from "./application.ts";
 import type { Extra, Plan, Trouble } from "./plan.ts";
@@ -28,7 +27,6 @@ export interface Box {
   readonly ip: string;
   /** Undefined without a store. */
   readonly site: number | undefined;
-  version: Version;
   life?: Life;
 }
 
@@ -49,7 +47,7 @@ export class Cluster {
   /** While it lasts. */
   trouble: Trouble | undefined;
 
-  constructor(seed: number, plan: Plan, released: Version) {
+  constructor(seed: number, plan: Plan) {
     this.plan = plan;
     this.sim = simulation({ seed });
     this.stores = plan.replicas.map(() => new MemoryStore());
@@ -59,7 +57,6 @@ export class Cluster {
     this.boxes = [...sites, undefined].map((site, at) => ({
       ip: `10.0.0.${at + 1}`,
       site,
-      version: plan.isMixed && at % 2 === 1 ? released : today,
     }));
     this.front = this.boxes.at(-1)!;
     this.victims = this.boxes.filter(({ site }) => site === 0);
@@ -72,7 +69,7 @@ export class Cluster {
   }
 
   async start(): Promise<void> {
-    const seed: Box = { ip: seedIp, site: undefined, version: today };
+    const seed: Box = { ip: seedIp, site: undefined };
     if (this.plan.losesSeed) await this.boot(seed);
     for (const box of this.boxes) await this.boot(box);
     await this.sim.advanceAsync(5_000);
@@ -80,7 +77,7 @@ export class Cluster {
   }
 
   async boot(box: Box): Promise<void> {
-    const { ip, site, version } = box, { sim, plan } = this;
+    const { ip, site } = box, { sim, plan } = this;
     const host = sim.host(ip), ended = new AbortController();
     const clock = this.#clockOf(host.clock, ended.signal);
     const known = plan.losesSeed ? [seedIp] : this.boxes.map(({ ip }) => ip);
@@ -94,7 +91,7 @@ export class Cluster {
       symmetric_key: secret,
       multicast: { ip: "239.255.1.1" },
     };
-    const node = await sim.settle(version.startNode({
+    const node = await sim.settle(startNode({
       name: `box@${ip}`,
       topologies: {},
       warnings: false,
@@ -109,7 +106,7 @@ export class Cluster {
     });
     if (site === undefined) return;
     if (isOnBus) {
-      version.defineOverlay("bus").via(node).on(
+      defineOverlay("bus").via(node).on(
         "news",
         () => this.beat("listener"),
       );
@@ -119,7 +116,7 @@ export class Cluster {
 
   host(box: Box): void {
     const life = box.life!, { isLong, padLength } = this.plan;
-    hostSite(life.node, box.version, box.site!, {
+    hostSite(life.node, box.site!, {
       service: async () => {
         await sleep(life.clock, 300);
         if (this.trouble === "service") throw new Error("503");

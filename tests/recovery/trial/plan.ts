@@ -53,8 +53,8 @@ export interface Plan {
   readonly replicas: readonly number[];
   /** Whether the nodes know only one seed, which is gone before the trouble. */
   readonly losesSeed: boolean;
-  /** Whether every other node runs the latest release. Its replicas are upgraded after the trouble. */
-  readonly isMixed: boolean;
+  /** Whether every other replica is replaced after the trouble. */
+  readonly isDeployed: boolean;
   /** How long processes live that crash or are scripts, and how often. */
   readonly lifeMs: number;
   readonly lives: number;
@@ -78,7 +78,7 @@ export function planOf(seed: number): Plan {
   const sites = ["link", "slow"].includes(trouble) ? pick(2, 3) : pick(1, 2, 3);
   const keepsProcesses = !["unhosted", "crashes", "blackout", "scripts"]
     .includes(trouble);
-  const cluster = keepsProcesses ? pick("plain", "seed", "mixed") : "plain";
+  const cluster = keepsProcesses ? pick("plain", "seed", "deployed") : "plain";
   const [lifeMs, lives] = trouble === "scripts"
     ? pick([300, 12], [3_000, 12])
     : pick([10_000, 16], [30_000, 8], [30_000, 26], [60_000, 16]);
@@ -97,7 +97,7 @@ export function planOf(seed: number): Plan {
       site === 0 ? pick(1, 1, 2, 3) : pick(1, 1, 2)
     ),
     losesSeed: cluster === "seed",
-    isMixed: cluster === "mixed",
+    isDeployed: cluster === "deployed",
     lifeMs,
     lives,
     ringLength: pick(2, 3, 3, 4),
@@ -107,7 +107,7 @@ export function planOf(seed: number): Plan {
     padLength,
     // In 0.7.0, a timer that finds no room parks its actor.
     extras: extras.filter((extra) =>
-      mostly() && !(extra === "timer" && cluster === "mixed")
+      mostly() && !(extra === "timer" && cluster === "deployed")
     ),
   };
 }

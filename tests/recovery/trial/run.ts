@@ -6,7 +6,6 @@
 import assert from "node:assert/strict";
 import { match } from "ts-pattern";
 import { range } from "../sites.ts";
-import { today, type Version } from "../versions.ts";
 import { backoffMsMax, roundMs } from "./application.ts";
 import { Cluster } from "./cluster.ts";
 import type { RunningNode } from "../../../src/node.ts";
@@ -18,9 +17,8 @@ const graceMs = 60_000 + backoffMsMax;
 export async function runTrial(
   seed: number,
   plan: Plan,
-  released: Version,
 ): Promise<void> {
-  const cluster = new Cluster(seed, plan, released),
+  const cluster = new Cluster(seed, plan),
     traffic = new Traffic(cluster);
   try {
     await cluster.start();
@@ -29,7 +27,7 @@ export async function runTrial(
     cluster.trouble = plan.trouble;
     await makeTrouble(cluster, traffic);
     cluster.trouble = undefined;
-    if (plan.isMixed) await upgrade(cluster, traffic);
+    if (plan.isDeployed) await deploy(cluster, traffic);
     await checkRecovery(cluster, traffic, costs);
     await checkStores(cluster, traffic);
     await checkProblems(cluster, traffic);
@@ -108,13 +106,11 @@ function makeTrouble(cluster: Cluster, traffic: Traffic): Promise<void> {
     .exhaustive();
 }
 
-/** A circle with a replica of 0.7.0 may stay blocked until then. */
-async function upgrade(cluster: Cluster, traffic: Traffic): Promise<void> {
+async function deploy(cluster: Cluster, traffic: Traffic): Promise<void> {
   await traffic.pass(30_000);
-  for (const box of cluster.boxes) {
-    if (box.version === today || box === cluster.front) continue;
+  for (const [at, box] of cluster.boxes.entries()) {
+    if (at % 2 === 0 || box === cluster.front) continue;
     await cluster.stop(box);
-    box.version = today;
     await cluster.boot(box);
   }
 }

@@ -3,7 +3,7 @@
  *
  * @module
  */
-import type { Node } from "rookery";
+import { defineOverlay, type Node } from "rookery";
 import { range } from "../sites.ts";
 import { roundMs } from "./application.ts";
 import { openTab, type Tab } from "./client.ts";
@@ -124,7 +124,7 @@ export class Traffic {
       );
       if (this.#tab) this.#call(front, "client", this.#tab.ask);
       if (plan.extras.includes("listener")) {
-        front.version.defineOverlay("bus").via(front.life!.node).publish({
+        defineOverlay("bus").via(front.life!.node).publish({
           type: "news",
         });
       }
