@@ -1,52 +1,59 @@
 /**
- * Replaces built-in functions that Node 22 lacks. Conversions use the runtime's own function if there is one.
+ * Replaces built-in functions that Node 22 lacks. `Buffer` converts bytes, but silently cuts bad input off, so these check it.
  *
  * @module
  */
-
-const digits: readonly string[] = Array.from(
-  { length: 256 },
-  (_, byte) => byte.toString(16).padStart(2, "0"),
-);
+import { Buffer } from "node:buffer";
 
 /** Converts bytes to lower-case hexadecimal digits. */
 export const hexOf: (bytes: Uint8Array) => string =
   "toHex" in Uint8Array.prototype
     ? (bytes) => bytes.toHex()
-    : (bytes) => Array.from(bytes, (byte) => digits[byte]!).join("");
+    : (bytes) => bufferOf(bytes).toString("hex");
 
 /**
  * Converts hexadecimal digits to bytes.
  *
  * @throws {SyntaxError} If the text has other characters, or an odd number of digits.
  */
-export const bytesOfHex: (hex: string) => Uint8Array<ArrayBuffer> =
-  "fromHex" in Uint8Array ? (hex) => Uint8Array.fromHex(hex) : (hex) => {
-    if (!/^(?:[\da-f]{2})*$/i.test(hex)) {
-      throw new SyntaxError("Cannot read a text as hexadecimal digits");
-    }
-    const pair = (_: unknown, at: number) =>
-      parseInt(hex.slice(2 * at, 2 * at + 2), 16);
-    return Uint8Array.from({ length: hex.length / 2 }, pair);
-  };
+export function bytesOfHex(hex: string): Uint8Array<ArrayBuffer> {
+  if (hex.length % 2 === 0 && !/[^\da-f]/i.test(hex)) {
+    return new Uint8Array(Buffer.from(hex, "hex"));
+  }
+  throw new SyntaxError("Cannot read a text as hexadecimal digits");
+}
 
 /** Converts bytes to base64 with padding. */
-export const base64Of: (bytes: Uint8Array) => string =
-  "toBase64" in Uint8Array.prototype
-    ? (bytes) => bytes.toBase64()
-    : (bytes) =>
-      btoa(Array.from(bytes, (byte) => String.fromCharCode(byte)).join(""));
+export function base64Of(bytes: Uint8Array): string {
+  return bufferOf(bytes).toString("base64");
+}
 
 /**
- * Converts base64 to bytes. Ignores white space, and accepts missing padding.
- *
- * @throws {Error} If the text is not base64.
+ * Converts base64 to bytes, which may share their memory with others. Returns undefined unless the text is exactly what
+ * {@linkcode base64Of} writes.
  */
-export const bytesOfBase64: (base64: string) => Uint8Array<ArrayBuffer> =
-  "fromBase64" in Uint8Array
-    ? (base64) => Uint8Array.fromBase64(base64)
-    : (base64) =>
-      Uint8Array.from(atob(base64), (character) => character.charCodeAt(0));
+export function decodeBase64(base64: string): Uint8Array | undefined {
+  const bytes = Buffer.from(base64, "base64");
+  // `Buffer` skips or misreads invalid characters, and each runtime does so differently.
+  return bytes.toString("base64") === base64 ? bytes : undefined;
+}
+
+/**
+ * Converts base64 from people and other programs to bytes. Ignores white space, and accepts missing padding.
+ *
+ * @throws {SyntaxError} If the text is not base64.
+ */
+export function bytesOfBase64(base64: string): Uint8Array<ArrayBuffer> {
+  const text = base64.replace(/[\t\n\f\r ]/g, "");
+  const length = text.endsWith("=") ? 0 : Math.ceil(text.length / 4) * 4;
+  const bytes = decodeBase64(text.padEnd(length, "="));
+  if (!bytes) throw new SyntaxError("Cannot read a text as base64");
+  return new Uint8Array(bytes);
+}
+
+function bufferOf({ buffer, byteOffset, length }: Uint8Array): Buffer {
+  return Buffer.from(buffer, byteOffset, length);
+}
 
 /** Returns the value of `key`. If there is none, stores and returns what `create` returns. */
 export function getOrInsert<Key, Value>(

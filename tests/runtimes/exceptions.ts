@@ -159,11 +159,6 @@ export const exceptions: readonly Exception[] = [
       "invalid dates differ in Node 22's `deepEqual`, and some equal maps in Bun's",
   },
   {
-    place: "tests/wire/thrift/base64_test.ts",
-    tests: /strict decoder/,
-    because: "Node 22 has no strict decoder to compare with",
-  },
-  {
     place: "tests/durable/",
     tests: /permission of Deno|needs only --allow-net/,
     because: "only Deno has permissions",

@@ -3,12 +3,8 @@
  *
  * @module
  */
-import {
-  base64Bytes,
-  bytesInBase64,
-  decodeBase64,
-  encodeBase64,
-} from "../base64.ts";
+import { base64Of, decodeBase64 } from "../built_ins.ts";
+import { latin1Text } from "../text.ts";
 import { accept, refuse, type Result } from "../result.ts";
 import { ThriftReader, type ThriftWork } from "../thrift/reader.ts";
 import { type Kind, struct } from "../thrift/struct.ts";
@@ -88,11 +84,12 @@ export function decodeEnvelope(
     const { code } = refusal;
     return refuse(damage.has(code) ? "wrong_key" : code, refusal.offset);
   }
-  const count = bytesInBase64(text.length);
-  const memory = room?.take(count) ?? new Uint8Array(count);
-  const payloadBytes = decodeBase64(text, memory);
-  if (payloadBytes < 0) return refuse("bad_base64", 0);
-  const payload = memory.subarray(0, payloadBytes);
+  const decoded = decodeBase64(latin1Text(text));
+  if (!decoded) return refuse("bad_base64", 0);
+  const { length } = decoded;
+  const payload = room?.take(length).subarray(0, length) ??
+    new Uint8Array(length);
+  payload.set(decoded);
   const bytes = reader.bytes.subarray(0, offset);
   return accept({ id, payloadType, payload, bytes });
 }
@@ -115,10 +112,8 @@ export function writeEnvelope(
 ): void {
   writer.field(name.type, 1);
   name.write(writer, payloadType);
-  const textBytes = base64Bytes(payload.length);
   writer.field(ThriftType.STRING, 2);
-  writer.u32(textBytes);
-  encodeBase64(payload, writer.space(textBytes));
+  writer.string(base64Of(payload));
   writer.field(id.type, 3);
   id.write(writer, envelopeId);
   writer.u8(STOP);

@@ -6,7 +6,6 @@
  *
  * @module
  */
-import { bytesInBase64 } from "../base64.ts";
 import { BLOCK_BYTES } from "../cbc_envelope.ts";
 import { FIELD_HEADER_BYTES, LIST_HEADER_BYTES } from "../thrift/types.ts";
 
@@ -51,4 +50,9 @@ export function emptyRowsPayloadBytes(
   return 2 * STRING_FIELD_BYTES + nameBytes + replyIdBytes +
     FIELD_HEADER_BYTES + I64_BYTES +
     FIELD_HEADER_BYTES + LIST_HEADER_BYTES + STOP_BYTES;
+}
+
+/** Most bytes whose base64 form has at most `textBytes` bytes. */
+function bytesInBase64(textBytes: number): number {
+  return Math.floor(textBytes / 4) * 3;
 }
