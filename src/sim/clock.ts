@@ -22,11 +22,10 @@ export const TIMERS_AT_ONCE_MAX = 1_000_000;
 
 /** Options for {@linkcode VirtualClock}. */
 export interface VirtualClockOptions {
-  /** Start of virtual time, in ms since the Unix epoch. Default: `VIRTUAL_EPOCH_MS`. */
+  /** Start of virtual time, in ms since the Unix epoch. Default: the start of 2025 in UTC. */
   readonly startMs?: number;
   /**
-   * How many timers may fire at one instant. Beyond that, the clock assumes an endless loop and throws. Default: 1,000,000
-   * (`TIMERS_AT_ONCE_MAX`).
+   * How many timers may fire at one instant. Beyond that, the clock assumes an endless loop and throws. Default: 1,000,000.
    */
   readonly timersAtOnceMax?: number;
 }

@@ -8,7 +8,7 @@
  * Calls `run` for each seed, one after the other. If `seeds` is a number `n`, the seeds are 1 to `n`.
  *
  * @param replay A function that gets the failed seed, and returns text for the error message, such as a command that
- * repeats the run. A test of the documentation's interactive tour can return a link from `runLink`.
+ * repeats the run.
  * @throws {Error} At the first failure, with the seed in the message and the failure as `cause`.
  *
  * @example

@@ -20,7 +20,7 @@ import { SeededRandom } from "./random.ts";
 export interface SimulationOptions {
   /** The seed of all random choices in the simulation. A test that uses the same seed again gets the same run. */
   readonly seed: number;
-  /** Start of virtual time, in milliseconds since the Unix epoch. Default: `VIRTUAL_EPOCH_MS`. */
+  /** Start of virtual time, in milliseconds since the Unix epoch. Default: the start of 2025 in UTC. */
   readonly startMs?: number;
   /**
    * The loss, delay, duplication and reordering between all hosts. Fields that you omit come from `LAN`, a network without

@@ -22,7 +22,7 @@ const modules = [
   "mod.ts",
   "src/client/mod.ts",
   "src/durable/mod.ts",
-  "src/otp/mod.ts",
+  "src/otp/public.ts",
   "src/serve/mod.ts",
 ];
 const documentation = documentationOf<{ symbols: Export[] }>(modules);
@@ -64,12 +64,14 @@ Deno.test("rookery's exports are declared under their own names, which the compi
 });
 
 Deno.test("internals are marked as advanced, and no guide imports one", () => {
-  const advanced = ["src/otp/mod.ts", "src/durable/mod.ts"].flatMap(exportsOf)
+  const advanced = ["src/otp/public.ts", "src/durable/mod.ts"].flatMap(
+    exportsOf,
+  )
     .filter(({ declarations }) =>
       declarations[0]!.jsDoc?.doc?.startsWith("Advanced.")
     )
     .map(({ name }) => name);
-  for (const name of ["reap", "recordRestart", "Ledger", "Letter"]) {
+  for (const name of ["ChildEnded", "Ledger", "Letter"]) {
     assert(advanced.includes(name), name);
   }
   const imported = all.filter(({ path }) => path.startsWith("docs/guides/"))

@@ -12,7 +12,7 @@ import {
   startChild,
   startTree,
   supervisor,
-} from "rookery/otp";
+} from "../../src/otp/mod.ts";
 
 Deno.test("a child's context and first guard see what an earlier subtree has opened, also after a restart", () => {
   let opened = 0;

@@ -13,7 +13,7 @@ import {
   pool,
   startTree,
   supervisor,
-} from "rookery/otp";
+} from "../../src/otp/mod.ts";
 
 const error = new Error("disk full");
 const fail = () => Promise.reject(error);

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { VIRTUAL_EPOCH_MS, VirtualClock } from "../../src/sim/mod.ts";
+import { VirtualClock } from "../../src/sim/mod.ts";
+import { VIRTUAL_EPOCH_MS } from "../../src/sim/clock.ts";
 
 Deno.test("virtual time doesn't move by itself", () => {
   const clock = new VirtualClock();

@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
 import { setup } from "xstate";
-import { forEachSeed, runLink } from "../../src/sim/mod.ts";
+import { forEachSeed } from "../../src/sim/mod.ts";
+import { runLink } from "../../src/sim/run_link.ts";
 import { Cluster } from "../../docs/tour/cluster.ts";
 import { story } from "../../docs/tour/page/story.ts";
 import type { ClusterView } from "../../docs/tour/view.ts";

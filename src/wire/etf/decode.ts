@@ -30,7 +30,7 @@ export interface DecodeOptions extends DecodeLimits {
    * Default: true.
    */
   readonly version?: boolean;
-  /** Counters from {@linkcode noWork}, to which the decoder adds the cost of this call. By default, the cost isn't reported. */
+  /** Counters to which the decoder adds the cost of this call. By default, the cost isn't reported. */
   readonly work?: DecodeWork;
 }
 
@@ -50,7 +50,7 @@ export interface TermPrefix {
  *
  * The lengths that the input declares are checked against the remaining bytes before anything is allocated. Atoms are
  * ordinary objects, so there is no atom table to exhaust. The work is proportional to the size of the input, or of the
- * data that it inflates to. To measure that work, create counters with `noWork()`, and pass them as the option `work`.
+ * data that it inflates to. To measure that work, pass counters as the option `work`.
  *
  * Short binaries in the result share one `ArrayBuffer`, which is ten times as fast as allocating a buffer for each. So
  * don't use a binary's `buffer`, and copy the binary with `slice()` before you transfer it to a worker.
@@ -70,7 +70,7 @@ export interface TermPrefix {
  * assert.deepEqual(cut, { ok: false, error: { code: "truncated", offset: 4 } });
  * ```
  *
- * @throws {RangeError} If `depthMax` is above {@linkcode DEPTH_CEILING}.
+ * @throws {RangeError} If `depthMax` is above 512.
  */
 export function decodeTerm(
   bytes: Uint8Array,
@@ -89,7 +89,7 @@ export function decodeTerm(
  * Decodes the term at the beginning of `bytes`, and ignores the rest. Use it for a message of the Erlang distribution, which
  * contains two terms: the second begins at `value.bytesConsumed`.
  *
- * @throws {RangeError} If `depthMax` is above {@linkcode DEPTH_CEILING}.
+ * @throws {RangeError} If `depthMax` is above 512.
  */
 export function decodeTermPrefix(
   bytes: Uint8Array,

@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import type { RunStep } from "../../../src/sim/mod.ts";
+import type { RunStep } from "../../../src/sim/run_link.ts";
 import { Cluster } from "../../../docs/tour/cluster.ts";
 import type { ClusterView } from "../../../docs/tour/view.ts";
 import { type WebServer, webServer } from "../web_server.ts";
