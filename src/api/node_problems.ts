@@ -52,7 +52,6 @@ export interface ProblemNotification {
 export async function problemsOf(
   node: { health(): unknown },
 ): Promise<readonly NodeProblem[]> {
-  // Programs implement `Node`, so that type can't get the method.
   const read: unknown = Reflect.get(Object(node), "problems");
   if (typeof read === "function") return await read.call(node);
   throw new TypeError(

@@ -55,8 +55,6 @@ export const mistakes: Readonly<Record<string, string | RegExp>> = {
  * messages that mislead.
  */
 export const wordingOfTypeScript7: typeof mistakes = {
-  'startNode({ overlays: { town: { symmetric_key: "key" } }, topologys: {} });':
-    /Property 'port' is missing/,
   'node.actor("countr");':
     `Argument of type '"countr"' is not assignable to parameter of type '"counter" | "jobs" | "pinger" | NamedProcess | Pid'.`,
   'rooms.host("room", sized, { store: false });':

@@ -13,6 +13,8 @@ const long = "x".repeat(200_000);
 /** Has what each command expects of a node, with a long text in it. */
 const answer = {
   id: long,
+  pending: [],
+  dropped: [],
   reply: long,
   term: long,
   actors: [{ path: long, state: "a", children: 0, tags: [], restarts: 0 }],

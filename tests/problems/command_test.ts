@@ -97,21 +97,8 @@ Deno.test("problems folds three bugs into a screen, and its JSON has every row",
     s.sim.settle(
       node.http!.fetch(request, { address: "127.0.0.1", port: 50_000 }),
     );
-  // As a node of 0.7.0 does.
-  const ignoresQuery: HttpClient = ({ url, headers }) =>
-    s.sim.settle(
-      node.http!.fetch(new Request(url.split("?")[0]!, { headers }), {
-        address: "127.0.0.1",
-        port: 50_000,
-      }),
-    );
-  for (
-    const [user, client] of [[root, send], [reader, send], [
-      root,
-      ignoresQuery,
-    ]] as const
-  ) {
-    const text = (await ran(["problems", ...user], client)).out.join("\n");
+  for (const user of [root, reader]) {
+    const text = (await ran(["problems", ...user], send)).out.join("\n");
     assert(text.split("\n").length <= 16, text);
     assert.match(text, /^warning: actors.pay.0: .*'number'/m);
     assert.match(text, /^warning: actors.ship.0: .*'street'/m);

@@ -1,5 +1,5 @@
 /**
- * Waits for members and nodes. They are functions, since programs implement `Node` and `Group`, which so can't grow.
+ * Waits for members and nodes.
  *
  * @module
  */
