@@ -11,7 +11,9 @@ import { hexOf } from "../wire/built_ins.ts";
 import { type InspectOptions, inspectSystem } from "./inspect_system.ts";
 
 /** Options for {@linkcode inspect}. */
-export interface InspectServerOptions extends InspectOptions {
+export interface InspectServerOptions extends Omit<InspectOptions, "token"> {
+  /** A login token of at least 16 characters. Default: a random one. */
+  readonly token?: string;
   /** The port on which the inspector listens. Default: any free port. */
   readonly port?: number;
 }

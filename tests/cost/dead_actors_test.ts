@@ -74,7 +74,7 @@ async function assertNoGrowth(
 
 /** Reads the inspector's frames, as an open page does. */
 async function watch(root: AnyRef, sim: Simulation): Promise<AsyncDisposable> {
-  const inspector = inspectSystem(root, { clock: sim.clock });
+  const inspector = inspectSystem(root, { clock: sim.clock, token: false });
   const request = new Request("http://localhost/inspector/stream");
   const response = await sim.settle(inspector(request));
   assert.equal(response.status, 200);

@@ -203,7 +203,10 @@ Deno.test("inspectSystem shows the durable actors of a node, and changes none un
   hostOrders(node);
   await replicas.sim.settle(node.actor("order", "1").ask({ type: "pay" }));
   await replicas.sim.advanceAsync(100);
-  const inspector = inspectSystem(node.root, { allow: { restart: true } });
+  const inspector = inspectSystem(node.root, {
+    token: false,
+    allow: { restart: true },
+  });
   const post = (body: object): Promise<Response> =>
     inspector(
       new Request("http://localhost/inspector/durable", {

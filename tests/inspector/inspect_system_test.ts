@@ -15,7 +15,7 @@ const token = "a token that nobody guesses";
 
 Deno.test("inspectSystem() shows a plain XState program over HTTP", async () => {
   using program = inspectedProgram();
-  const inspector = inspectSystem(program.actor);
+  const inspector = inspectSystem(program.actor, { token: false });
   await using server = await webServer(inspector);
   const base = `${server.url}/`;
   const page = await fetch(base);
@@ -74,7 +74,7 @@ Deno.test("the page also works at /inspector, without a slash at the end", async
 
 Deno.test("the listener serves the inspector by node:http", async () => {
   using program = inspectedProgram();
-  const inspector = inspectSystem(program.actor);
+  const inspector = inspectSystem(program.actor, { token: false });
   const server = createServer(inspector.listener);
   const listening = Promise.withResolvers<void>();
   server.listen(0, "127.0.0.1", listening.resolve);
@@ -217,6 +217,21 @@ Deno.test("the oldest session ends when there are too many", async () => {
   );
 });
 
+Deno.test("inspectSystem() throws without a token, also if its variable isn't set", () => {
+  using program = inspectedProgram();
+  for (
+    const options of [undefined, {}, { token: undefined }, { token: null }, {
+      token: true,
+    }]
+  ) {
+    assert.throws(() => inspectSystem(program.actor, options as never), {
+      name: "TypeError",
+      message: /needs a token.*token: false/,
+    });
+  }
+  assert.throws(() => inspectSystem(program.actor, { token: "" }), RangeError);
+});
+
 Deno.test("a short token throws", () => {
   using program = inspectedProgram();
   assert.throws(() => inspectSystem(program.actor, { token: "123" }), {
@@ -303,8 +318,8 @@ function inspectedProgram(): Disposable & { readonly actor: AnyActor } {
 
 function siteOf(
   actor: Parameters<typeof inspectSystem>[0],
-  options: InspectOptions,
+  options: Partial<InspectOptions>,
 ) {
-  const inspector = inspectSystem(actor, options);
+  const inspector = inspectSystem(actor, { token: false, ...options });
   return { inspector, [Symbol.dispose]: () => inspector.close() };
 }

@@ -20,7 +20,7 @@ const printer = createMachine({
 });
 
 async function shownBy(root: AnyRef, restart: boolean) {
-  const inspector = inspectSystem(root, { allow: { restart } });
+  const inspector = inspectSystem(root, { token: false, allow: { restart } });
   const response = await inspector(requestFor("/inspector/problems"));
   inspector.close();
   return await response.json();

@@ -118,7 +118,7 @@ const commonChildren: readonly ChildSpec[] = [
   { id: "sum", logic: fromTransition((sum: number) => sum + 1, 0) },
 ];
 
-interface ProgramOptions extends InspectOptions {
+interface ProgramOptions extends Partial<InspectOptions> {
   /** Number of lamps in the pool. Default: 0, without a pool. */
   readonly poolSize?: number;
   /** Further actors. */
@@ -156,7 +156,11 @@ export class Program implements AsyncDisposable {
       const id = `lamp${number}`;
       this.sendToPool({ type: "pool.start", id, input: undefined });
     }
-    this.#handler = inspectSystem(this.tree.root, { title: "house", ...more });
+    this.#handler = inspectSystem(this.tree.root, {
+      title: "house",
+      token: false,
+      ...more,
+    });
     this.#server = Deno.serve(
       { hostname: "127.0.0.1", port, onListen() {} },
       this.#handler,
