@@ -13,7 +13,10 @@ import type { ProblemChanges } from "./changes.ts";
 import { type About, type Cause, type Finding, keyOf } from "./finding.ts";
 import { type Kind, kinds, lastingMs, minuteMs } from "./kinds.ts";
 import { charsMax, subjectOf, textOf } from "./wording.ts";
-import { withoutUrlPassword } from "../protocol/general/password.ts";
+import {
+  withoutUrlPassword,
+  withoutUrlSecrets,
+} from "../protocol/general/password.ts";
 
 /** A longer pause between two occurrences restarts the time until a problem is critical, in ms. */
 const gapMsMax = 90_000;
@@ -109,7 +112,9 @@ export class Problems {
   }
 
   raise(given: Finding): void {
-    const about = shortened(given.about), cause = shortened(given.cause);
+    // A key may be a URL, and must still lead to its actor.
+    const about = shortened(given.about, withoutUrlPassword);
+    const cause = shortened(given.cause, withoutUrlSecrets);
     const id = withoutMiddle(given.id ?? "", charsMax);
     const key = given.family ?? keyOf(about) + id;
     const finding = { ...given, about, cause, id }, nowMs = this.#nowMs();
@@ -255,11 +260,14 @@ function groupKeyOf(problem: CurrentProblem): string {
   return `${severity} ${kind} ${bucket} ${reason}`;
 }
 
-/** Limits the length of each text, and hides the passwords of URLs, since a reason may come from a store or another node. */
-function shortened<Fields extends About | Cause>(fields: Fields): Fields {
+/** Limits the length of each text, and hides the secrets of URLs, since a reason may come from a store or another node. */
+function shortened<Fields extends About | Cause>(
+  fields: Fields,
+  hide: (text: string) => string,
+): Fields {
   for (const [name, value] of Object.entries(fields)) {
     if (typeof value !== "string") continue;
-    const text = withoutMiddle(withoutUrlPassword(value), charsMax);
+    const text = withoutMiddle(hide(value), charsMax);
     if (text !== value) fields = { ...fields, [name]: text };
   }
   return fields;

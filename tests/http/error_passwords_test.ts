@@ -1,6 +1,8 @@
 /** What a node reports of an error lacks the password of a URL. What a program catches has it. */
 import assert from "node:assert/strict";
+import { problemsOf, startNode } from "rookery";
 import { fromSteps, MemoryStore } from "rookery/durable";
+import { simulation } from "rookery/sim";
 import { assign, createMachine, fromPromise } from "xstate";
 import { waitingJson } from "../../src/http/bodies/waiting_json.ts";
 import { refusedReceipt } from "../../src/durable/format/refused.ts";
@@ -35,7 +37,7 @@ function requestAsRoot(url: string, body?: object): Promise<Response> {
   });
 }
 
-Deno.test("a reason hides the password of each URL, and nothing else", () => {
+Deno.test("a reason hides the password of each URL, and takes nothing else for one", () => {
   for (
     const password of [
       "hunter2",
@@ -63,12 +65,11 @@ Deno.test("a reason hides the password of each URL, and nothing else", () => {
   for (
     const text of [
       "404 from http://shop.example:8080/users/a@shop.example",
-      "404 from http://shop.example:8080?to=a@shop.example&key=order-42",
       "Cannot load file:///C:/app/node_modules/@scope/name@1.0.0/mod.js",
       "Cannot load file://C:/app/node_modules/@scope/name/mod.js",
       "Cannot load file://C:\\app\\node_modules\\@scope\\name\\mod.js",
       "Invalid URL: 'http://users:undefined/by-mail/a@shop.example'",
-      "Invalid URL: 'http://users:NaN/find?mail=a@shop.example'",
+      "Invalid URL: 'http://users:NaN/find/a@shop.example'",
       "http://[::1]:8080/@me refused web@10.0.0.1",
       "ssh://git@code.example:shop/app@main",
       "https://shop.example: no answer for web@10.0.0.1",
@@ -77,6 +78,87 @@ Deno.test("a reason hides the password of each URL, and nothing else", () => {
       "Wrong password=3 times",
     ]
   ) assert.equal(reasonOf(text), text);
+});
+
+const key = "k3yA9fQ27xLmZ0pW8sTuV4bN";
+
+Deno.test("a reason hides the tokens in URLs, and keeps what names the endpoint", () => {
+  const hidden = {
+    "request to https://api.example/v1/rates?*** failed": [
+      `base=EUR&api_key=${key}`,
+      "k=1",
+      "$filter=eq('a')&key=x",
+    ],
+    "error sending request for url (https://api.example/a('b')?***): closed": [
+      "key=x",
+    ],
+    "404 from http://shop.example:8080?***.": [
+      "to=a@shop.example&key=order-42",
+    ],
+    '{"url":"WSS://feed.example/?***","n":1}': ["token=x"],
+    "at pay (http://localhost:5173/pay.ts?***:10:5)": ["t=1"],
+    "https://app.example/done#***": ["access_token=x"],
+    "https://***@git.example/shop.git": [key, "short", "sk_live_1:"],
+    "https://***:***@git.example and nats://***@bus": [key],
+    "https://hooks.example/services/T01/***/send, and on": [
+      key,
+      "a1b2c3d4e5+f6g7h8%2Fi9j0==",
+    ],
+    "postgres://db/shop?password=***&sslmode=disable": ["x"],
+  };
+  for (const [text, secrets] of Object.entries(hidden)) {
+    assert.equal(reasonOf(text), text);
+    for (const secret of secrets) {
+      assert.equal(reasonOf(text.replaceAll("***", () => secret)), text);
+    }
+  }
+  for (
+    const text of [
+      "POST https://billing.example/v1/subscription-renewals returned 503",
+      "See https://docs.example/errors#too-many-open-connections",
+      "Did you mean https://shop.example/?",
+      `Cannot load file:///app/${key}/mod.js?v=2`,
+    ]
+  ) assert.equal(reasonOf(text), text);
+});
+
+Deno.test("the log, the problems and the events lack the key in a URL, but a key that is a URL stays whole", async () => {
+  const sim = simulation({ seed: 1 }), reports: string[] = [];
+  const warn = (line: string) => void reports.push(`log ${line}`);
+  const settings = {
+    topologies: {},
+    durable: { store: new MemoryStore() },
+  };
+  const node = await sim.settle(
+    startNode(settings, { ...sim.host("10.0.0.1"), warn }),
+  );
+  node.events.subscribe((event) =>
+    reports.push(`event ${JSON.stringify(event)}`)
+  );
+  const message =
+    `request to https://${key}@api.example/v1/${key}?key=${key} failed`;
+  const machine = createMachine({
+    invoke: { src: fromPromise(() => Promise.reject(new Error(message))) },
+  });
+  node.spawn("api", machine);
+  node.host("page", machine);
+  await sim.settle(node.actor("page", "https://shop.example/?p=2").create());
+  await sim.advanceAsync(120_000);
+  reports.push(
+    `problems ${JSON.stringify(await sim.settle(problemsOf(node)))}`,
+  );
+  await sim.settle(node.stop());
+  assert.deepEqual(reports.filter((text) => text.includes(key)), []);
+  const places = reports
+    .filter((text) =>
+      text.includes("https://***@api.example/v1/***?*** failed")
+    )
+    .map((text) => text.split(" ")[0]);
+  assert.deepEqual(new Set(places), new Set(["log", "event", "problems"]));
+  assert.match(
+    reports.find((text) => text.startsWith("problems"))!,
+    /page\/https:\/\/shop\.example\/\?p=2/,
+  );
 });
 
 Deno.test("no event and no route shows the password in an error", async () => {

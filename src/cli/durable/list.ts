@@ -5,7 +5,7 @@
  */
 import { partsOf } from "../../durable/format/message.ts";
 import { parseRecord } from "../../durable/format/record.ts";
-import { withoutUrlPassword } from "../../protocol/general/password.ts";
+import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
 import type {
   DurableStore,
@@ -170,7 +170,7 @@ function jsonOf({ id, status, value, reason, ...actor }: Actor) {
     due_at_ms: actor.dueAtMs,
     node: actor.writer,
     waiting: waitingJson(actor.waiting),
-    ...(reason !== undefined && { reason: withoutUrlPassword(reason) }),
+    ...(reason !== undefined && { reason: withoutUrlSecrets(reason) }),
     ...(actor.sinceUs !== undefined && { after: placeOf({ id, ...actor }) }),
   };
 }

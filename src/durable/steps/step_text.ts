@@ -4,7 +4,7 @@
  * @module
  */
 import type { StepStatus } from "../../api/durable_step_status.ts";
-import { withoutUrlPassword } from "../../protocol/general/password.ts";
+import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 
 /** `known` is the sentence before, whose error isn't repeated. */
 export function stepText(
@@ -19,7 +19,7 @@ export function stepText(
     `attempt ${n}${attempts ? ` of ${attempts}` : ""}`;
   // A password may be hidden in only one of the two copies of an error.
   const isNew = error !== undefined &&
-    !withoutUrlPassword(known).includes(withoutUrlPassword(error));
+    !withoutUrlSecrets(known).includes(withoutUrlSecrets(error));
   const why = isNew ? `: ${error}` : "";
   if (status === "running") {
     const after = attempt! > 1 ? `, after ${count(attempt! - 1)} failed` : "";

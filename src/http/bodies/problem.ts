@@ -13,7 +13,7 @@ import {
 } from "../../protocol/problem_document.ts";
 import { SettingsError } from "../../protocol/settings/node.ts";
 import { TopologyError } from "../../api/topologies.ts";
-import { withoutUrlPassword } from "../../protocol/general/password.ts";
+import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 
 const wrongSetting = v.strictObject({
   setting: v.pipe(v.string(), v.description("The setting's path, with dots.")),
@@ -55,7 +55,7 @@ export class Problem extends Error {
     } = {},
   ) {
     // The detail may quote an error of the program.
-    super(withoutUrlPassword(detail));
+    super(withoutUrlSecrets(detail));
     this.status = status;
     this.headers = more.headers ?? {};
     this.lines = more.lines ?? [];
