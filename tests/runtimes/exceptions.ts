@@ -44,6 +44,11 @@ export const exceptions: readonly Exception[] = [
     because: "only Deno has an exporter of its own",
   },
   {
+    place: "tests/durable/postgres_remote_test.ts",
+    tests: /variables that Deno hides/,
+    because: "only Deno has permissions",
+  },
+  {
     place: "tests/durable/promises_test.ts",
     because: "it counts promises with `Deno.internal`",
   },

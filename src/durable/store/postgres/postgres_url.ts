@@ -3,6 +3,12 @@
  *
  * @module
  */
+import { isPermitted } from "../../../ports/permissions.ts";
+import {
+  familyOf,
+  isLoopback,
+  isUnspecified,
+} from "../../../wire/addresses.ts";
 
 export interface PostgresUrl {
   /** For the driver. */
@@ -27,7 +33,7 @@ export function unquoted(text: string): string {
   return text.trim().replace(/^(["'`]+|[“‘])(.*?)(?:\1|[”’])$/s, "$2").trim();
 }
 
-/** @throws {TypeError} If it is no URL. */
+/** @throws {TypeError} If it is no URL, or if its database can't be known. */
 export function parseUrl(given: string): PostgresUrl {
   const text = unquoted(given)
     // The driver verifies the server in these modes too, but warns that its next version won't.
@@ -39,7 +45,9 @@ export function parseUrl(given: string): PostgresUrl {
     .replace(
       /([?&])sslrootcert=system(?=&|$)/,
       "$1sslmode=verify-full",
-    );
+    )
+    // The driver would take an empty value for the choice of plain text.
+    .replace(/([?&])ssl=?(?=&|$)/, "$1");
   if (hasSeveralHosts(text)) {
     throw new TypeError(
       "The URL of PostgreSQL has several hosts, but the driver takes only one. Use one name that always leads to the primary, such as your provider's endpoint for writers, a proxy or a virtual address",
@@ -60,6 +68,17 @@ export function parseUrl(given: string): PostgresUrl {
       "The URL of PostgreSQL is invalid: connect_timeout must be a number of seconds",
     );
   }
+  const database = text.startsWith("/")
+    ? text.split(" ")[1]
+    : url.protocol === "socket:"
+    ? parameters.get("db")
+    : pathname.slice(1);
+  // Deno can't tell a hidden variable from an unset one, and the driver would fall back to the database with the user's name.
+  if (!database && !isPermitted({ name: "env", variable: "PGDATABASE" })) {
+    throw new TypeError(
+      "The URL of PostgreSQL names no database, and this process may not read PGDATABASE. Add the database, as in postgres://user:password@host/database, or run with --allow-env=PGDATABASE",
+    );
+  }
   return {
     text,
     connectMs: seconds === undefined
@@ -72,6 +91,13 @@ export function parseUrl(given: string): PostgresUrl {
       [hostname, pathname, ...parameters.keys()].join(),
     ),
   };
+}
+
+/** Whether a connection to the driver's `host` stays on this computer. */
+export function isLocalHost(host: string): boolean {
+  return familyOf(host)
+    ? isLoopback(host) || isUnspecified(host)
+    : /^(\/|localhost\.?$)/i.test(host);
 }
 
 /** libpq takes lists, before the database or in parameters. A comma before the last @ belongs to the password. */
