@@ -98,18 +98,21 @@ export function hasAdditions(database: Database): boolean {
   );
 }
 
-/** Names tables of other programs. Two copies of SQLite in one process don't see each other's locks. */
-export function foreignTableWarnings(database: Database): readonly string[] {
+/**
+ * Refuses a file that has only the tables of another program, because two copies of SQLite in one process don't see each
+ * other's locks. A file that is a store already must still open, so it gets a warning.
+ */
+export function checkForeignTables(database: Database): readonly string[] {
   // Litestream adds its tables from a process of its own.
-  const names = database.prepare(
+  const foreign = database.prepare(
     "SELECT name FROM sqlite_master WHERE type = 'table' ORDER BY name",
   ).all().map(({ name }) => String(name))
-    .filter((name) => !/^(durable|sqlite|_litestream)_/.test(name));
-  return names.length === 0 ? [] : [
-    `The SQLite file has tables that aren't Rookery's, such as "${
-      names[0]
-    }". If this process opens it with another library, such as better-sqlite3 or libsql, it will be corrupted. Give the store a file of its own`,
-  ];
+    .find((name) => !/^(durable|sqlite|_litestream)_/.test(name));
+  if (foreign === undefined) return [];
+  const text =
+    `has tables that aren't Rookery's, such as "${foreign}". If this process opens it with another library, such as better-sqlite3 or libsql, it will be corrupted. Give the store a file of its own`;
+  if (versionOf(database) === 0) throw new Error(`it ${text}`);
+  return [`The SQLite file ${text}`];
 }
 
 /** Brings the tables up to date. Call it in a transaction. */
