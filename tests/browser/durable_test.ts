@@ -102,6 +102,26 @@ Deno.test({
 
 Deno.test({
   name:
+    "an event whose payload isn't kept says how to keep it, and can't be copied",
+  ignore,
+  fn: async () => {
+    await using shown = await startShop();
+    const address = `${shown.loginAddress}#durable=order/1000`;
+    await using visit = await browser.visit(address);
+    const events = panelOf(visit.page).getByRole("region", { name: "Events" });
+    await events.getByRole("button", { name: /^look/ }).click();
+    await events.getByText(/^Payload not kept.*historyPayloads: true/)
+      .waitFor();
+    await visit.screenshot("durable-payload");
+    assert.equal(
+      await events.getByRole("button", { name: /^(Copy|Send again)$/ }).count(),
+      0,
+    );
+  },
+});
+
+Deno.test({
+  name:
     "a durable actor has its stored state, context and history, also after reloading",
   ignore,
   fn: async () => {

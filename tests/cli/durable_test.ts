@@ -490,3 +490,20 @@ Deno.test("the caller of a parked actor gets the password in its error, and the 
     assert.doesNotMatch(text, /hunter2/);
   }
 });
+
+Deno.test("history says which payloads aren't kept, and how to keep them", async () => {
+  const world = new World(), node = world.start("a", [cart]);
+  await world.settle(node.ask("cart/1", { type: "ADD", item: "tea" }));
+  await using store = await fileOf(world);
+  const { out } = await store.run("history", "cart/1");
+  assert.match(out[2]!, /\{"type":"ADD"\} \(payload not kept\)$/);
+  assert.match(out[3]!, /\{"type":"xstate.init"\}$/);
+  assert.match(out[4]!, /historyPayloads: true/);
+  const json = await store.run("history", "cart/1", "--json");
+  assert.deepEqual(
+    JSON.parse(json.out.join("")).map((step: Record<string, unknown>) =>
+      step.lacks_payload
+    ),
+    [true, undefined],
+  );
+});

@@ -138,6 +138,7 @@ Deno.test("a sender with too many waiting messages is told so at once", async ()
 
 Deno.test("a long event appears in the history only with its type", async () => {
   const world = new World();
+  Object.assign(world.store, { historyPayloads: true });
   const node = world.start("a", [
     createMachine({ id: "m", on: { HI: { actions: () => {} } } }),
   ]);
@@ -150,4 +151,5 @@ Deno.test("a long event appears in the history only with its type", async () => 
     '{"type":"HI","text":"x"}',
     '{"type":"HI"}',
   ]);
+  assert.deepEqual(history.map((step) => step.lacksPayload), [undefined, true]);
 });

@@ -194,6 +194,16 @@ export function testStore(
     }
   });
 
+  test("history says which steps lack their payload", async ({ one, other }) => {
+    const whole = { atMs: 1, event: '{"type":"pay"}', value: "open" };
+    const cut = { ...whole, lacksPayload: true } as const;
+    await one.append([appendOf("order/x", { steps: [whole, cut] })]);
+    assert.deepEqual(await other.history("order/x", { limit: 9 }), [
+      { ...cut, number: 2 },
+      { ...whole, number: 1 },
+    ]);
+  });
+
   test("history has the latest steps, in pages", async ({ one, other }) => {
     const step = (atMs: number) => ({
       atMs,

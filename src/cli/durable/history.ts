@@ -3,8 +3,9 @@
  *
  * @module
  */
+import { payloadAdvice } from "../../durable/format/record.ts";
 import { parkedReason } from "../../durable/operate/retry.ts";
-import { withoutUrlPassword } from "../../protocol/general/password.ts";
+import { withoutUrlSecrets } from "../../protocol/general/password.ts";
 import { printable } from "../../protocol/general/reason.ts";
 import type { HistoryOptions } from "../options/durable.ts";
 import { printJson } from "../options/json.ts";
@@ -34,8 +35,9 @@ export async function history(
       return storeCodes.failed;
     }
     if (json) {
-      printJson(steps.map(({ number, atMs, value, event }) => ({
+      printJson(steps.map(({ number, atMs, value, event, lacksPayload }) => ({
         ...{ number, at_ms: atMs, state: value, event: JSON.parse(event) },
+        ...lacksPayload && { lacks_payload: true },
       })));
       return storeCodes.ok;
     }
@@ -43,12 +45,15 @@ export async function history(
     const headline = reason === undefined
       ? waitingOf(id, stored, Date.now()).text
       : `Parked: ${reason}`;
-    console.log(printable(withoutUrlPassword(headline)));
-    const rows = steps.map(({ number, atMs, value, event }) => [
+    console.log(printable(withoutUrlSecrets(headline)));
+    const rows = steps.map(({ number, atMs, value, event, lacksPayload }) => [
       ...[number, new Date(atMs).toISOString().replace(/\.\d+Z$/, "Z")],
-      ...[value, event],
+      ...[value, lacksPayload ? `${event} (payload not kept)` : event],
     ]);
     printLines(tableLines(["number", "time", "state", "event"], rows));
+    if (steps.some(({ lacksPayload }) => lacksPayload)) {
+      console.log(payloadAdvice);
+    }
     const last = steps.at(-1)!.number;
     if (steps.length === limit && last > 1) {
       console.log(`Next page: --before ${last}`);

@@ -42,18 +42,29 @@ export class Uncommitted {
     return this.#refused;
   }
 
-  /** Adds a step to the history. `sent` is the form in which its event came, and `value` the state that it led to. */
+  /**
+   * Adds a step to the history. `sent` is the form in which its event came, and `value` the state that it led to. Rookery's
+   * own entries, such as failed attempts, are always whole.
+   */
   addStep(
     event: AnyEvent,
     sent: SentEvent | undefined,
     value: StateValue,
+    isOwnEntry: boolean = false,
   ): void {
-    this.#steps.push({
+    const { historyPayloads, references } = this.#host;
+    const whole = historyPayloads || isOwnEntry
+      ? historyText(event, sent, references)
+      : undefined;
+    const step: Step = {
       // Steps that are stored together have the same time.
       atMs: this.#steps[0]?.atMs ?? this.#host.wallMs(),
-      event: historyText(event, sent, this.#host.references),
+      event: whole ?? JSON.stringify({ type: event.type }),
       value: stateText(value),
-    });
+    };
+    const isCut = whole === undefined &&
+      Object.keys(event).some((key) => key !== "type" && key !== "reply");
+    this.#steps.push(isCut ? { ...step, lacksPayload: true } : step);
   }
 
   /** Marks the latest step as a note, whose event the machine hasn't seen. */

@@ -1,5 +1,5 @@
 import assert from "node:assert/strict";
-import { append, fromDurable, fromSteps } from "rookery/durable";
+import { append, fromDurable, fromSteps, MemoryStore } from "rookery/durable";
 import { createMachine, fromPromise, setup, spawnChild } from "xstate";
 import type { DurableLog } from "../../../src/inspector/watch/durable.ts";
 import { hostedType } from "../../../src/durable/actor/hosted_type.ts";
@@ -85,7 +85,8 @@ Deno.test("viewers page through durable actors, and find those in a state or wit
 });
 
 Deno.test("viewers see the context, the timers and the history of a durable actor", async () => {
-  await using shop = await openShop();
+  const store = new MemoryStore({ historyPayloads: true });
+  await using shop = await openShop({ store });
   const { sim, orderOf } = shop;
   const ask = viewerOf(shop);
   await sim.settle(orderOf("a/1").ask({ type: "look", at: "the price" }));

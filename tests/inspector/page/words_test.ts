@@ -238,6 +238,8 @@ Deno.test("events that report a failure have its reason, whatever was thrown", (
   assert.equal(textOf({ type, error: { message: "late" } }), "late");
   assert.equal(textOf({ type, error: { code: 5 } }), '{"code":5}');
   assert.equal(textOf({ type, error: null }), "null");
+  const payload = { $: "Payload not kept" };
+  assert.equal(failureText({ type, payload }), "The error isn't kept");
   assert.equal(textOf({ type, error: undefined }), "undefined");
   assert.equal(textOf({ type: "xstate.promise.reject", data: "no" }), "no");
   assert.equal(

@@ -11,6 +11,7 @@ import {
   signal,
 } from "@preact/signals";
 import type { Json } from "../../watch/frame.ts";
+import { wordsOf } from "../../watch/json_placeholder.ts";
 import type { NoPreview, Preview, SentEvent } from "../../watch/source.ts";
 import {
   about,
@@ -68,7 +69,7 @@ let number = 0;
 export function prepare(type: string, payload?: Json): void {
   if (!maySend.peek()) return;
   const last = payload === undefined
-    ? history.peek()?.steps.findLast((step) => step.type === type)
+    ? history.peek()?.steps.findLast((step) => step.type === type && wordsOf(step.payload ?? null) === undefined)
     : undefined;
   // First, because the actor may have restarted since, which discards a draft.
   if (past.peek()) goLive();

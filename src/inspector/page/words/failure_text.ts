@@ -15,8 +15,11 @@ export function failureText(
     return `${name}, attempt ${attempt}: ${error}`;
   }
   if (type === "rookery.refused") return `${name}: ${error}`;
-  if (type === "xstate.promise.reject") return errorText(data);
-  return type.startsWith("xstate.error") ? errorText(error) : undefined;
+  const isRejection = type === "xstate.promise.reject";
+  if (!isRejection && !type.startsWith("xstate.error")) return undefined;
+  // A durable actor's history may have a placeholder instead of the payload.
+  if (wordsOf(payload ?? null) !== undefined) return "The error isn't kept";
+  return errorText(isRejection ? data : error);
 }
 
 /** A program can throw any value. */
