@@ -88,7 +88,7 @@ const overlay = (changes: object): NodeSettings => ({
   overlays: { office: { ...office, ...changes } },
 });
 
-const gcm = { cipher: "aes-256-gcm" }, key = { symmetric_key: "theirs" };
+const cbc = { cipher: "aes-256-cbc" }, key = { symmetric_key: "theirs" };
 
 for (
   const [what, ours, theirs] of [
@@ -96,8 +96,8 @@ for (
     ["no secret", gossip("ours"), gossip()],
     ["the only secret", gossip(), gossip("theirs")],
     ["another key", overlay({}), overlay(key)],
-    ["another key for GCM", overlay(gcm), overlay({ ...gcm, ...key })],
-    ["another cipher", overlay(gcm), overlay({})],
+    ["another key for CBC", overlay(cbc), overlay({ ...cbc, ...key })],
+    ["another cipher", overlay({}), overlay(cbc)],
     ["another overlay secret", overlay({}), overlay({ secret: "theirs" })],
   ] as const
 ) {

@@ -295,7 +295,7 @@ export const work: Readonly<Record<string, (n: number) => Promise<void>>> = {
   },
 
   async "members of an overlay"(n) {
-    const settings = { secret: "shared" };
+    const settings = { secret: "shared", cipher: "aes-256-cbc" } as const;
     await using formed = await overlayCluster(1, { seed: 1, settings });
     const { sim, nodes: [node] } = formed;
     const codec = codecOf(sim.host("10.66.6.6"), key);

@@ -284,6 +284,7 @@ Deno.test({
       JSON.stringify({
         port: 6666,
         symmetric_key,
+        cipher: "aes-256-cbc",
         secret,
         multicast: { ip: "239.1.1.1" },
       })

@@ -64,11 +64,11 @@ export async function refusalOf(
   );
 }
 
-/** Command-line options for these overlays. */
+/** Command-line options for these overlays. They default to gossiperl's cipher, which the peers and `open` read. */
 export function overlayOptions(overlays: OverlaysOfNode): readonly string[] {
   const each = Object.entries(overlays).flatMap(([name, settings]) => [
     "--overlay",
-    `${name}=${JSON.stringify(settings)}`,
+    `${name}=${JSON.stringify({ cipher: "aes-256-cbc", ...settings })}`,
   ]);
   return ["--no-gossip", ...each];
 }

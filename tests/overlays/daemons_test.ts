@@ -17,6 +17,7 @@ import {
 import { Cloud, ipOf, listen, symmetric_key, town } from "./cloud.ts";
 
 const port = 6666, secret = "default-overlay-secret";
+const withDaemons = { seeds: undefined, port, cipher: "aes-256-cbc" } as const;
 
 /** Encrypts a daemon's datagram again, with an IV that consists of `byte`. */
 function withIv(datagram: Uint8Array, byte: number | undefined): Uint8Array {
@@ -94,7 +95,7 @@ function daemon({ sim }: Cloud, host: number, nodeHost = 0) {
 Deno.test("a listening node relays to a daemon only the events of a sender that is no member", async () => {
   const cloud = new Cloud();
   const heard = listen(
-    await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }),
+    await cloud.start(0, { ...withDaemons, ip: ipOf(0) }),
   );
   const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
   const steps = [
@@ -114,7 +115,7 @@ Deno.test("a listening node relays to a daemon only the events of a sender that 
 Deno.test("a daemon gets an event that was addressed to a node, but no copy through two listening nodes", async () => {
   const cloud = new Cloud(), racks = { default: [ipOf(0)] };
   const start = (host: number) =>
-    cloud.start(host, { seeds: undefined, ip: ipOf(host), port, racks });
+    cloud.start(host, { ...withDaemons, ip: ipOf(host), racks });
   const heard = listen(await start(0)), other = await start(3);
   const publisher = daemon(cloud, 1, 3), subscriber = daemon(cloud, 2);
   const fields = [{ id: 1, type: "string", value: '{"n":1}' }] as const;
@@ -136,7 +137,7 @@ Deno.test("a daemon gets an event that was addressed to a node, but no copy thro
 
 Deno.test("a member with changing IVs keeps its relay after a duplicated datagram, but not once its IV stays the same", async () => {
   const cloud = new Cloud();
-  listen(await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }));
+  listen(await cloud.start(0, { ...withDaemons, ip: ipOf(0) }));
   const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
   const steps = [
     publisher.join,
@@ -156,7 +157,7 @@ Deno.test("a member with changing IVs keeps its relay after a duplicated datagra
 
 Deno.test("a daemon gets a relay of the events of a member with changing IVs", async () => {
   const cloud = new Cloud();
-  listen(await cloud.start(0, { seeds: undefined, ip: ipOf(0), port }));
+  listen(await cloud.start(0, { ...withDaemons, ip: ipOf(0) }));
   const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);
   const steps = [
     publisher.join,
@@ -176,7 +177,7 @@ Deno.test("a daemon gets a relay of the events of a member with changing IVs", a
 async function hub(listens: boolean) {
   const cloud = new Cloud(), racks = { default: [ipOf(0)] };
   const start = (host: number) =>
-    cloud.start(host, { seeds: undefined, ip: ipOf(host), port, racks });
+    cloud.start(host, { ...withDaemons, ip: ipOf(host), racks });
   const node = await start(0);
   if (listens) listen(node);
   const publisher = daemon(cloud, 1), subscriber = daemon(cloud, 2);

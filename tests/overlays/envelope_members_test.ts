@@ -9,7 +9,7 @@ import { Redelivery } from "../../src/protocol/overlay/redelivery.ts";
 import type { OverlayState } from "../../src/protocol/overlay/state.ts";
 import { Secret } from "../../src/wire/secret.ts";
 import { codecOf } from "../support/overlay_client_sim.ts";
-import { key, multicast, secret, Worlds } from "./worlds.ts";
+import { cbc, key, multicast, secret, Worlds } from "./worlds.ts";
 
 const office = defineOverlay("office");
 const megabyte = new Uint8Array(1_024 * 1_024);
@@ -67,7 +67,7 @@ function fill(redelivery: Redelivery, nowMs: number): string[] {
 
 Deno.test("a flush names an older member in quarantine without waiting for it", async () => {
   await using world = new Worlds();
-  const { node } = await world.node("10.0.0.1", multicast());
+  const { node } = await world.node("10.0.0.1", multicast(cbc));
   await subscribeOlder(world);
   await world.sim.advanceAsync(25_000);
   const bus = office.via(node);
@@ -80,7 +80,7 @@ Deno.test("a flush names an older member in quarantine without waiting for it", 
 
 Deno.test("a client keeps its events while its node has no room for their envelopes", async () => {
   await using world = new Worlds();
-  const { node, events } = await world.node("10.0.0.1", multicast());
+  const { node, events } = await world.node("10.0.0.1", multicast(cbc));
   const bus = office.via(await world.client("10.0.0.1", "till"));
   await subscribeOlder(world);
   const { redelivery }: OverlayState =

@@ -31,7 +31,7 @@ Deno.test("seeds: programs, files, their schema and --overlay take the same valu
   const rows: [object, string[] | undefined, number, string][] = [
     [{ seeds: "web, 10.1.1.7" }, ["web", "10.1.1.7"], 20599, "aes-256-gcm"],
     [{ seeds: [] }, [], 20599, "aes-256-gcm"],
-    [{ seeds: ["web"], port: 7946 }, ["web"], 7946, "aes-256-cbc"],
+    [{ seeds: ["web"], port: 7946 }, ["web"], 7946, "aes-256-gcm"],
     [{ seeds: "", ip: "::" }, undefined, 20598, "aes-256-gcm"],
   ];
   for (const [given, ...expected] of rows) {

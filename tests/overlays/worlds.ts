@@ -36,6 +36,9 @@ export function multicast(
   };
 }
 
+/** For a test that sends packets in gossiperl's format from another host. */
+export const cbc = { cipher: "aes-256-cbc" } as const;
+
 /** A node without topologies, with its recorded events. */
 export interface Place extends AsyncDisposable {
   readonly node: RunningNode;

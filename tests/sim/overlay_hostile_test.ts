@@ -14,11 +14,15 @@ import {
 } from "../support/overlay_cluster.ts";
 import { scenario } from "../support/sim_scenario.ts";
 
+/** The hostile packets have this format. The default cipher would refuse those from other hosts unread. */
+const settings = { cipher: "aes-256-cbc" } as const;
+
 scenario(
   "hostile packets have no effect while a node dies and a partition heals",
   async (seed) => {
     await using formed = await overlayCluster(5, {
       seed,
+      settings,
       conditions: { lossRate: 0.1 },
       eventTypes: ["move"],
     });
@@ -57,7 +61,7 @@ scenario(
   async (seed) => {
     // The names in the hostile packets.
     const nameOf = (index: number) => `node-${index + 1}`;
-    await using formed = await overlayCluster(3, { seed, nameOf });
+    await using formed = await overlayCluster(3, { seed, nameOf, settings });
     const { sim, nodes } = formed;
     sim.advance(5_000);
     attack(sim, nodes, 20_000);

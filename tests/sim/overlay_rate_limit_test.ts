@@ -23,6 +23,7 @@ scenario(
   async (seed) => {
     await using formed = await overlayCluster(2, {
       seed,
+      settings: { cipher: "aes-256-cbc" },
       eventTypes: ["move"],
     });
     const { sim, nodes } = formed;

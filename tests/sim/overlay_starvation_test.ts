@@ -28,7 +28,11 @@ scenario(
   async (seed) => {
     await using formed = await overlayCluster(2, {
       seed,
-      settings: { quarantine_after: 4, max_quarantined: 2 },
+      settings: {
+        cipher: "aes-256-cbc",
+        quarantine_after: 4,
+        max_quarantined: 2,
+      },
     });
     const { sim, nodes } = formed;
     const [victim, ...others] = nodes;
