@@ -69,6 +69,10 @@ By default the server listens on \`127.0.0.1:8080\`, or on the next free port up
 There are no default passwords. If you set none, the node generates them and prints them once on standard error. To
 disable a user, set it to null. Routes that only this user may call then respond with 412.
 
+Other hosts can reach a server that has \`trusted_proxies\`, or an address other than loopback. Its passwords need at
+least 16 characters: make one with \`openssl rand -hex 32\`. It generates credentials only if standard error is a
+terminal, so give a service \`--superuser @FILE\`, or a \`superuser\` in its settings file.
+
 Correct credentials are always accepted at once. After five failed logins from an address, the response to each further
 one is delayed, by a second at first and twice as long each time, up to 16 s. At most 64 responses wait at a time; beyond
 that, wrong credentials get 429 at once, with \`retry-after\`. This slows down a person or a simple script, but not an

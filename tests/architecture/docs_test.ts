@@ -62,8 +62,9 @@ Deno.test("every settings file in a document is valid", () => {
       language === "jsonc" || code.includes('"symmetric_key"')
     )
     .map(({ language, code, place }) => {
-      const [, json = code] = / (?:-d '|--overlay '\w+=)([^']*)'/.exec(code) ??
-        [];
+      const expanded = code.replace(`'"$KEY"'`, "x".repeat(32));
+      const [, json = code] =
+        / (?:-d '|--overlay '\w+=)([^']*)'/.exec(expanded) ?? [];
       const given = parse(json, [], { allowTrailingComma: true });
       const isFile = language === "jsonc";
       return { place, file: isFile ? given : { overlays: { office: given } } };

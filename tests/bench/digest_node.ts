@@ -27,7 +27,7 @@ await node.overlays.add("bench", {
   quarantine_after: quarantine,
   max_quarantined: unreachable,
   drop_unreachable_after: dropped,
-  multicast: { ip: "239.255.77.1", ttl: 1 },
+  multicast: { ip: "239.255.77.1", local_iface_address: "127.0.0.1" },
 });
 Deno.addSignalListener("SIGUSR2", () => {
   const members = node.overlays.members("bench");

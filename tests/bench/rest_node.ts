@@ -23,7 +23,7 @@ const node = await startNode({
       secret: "bench-secret",
       // Keeps the members although they are silent.
       quarantine_after: 3_600,
-      multicast: { ip: "239.255.77.1", ttl: 1 },
+      multicast: { ip: "239.255.77.1", local_iface_address: "127.0.0.1" },
     },
   },
   http: {

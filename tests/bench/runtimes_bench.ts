@@ -38,7 +38,7 @@ const overlay = {
   member_name: "bench-node",
   port,
   symmetric_key: "bench",
-  multicast: { ip: "239.255.77.1" },
+  multicast: { ip: "239.255.77.1", local_iface_address: "127.0.0.1" },
 };
 
 const programs: Readonly<Record<string, readonly string[]>> = {

@@ -21,6 +21,40 @@ Deno.test("missing credentials are generated and printed", async () => {
   resolveSettings({ http: one.settings });
 });
 
+Deno.test("if other hosts can reach the node, only a terminal gets generated credentials", async () => {
+  const isTerminal = false;
+  const { own } = await httpOf({}, { isTerminal });
+  for (
+    const [options, given] of [
+      [{ http: "0.0.0.0:8080" }, {}],
+      [{ http: "8080" }, { address: "::" }],
+      [{ trustedProxy: ["127.0.0.1"] }, {}],
+    ] as const
+  ) {
+    // A reload must also end the credentials that the log got on loopback.
+    for (const before of [{}, { own }]) {
+      const logged = await httpOf(options, { isTerminal, given, ...before });
+      const { superuser, rest_user, read_token, inspector_token } = logged
+        .settings!;
+      assert.deepEqual(
+        [superuser, rest_user, read_token, inspector_token],
+        [null, null, null, undefined],
+      );
+      assert.equal(logged.inspectorToken, undefined);
+      assert.match(
+        logged.notices.join("\n"),
+        /^no login: pass --superuser .*$/,
+      );
+    }
+    const root = { ...options, superuser: "root:two" };
+    const named = await httpOf(root, { isTerminal, given });
+    assert.deepEqual(named.notices, []);
+    assert.equal(named.settings!.superuser?.password, "two");
+    const shown = await httpOf(options, { isTerminal: true, given });
+    assert.equal(shown.notices.length, 3);
+  }
+});
+
 Deno.test("the inspector's URL has a token if the superuser was generated, and no other line has it", async () => {
   const { settings, notices, inspectorToken } = await httpOf({});
   assert.equal(settings!.inspector_token, inspectorToken);

@@ -97,9 +97,24 @@ Deno.test("check refuses the placeholder of a secret", async () => {
         path,
       ]);
       assert.equal(code, 1);
-      assert.match(err, /:2:1 distribution.cookie: this is a placeholder/);
+      assert.match(err, /^\S+:2:1 distribution.cookie: this is a placeholder/);
     },
   );
+});
+
+Deno.test("check refuses a key and a password that other hosts could guess", async () => {
+  const text =
+    `{"overlays": {"local": {"ip": "127.0.0.1", "port": 1, "symmetric_key": "tea"},
+"town": {"symmetric_key": "tea"}}, "http": {"address": "::", "tls": true,
+"superuser": {"username": "root", "password": "tea"}}}`;
+  await withFile(text, async (path) => {
+    const { code, err } = await ran([`--allow-read=${path}`], ["check", path]);
+    assert.equal(code, 1);
+    assert.deepEqual(err.match(/:\d+:\d+ \S+ it has 3 characters/g), [
+      ":2:10 overlays.town.symmetric_key: it has 3 characters",
+      ":3:35 http.superuser.password: it has 3 characters",
+    ]);
+  });
 });
 
 Deno.test("gossiperl's settings.json is accepted, and one line lists ignored settings", async () => {

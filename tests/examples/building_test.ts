@@ -193,7 +193,9 @@ Deno.test({
       script.replace("rookery ", `deno run -A '${clone}main.ts' `),
     );
   await startMosquitto(host);
-  await shell(`rookery --overlay 'town={"symmetric_key":"test"}'`).waitFor(
+  await shell(
+    `rookery --overlay 'town={"symmetric_key":"the key of this test"}'`,
+  ).waitFor(
     /bridge socket listening/,
   );
   const subscriber = shell("rookery subscribe town plug --bare");

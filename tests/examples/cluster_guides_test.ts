@@ -11,12 +11,18 @@ import { root } from "../architecture/source.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, loneHost, segment } from "../support/netns.ts";
-import { greetEachOther } from "./town.ts";
+import { greetEachOther, townForNetwork } from "./town.ts";
 // Loads the command's dependencies, which the hosts can't download.
 import "../support/node_process.ts";
 
 const ignore = needs("ip", "ss", "sh", "curl");
 const clone = fileURLToPath(root);
+
+/** The secrets that the guides ask their reader to make and export. */
+const exported = {
+  PASSWORD: crypto.randomUUID(),
+  KEY: crypto.randomUUID(),
+};
 
 /** The only code block of a page that contains `text`. */
 function blockOf(page: string, text: string, folder = "guides"): string {
@@ -32,7 +38,8 @@ function blockOf(page: string, text: string, folder = "guides"): string {
 async function terminals() {
   const cwd = await Deno.makeTempDir();
   const path = `${dirname(Deno.execPath())}:${Deno.env.get("PATH")}`;
-  const options = { cwd, env: { PATH: path, NO_PROXY: "*", no_proxy: "*" } };
+  const env = { PATH: path, NO_PROXY: "*", no_proxy: "*", ...exported };
+  const options = { cwd, env };
   const shell = (script: string) => [
     ...["sh", "-ec"],
     script.replaceAll("10.0.0.", "10.77.0.").replace(/^sudo /, "")
@@ -61,9 +68,7 @@ Deno.test({
   const [overlay, durable] = [...text.matchAll(/^Run it with `(.+?)`/gm)]
     .map(([, command]) => command!);
   const copies = [1, 2].map(() => terminal.spawn(host, `${overlay} 2>&1`));
-  for (const warnings of await greetEachOther(copies)) {
-    assert.match(warnings.join("\n"), /^.* stays on this computer .*$/);
-  }
+  assert.deepEqual(await greetEachOther(copies), [[], []]);
   const withPorts = "deno run --allow-net docs/examples/first/overlay.ts";
   assert.equal(await terminal.run(host, withPorts), "hello\n");
   for (const name of ["typed", "moving"]) {
@@ -76,15 +81,17 @@ Deno.test({
 
 Deno.test({
   name:
-    "on a LAN, the README's overlay prints no warning, and the doctor and a client find it",
+    "on a LAN, the guide's overlay prints no warning, and the doctor and a client find it",
   ignore,
 }, async () => {
   await using terminal = await terminals();
   await using lan = await segment(2);
-  const town = "deno run --allow-net docs/examples/first/town.ts 2>&1";
+  await Deno.writeTextFile(`${terminal.cwd}/town.ts`, townForNetwork());
+  const town =
+    `deno run --allow-net --allow-env=KEY --config '${clone}deno.json' town.ts 2>&1`;
   const copies = [0, 0, 1].map((n) => terminal.spawn(lan.host(n), town));
   for (const copy of copies) await copy.waitFor(/^hello/);
-  const key = '"32 random characters, not a word"';
+  const key = JSON.stringify(exported.KEY);
   const doctor =
     `deno run --allow-net main.ts doctor --no-gossip --overlay 'town={"symmetric_key":${key}}'`;
   await eventually(async () => {
@@ -252,7 +259,7 @@ Deno.test({
   await Deno.writeTextFile(
     `${terminal.cwd}/client.ts`,
     `${blockOf("overlays.md", "joinLab", "reference")}
-    const client = await joinLab("reader", "its own");
+    const client = await joinLab("${exported.KEY}", "reader", "its own");
     for await (const { fields } of client.subscribe(["chat"])) console.log(fields[0].value);`,
   );
   const client = terminal.spawn(

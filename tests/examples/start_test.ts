@@ -87,7 +87,7 @@ Deno.test({
 
     for (const [name, code] of filesIn(page)) {
       const written = await Deno.readTextFile(`${folder}/${name}`);
-      const token = /const token = ".*"/;
+      const token = /const token = .*;/;
       assert.equal(written.replace(token, ""), code.replace(token, ""));
     }
     // These also download the packages, which the host below can't.

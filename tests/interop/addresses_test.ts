@@ -40,7 +40,7 @@ for (
 const six = (local_iface_address: string) => ({
   six: {
     port: 6700,
-    symmetric_key: "tea",
+    symmetric_key: "the key of the sixth overlay",
     multicast: { ip: "ff05::fb", ttl: 1, local_iface_address },
   },
 });

@@ -106,19 +106,19 @@ Deno.test({
       one: {
         member_name: `one@${host.address}`,
         port,
-        symmetric_key: "key of one",
+        symmetric_key: "the key of overlay one",
         multicast: { ip: "239.255.77.4", local_iface_address },
       },
       two: {
         member_name: `two@${host.address}`,
         port: 6_700,
-        symmetric_key: "key of two",
+        symmetric_key: "the key of overlay two",
         multicast: { ip: "239.255.77.5", local_iface_address },
       },
       three: {
         member_name: `three@${host.address}`,
         port: 6_800,
-        symmetric_key: "key of three",
+        symmetric_key: "the key of overlay three",
         ip: host.address,
         racks: { default: seeds },
       },

@@ -6,8 +6,8 @@
 import assert from "node:assert/strict";
 import { checkAnswer } from "../http/conformance.ts";
 import { needs } from "../support/needs.ts";
-import { type Host, loneHost } from "../support/netns.ts";
-import { NodeProcess } from "../support/node_process.ts";
+import { type Host, loneHost, segment } from "../support/netns.ts";
+import { NodeProcess, program } from "../support/node_process.ts";
 
 const ignore = needs("ip", "curl", "sh");
 
@@ -72,7 +72,7 @@ Deno.test(
     const settings = {
       member_name: "office-member",
       port: 6666,
-      symmetric_key: "correct horse",
+      symmetric_key: "correct horse battery staple",
       multicast: { ip: "224.0.0.251" },
     };
     const request = (
@@ -134,7 +134,7 @@ Deno.test(
     await reader.waitFor(/^event: node_started/);
     await curl(host, "POST", "/overlays/office", "rest:rest-pass", {
       port: 6666,
-      symmetric_key: "correct horse",
+      symmetric_key: "correct horse battery staple",
       multicast: { ip: "224.0.0.251" },
     });
     await reader.waitFor(/^event: overlay_started/);
@@ -168,6 +168,34 @@ Deno.test({
   await using insecure = NodeProcess.start(host, [...args, "--insecure-http"]);
   const listening = await insecure.waitFor("http_listening");
   assert.equal(listening["scheme"], "http");
+});
+
+Deno.test({
+  name:
+    "a service that other hosts can reach logs no credentials, but how to get a login",
+  ignore,
+}, async () => {
+  await using lan = await segment(2);
+  const [server, client] = [lan.host(0), lan.host(1)];
+  const serve = (...more: string[]) =>
+    server.spawn([
+      ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...program],
+      ...["--no-gossip", "--http", "0.0.0.0:8080", "--tls", ...more],
+    ]);
+  await using bare = serve();
+  await bare.waitFor(/^no login: pass --superuser /);
+  await bare.stop();
+  assert.doesNotMatch(bare.lines.join("\n"), /generated for|#token=/);
+
+  await using weak = serve("--rest-user", "rest:hunter2");
+  await weak.waitFor(/password: it has 7 characters.* Change --rest-user$/);
+
+  const root = `root:${crypto.randomUUID()}`;
+  await using node = serve("--superuser", root);
+  await node.waitFor(/inspector: https/);
+  const tokens = `https://${server.address}:8080/tokens`;
+  const answer = await client.run([...base, "-u", root, tokens]);
+  assert.match(answer, /"operation":/);
 });
 
 async function startServing(host: Host, args: readonly string[]) {

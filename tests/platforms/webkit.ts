@@ -57,9 +57,11 @@ Deno.test(
   async () => {
     await using lan = await segment(2);
     const node = lan.host(0).spawn([
-      ...["sh", "-c", 'exec "$@" 2>&1', "sh"],
-      ...[Deno.execPath(), "run", "--allow-net", pathOf("main.ts")],
-      ...["--http", `${lan.host(0).address}:8080`, "--insecure-http"],
+      // Only a terminal gets a generated token from a node that serves other hosts.
+      ...["script", "--quiet", "--return", "/dev/null", "--command"],
+      `'${Deno.execPath()}' run --allow-net '${pathOf("main.ts")}' --http ${
+        lan.host(0).address
+      }:8080 --insecure-http`,
     ]);
     const line = await node.waitFor(/inspector: http/);
     const page = await open(lan.host(1), /inspector: (\S+)/.exec(line)![1]!);

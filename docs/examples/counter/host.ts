@@ -3,7 +3,7 @@ import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 import { type Actors, counter } from "./counter.ts";
 
-const token = "replace-me-with-32-random-characters"; // opens the inspector
+const token = crypto.randomUUID(); // opens the inspector
 const node = await startNode<Actors>({
   name: "host@127.0.0.1",
   topologies: {}, // no discovery on the network

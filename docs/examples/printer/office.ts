@@ -6,7 +6,7 @@ import { office } from "./events.ts";
 const node = await startNode({ topologies: {} });
 await node.overlays.add("office", {
   port: 6666,
-  symmetric_key: "32 random characters, not a word",
+  symmetric_key: "open sesame",
   multicast: { ip: "239.255.1.1", local_iface_address: "127.0.0.1" },
 });
 office.via(node).on("ready", ({ tray }) => {

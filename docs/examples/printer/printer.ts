@@ -6,7 +6,7 @@ import { office } from "./events.ts";
 const client = await connectOverlay({
   port: 6667, // the overlay's local_port; its port if it is unicast
   member_name: "printer",
-  symmetric_key: "32 random characters, not a word",
+  symmetric_key: "open sesame",
 });
 office.via(client).on("job", ({ file }) => console.log("Printing", file));
 office.via(client).publish({ type: "ready", tray: 2 });
