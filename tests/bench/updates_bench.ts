@@ -189,8 +189,9 @@ function roomOf<Data>(
       bytes += text.length;
       if (text[0] !== "[") {
         // The greeting, its confirmation, or a ping.
-        const answer = { '"': "{}", "{": JSON.stringify(stream) }[text[0]!] ??
-          text;
+        const answer =
+          { '"': '{"revision":4}', "{": JSON.stringify(stream) }[text[0]!] ??
+            text;
         queueMicrotask(() => socket.message(answer));
       } else if (!text.includes('"chunk"') && --missing === 0) wake();
     };

@@ -8,9 +8,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { copyFileSync, mkdirSync } from "node:fs";
 import { fileURLToPath } from "node:url";
-import { checkOutRelease, needsRelease } from "../compat/checkout.ts";
 import { bundle } from "../runtimes/bundle.ts";
 import { needs } from "../support/needs.ts";
 import { inFullRun } from "../support/sim_scenario.ts";
@@ -32,7 +30,7 @@ Deno.test(
   "boxes find each other behind a snooping switch, after DHCP and beside a VPN",
   { ignore },
   () =>
-    play(deno(root), [
+    play(deno, [
       "snooping_switch_two_processes",
       "boot_before_dhcp_one_image",
       "new_addresses_subnet_net_only",
@@ -41,11 +39,11 @@ Deno.test(
     ]),
 );
 
-Deno.test(full("all scenes on this runtime"), () => play(deno(root), common));
+Deno.test(full("all scenes on this runtime"), () => play(deno, common));
 
 Deno.test(
   full("a box names the permission that it lacks"),
-  () => play(deno(root), permissions),
+  () => play(deno, permissions),
 );
 
 for (const runtime of ["node22", "bun"]) {
@@ -55,36 +53,17 @@ for (const runtime of ["node22", "bun"]) {
   });
 }
 
-Deno.test(
-  full("a box of 0.5.0 joins today's", needsRelease("6d8e0c79")),
-  async () => {
-    const folder = await Deno.makeTempDir();
-    try {
-      checkOutRelease(folder, "6d8e0c79");
-      mkdirSync(`${folder}/tests/interop/lan`, { recursive: true });
-      copyFileSync(`${root}/${program}.ts`, `${folder}/${program}.ts`);
-      await play(
-        (options, id) => deno(id === 1 ? folder : root)(options, id),
-        ["plain_lan_prints_nothing", "after_heavy_loss"],
-      );
-    } finally {
-      await Deno.remove(folder, { recursive: true });
-    }
-  },
-);
-
 function full(name: string, isLacking = false) {
   const test = inFullRun(name);
   return { ...test, ignore: test.ignore || ignore || isLacking };
 }
 
-function deno(folder: string): Runtime {
-  return ({ netOnly }) => [
+function deno({ netOnly }: Parameters<Runtime>[0]): string[] {
+  return [
     ...[Deno.execPath(), "run", "--quiet", "--no-check", "--allow-net"],
-    // With a release's own configuration, Deno would need the network.
     `--config=${root}/deno.json`,
     ...netOnly ? [] : ["--allow-sys=networkInterfaces"],
-    `${folder}/${program}.ts`,
+    `${root}/${program}.ts`,
   ];
 }
 

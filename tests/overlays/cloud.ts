@@ -7,7 +7,7 @@ import {
   defineOverlay,
   type NodeSettings,
   type OverlayClient,
-  type OverlaySettingsInput,
+  type OverlaySettings,
   startNode,
 } from "../../mod.ts";
 import type { RunningNode } from "../../src/node.ts";
@@ -40,7 +40,7 @@ export class Cloud {
     settings: NodeSettings = { topologies: {} },
   ) {
     const ip = ipOf(host);
-    const town: OverlaySettingsInput = {
+    const town: OverlaySettings = {
       symmetric_key,
       seeds: "web",
       ...overlay,

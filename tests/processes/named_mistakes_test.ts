@@ -28,6 +28,7 @@ Deno.test("node.actor refuses an object that is no address, and the node stays c
     if (type === "actor_crashed" || type === "node_down") harm.push(type);
   });
   const spawned = a.spawn("counter", counter);
+  const pid = a.erlang.spawn("process", counter).pid;
   const mistakes = [
     spawned.ref,
     spawned,
@@ -35,7 +36,7 @@ Deno.test("node.actor refuses an object that is no address, and the node stays c
     { name: "counter" },
     { node: b.name },
     { name: 5, node: b.name },
-    { ...spawned.pid },
+    { ...pid },
     undefined,
   ];
   for (const target of mistakes) {
@@ -44,10 +45,14 @@ Deno.test("node.actor refuses an object that is no address, and the node stays c
       /^TypeError: node\.actor takes a name/,
     );
   }
-  for (const target of [spawned.pid, { name: "counter", node: a.name }]) {
+  for (const target of [pid, { name: "counter", node: a.name }]) {
     await settle(b.actor(target).ask({ type: "add" }));
   }
-  assert.equal((await settle(spawned.snapshot())).context, 2);
+  assert.equal((await settle(spawned.snapshot())).context, 1);
+  assert.equal(
+    (await settle(b.actor(pid).snapshot()) as { context: number }).context,
+    1,
+  );
   assert.deepEqual(harm, []);
 });
 

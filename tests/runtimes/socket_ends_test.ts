@@ -34,7 +34,7 @@ Deno.test({
     // Bun may reset the connection.
     socket.on("error", () => {});
     await once(socket, "message");
-    socket.send("{}");
+    socket.send('{"revision":4}');
     await once(socket, "message");
     socket.on(
       "message",

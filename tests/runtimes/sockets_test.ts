@@ -232,7 +232,7 @@ function isAnswered(url: string, origin: string): Promise<boolean> {
     headers: { "x-user": "bob" },
   });
   let hasMessage = false;
-  socket.on("open", () => socket.send(JSON.stringify({ revision: 3 })));
+  socket.on("open", () => socket.send(JSON.stringify({ revision: 4 })));
   socket.on("message", () => {
     hasMessage = true;
     socket.close();

@@ -41,7 +41,7 @@ Deno.test("accept takes a request of Fastify, and passes it to identify", async 
   const app = Fastify();
   app.get("/api/socket", (request) => {
     world.apis[0].accept(socket(), Object.assign(request, { user: "ann" }))
-      .message("{}");
+      .message('{"revision":4}');
     return "";
   });
   await app.inject("/api/socket");

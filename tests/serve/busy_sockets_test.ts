@@ -84,7 +84,7 @@ Deno.test("viewers with different views compare a part that they share only once
   const old = { a: 0 }, seen = new Observation({ status: "active" }, 1);
   freeze({ notes, old });
   const patchOf = (me: string, before: object) =>
-    changeTo(seen, { me, notes }, { me, notes: before }, true).patch;
+    changeTo(seen, { me, notes }, { me, notes: before }).patch;
   assert.equal(patchOf("ann", old), '{"notes":{"a":1}}');
   reads = 0;
   assert.deepEqual([patchOf("bob", old), reads], ['{"notes":{"a":1}}', 0]);

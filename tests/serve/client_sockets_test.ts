@@ -86,11 +86,12 @@ Deno.test("a silent socket is closed", async () => {
   assert.equal(server.socket.isClosed, true);
 });
 
-Deno.test("a new subscription replaces the stream, but not the socket", async () => {
+Deno.test("a new subscription joins the stream on its socket", async () => {
   using server = await opened();
   server.client.actor("room", "2").subscribe({});
   await server.next();
-  assert.deepEqual(operationsIn(server.socket), [undefined, "stream"]);
+  const [[id, [at, { key }]], ...rest] = server.socket.got;
+  assert.deepEqual([id, at, key, rest], [1, 1, "2", []]);
   assert.equal(server.socket.isClosed, false);
 });
 

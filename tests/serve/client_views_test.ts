@@ -37,11 +37,11 @@ async function holding(offers?: object, ...name: string[]) {
 }
 
 /** A client whose subscription to the board is the stream 1 of its socket. */
-async function onSocket(revision = 4) {
+async function onSocket() {
   const server = await holding({ ...batches, socket: true });
   server.room.subscribe({});
   await server.next();
-  const socket = await server.admit(revision);
+  const socket = await server.admit();
   const { have } = socket.got.pop()[2].subscriptions[0];
   for (const update of updatesOf(0, have)) socket.say([1, update]);
   const got = async (ms = 1) => (await server.next(ms), socket.got.splice(0));
@@ -68,7 +68,7 @@ Deno.test("a stream moves to the socket only once its long view has arrived", as
   const stream = await server.one(), [first, ...rest] = updatesOf(1);
   stream.write(first);
   await server.next();
-  const socket = await server.admit(4);
+  const socket = await server.admit();
   assert.equal(stream.signal.aborted, false);
   stream.write(...rest);
   await server.next();
@@ -138,12 +138,6 @@ Deno.test("each ask on a socket is answered against the view with which it was s
     boardOf(2),
     boardOf(3),
   ]);
-});
-
-Deno.test("the socket of an earlier server gets no hashes", async () => {
-  using server = await onSocket(3);
-  server.room.ask({ type: "move" }).catch(() => {});
-  assert.equal((await server.got())[0][2].have, undefined);
 });
 
 Deno.test("the hashes of 200 large views fit into 30 kB", async () => {

@@ -12,7 +12,10 @@ async function streamsIn({ apis, sim }: World): Promise<number> {
       new Request("http://localhost/api/stream", {
         method: "POST",
         headers: { "content-type": "application/json" },
-        body: JSON.stringify({ subscriptions: [{ type: "room", key: "2" }] }),
+        body: JSON.stringify({
+          revision: 4,
+          subscriptions: [{ type: "room", key: "2" }],
+        }),
       }),
     ));
     await response.body!.cancel();
@@ -137,10 +140,10 @@ Deno.test("a page stays present if its answers to keep-alives are refused only l
   }
 });
 
-Deno.test("a client of an earlier release stays present without answering", async () => {
+Deno.test("a client that offers no answers stays present without them", async () => {
   await using world = await room();
   const response = await world.post("stream", {
-    revision: 2,
+    revision: 4,
     subscriptions: [{ type: "room", key: "1" }],
   });
   const text = response.text();

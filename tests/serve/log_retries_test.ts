@@ -52,7 +52,7 @@ async function chat(texts: readonly string[]) {
     ],
     pass: (ms: number) => sim.advanceAsync(ms),
     async follow(after?: number) {
-      const ann = await openSocket(world, "ann", { hello: { revision: 4 } });
+      const ann = await openSocket(world, "ann");
       const log = { name: "lines", after, mark: [] };
       ann.got.length = 0;
       ann.say(1, "stream", {

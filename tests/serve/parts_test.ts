@@ -151,6 +151,7 @@ Deno.test("a stream that is dismissed before its response begins ends that at on
   async function open() {
     const stream = new EventStream(service, sessions, {} as any);
     await stream.open(() => ({ caller: "ann" }) as any, {
+      revision: 4,
       subscriptions: [{ type: "a" }],
     });
     return stream;

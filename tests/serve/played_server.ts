@@ -131,12 +131,12 @@ export class PlayedServer {
   }
 
   /** Greets the latest socket, and accepts its headers. */
-  async admit(revision?: number): Promise<PlayedSocket> {
+  async admit(): Promise<PlayedSocket> {
     const socket = this.sockets.at(-1)!;
     socket.say(JSON.parse(GREETING));
     await this.clock.advanceAsync(1);
     socket.got.length = 0;
-    socket.say({ bodyBytes: 131_072, revision });
+    socket.say({ bodyBytes: 131_072 });
     await this.clock.advanceAsync(1);
     return socket;
   }

@@ -62,7 +62,7 @@ function messagesOf(random: Random, epoch: string) {
     ]);
   const bodies: Record<string, () => unknown> = {
     stream: () => ({
-      revision: mostly(pick(1, 3, 4, 4)),
+      revision: mostly(4),
       subscriptions: some(wanted),
     }),
     events: () => ({
@@ -157,7 +157,7 @@ scenario(
           kind = random(20);
         if (!socket || kind === 0) {
           const hello = {
-            revision: pick(3, 4, 4),
+            revision: 4,
             headers: pick(undefined, {}),
           };
           const opened = await openSocket(world, "bob", {
@@ -202,7 +202,7 @@ scenario(
       echoes: false,
       terminate: () => isTerminated = true,
     });
-    asleep.say(1, "stream", { subscriptions: [target] });
+    asleep.say(1, "stream", { revision: 4, subscriptions: [target] });
     world.own.send({ type: "add", text: "x".repeat(70_000) });
 
     // Bob neither reads nor cancels his responses.

@@ -19,7 +19,7 @@ export function rawSocket(world: any, user: string, changes: object = {}) {
     unechoed: [] as string[],
     isClosed: false,
     /** The answer to each greeting, if any. */
-    hello: {} as object | undefined,
+    hello: { revision: 4 } as object | undefined,
     send: (text: string): unknown => socket.receive(text),
     close: (): unknown => socket.isClosed = true,
     receive(text: string): void {

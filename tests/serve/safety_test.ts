@@ -12,7 +12,7 @@ import { epochOf, identify, openSocket, post, target } from "./raw_client.ts";
 import { numbers, room } from "./room.ts";
 import { deposit, served } from "./world.ts";
 
-const stream = { revision: 3, subscriptions: [target] };
+const stream = { revision: 4, subscriptions: [target] };
 
 const roomWith = (limits: object = {}, changes: object = {}): Promise<any> =>
   room({ socket: true, identify, limits }, { presence: undefined, ...changes });
@@ -51,7 +51,9 @@ Deno.test("reauthorizing a quiet actor sends a view that has changed, and nothin
 
 Deno.test("a socket counts from its arrival until it has really closed, and requests work meanwhile", async () => {
   for (
-    const [limits, hello] of [[{ streams: 2 }], [{ streamsPerCaller: 2 }, {}]]
+    const [limits, hello] of [[{ streams: 2 }], [{ streamsPerCaller: 2 }, {
+      revision: 4,
+    }]]
   ) {
     await using world = await roomWith(limits);
     const lingering = { hello, echoes: false, addEventListener() {} };
@@ -147,7 +149,7 @@ Deno.test("subscriptions on a socket wait for their own allowance, and delay no 
   for (const id of numbers(8)) {
     bob.say(id),
       bob.say(id + 1, "stream", {
-        revision: 3,
+        revision: 4,
         subscriptions: Array(20).fill(target),
       });
     await world.pass(1);

@@ -321,8 +321,8 @@ Deno.test("the listener takes calls, streams and separate cookies over HTTP/2", 
       origin,
     }).end(JSON.stringify(body));
   const wanted = { type: "account", key: "1" };
-  const stream = post("stream", { subscriptions: [wanted] });
   assert.deepEqual(await json(post("send", { ...wanted, event: deposit })), {});
+  const stream = post("stream", { revision: 4, subscriptions: [wanted] });
   let received = "";
   for await (const chunk of stream) {
     if ((received += chunk).includes('"cents":5')) break;
@@ -357,7 +357,9 @@ Deno.test("an HTTP/2 stream that was cancelled during middleware doesn't count f
       ":method": "POST",
       ":path": "/api/stream",
       "content-type": "application/json",
-    }).end('{"subscriptions": [{"type": "account", "key": "1"}]}');
+    }).end(
+      '{"revision": 4, "subscriptions": [{"type": "account", "key": "1"}]}',
+    );
   const left = open();
   await arrived.promise;
   left.close(http2.constants.NGHTTP2_CANCEL);

@@ -52,33 +52,30 @@ Deno.test("an event stream ends when it has another user, as a socket does", asy
 const call = (type: string, n?: number) => ({ ...target, event: { type, n } });
 const last = (socket: RawSocket) => socket.got.at(-1);
 
-Deno.test("a socket that drains answers its calls, starts no other, and says goodbye if its client understands that", async () => {
-  for (const revision of [3, 4]) {
-    await using world = await room({ socket: true, identify });
-    const ann = await openSocket(world, "ann", { hello: { revision } });
-    ann.say(1, "ask", call("search"));
-    ann.got.length = 0;
-    world.apis[0].close();
-    ann.say(2, "send", call("move", 2));
-    await world.pass(4_900);
-    if (revision === 3) assert(ann.got.shift()[1].problem.isPostponed);
-    world.own.send({ type: "cancel" });
-    await world.pass(1);
-    assert.deepEqual(ann.got.shift(), [1, {
-      isReply: true,
-      reply: "cancelled",
-    }]);
-    assert.deepEqual([ann.got, ann.isClosed, world.taken], [
-      revision === 4 ? ["bye"] : [],
-      true,
-      [],
-    ]);
-  }
+Deno.test("a socket that drains answers its calls, starts no other, and says goodbye", async () => {
+  await using world = await room({ socket: true, identify });
+  const ann = await openSocket(world, "ann");
+  ann.say(1, "ask", call("search"));
+  ann.got.length = 0;
+  world.apis[0].close();
+  ann.say(2, "send", call("move", 2));
+  await world.pass(4_900);
+  world.own.send({ type: "cancel" });
+  await world.pass(1);
+  assert.deepEqual(ann.got.shift(), [1, {
+    isReply: true,
+    reply: "cancelled",
+  }]);
+  assert.deepEqual([ann.got, ann.isClosed, world.taken], [
+    ["bye"],
+    true,
+    [],
+  ]);
 });
 
 Deno.test("a socket that drains waits for the events of a batch too", async () => {
   await using world = await room({ socket: true, identify });
-  const ann = await openSocket(world, "ann", { hello: { revision: 4 } });
+  const ann = await openSocket(world, "ann");
   ann.say(1, "events", {
     ...target,
     lane: "first",
@@ -93,7 +90,7 @@ Deno.test("a socket that drains waits for the events of a batch too", async () =
 
 Deno.test("a call that outlasts the drain fails before the farewell, so that its client doesn't retry it", async () => {
   await using world = await room({ socket: true, identify });
-  const ann = await openSocket(world, "ann", { hello: { revision: 4 } });
+  const ann = await openSocket(world, "ann");
   ann.say(1, "ask", call("search"));
   world.apis[0].close();
   await world.pass(5_000);
@@ -188,7 +185,7 @@ Deno.test("without headers, refusals don't wait, and run identify once a second"
     socket: true,
     identify: () => (lookups++, "ann"),
   }, { authorize: () => false });
-  const ann = await openSocket(world, "ann", { hello: { revision: 4 } });
+  const ann = await openSocket(world, "ann");
   for (const n of numbers(15)) {
     ann.say(n + 1, "send", call("move"));
     await world.pass(100);

@@ -105,7 +105,7 @@ Deno.test("viewers share the JSON of each part, and an update converts only what
     );
     freeze(snapshot);
     return ["ann", "bob", "bob"].map((user) =>
-      changeTo(seen, { ...snapshot, user }, undefined, true).view
+      changeTo(seen, { ...snapshot, user }, undefined).view
     );
   };
   const [ann, bob, tab] = views();
@@ -138,7 +138,7 @@ Deno.test("viewers don't share what may differ between them: the program's own o
     for (user of ["ann", "bob"]) {
       own.user = user;
       assert.ok(
-        text(changeTo(seen, { ...shown }, undefined, true).view).includes(user),
+        text(changeTo(seen, { ...shown }, undefined).view).includes(user),
       );
     }
   }

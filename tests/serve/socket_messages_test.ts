@@ -9,7 +9,7 @@ import { numbers, room } from "./room.ts";
 
 const target = { type: "room", key: "1" };
 const stream = (id = 1) => [id, "stream", {
-  revision: 3,
+  revision: 4,
   subscriptions: [target],
 }];
 const call = (id: unknown, operation: string, type = "move") => [
@@ -54,7 +54,7 @@ function connected(world: any) {
 
 async function admitted(world: any) {
   const page = connected(world);
-  await page.say({});
+  await page.say({ revision: 4 });
   page.got.length = 0;
   return page;
 }
@@ -109,22 +109,22 @@ Deno.test("an unknown operation fails, and the socket stays", async () => {
 Deno.test("a page that leaves while it is identified doesn't count against the limit", async () => {
   await using world = await slowLogin({ streams: 1 });
   const first = connected(world);
-  await first.say({});
+  await first.say({ revision: 4 });
   first.leave();
   const second = connected(world);
-  await second.say({}, 200);
+  await second.say({ revision: 4 }, 200);
   assert.equal(second.closes, 0);
 });
 
 Deno.test("a socket ends when it has another user, and one that has ended isn't identified again", async () => {
   await using world = await slowLogin({ reauthorizeMs: 1_000 });
   const first = connected(world);
-  await first.say({}, 1_150);
+  await first.say({ revision: 4 }, 1_150);
   first.leave();
   await world.pass(3_000);
   assert.equal(world.login.calls, 2);
   const second = connected(world);
-  await second.say({}, 200);
+  await second.say({ revision: 4 }, 200);
   world.login.user = "bob";
   await world.pass(1_200);
   assert.equal(second.closes, 1);
@@ -152,7 +152,10 @@ Deno.test("requests wait for the rate, and a stream that the page ends meanwhile
   const page = await admitted(world);
   for (const id of [2, 3]) await page.say(call(id, "send"));
   for (const _ of numbers(4)) {
-    await page.say([1, "stream", { subscriptions: [{ type: "none" }] }]);
+    await page.say([1, "stream", {
+      revision: 4,
+      subscriptions: [{ type: "none" }],
+    }]);
     await page.say([1]);
   }
   await page.say(stream());

@@ -22,9 +22,9 @@ export async function player(world: any, name: string, key = "1") {
   }, new Request("http://localhost/api/socket"));
   const say = (message: unknown) => page.message(JSON.stringify(message));
   const target = { type: "room", key };
-  say({});
+  say({ revision: 4 });
   await world.pass(1);
-  say([1, "stream", { revision: 3, subscriptions: [target] }]);
+  say([1, "stream", { revision: 4, subscriptions: [target] }]);
   say([2, "events", { ...target, lane: `lane-${name}`, events: [] }]);
   await world.pass(20);
   const [epoch] = got.splice(0).find((each) => each[0] === 1)[1].version;

@@ -3,7 +3,7 @@ import assert from "node:assert/strict";
 import { numbers, room } from "./room.ts";
 
 const stream = [1, "stream", {
-  revision: 3,
+  revision: 4,
   subscriptions: [{ type: "room", key: "1" }],
 }];
 
@@ -14,6 +14,7 @@ function opened(world: any, headers: Record<string, string> = {}) {
     isClosed: false,
     echoes: true,
     send(text: string) {
+      if (text[0] === "+") return void socket.got.push(text);
       const message = JSON.parse(text);
       if (typeof message !== "number") socket.got.push(message);
       else if (socket.echoes) queueMicrotask(() => page.message(text));
@@ -70,7 +71,7 @@ Deno.test("only listed headers count on a socket, and none replaces one of the u
     ]
   ) {
     const socket = opened(world, own as any);
-    await socket.say({ headers });
+    await socket.say({ revision: 4, headers });
     closed.push(socket.isClosed);
   }
   assert.deepEqual(closed, [false, true, true, true]);
@@ -87,7 +88,7 @@ Deno.test("a socket is closed if its first message is late, or a later one is to
   const closed = [];
   for (const key of ["1", "é".repeat(100), undefined]) {
     const socket = opened(world);
-    await socket.say({});
+    await socket.say({ revision: 4 });
     await socket.say(key ? [1, "snapshot", { type: "room", key }] : "hello");
     closed.push(socket.isClosed);
   }
@@ -97,7 +98,7 @@ Deno.test("a socket is closed if its first message is late, or a later one is to
 Deno.test("a socket stays while its page echoes pings, and ends within 15 s without", async () => {
   await using world = await room({ socket: true }, { presence: () => "ann" });
   const socket = opened(world);
-  await socket.say({});
+  await socket.say({ revision: 4 });
   await socket.say(stream);
   await world.pass(70_000);
   assert.deepEqual([socket.isClosed, world.present], [false, ["ann"]]);
@@ -112,7 +113,7 @@ Deno.test("updates don't queue up for a page that doesn't read, and unread answe
     limits: { unreadBytes: 1_000_000 },
   });
   const socket = opened(world);
-  await socket.say({});
+  await socket.say({ revision: 4 });
   await socket.say(stream);
   socket.echoes = false;
   for (const _ of numbers(20)) {
@@ -137,7 +138,7 @@ for (
   Deno.test(`a page that ignores ${Object.keys(limits)} gets refusals`, async () => {
     await using world = await room({ socket: true, limits });
     const socket = opened(world);
-    await socket.say({});
+    await socket.say({ revision: 4 });
     await socket.say(stream);
     const [epoch] = socket.got.at(-1)[1].version;
     const events = numbers(30).map((
@@ -166,7 +167,7 @@ Deno.test("a socket ends when its user has logged out", async () => {
     limits: { reauthorizeMs: 1_000 },
   });
   const socket = opened(world);
-  await socket.say({});
+  await socket.say({ revision: 4 });
   await world.pass(2_500);
   assert.equal(socket.isClosed, false);
   user = undefined;

@@ -11,7 +11,7 @@ const target = { type: "room", key: "1" };
 
 /** Opens a stream, and reads its updates as they come. */
 async function follow(world: any, more: object = {}) {
-  const body = { revision: 3, subscriptions: [target], ...more };
+  const body = { revision: 4, subscriptions: [target], ...more };
   const response = await world.post("stream", body);
   const reader = response.body.getReader();
   const page = {
@@ -58,7 +58,11 @@ Deno.test("a view that stays small gets patches, however much they add up to", a
     await tell(world, { type: "add", text: letter.repeat(300_000) });
   }
   assert.equal(updates.filter(({ snapshot }) => snapshot).length, 1);
-  assert.match(JSON.stringify(updates.at(-1)), /eee/);
+  assert.deepEqual(
+    updates.flatMap(({ joined }) => joined ?? []),
+    Array(5).fill("patch"),
+  );
+  assert.match(updates.at(-2).chunk, /eee/);
 });
 
 Deno.test("an actor that changes faster than authorize runs is still shown", async () => {

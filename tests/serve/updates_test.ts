@@ -33,7 +33,9 @@ Deno.test("only the first update tells a client that the store is behind what it
   const subscriptions = [{ type: "account", key: "1", known: 99 }];
   world.network = (request) =>
     world.apis[0]!(
-      new Request(request, { body: JSON.stringify({ subscriptions }) }),
+      new Request(request, {
+        body: JSON.stringify({ revision: 4, subscriptions }),
+      }),
     ).then((response) => {
       const [own, passed] = response.body!.tee();
       received = new Response(own).text();

@@ -21,15 +21,14 @@ const other = { type: "room", key: "2" };
 async function subscribed(
   limits: object = {},
   changes: object = {},
-  revision = 4,
 ) {
   const world = await room({ socket: true, identify, limits }, {
     presence: undefined,
     ...changes,
   });
-  const ann = await openSocket(world, "ann", { hello: { revision } });
+  const ann = await openSocket(world, "ann");
   ann.got.length = 0;
-  ann.say(1, "stream", { revision, subscriptions: [target] });
+  ann.say(1, "stream", { revision: 4, subscriptions: [target] });
   await world.pass(10);
   /** Returns the updates since the last call. A short one becomes `{ at, patch }`. */
   async function updates(ms = 100): Promise<any[]> {
@@ -43,16 +42,6 @@ async function subscribed(
   ) => (world.own.send({ type: "add", text }), updates());
   return Object.assign(world, { ann, updates, add });
 }
-
-Deno.test("patches don't let the view of an earlier client grow past the limit of one update", async () => {
-  await using world = await subscribed({}, {}, 3);
-  const codes = [];
-  for (const _ of numbers(4)) {
-    codes.push((await world.add("x".repeat(300_000))).at(-1).failure?.code);
-  }
-  assert.deepEqual(codes, [undefined, undefined, undefined, "internal"]);
-  assert.match(String(world.errors), /Cannot send a view of 12\d+ characters/);
-});
 
 Deno.test("a view gets one warning from half of viewBytes, fails beyond it, and is back once it has shrunk", async () => {
   await using world = await subscribed({ viewBytes: 10_000 });

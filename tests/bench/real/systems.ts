@@ -156,7 +156,7 @@ async function withViewer(
     const stream = { revision: 4, subscriptions: [{ type, key }] };
     // The server begins with a string, and accepts the socket with an object. Anything else but a list is a ping.
     const answers: Readonly<Record<string, string>> = {
-      '"': "{}",
+      '"': '{"revision":4}',
       "{": JSON.stringify([1, "stream", stream]),
     };
     const send = (text: string): void => {

@@ -74,7 +74,7 @@ async function runNode() {
     if (node.health().isReady) saw("ready");
     node.overlays.publish("bus", "tick", [{ id: 1, type: "string", value }]);
     for (const { node: to } of node.nodes()) {
-      node.rpc(to, "erlang", "nodes", [])
+      node.erlang.rpc(to, "erlang", "nodes", [])
         .then(() => saw(`call ${to}`, atMs), () => saw("failed call"));
     }
   }, 500);

@@ -3,27 +3,24 @@
  *
  * @module
  */
-import * as today from "rookery";
-import { type Simulation, simulation } from "../../../src/sim/mod.ts";
 import {
-  clientSettings,
-  type Code,
-  type Form,
-  nodeSettings,
-  seedsName,
-} from "./forms.ts";
+  connectOverlay,
+  defineOverlay,
+  type Overlay,
+  startNode,
+} from "rookery";
+import { type Simulation, simulation } from "../../../src/sim/mod.ts";
+import { clientSettings, type Form, nodeSettings, seedsName } from "./forms.ts";
 import { Run } from "./run.ts";
 
 export type Counted = { type: string; n: number; text?: string };
 
 export interface Member {
   readonly run: Run;
-  readonly bus: ReturnType<today.Overlay<Counted>["via"]>;
+  readonly bus: ReturnType<Overlay<Counted>["via"]>;
 }
 
 interface Options {
-  /** Whether the scene's rule also holds if this member runs an earlier release. */
-  readonly mayBeOlder?: boolean;
   readonly settings?: object;
 }
 
@@ -35,7 +32,7 @@ export class Lan {
   form: Form;
   readonly #plan;
 
-  constructor(seed: number, readonly release?: Code) {
+  constructor(seed: number) {
     this.sim = simulation({ seed });
     this.#plan = this.sim.random.fork("plan");
     this.form = this.pick(["group", "name", "seeds"]);
@@ -48,37 +45,37 @@ export class Lan {
   readonly pick = <const Item>(items: readonly Item[]): Item =>
     items[this.below(items.length)]!;
 
-  settingsOf(host: number, isReleased = false) {
+  settingsOf(host: number) {
     const member_name = `node${host}`;
     return {
-      ...nodeSettings(this.form, ipOf(host), seeds, isReleased),
+      ...nodeSettings(this.form, ipOf(host), seeds),
       member_name,
     };
   }
 
   async node(host: number, options: Options = {}): Promise<Member> {
-    const code = this.#codeOf(options), run = new Run(this.sim, ipOf(host));
+    const run = new Run(this.sim, ipOf(host));
     const bus = {
-      ...this.settingsOf(host, code !== today),
+      ...this.settingsOf(host),
       ...options.settings,
     };
     const node = run.node = await this.sim.settle(
-      code.startNode({ topologies: {}, overlays: { bus } }, run.world),
+      startNode({ topologies: {}, overlays: { bus } }, run.world),
     );
-    return { run, bus: code.defineOverlay<Counted>("bus").via(node) };
+    return { run, bus: defineOverlay<Counted>("bus").via(node) };
   }
 
   async client(host: number, options: Options = {}): Promise<Member> {
-    const code = this.#codeOf(options), run = new Run(this.sim, ipOf(host));
+    const run = new Run(this.sim, ipOf(host));
     const settings = {
       ...clientSettings(this.form),
       member_name: `client${host}`,
       ...options.settings,
     };
     const client = run.client = await this.sim.settle(
-      code.connectOverlay(settings, run.world),
+      connectOverlay(settings, run.world),
     );
-    return { run, bus: code.defineOverlay<Counted>("bus").via(client) };
+    return { run, bus: defineOverlay<Counted>("bus").via(client) };
   }
 
   /** Decides whether a host's program is a node or a client. Returns a function that starts its next run. */
@@ -87,7 +84,7 @@ export class Lan {
     options?: Options,
   ): Promise<() => Promise<Member>> {
     if (this.below(2)) return () => this.node(host, options);
-    await this.node(host, { mayBeOlder: true });
+    await this.node(host);
     return () => this.client(host, options);
   }
 
@@ -98,10 +95,6 @@ export class Lan {
 
   unplug(...hosts: number[]) {
     this.sim.network.partition(hosts.map((host) => [ipOf(host)]));
-  }
-
-  #codeOf({ mayBeOlder }: Options): Code {
-    return this.release && mayBeOlder && this.below(3) ? this.release : today;
   }
 }
 

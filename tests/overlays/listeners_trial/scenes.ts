@@ -29,7 +29,6 @@ export const scenes: Record<string, (lan: Lan) => Promise<void>> = {
 };
 
 const types = ["on", "off", "dim"];
-const anyRelease = { mayBeOlder: true };
 
 /** Time in which nodes meet and learn each other's subscriptions, in ms. */
 const meetMs = 5_000;
@@ -43,7 +42,7 @@ function burst(lan: Lan, { bus }: Member, sent: Counted[], count: number) {
 
 async function oneOrder(lan: Lan) {
   const { pick, below, wait, sim: { network } } = lan;
-  const publisher = await lan.member(1, anyRelease);
+  const publisher = await lan.member(1);
   const subscriber = await lan.member(2), { bus } = subscriber;
   const sent: Counted[] = [], calls: number[] = [];
   const listeners = range(2 + below(4)).map(() => {
@@ -87,7 +86,7 @@ async function oneOrder(lan: Lan) {
 
 async function listenerExits(lan: Lan) {
   const { below, wait } = lan;
-  const publisher = await lan.member(1, anyRelease),
+  const publisher = await lan.member(1),
     start = await lan.program(2);
   const sent: Counted[] = [], got: number[] = [], mayBeLost = new Set<number>();
   let gaps = 0;
@@ -124,7 +123,7 @@ async function publisherExits(lan: Lan) {
   const { pick, below, wait } = lan;
   const delayMs = pick([1, 40]);
   lan.sim.network.setConditions({ delayMsMin: delayMs, delayMsMax: delayMs });
-  const got = listen(await lan.member(1, anyRelease), "price");
+  const got = listen(await lan.member(1), "price");
   await wait(meetMs);
   const publisher = await lan.member(2), { run, bus } = publisher;
   if (below(2)) listen(publisher, "price");
@@ -192,12 +191,12 @@ async function lateNetwork(lan: Lan) {
 
 async function slowDevice(lan: Lan) {
   const { below, wait, now } = lan;
-  const camera = await lan.node(1), tablet = await lan.node(2, anyRelease);
+  const camera = await lan.node(1), tablet = await lan.node(2);
   const delaysMs: number[] = [],
     sentAtMs: number[] = [],
     hosts = range(1 + below(2), 3);
   for (const host of hosts) {
-    const { bus } = await lan.node(host, anyRelease);
+    const { bus } = await lan.node(host);
     bus.on("picture", ({ n }) => delaysMs.push(now() - sentAtMs[n]!));
   }
   const got = listen(tablet, "picture");
@@ -224,12 +223,11 @@ async function clientFlushes(lan: Lan) {
   const { pick, below, wait, sim } = lan;
   const node = await lan.node(1), client = await lan.client(1);
   const neighbour = await lan.client(1, {
-    ...anyRelease,
     settings: { member_name: "neighbour" },
   });
   const devices = range(3, 2).map((host) => ({ host, type: pick(types) }));
   for (const { host, type } of devices) {
-    listen(await lan.member(host, anyRelease), type);
+    listen(await lan.member(host), type);
   }
   await wait(meetMs);
   for (const _round of range(2)) {
@@ -307,7 +305,7 @@ async function twoRotations(lan: Lan) {
 
   const join = async (host: number, symmetric_key: string) =>
     listen(
-      await lan.node(host, { ...anyRelease, settings: { symmetric_key } }),
+      await lan.node(host, { settings: { symmetric_key } }),
       types,
     );
   const newcomers = [

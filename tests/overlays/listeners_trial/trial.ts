@@ -5,13 +5,7 @@ import { MemoryStore } from "rookery/durable";
 import type { Simulation } from "../../../src/sim/mod.ts";
 import { key } from "../worlds.ts";
 import { Listener, type Numbered, patterns, types } from "./checks.ts";
-import {
-  clientSettings,
-  type Code,
-  type Form,
-  nodeSettings,
-  seedsName,
-} from "./forms.ts";
+import { clientSettings, type Form, nodeSettings, seedsName } from "./forms.ts";
 import { Run } from "./run.ts";
 
 const kinds: Record<string, object> = {
@@ -41,15 +35,12 @@ interface Options {
   readonly varies?: boolean;
   /** Default: one of the long forms. */
   readonly form?: Form;
-  /** The code of the publishers, one of which is the node of the listening client. */
-  readonly release?: Code;
 }
 
 export class Trial {
   readonly varies: boolean;
   readonly isLossy: boolean;
   readonly #form: Form;
-  readonly #release: Code | undefined;
   readonly #expires: boolean;
   readonly #plan;
   readonly #traffic;
@@ -67,10 +58,9 @@ export class Trial {
 
   constructor(
     readonly sim: Simulation,
-    { varies = false, form, release }: Options = {},
+    { varies = false, form }: Options = {},
   ) {
     this.varies = varies;
-    this.#release = release;
     this.#plan = sim.random.fork("plan");
     this.#traffic = sim.random.fork("traffic");
     const longForm = this.#below(4) > 0 ? "group" : "racks";
@@ -240,17 +230,16 @@ export class Trial {
 
   async #startPublishers() {
     const { sim } = this;
-    const code = this.#release ?? { startNode, connectOverlay, defineOverlay };
-    const bus = code.defineOverlay<Numbered>("bus");
+    const bus = defineOverlay<Numbered>("bus");
     for (const ip of publisherIps) {
-      const overlays = this.#overlays(`p${ip}`, ip, code === this.#release);
+      const overlays = this.#overlays(`p${ip}`, ip);
       const settings = { warnings: false, topologies: {}, overlays };
-      const node = await sim.settle(code.startNode(settings, sim.host(ip)));
+      const node = await sim.settle(startNode(settings, sim.host(ip)));
       this.#publishers.push(bus.via(node));
     }
     if (this.#below(2)) {
       const client = await sim.settle(
-        code.connectOverlay(clientSettings(this.#form), sim.host("10.0.0.11")),
+        connectOverlay(clientSettings(this.#form), sim.host("10.0.0.11")),
       );
       this.#publishers[0] = bus.via(client);
     }
@@ -311,8 +300,8 @@ export class Trial {
     return new Listener(this, name, list);
   }
 
-  #overlays(member_name: string, ip: string, isReleased = false) {
-    const settings = nodeSettings(this.#form, ip, publisherIps, isReleased);
+  #overlays(member_name: string, ip: string) {
+    const settings = nodeSettings(this.#form, ip, publisherIps);
     const redelivery_age_max = this.#expires ? 8 : 180;
     return { bus: { ...settings, member_name, redelivery_age_max } };
   }

@@ -5,7 +5,7 @@ import { Bus } from "./bus.ts";
 const seed = 3277888386;
 
 Deno.test("a restarted node forgets its killed run under steady traffic, and each event arrives once", async () => {
-  const bus = new Bus(seed, undefined, "seeds");
+  const bus = new Bus(seed, "seeds");
   const node = bus.nodes[2]!;
   for (const member of bus.members) await bus.start(member);
   await bus.wait(6_000);

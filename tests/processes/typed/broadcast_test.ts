@@ -49,6 +49,14 @@ Deno.test("a broadcast crosses the network once, and each member gets a copy of 
   assert(bytesOut(b) - before < 10_500, `${bytesOut(b) - before} bytes`);
 });
 
+Deno.test("a broadcast reaches each of several members on the sender's own node", async () => {
+  await using nodes = await pair();
+  const { got } = members(nodes.a, numbered(3));
+  assert(nodes.a.group("room").broadcast({ type: "say", list: [1] }));
+  await nodes.pass(100);
+  assert.deepEqual(got, ["m0:1", "m1:1", "m2:1"]);
+});
+
 Deno.test("a broadcast reaches the members that its sender knew, also on a node that stops", async () => {
   await using nodes = await pair();
   const { a, b, pass, cluster } = nodes;

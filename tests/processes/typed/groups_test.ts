@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { fromCallback } from "xstate";
-import { type Actor, actorOf, type Node, type Reply } from "rookery";
+import { type ActorHandle, actorOf, type Node, type Reply } from "rookery";
 import { pair } from "../../support/typed_pair.ts";
 
 type Work = { type: "work"; reply: Reply<string> };
@@ -155,7 +155,7 @@ Deno.test("an event without a member waits for the first one, and a request ends
 Deno.test("an actor has its own handle", async () => {
   await using nodes = await pair();
   const { a, pass } = nodes;
-  let own: Actor<Work> | undefined;
+  let own: ActorHandle<Work> | undefined;
   a.spawn(
     "slow",
     fromCallback(({ self }) => {

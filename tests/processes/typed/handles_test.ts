@@ -67,7 +67,6 @@ Deno.test("the handle of spawn and references to self follow restarts, but not t
   assert.deepEqual(seen, ["noproc", "noproc"]);
   const { message } = await failure(first.ask({ type: "add" }));
   assert.equal(message, "counter on n1@10.0.0.1 has ended");
-  assert.equal((await failure(first.call("hello"))).code, "noproc");
   assert.equal(first.stop(), false);
   assert.deepEqual(
     eventsOf(cluster.members[0], "message_dropped")

@@ -25,12 +25,11 @@ for (const type of digestTypes) {
     fc.assert(
       fc.property(digestOf(type), (digest) => {
         const sealed = codec.seal({ type: "digest", id, digest });
-        const ivStart = new DataView(sealed.buffer).getInt32(sealed.byteOffset);
         const opened = codec.open(sealed);
         assert(opened.ok);
         assert.deepEqual(
           revealed(opened.value),
-          revealed({ type: digest.type, id, digest, rowsRefused: 0, ivStart }),
+          revealed({ type: digest.type, id, digest, rowsRefused: 0 }),
         );
       }),
       { seed: 1, numRuns: 60 },
