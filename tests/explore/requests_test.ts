@@ -270,3 +270,25 @@ Deno.test("an assertion that fails during a restart isn't retried", async () => 
     /can't start: BOOM/,
   );
 });
+
+Deno.test("a request is repeated if its node is killed while a pause holds back the answer", async () => {
+  const test = testOf(setUp, async ({ request, eventually }) => {
+    await Promise.all(
+      ["1", "2", "3"].map((id) =>
+        request((node) =>
+          node.actor("durable", id).ask({ type: "add" }, { id })
+        )
+      ),
+    );
+    await eventually(passes);
+  });
+  const story = await played(
+    test,
+    "pause this 5000ms after request 1 #1",
+    "kill @a 20000ms after request 2 #1",
+  );
+  assert.match(
+    story,
+    /request 3: No answer from the node[^]*request 3: answered/,
+  );
+});
