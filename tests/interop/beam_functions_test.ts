@@ -1,6 +1,7 @@
 import assert from "node:assert/strict";
+import { cookie } from "../support/beam/beam.ts";
 import { needs } from "../support/needs.ts";
-import { assertNoCrash, connectedPair } from "./beam_pair.ts";
+import { assertNoCrash, connectedPair, spawnCounter } from "./beam_pair.ts";
 
 Deno.test({
   name: "Elixir calls the functions that a program offers, and no others",
@@ -83,5 +84,39 @@ Deno.test({
     rookery.events.filter(({ type }) => type === "node_down"),
     [],
   );
+  assertNoCrash(rookery);
+});
+
+Deno.test({
+  name: "rpc:sbcast reaches an actor, and erl_call calls a function",
+  ignore: needs("ip", "erl", "elixir", "erl_call"),
+}, async () => {
+  await using pair = await connectedPair();
+  const { lan, beam, rookery, nodeAtom } = pair;
+  await spawnCounter(rookery);
+  assert.equal(
+    await beam.eval(":rpc.sbcast(:counter, {:add, 2})"),
+    `{[${nodeAtom}], [:"${beam.node}"]}`,
+  );
+  assert.equal(
+    await beam.eval(`GenServer.call({:counter, ${nodeAtom}}, :count)`),
+    "2",
+  );
+  assert.equal(
+    await beam.eval(`:rpc.sbcast([${nodeAtom}], :nobody, :flush)`),
+    `{[], [${nodeAtom}]}`,
+  );
+
+  await rookery.run(({ node }) => {
+    node.functions({ sums: { add: (a: number, b: number) => a + b } });
+  });
+  const erlCall = (...args: string[]): Promise<string> =>
+    lan.host(1).run([
+      ...["erl_call", "-name", rookery.node, "-c", cookie, "-timeout", "60"],
+      ...["-h", "probe", ...args],
+    ]);
+  assert.equal(await erlCall("-a", "sums add [1, 2]"), "3");
+  assert.equal(await erlCall("-fetch_stdout", "-a", "sums add [3, 4]"), "7");
+  assert.match(await erlCall("-a", "erlang halt"), /badrpc.*undef/);
   assertNoCrash(rookery);
 });

@@ -2,7 +2,7 @@
  * Functions that other nodes can call with Erlang's `rpc` and `erpc`. Nothing else can be called.
  *
  * OTP calls most functions by spawning a process there, `erpc:execute_call(Ref, Module, Name, Args)`, which exits with the
- * result. `rpc:multicall` and Rookery nodes ask the process `rex`.
+ * result. `rpc:multicall`, C nodes and Rookery nodes ask the process `rex`.
  *
  * @module
  */
@@ -12,6 +12,7 @@ import type { ConnectionQueues } from "./connection_queues.ts";
 import { answerTo, isTagged, parseMessage } from "./message_kinds.ts";
 import type { Numbering } from "./numbering.ts";
 import type { Route } from "./route.ts";
+import { plainRequestIn } from "./system_processes.ts";
 
 /** The result of a function, or the reason of its error. */
 export type FunctionOutcome =
@@ -65,8 +66,9 @@ export class Functions {
 
   /** Handles a message to `rex`. Returns whether it was a call. */
   received(message: Term): boolean {
-    const parsed = parseMessage(message);
-    if (parsed.type !== "call") return false;
+    const call = parseMessage(message);
+    const parsed = call.type === "call" ? call : plainRequestIn(message);
+    if (!parsed) return false;
     const { request, from: to, tag } = parsed;
     const isCall = isTagged(request, "call", 4) ||
       isTagged(request, "block_call", 4);

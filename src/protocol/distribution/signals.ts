@@ -4,14 +4,26 @@
  * @module
  */
 import type { DistributionMessage } from "../../wire/distribution/message.ts";
-import { format, isAtom, type Pid, type Term } from "../../wire/etf/mod.ts";
+import {
+  Atom,
+  format,
+  isAtom,
+  type Pid,
+  type Term,
+  Tuple,
+} from "../../wire/etf/mod.ts";
 import type { Functions } from "./functions.ts";
 import { exitTo, type Links } from "./links.ts";
+import { isTagged } from "./message_kinds.ts";
 import type { Monitors } from "./monitors.ts";
 import { needsReport, type Undelivered } from "./undelivered.ts";
 import type { ProcessTable } from "./process_table.ts";
 import { reason, type Route } from "./route.ts";
-import { isSystemProcess, systemAnswer } from "./system_processes.ts";
+import {
+  isSystemProcess,
+  plainRequestIn,
+  systemAnswer,
+} from "./system_processes.ts";
 
 /** The processes of a node, and what belongs to them. */
 export interface Local {
@@ -91,12 +103,15 @@ function isSystemName(to: Pid | string): boolean {
 function deliverByName(
   sent: DistributionMessage & { readonly type: "reg_send" },
   from: string,
-  { table, functions, route, node, client, unsent }: Local,
+  local: Local,
 ): void {
+  const { table, functions, route, node, client, unsent } = local;
   const { to: name, message } = sent;
   const own = table.find(name);
   if (own) return own.receiver.message(message, own);
-  if (name === "rex" && functions.received(message)) return;
+  if (
+    name === "rex" && (functions.received(message) || relay(message, local))
+  ) return;
   const answer = systemAnswer(name, message, node);
   if (!answer) {
     if (!isSystemProcess(name) && needsReport(sent)) {
@@ -111,6 +126,29 @@ function deliverByName(
   }
   const cast = { from: client, to, message: answer.message };
   route.post({ type: "reg_send", ...cast }, from, "answer");
+}
+
+/**
+ * Passes on a message that `rex` gets for a registered name. Returns whether it was such a request. `rex` confirms an
+ * `sbcast`, whereas the recipient of a `send` answers by itself.
+ */
+function relay(message: Term, { table, route, node }: Local): boolean {
+  const plain = plainRequestIn(message);
+  if (!plain) return false;
+  const { from, tag, request } = plain;
+  if (!isTagged(request, "sbcast", 3) && !isTagged(request, "send", 3)) {
+    return false;
+  }
+  const [kind, name, content] = request.elements as [Atom, Term, Term];
+  const isSend = kind.name === "send";
+  const own = name instanceof Atom ? table.find(name.name) : undefined;
+  own?.receiver.message(isSend ? new Tuple([from, content]) : content, own);
+  if (own && isSend) return true;
+  const here = new Atom(node);
+  const result = own ? here : new Tuple([new Atom("nonexisting_name"), name]);
+  const answer = new Tuple<Term>([tag, here, result]);
+  route.post({ type: "send", to: from, message: answer }, from.node, "answer");
+  return true;
 }
 
 /** Applies an exit signal sent by `exit(Pid, Reason)`. */

@@ -6,7 +6,7 @@
  *
  * @module
  */
-import { Atom, type Pid, type Term, Tuple } from "../../wire/etf/mod.ts";
+import { Atom, Pid, type Term, Tuple } from "../../wire/etf/mod.ts";
 import {
   answerTo,
   isTagged,
@@ -93,6 +93,17 @@ function globalAnswer(message: Term, node: string): SystemAnswer | undefined {
   const inSync = new Tuple<Term>([new Atom("in_sync"), new Atom(node), true]);
   const cast = new Tuple<Term>([new Atom("$gen_cast"), inSync]);
   return { to: "global_name_server", message: cast };
+}
+
+/** Reads `{From, Request}`, the form in which C nodes and `rpc:sbcast` ask `rex`. Its answers begin with `tag`. */
+export function plainRequestIn(
+  message: Term,
+): { from: Pid; tag: Atom; request: Term } | undefined {
+  if (!(message instanceof Tuple) || message.elements.length !== 2) return;
+  const [from, request] = message.elements;
+  if (from instanceof Pid) {
+    return { from, tag: new Atom("rex"), request: request! };
+  }
 }
 
 /** The reason in a reply from `rex`, if the call failed. */

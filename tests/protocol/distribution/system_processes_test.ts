@@ -101,6 +101,35 @@ Deno.test("a remote call fails because there is no such function", () => {
   assert.deepEqual(answers(send("rex", asker, atom("features_request"))), []);
 });
 
+Deno.test("rex passes on the message of sbcast, and says whether the name exists", () => {
+  const toRex = (kind: string, name: unknown) =>
+    answers(send("rex", asker, tuple(atom(kind), name as Term, atom("flush"))));
+  assert.deepEqual(toRex("sbcast", atom("actor")), [
+    "actor",
+    "send asker {rex,us@h,us@h}",
+  ]);
+  assert.deepEqual(toRex("send", atom("actor")), ["actor"]);
+  for (const kind of ["sbcast", "send"]) {
+    assert.deepEqual(toRex(kind, atom("nobody")), [
+      "send asker {rex,us@h,{nonexisting_name,nobody}}",
+    ]);
+    assert.deepEqual(toRex(kind, 7), [
+      "send asker {rex,us@h,{nonexisting_name,7}}",
+    ]);
+  }
+});
+
+Deno.test("rex answers the call of a C node", () => {
+  const call = (name: string) =>
+    tuple(atom("call"), atom("erlang"), atom(name), [], atom("user"));
+  assert.deepEqual(answers(send("rex", asker, call("nodes"))), [
+    "send asker {rex,[z@h]}",
+  ]);
+  assert.deepEqual(answers(send("rex", asker, call("halt"))), [
+    "send asker {rex,{badrpc,{'EXIT',{undef,[{erlang,halt,[],[]}]}}}}",
+  ]);
+});
+
 Deno.test("global's offer of names is declined, and its other messages are ignored", () => {
   const offer = tuple(atom("init_connect"), tuple(8, -5), atom("z@h"), 1);
   assert.deepEqual(
