@@ -27,5 +27,15 @@ Deno.test({
     "failing: dns_unavailable",
     "missing: name_not_found",
     "refusing: dns_unavailable",
+    // The number is the type of the query that fails: 1 is A, and 28 is AAAA.
+    "failing-1 for 10.1.0.1: dns_unavailable",
+    "failing-28 for 10.1.0.1: name_not_found",
+    "failing-28 for fd00::1: dns_unavailable",
+    "failing-1 for pod.test: dns_unavailable",
+    "failing-28 for pod.test: dns_unavailable",
+    "missing for pod.test: name_not_found",
+    "service for own.test: [web@pod.test]",
+    "alias for own.test: [web@pod.test]",
+    "closed for own.test: []",
   ]);
 });
