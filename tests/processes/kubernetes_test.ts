@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { once } from "node:events";
 import { createServer } from "node:https";
-import type { AddressInfo } from "node:net";
+import { type AddressInfo, createServer as createTcpServer } from "node:net";
 import { realWorld } from "../../src/ports/real_world.ts";
 import type { LookupEvent } from "../../src/ports/world.ts";
 import { lookupIn } from "../../src/processes/cluster/lookups.ts";
@@ -84,6 +84,90 @@ Deno.test("slices give the ready pods of one family, in each namespace and the c
     }),
     "web@shop-0.shop.default.svc.corp",
   );
+});
+
+Deno.test("a lookup that can never find a node fails, but a service without pods is empty", async () => {
+  let items: object[] = [];
+  await using server = await webServer(() => Response.json({ items }));
+  const byIp = lookups(server.url);
+  const byName = lookups(server.url, {
+    places: [{ mode: "hostname", service: "shop" }],
+  });
+  assert.match(
+    await byIp(),
+    /app=shop: no service in the namespace default has these labels: .*not of pods/,
+  );
+  const ip = "10.0.0.1";
+  for (
+    const item of [
+      { endpoints: [{ addresses: [ip] }] },
+      { endpoints: [{ addresses: [ip], conditions: { ready: false } }] },
+      { subsets: [{ addresses: [{ ip }] }] },
+      { subsets: [{ notReadyAddresses: [{ ip }] }] },
+    ]
+  ) {
+    items = [item];
+    assert.match(await byName(), /no pod has a host name: .*stateful set/);
+    assert.match(await byIp(), /^(web@10\.0\.0\.1)?$/);
+  }
+  for (
+    const item of [
+      { addressType: "IPv4", endpoints: null },
+      {},
+      { subsets: [{ notReadyAddresses: [{ ip, hostname: "shop-0" }] }] },
+    ]
+  ) {
+    items = [item];
+    assert.deepEqual([await byIp(), await byName()], ["", ""]);
+  }
+});
+
+Deno.test("a lookup passes on the Retry-After of an overloaded API, up to five minutes", async () => {
+  let head = "";
+  await using server = createTcpServer((socket) =>
+    socket.once("data", () => socket.end(`HTTP/1.0 ${head}\r\n\r\n`))
+  );
+  await once(server.listen(0, "127.0.0.1"), "listening");
+  const api = `http://127.0.0.1:${(server.address() as AddressInfo).port}`;
+  const { connect } = resolveDistribution({
+    cookie: "monster",
+    connect: [{ kubernetes: "app=shop", api }],
+  });
+  const own = "web@10.0.0.9", real = realWorld();
+  const clock = Object.create(real.clock, {
+    wallMs: { value: () => Date.UTC(2030, 0, 1) },
+  });
+  const world = { ...real, clock, readFile: () => Promise.resolve("t") };
+  const lookup = lookupIn(nodeSources(connect, own)[0]!, {
+    world,
+    own,
+    epmdPort: 0,
+  });
+  const at = (time: string): string => `Tue, 01 Jan 2030 ${time} GMT`;
+  for (
+    const [status, headers, expectedMs] of [
+      [429, ["Retry-After: 7"], 7_000],
+      [503, ["retry-after:12 "], 12_000],
+      [429, ["Retry-After: 86400"], 300_000],
+      [429, [`Retry-After: ${at("00:00:40")}`], 40_000],
+      [429, ["Retry-After: Tue Jan  1 00:00:40 2030"], 40_000],
+      [
+        429,
+        [`Date: ${at("03:00:00")}`, `Retry-After: ${at("03:00:09")}`],
+        9_000,
+      ],
+      [429, ["Retry-After: Mon, 01 Jan 2001 00:00:00 GMT"], 0],
+      [429, ["Retry-After: soon"], 0],
+      [429, ["Retry-After: -5"], 0],
+      [429, [], 0],
+    ] as const
+  ) {
+    head = [`${status} No`, ...headers].join("\r\n");
+    const event = await new Promise<LookupEvent>(lookup);
+    assert.ok(event.type === "lookup.refused");
+    assert.equal(event.retryAfterMs ?? 0, expectedMs, head);
+  }
+  await world.tcp.settled?.();
 });
 
 Deno.test("a lookup uses endpoints while the role allows only those", async () => {

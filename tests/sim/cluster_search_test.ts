@@ -214,3 +214,53 @@ Deno.test("/readyz gives the cause, without names or addresses", async () => {
   );
   assert(world.node.health().cause!.endsWith(`(${gone})`));
 });
+
+/** Serves the API of Kubernetes, which always gives this answer. Returns the times of the requests, in ms. */
+function serveApi(all: Nodes, head: string, body = ""): number[] {
+  const times: number[] = [];
+  all.sim.host("10.0.0.98").tcp.listen({ address: "10.0.0.98", port: 80 }, {
+    listening() {},
+    failed: ({ message }) => assert.fail(message),
+    accepted: (socket) => ({
+      received(): void {
+        times.push(all.sim.clock.nowMs());
+        socket.write(
+          new TextEncoder().encode(`HTTP/1.0 ${head}\r\n\r\n${body}`),
+        );
+        socket.close();
+      },
+      drained() {},
+      closed() {},
+    }),
+  });
+  return times;
+}
+
+const inApi = { kubernetes: "app=a", api: "http://10.0.0.98" };
+
+Deno.test("a host whose selector matches no service says so, and isn't ready as a cluster of one", async () => {
+  await using all = new Nodes();
+  serveApi(all, "200 OK", '{"items":[]}');
+  const node = await host(all, inApi);
+  await all.pass(10_000);
+  assert.equal(node.health().isReady, false);
+  assert.match(node.health().cause, /no service in the namespace default/);
+  const [refused, ...more] = all.seen("discovery_refused");
+  assert.match(refused!.advice, /labels of services/);
+  assert.deepEqual(more, []);
+});
+
+Deno.test("a host obeys the Retry-After of Kubernetes, also while it searches for its cluster", async () => {
+  for (const [seconds, first, last] of [[20, 20, 20], [2, 2, 5]] as const) {
+    await using all = new Nodes();
+    const times = serveApi(all, `429 Busy\r\nRetry-After: ${seconds}`);
+    await host(all, inApi);
+    await all.pass(35_000);
+    await all.pass(35_000);
+    const pauses = times.slice(1).map((atMs, at) =>
+      Math.floor((atMs - times[at]!) / 1_000)
+    );
+    assert.deepEqual([Math.min(...pauses), pauses.at(-1)], [first, last]);
+    assert.equal(all.seen("discovery_refused")[0]!.retryInMs, last * 1_000);
+  }
+});

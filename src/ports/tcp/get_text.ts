@@ -13,7 +13,12 @@ interface GetOptions {
 }
 
 type Got =
-  | { readonly status: number; readonly body: string }
+  | {
+    readonly status: number;
+    /** By their names in lower case. */
+    readonly headers: ReadonlyMap<string, string>;
+    readonly body: string;
+  }
   /** A code of the connection, such as `timed_out`, or `not_http`. */
   | { readonly refused: string; readonly message: string };
 
@@ -70,5 +75,9 @@ function answerIn(chunks: readonly Uint8Array[]): Got {
   if (status === undefined || end < 0) {
     return { refused: "not_http", message: "the answer is not HTTP" };
   }
-  return { status: Number(status), body: text.slice(end + 4) };
+  const headers = new Map(
+    text.slice(0, end).matchAll(/\n([\w-]+):(.*)/g)
+      .map(([, name, value]) => [name!.toLowerCase(), value!.trim()]),
+  );
+  return { status: Number(status), headers, body: text.slice(end + 4) };
 }
