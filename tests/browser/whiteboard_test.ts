@@ -111,12 +111,11 @@ Deno.test({
     for (const page of [one, two]) {
       await page.getByRole("textbox").press("Home");
     }
-    node.kill("SIGSTOP");
-    await Promise.all([
-      one.keyboard.type("first "),
-      two.keyboard.type("second "),
-    ]);
-    node.kill("SIGCONT");
+    await whilePaused(node, () =>
+      Promise.all([
+        one.keyboard.type("first "),
+        two.keyboard.type("second "),
+      ]));
     await Promise.all([one.keyboard.type("and "), two.keyboard.type("and ")]);
     for (const page of [one, two]) {
       await expectTexts(page, ["first and a", "second and a"]);
@@ -144,6 +143,81 @@ Deno.test({
     await eventually(async () =>
       assert.match((await texts(one)).join(), /,z,z!?xy$/)
     );
+  });
+
+  await t.step("two windows with one name keep both texts", async () => {
+    const first = await enter(browser, "Twin", "twins");
+    const second = await enter(browser, "Twin", "twins");
+    await add(first, "-");
+    await expectTexts(second, ["-"]);
+    await second.getByText("Twin is typing").waitFor({ state: "detached" });
+    await second.getByRole("textbox").press("Home");
+    await whilePaused(node, () =>
+      Promise.all([
+        first.keyboard.type("abcdefghij"),
+        second.keyboard.type("0123456789"),
+      ]));
+    for (const page of [first, second]) {
+      await expectTexts(page, ["-abcdefghij", "0123456789-"]);
+    }
+    for (const page of [first, second]) await page.close();
+  });
+
+  await t.step(
+    "a deletion takes no text that its user hasn't seen",
+    async () => {
+      const writer = await enter(browser, "Writer", "deletions");
+      const deleter = await enter(browser, "Deleter", "deletions");
+      const remove = async (): Promise<void> => {
+        await deleter.getByRole("textbox").focus();
+        await deleter.getByRole("button", { name: "Delete" }).click();
+        await expectTexts(deleter, []);
+      };
+      await writer.mouse.dblclick(40, 100);
+      await writer.keyboard.type("a");
+      await writer.getByRole("button", { name: "Make it green" }).click();
+      await deleter.locator(".note.green").waitFor();
+      await writer.getByRole("textbox").press("End");
+
+      await whileOffline(writer, async () => {
+        await writer.keyboard.type("bc");
+        await remove();
+        await eventually(async () => assert(await mayLeave(deleter)));
+      });
+      for (const page of [deleter, writer]) await expectTexts(page, ["abc"]);
+      await expectPlace(deleter.locator(".note.green"), 40, 100);
+
+      await deleter.getByText("is typing").waitFor({ state: "detached" });
+      await whileOffline(deleter, async () => {
+        await remove();
+        await writer.keyboard.type("d");
+        await eventually(async () => assert(await mayLeave(writer)));
+      });
+      for (const page of [deleter, writer]) await expectTexts(page, ["abcd"]);
+
+      await remove();
+      await expectTexts(writer, []);
+      for (const page of [writer, deleter]) await page.close();
+    },
+  );
+
+  await t.step("a user is typing in one note at a time", async () => {
+    const writer = await enter(browser, "Writer", "typing");
+    const reader = await enter(browser, "Reader", "typing");
+    // A slow test could miss labels that last three seconds, so the page counts them.
+    await reader.evaluate(`
+      globalThis.most = 0;
+      new MutationObserver(() => {
+        most = Math.max(most, document.body.textContent.split("is typing").length - 1);
+      }).observe(document.body, { subtree: true, childList: true, characterData: true })`);
+    for (const [at, text] of ["one", "two", "three"].entries()) {
+      await writer.mouse.dblclick(30 + 60 * at, 110 + 190 * at);
+      await writer.keyboard.type(text);
+    }
+    await expectTexts(reader, ["one", "two", "three"]);
+    assert.equal(await reader.evaluate("most"), 1);
+    await look(reader, "whiteboard-one-label");
+    for (const page of [writer, reader]) await page.close();
   });
 
   await t.step("bad events are refused, and a board has a limit", async () => {
@@ -344,6 +418,7 @@ async function enter(browser: Browser, user: string, board: string) {
     hasTouch: true,
   });
   await page.addInitScript(oldBrowser);
+  await page.addInitScript(holdableSockets);
   page.on("pageerror", (error) => errors.push(error));
   page.setDefaultTimeout(patienceMs);
   await page.goto("http://127.0.0.1:3000");
@@ -352,6 +427,48 @@ async function enter(browser: Browser, user: string, board: string) {
   await page.getByRole("button", { name: "Open" }).click();
   await page.getByText("Runs on").waitFor();
   return page;
+}
+
+/** Chromium's offline mode lets open connections live. So while `held` is a list, a page's sockets leave their traffic in it. */
+const holdableSockets = `
+  const later = (act) => globalThis.held ? held.push(act) : act();
+  globalThis.WebSocket = class extends WebSocket {
+    constructor(...given) {
+      super(...given);
+      this.addEventListener("message", (event) => {
+        if (!globalThis.held) return;
+        event.stopImmediatePropagation();
+        later(() => this.dispatchEvent(new MessageEvent("message", { data: event.data })));
+      });
+    }
+    send(data) {
+      later(() => super.send(data));
+    }
+  }`;
+
+async function whileOffline(
+  page: Page,
+  act: () => Promise<void>,
+): Promise<void> {
+  await page.context().setOffline(true);
+  await page.evaluate("globalThis.held = []");
+  await act();
+  await page.context().setOffline(false);
+  await page.evaluate(
+    "const all = held; held = undefined; all.forEach((act) => act())",
+  );
+}
+
+async function whilePaused(
+  node: RunningProcess,
+  act: () => Promise<unknown>,
+): Promise<void> {
+  node.kill("SIGSTOP");
+  try {
+    await act();
+  } finally {
+    node.kill("SIGCONT");
+  }
 }
 
 async function stop(node: RunningProcess): Promise<void> {

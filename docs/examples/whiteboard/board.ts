@@ -12,7 +12,14 @@ import {
   setup,
 } from "xstate";
 import { nodeName } from "./here.ts";
-import { apply, type Edit, limits, type Notes, type Point } from "./notes.ts";
+import {
+  apply,
+  type Edit,
+  limits,
+  type Notes,
+  type Point,
+  withoutTyping,
+} from "./notes.ts";
 
 interface Board {
   readonly notes: Notes;
@@ -58,11 +65,7 @@ export const board = setup({
     }),
     endTyping: assign(({ context, event }) => {
       assertEvent(event, "paused");
-      const notes = { ...context.notes };
-      for (const [id, note] of Object.entries(notes)) {
-        if (note.writer === event.by) notes[id] = { ...note, isTyping: false };
-      }
-      return { notes };
+      return { notes: withoutTyping(context.notes, event.by) };
     }),
     moveCursor: assign(({ context, event }) => {
       assertEvent(event, "point");

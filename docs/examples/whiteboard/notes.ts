@@ -27,13 +27,18 @@ export const edit = v.variant("type", [
   v.strictObject({ type: v.literal("add"), id, x, y, colour }),
   v.strictObject({ type: v.literal("move"), id, x, y }),
   v.strictObject({ type: v.literal("paint"), id, colour }),
-  v.strictObject({ type: v.literal("remove"), id }),
+  v.strictObject({
+    type: v.literal("remove"),
+    id,
+    before: v.optional(text), // what the user saw
+  }),
   v.strictObject({
     type: v.literal("write"),
     id,
     text,
     before: v.nullable(text), // what the writer saw; null during another's typing
     copyId: id, // for a copy, if someone else writes too
+    look: v.optional(v.strictObject({ x, y, colour })), // to bring a removed note back
   }),
 ]);
 
@@ -50,6 +55,8 @@ export interface Note extends Point {
   readonly text: string;
   /** Who wrote in it last. */
   readonly writer: string;
+  /** The `copyId` of the last write. Unlike a name, it tells two windows of one user apart. */
+  readonly draft?: string;
   readonly isTyping?: boolean;
 }
 
@@ -63,6 +70,7 @@ export function apply(notes: Notes, edit: Edit & { by: string }): Notes {
     const added = { ...fitted(edit), z, colour: edit.colour, text: "", writer };
     return { ...notes, [id]: note ?? added };
   }
+  if (edit.type === "write") return write(notes, edit, z);
   if (!note) return notes; // someone has just removed it
   switch (edit.type) {
     case "move":
@@ -70,21 +78,39 @@ export function apply(notes: Notes, edit: Edit & { by: string }): Notes {
     case "paint":
       return { ...notes, [id]: { ...note, colour: edit.colour } };
     case "remove":
-      return others;
-    case "write": {
-      // Nobody overwrites another's typing: the later writer gets a copy of the note.
-      const written = { text: edit.text, writer, isTyping: true };
-      const isFree = note.writer === writer || note.text === edit.before;
-      const copy = notes[edit.copyId];
-      if (isFree && !copy) return { ...notes, [id]: { ...note, ...written } };
-      const beside = {
-        ...note,
-        ...fitted({ x: note.x + 40, y: note.y + 90 }),
-        z,
-      };
-      return { ...notes, [edit.copyId]: { ...copy ?? beside, ...written } };
+      // A note stays if it has got text that the user hasn't seen.
+      return note.text === (edit.before ?? note.text) ? others : notes;
+  }
+}
+
+/** No typing is lost: the later of two writers gets a copy of the note, and a removed note comes back. */
+function write(
+  notes: Notes,
+  edit: Edit & { type: "write"; by: string },
+  z: number,
+): Notes {
+  const { id, text, before, copyId, by: writer } = edit;
+  const { look = { x: 0, y: 0, colour: colours[0] } } = edit;
+  const note = notes[id], copy = notes[copyId];
+  const put = (at: string, base: Omit<Note, "text" | "writer">): Notes => ({
+    ...withoutTyping(notes, writer),
+    [at]: { ...base, text, writer, draft: copyId, isTyping: true },
+  });
+  if (copy) return put(copyId, copy);
+  if (!note) return put(id, { ...look, ...fitted(look), z });
+  if (note.draft === copyId || note.text === before) return put(id, note);
+  const beside = fitted({ x: note.x + 40, y: note.y + 90 });
+  return put(copyId, { ...note, ...beside, z });
+}
+
+export function withoutTyping(notes: Notes, writer: string): Notes {
+  const all = { ...notes };
+  for (const [id, note] of Object.entries(notes)) {
+    if (note.isTyping && note.writer === writer) {
+      all[id] = { ...note, isTyping: false };
     }
   }
+  return all;
 }
 
 /** The nearest place at which a whole note is on the board. */

@@ -18,7 +18,7 @@ import {
   type Point,
   size,
 } from "../notes.ts";
-import { me, tint } from "./user.ts";
+import { tint } from "./user.ts";
 import { newId } from "./new_id.ts";
 
 const arrows: Record<string, Point> = {
@@ -27,6 +27,9 @@ const arrows: Record<string, Point> = {
   ArrowUp: { x: 0, y: -20 },
   ArrowDown: { x: 0, y: 20 },
 };
+
+/** The drafts that this window has written. Another window may have the same user. */
+const ownDrafts = new Set<string | undefined>();
 
 let awaited = { id: "", caret: 0 };
 
@@ -43,7 +46,7 @@ export function StickyNote(
   /** From the pointer to the note's corner, during a drag. */
   const offset = useRef<Point>(undefined);
   const copyId = useRef("");
-  const isBusy = note.isTyping && note.writer !== me;
+  const isBusy = note.isTyping && !ownDrafts.has(note.draft);
 
   useLayoutEffect(() => {
     if (awaited.id !== id) return;
@@ -53,9 +56,11 @@ export function StickyNote(
 
   function write({ value: text, selectionEnd }: HTMLTextAreaElement): void {
     copyId.current ||= newId();
+    ownDrafts.add(copyId.current);
     focusWhenShown(copyId.current, selectionEnd);
     const before = isBusy ? null : note.text;
-    send({ type: "write", id, text, before, copyId: copyId.current });
+    const look = { x: note.x, y: note.y, colour: note.colour };
+    send({ type: "write", id, text, before, copyId: copyId.current, look });
   }
 
   function grab(event: PointerEvent<HTMLElement>): void {
@@ -129,7 +134,7 @@ export function StickyNote(
           type="button"
           aria-label="Delete"
           disabled={isBusy}
-          onClick={() => send({ type: "remove", id })}
+          onClick={() => send({ type: "remove", id, before: note.text })}
         >
           <svg viewBox="0 0 20 20">
             <path d="M4 6h12M8 6V4h4v2M6 6l.7 10h6.6L14 6" />
