@@ -1,6 +1,6 @@
 import assert from "node:assert/strict";
 import { type Attributes, metrics } from "@opentelemetry/api";
-import { type Node, reply, startNode } from "rookery";
+import { type Node, startNode } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { simulation } from "rookery/sim";
 import { createMachine } from "xstate";
@@ -43,7 +43,7 @@ Deno.test("the nodes of one process share no series of OpenTelemetry, even if th
     await eventually(() => assert.equal(callbacks.size, before + 1));
     node.host(
       "echo",
-      createMachine({ on: { get: { actions: reply(() => 1) } } }),
+      createMachine({ on: { get: { actions: () => {} } } }),
     );
     await sim.settle(node.actor("echo", "1").ask({ type: "get" }));
     return node;
