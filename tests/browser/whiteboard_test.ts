@@ -204,11 +204,11 @@ Deno.test({
   await t.step("a user is typing in one note at a time", async () => {
     const writer = await enter(browser, "Writer", "typing");
     const reader = await enter(browser, "Reader", "typing");
-    // A slow test could miss labels that last three seconds, so the page counts them.
+    // A slow test could miss labels that last three seconds, so the page counts them. A cursor would cover the text.
     await reader.evaluate(`
       globalThis.most = 0;
       new MutationObserver(() => {
-        most = Math.max(most, document.body.textContent.split("is typing").length - 1);
+        most = Math.max(most, document.querySelectorAll(".busy, .cursor").length);
       }).observe(document.body, { subtree: true, childList: true, characterData: true })`);
     for (const [at, text] of ["one", "two", "three"].entries()) {
       await writer.mouse.dblclick(30 + 60 * at, 110 + 190 * at);
