@@ -93,6 +93,14 @@ Deno.test("with --key and --id, a durable actor gets the event once", async () =
     ),
     5,
   );
+  // As in code, quotes are a part of the id.
+  await asked(world, ...send.with(4, '"once"'), ...key);
+  assert.equal(
+    await world.done(
+      world.node.actor("account", key[1]).ask({ type: "balance" }),
+    ),
+    10,
+  );
   assert.match((await asked(world, ...send)).err, /--id needs --key/);
   const late = await asked(
     world,

@@ -11,6 +11,7 @@ import {
   DIRECTORY_SCOPE,
   directoryTerm,
 } from "../../protocol/messaging/directory.ts";
+import { idInHeader } from "../../protocol/messaging/idempotency_key.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
 import { largeBodyBytesMax } from "../bodies/body.ts";
 import { Problem } from "../bodies/problem.ts";
@@ -42,7 +43,7 @@ const byKey = {
   headers: [{
     name: "Idempotency-Key",
     description:
-      "An actor with a key processes requests with the same value once. Other actors ignore it.",
+      "An actor with a key processes requests with the same value once, whether it is in quotes or not. Other actors ignore it.",
   }],
 };
 
@@ -223,8 +224,9 @@ function eventOf({ body }: Call): v.InferOutput<typeof event> {
 function optionsOf(
   { request: { headers, signal }, query }: Call,
 ): DurableAskOptions {
-  const id = query.has("key") ? headers.get("idempotency-key") : null;
-  if (id === "") throw new Problem(422, "The Idempotency-Key is empty");
+  const key = query.has("key") ? headers.get("idempotency-key") : null;
+  const ids = key === null ? undefined : idInHeader(key);
+  if (ids?.id === "") throw new Problem(422, "The Idempotency-Key is empty");
   const limit = query.get(timeout.name);
   if (
     limit !== null &&
@@ -237,7 +239,7 @@ function optionsOf(
   }
   return {
     signal,
-    ...(id !== null && { id }),
+    ...ids,
     ...(limit !== null && { timeoutMs: Number(limit) }),
   };
 }
