@@ -27,6 +27,29 @@ const ignore = needs("ip", "tcpdump");
 
 Deno.test({
   name:
+    "an overlay on loopback ignores other hosts, also after a neighbour has joined its group",
+  ignore,
+}, async () => {
+  await using lan = await segment(2);
+  const [here, there] = [lan.host(0), lan.host(1)];
+  const onLoopback = (name: string, local_port: number) => {
+    const { lan } = multicastNode(name, here, { local_port });
+    const multicast = { ...lan.multicast, local_iface_address: "127.0.0.1" };
+    return startNode(here, { lan: { ...lan, multicast } });
+  };
+  await using local = onLoopback("local", 7_001);
+  await local.waitFor("overlay_started");
+  await using neighbour = startNode(here, multicastNode("neighbour", here));
+  await using _far = startNode(there, multicastNode("far", there));
+  await neighbour.waitFor("member_in", { member: "far" });
+  // Its datagrams reach `local` after those of `far`.
+  await using _second = onLoopback("second", 7_002);
+  await local.waitFor("member_in", { member: "second" });
+  assert.equal(membersOf(local).length, 1);
+});
+
+Deno.test({
+  name:
     "two nodes on one host can share the group's port, if the second has another local_port",
   ignore,
 }, async () => {

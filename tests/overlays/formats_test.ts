@@ -205,24 +205,3 @@ for (const local_iface_address of ["0.0.0.0", "127.0.0.1"]) {
     }
   });
 }
-
-Deno.test("an overlay on loopback ignores other hosts, also after a neighbour has joined its group", async () => {
-  await using world = new Worlds();
-  const on = (local_iface_address: string, local_port: number) => ({
-    ...remote,
-    member_name: `${local_iface_address} ${local_port}`,
-    multicast: { ip: group.address, local_iface_address, local_port },
-  });
-  const local = await world.node("10.0.0.1", on("127.0.0.1", 7_001));
-  await world.node("10.0.0.1", on("127.0.0.1", 7_002));
-  await world.node("10.0.0.1", on("0.0.0.0", 7_003));
-  await world.node("10.0.0.2", on("0.0.0.0", 7_004));
-  await world.sim.advanceAsync(5_000);
-  assert.deepEqual(namesIn(local), ["127.0.0.1 7002"]);
-  assert.deepEqual(refusalsAt(local), []);
-
-  const moved = { ...on("0.0.0.0", 7_001), member_name: "127.0.0.1 7001" };
-  await world.done(local.node.overlays.reconfigure("office", moved));
-  await world.sim.advanceAsync(5_000);
-  assert.ok(namesIn(local).includes("0.0.0.0 7004"));
-});

@@ -24,7 +24,7 @@ Deno.test("a simulation takes any secret, and a clock that wraps the real one do
 Deno.test("the refusal has the length and both ways out, but not the secret", () => {
   assert.equal(
     guessableText(short, "set `address` to 127.0.0.1"),
-    "it has 15 characters, but needs at least 16 where other hosts can reach it. " +
+    "it has 15 characters, but needs at least 16 characters where other hosts can reach it. " +
       "Make one with `openssl rand -hex 32`. To stay on this computer, set `address` to 127.0.0.1",
   );
 });
