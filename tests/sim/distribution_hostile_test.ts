@@ -72,6 +72,23 @@ scenario(
   },
 );
 
+Deno.test("a node of another version learns this node's version, gets no chance to prove itself, and is reported", async () => {
+  await using formed = await cluster(1, { seed: 1 }, configuredOnly());
+  const { sim, members: [a] } = formed;
+  for (const version of [0n, 2n]) {
+    const other = new RawConnection(sim.host("10.1.0.1"), a.address, portOf(a));
+    const theirs = flags & ~(0xffn << 52n) | version << 52n;
+    other.sendFrame({ ...nameOf("other@10.1.0.1"), flags: theirs });
+    sim.advance(2_000);
+    assert.equal(other.receiveFrame("status")?.status, "ok");
+    assert.equal(other.receiveFrame("challenge")?.flags, 1n << 62n | 1n << 52n);
+    assert.ok(other.isClosed);
+  }
+  assert.deepEqual([refusals(a), nodesOf(a)], [{ other_version: 2 }, []]);
+  const [started] = eventsOf(a, "problem_started");
+  assert.equal(started?.problem.kind, "peer_refused");
+});
+
 scenario(
   "idle connections of one address make room for a node",
   async (seed) => {

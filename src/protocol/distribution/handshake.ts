@@ -7,7 +7,12 @@ import {
   challengeDigest,
   digestsEqual,
 } from "../../wire/distribution/challenge.ts";
-import { Flag, missingFlags } from "../../wire/distribution/flags.ts";
+import {
+  Flag,
+  hasOtherVersion,
+  missingFlags,
+  rookeryFlags,
+} from "../../wire/distribution/flags.ts";
 import type {
   AckFrame,
   ChallengeFrame,
@@ -59,6 +64,14 @@ export function challengeFrame(us: Us, challenge: number): ChallengeFrame {
   return { type: "challenge", flags, challenge, creation, name };
 }
 
+/**
+ * Takes the place of the challenge for a node of another version, so that its side can say why it fails too. It offers no
+ * feature besides, so that no node answers it with a proof.
+ */
+export function versionFrame(us: Us): ChallengeFrame {
+  return challengeFrame({ ...us, flags: rookeryFlags }, 0);
+}
+
 /** The connecting node's proof, with a challenge of its own. */
 export function replyFrame(
   { cookie }: Us,
@@ -99,7 +112,8 @@ export function isRookery(us: Us, them: Them): boolean {
 
 /** The claim that a node makes with its name. */
 export function claimOf({ node, creation, flags }: Them): Claim {
-  return { node, creation, isCapable: missingFlags(flags).length === 0 };
+  const isCapable = missingFlags(flags).length === 0;
+  return { node, creation, isCapable, hasOtherVersion: hasOtherVersion(flags) };
 }
 
 /** Why the node that responds is not the dialled one; undefined if it is. */
@@ -107,9 +121,10 @@ export function mismatchOf(
   them: Them,
   dialled: string,
   us: Us,
-): "self" | "wrong_name" | "flags_missing" | undefined {
+): "self" | "wrong_name" | "other_version" | "flags_missing" | undefined {
   const isSelf = them.node === us.node && them.creation === us.creation;
   if (isSelf) return "self";
   if (them.node !== dialled) return "wrong_name";
+  if (hasOtherVersion(them.flags)) return "other_version";
   return claimOf(them).isCapable ? undefined : "flags_missing";
 }

@@ -16,6 +16,8 @@ export interface Claim {
   readonly creation: number;
   /** Whether it supports all required features. */
   readonly isCapable: boolean;
+  /** Whether it is a Rookery node with another version of the protocol. */
+  readonly hasOtherVersion: boolean;
 }
 
 /** What this node knows about that name. */
@@ -41,6 +43,8 @@ export type Verdict =
   | "alive"
   /** Another running node has the name. */
   | "duplicate_name"
+  /** It is a Rookery node with another version of the protocol. */
+  | "other_version"
   /** The settings forbid the name, a required feature is missing, or the name is this node's own. */
   | "not_allowed";
 
@@ -53,6 +57,7 @@ export function verdictOn(claim: Claim, rivals: Rivals): Verdict {
   const { us, isAllowed, isConnected, isDialled } = rivals;
   if (node === us.node) return creation === us.creation ? "ok" : "not_allowed";
   if (!isAllowed || !isCapable) return "not_allowed";
+  if (claim.hasOtherVersion) return "other_version";
   if (isConnected) return "alive";
   if (!isDialled) return "ok";
   // Both nodes dial each other. The attempt of the greater name wins, which both can compute.

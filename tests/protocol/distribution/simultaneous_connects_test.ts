@@ -17,6 +17,7 @@ const claim = (node: string, creation = 9, isCapable = true) => ({
   node,
   creation,
   isCapable,
+  hasOtherVersion: false,
 });
 
 const table: [string, ReturnType<typeof claim>, Partial<Rivals>, Verdict][] = [
