@@ -14,7 +14,13 @@
 import { Attached } from "./attached.ts";
 import { Lifecycle, type LifecycleNotification } from "./lifecycle.ts";
 import type { AnyRef, AnyState, Logic } from "./logic.ts";
-import { isInCrash, isInStep, keepLastEvents, noteCleared } from "./mailbox.ts";
+import {
+  isInCrash,
+  isInStep,
+  keepLastEvents,
+  muted,
+  noteCleared,
+} from "./mailbox.ts";
 import { indexTimers, type TimerSystem } from "./timer_index.ts";
 import { requirePrivateMembers } from "./private_members.ts";
 import { reporters } from "./reply_hooks.ts";
@@ -261,7 +267,7 @@ function reapMuted(ref: AnyRef): void {
   if (ref.system === sharedSystemOf(ref)) return reap(ref);
   const actor = ref as unknown as ActorInternals;
   const { _send: send } = actor;
-  actor._send = () => {};
+  actor._send = muted;
   try {
     reap(ref);
   } finally {

@@ -15,7 +15,8 @@ const patient = { timeoutMs: 60_000 };
 const visitors = {
   desk: ["sent", "with id", "patient", "sent later", "enqueued", "page"],
   savedDesk: ["sent", "with id", "sent later", "page"],
-  lobby: ["sent", "with id", "patient", "sent later", "enqueued"],
+  // What waits in a child stays, although its caller has given up.
+  lobby: ["sent", "with id", "patient", "impatient", "sent later", "enqueued"],
 } as const;
 
 testDatabases("stored/postponed", async (t, source) => {
@@ -121,7 +122,7 @@ async function checkKitchen(node: Office): Promise<void> {
 
   // The tea was finished before the crash, and the promise of the cake was lost in it.
   assert.equal(await retry("tea"), "one tea");
-  await assert.rejects(retry("cake"), { code: "exit" });
+  await assert.rejects(retry("cake"), { code: "unanswered" });
 
   const [soup] = await Promise.all([retry("soup"), finish("soup")]);
   assert.equal(soup, "one soup");

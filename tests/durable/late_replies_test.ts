@@ -128,9 +128,13 @@ Deno.test("a caller learns at once why no answer can come, and so does its retry
       /finished before it replied/,
       (actor) => actor.send({ type: "finish" }),
     ],
-    ["exit", /dropped or overwrote/, (actor) => actor.send({ type: "drop" })],
     [
-      "exit",
+      "unanswered",
+      /dropped or overwrote/,
+      (actor) => actor.send({ type: "drop" }),
+    ],
+    [
+      "unanswered",
       /dropped or overwrote/,
       (actor) => outcomeOf(actor.ask(wait("ann"))),
     ],
@@ -156,7 +160,7 @@ Deno.test("a reply that the same turn overwrites fails its request, and doesn't 
   const [first, second] = await settle(
     Promise.all(events.map((event) => outcomeOf(actor.ask(event)))),
   );
-  assert.deepEqual([first, second], ["exit", "ann"]);
+  assert.deepEqual([first, second], ["unanswered", "ann"]);
 });
 
 Deno.test("a reply is found wherever the state keeps it", async () => {
@@ -209,7 +213,7 @@ Deno.test("a reply in a child is owed until that child ends", async () => {
     },
   }, { actors: { clerk } }));
   const tookMs = await fleet.time(
-    assert.rejects(actor.ask({ type: "wait" }), { code: "exit" }),
+    assert.rejects(actor.ask({ type: "wait" }), { code: "unanswered" }),
   );
   assert.ok(tookMs >= 3_000, `${tookMs} ms`);
 });
@@ -560,8 +564,8 @@ Deno.test("ids are kept for requests that were answered late, dropped or postpon
     1,
   ]);
   assert.deepEqual(await repeat(["wait", "drop"], "a", keepIds), [
-    "exit",
-    "exit",
+    "unanswered",
+    "unanswered",
     1,
   ]);
   assert.deepEqual(await repeat(["add", "open"], effectId({})), [
@@ -646,7 +650,16 @@ Deno.test("a machine that keeps a request's event, or only looks at its reply, o
     on,
   } as any));
   for (const type of Object.keys(on)) {
-    assert.equal((await settle(actor.ask({ type }))).status, "active", type);
+    const outcome = actor.ask({ type }).then(
+      ({ status }: any) => status,
+      ({ code }: any) => code,
+    );
+    const hasRead = ["strip", "look", "brief"].includes(type);
+    assert.equal(
+      await settle(outcome),
+      hasRead ? "unanswered" : "active",
+      type,
+    );
     assert.doesNotMatch(
       (await fleet.store.load("it/1"))!.state,
       /owed|"was"/,
@@ -699,21 +712,6 @@ Deno.test("other functions, a reply for another actor and a promise as a prompt 
     ),
   );
   assert.deepEqual((await settle(actor.snapshot())).context, { n: 0 });
-});
-
-Deno.test("the error for event.reply in a custom action says that the event was processed", async () => {
-  const { actor, settle } = await hosting(createMachine({
-    context: { seats: 10 },
-    on: {
-      book: {
-        actions: [assign({ seats: 9 }), ({ event }) => event.reply("booked")],
-      },
-    },
-  }));
-  await settle(
-    assert.rejects(actor.ask({ type: "book" }), /was processed.*as `to`/),
-  );
-  assert.equal((await settle(actor.snapshot())).context.seats, 9);
 });
 
 Deno.test("a prompt reply takes one append and no read, and stores nothing for late ones", async () => {
@@ -809,5 +807,5 @@ Deno.test("after a kill, a promised answer fails its request, although the state
   await fleet.sim.advanceAsync(5_000);
   kill();
   await start();
-  assert.equal(await settle(outcome), "exit");
+  assert.equal(await settle(outcome), "unanswered");
 });

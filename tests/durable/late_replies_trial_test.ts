@@ -201,7 +201,8 @@ async function run(seed: number, hadFaults: boolean): Promise<void> {
     const got = await ask(), { machine, bookkeeping } = await stored(key);
     const result = got.replace("threw ", ""),
       about = `${id} (${way}) got ${got}`;
-    if (got === "exit") {
+    const isLost = got === "exit" || got === "unanswered";
+    if (isLost) {
       const mayBeLost = hadFaults && way !== "step" && way !== "twice";
       assert.ok(
         way === "drop" || key === "closed" || key === "deleted" || mayBeLost,
@@ -212,7 +213,7 @@ async function run(seed: number, hadFaults: boolean): Promise<void> {
       assert.ok(result.startsWith(`${id}:`), `OWN, FIRST: ${about}`);
       assert.equal(result !== got, way === "reject", `OWN: ${about}`);
     }
-    if (got !== "exit" && key !== "deleted") {
+    if (!isLost && key !== "deleted") {
       assert.ok(
         !bookkeeping.owed?.some((owed: any) => owed.id === id),
         `COMMITTED: ${about}`,

@@ -289,14 +289,14 @@ Deno.test("events for a type keep to its inboxes, and one for an actor that isn'
   assert.equal(rig.give(accepted).log[0], "sent");
 });
 
-Deno.test("a custom action can't reply, since the answer is stored by then", () => {
+Deno.test("the reply of a custom action leaves after the commit", () => {
   const late = ({ event }: AnyEventObject) => event.reply(1);
   const machine = createMachine({ on: { late: { actions: late } } } as never);
   const rig = new Rig({}, "a.1", machine).ask("late").give(
     row(undefined),
     accepted,
   );
-  assert.equal(rig.log[0], "problem action");
+  assert.equal(rig.log[0], "reply 1");
 });
 
 Deno.test("a result that makes the state too large parks its actor at once", async () => {

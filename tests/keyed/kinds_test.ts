@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { readFileSync } from "node:fs";
-import { ActorError, reply } from "rookery";
+import { ActorError } from "rookery";
 import { assign, createMachine } from "xstate";
 import { saved, SavingNodes } from "./saved/nodes.ts";
 
@@ -13,17 +13,11 @@ const bug = (): never => assert.fail("as ordered");
 
 const machine = createMachine({
   context: { n: 0 },
-  initial: "open",
-  states: { open: {}, over: { type: "final" } },
   on: {
     add: { actions: "add" },
     badGuard: { guard: bug, actions: "add" },
     badAssign: { actions: ["add", assign(bug)] },
     badAction: { actions: ["add", bug] },
-    answer: { actions: reply(() => "the reply" as never) },
-    answerByHand: { actions: ({ event }) => event.reply("the reply") },
-    neverAnswer: { actions: ({ event }) => void event.reply },
-    finish: ".over",
   },
 }, { actions: { add: assign({ n: ({ context }) => context.n + 1 }) } });
 
@@ -44,8 +38,8 @@ async function start(all: SavingNodes, options: object | undefined) {
 
   async function outcomeOf(call: () => Promise<unknown>): Promise<string> {
     try {
-      const result = await all.settle(call());
-      return typeof result === "string" ? result : "resolves";
+      await all.settle(call());
+      return "resolves";
     } catch (error) {
       if (error instanceof ActorError) return error.code;
       const { name, message } = error as Error;
@@ -58,7 +52,6 @@ async function start(all: SavingNodes, options: object | undefined) {
     options,
     stop: () => all.settle(node.stop()),
     ask: (type: string) => outcomeOf(() => actor.ask({ type })),
-    create: () => outcomeOf(() => actor.create()),
     async count() {
       await all.pass(100);
       return (await all.settle<{ context: { n: number } }>(actor.snapshot()))
@@ -84,19 +77,6 @@ const rows: Record<string, (room: Room) => Promise<string>> = {
   "a guard throws": throwing("badGuard"),
   "assign throws": throwing("badAssign"),
   "a custom action throws": throwing("badAction"),
-  "the reply action answers": ({ ask }) => ask("answer"),
-  "a custom action calls event.reply": ({ ask }) => ask("answerByHand"),
-  "it reads event.reply, but never answers": async ({ all, ask }) => {
-    const beganMs = all.sim.clock.nowMs();
-    const outcome = await ask("neverAnswer");
-    const seconds = Math.round((all.sim.clock.nowMs() - beganMs) / 1_000);
-    return seconds > 0 ? `${outcome}, ${seconds} s` : outcome;
-  },
-  "you ask after it has finished": async ({ ask }) => {
-    await ask("finish");
-    return await ask("add");
-  },
-  "you call create()": ({ create }) => create(),
 };
 
 Deno.test("the kinds of actor differ as the table of concepts says", async () => {

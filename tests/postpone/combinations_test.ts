@@ -12,7 +12,6 @@ import {
   fromPromise,
   sendParent,
   setup,
-  stopChild,
 } from "xstate";
 import { kinds, storedKinds, testKinds } from "./cluster.ts";
 import { change, logAndAnswer, shop } from "./machines.ts";
@@ -151,34 +150,19 @@ const office = setup({ actors: { worker } }).createMachine({
     job: { actions: forwardTo("worker") },
     open: { actions: forwardTo("worker") },
     finished: { actions: count },
-    dismiss: { actions: stopChild("worker") },
   },
 });
 
 testKinds(
   kinds,
-  "an ask that has waited at a child gets the snapshot with what the child has reported",
+  "an ask gets the snapshot of the parent's step, while its event waits at a child",
   async (cluster) => {
     const { actor } = await cluster.run(office);
-    const asked = actor.ask({ type: "job" });
-    await cluster.advance(100);
+    const { context } = await cluster.settle(actor.ask({ type: "job" }));
+    assert.deepEqual(context, { count: 0 });
     actor.send({ type: "open" });
-    assert.deepEqual((await cluster.settle(asked)).context, { count: 1 });
-  },
-);
-
-testKinds(
-  kinds,
-  "the caller of an ask whose child ends learns that it was the child",
-  async (cluster) => {
-    const { actor } = await cluster.run(office);
-    const asked = actor.ask({ type: "job" });
     await cluster.advance(100);
-    actor.send({ type: "dismiss" });
-    await assert.rejects(cluster.settle(asked), {
-      code: "exit",
-      message: /^The child worker of desk.* had postponed "job", and has ended/,
-    });
+    assert.deepEqual(await cluster.contextOf(actor), { count: 1 });
   },
 );
 

@@ -1,4 +1,4 @@
-/** An ask that a parent forwards may wait at several children, and the parent may keep its `reply` too. */
+/** What a parent forwards is state of its children, and its `reply` is a late reply that any of them may call. */
 import assert from "node:assert/strict";
 import { reply } from "rookery";
 import { type AnyStateMachine, forwardTo, sendParent } from "xstate";
@@ -53,15 +53,17 @@ function keeper(sell: unknown, config: object = {}): AnyStateMachine {
 
 testKinds(
   kinds,
-  "an ask that times out is withdrawn from each child at which it waits",
+  "the event of an ask that times out stays at each child",
   async (cluster) => {
-    const { actor } = await cluster.run(mall(sold("a"), sold("b")));
+    const { actor } = await cluster.run(
+      mall([sold("a"), answer(() => "a")], sold("b")),
+    );
     const asked = actor.ask(buy, { timeoutMs: 500 });
     assert.deepEqual(await cluster.outcomes([asked]), ["timeout"]);
     await cluster.advance(500);
     for (const shop of "ab") actor.send({ type: "open", shop });
     await cluster.advance(500);
-    assert.deepEqual((await cluster.contextOf(actor)).log, []);
+    assert.deepEqual((await cluster.contextOf(actor)).log, ["a", "b"]);
   },
 );
 
@@ -184,30 +186,6 @@ testKinds(
 
 testKinds(
   ["durable"],
-  "with keepIdsMs, the id of an ask that has failed in a child outlasts the latest 256",
-  async (cluster) => {
-    let isBroken = true;
-    const fail = answer(() => {
-      if (isBroken) throw new Error("bug");
-    });
-    const { actor } = await cluster.run(mall(fail, sold("b")), {
-      keepIdsMs: 3_600_000,
-    });
-    const attempt = () => assert.rejects(actor.ask(buy, { id: "a" }), /bug/);
-    const first = attempt();
-    await cluster.advance(500);
-    actor.send({ type: "open", shop: "a" });
-    await cluster.settle(first);
-    isBroken = false;
-    for (const n of upTo(400)) {
-      await cluster.settle(actor.ask({ type: "note" }, { id: `${n}` }));
-    }
-    await cluster.settle(attempt());
-  },
-);
-
-testKinds(
-  ["durable"],
   "an event that fails later at the actor itself is kept for a retry",
   async (cluster) => {
     const fail = logs(() => {
@@ -223,21 +201,13 @@ testKinds(
 );
 
 testKinds(
-  ["durable"],
-  "a parent's custom action gets an error if it answers an ask that waits at a child",
+  kinds,
+  "a parent's custom action answers an ask whose event waits at a child",
   async (cluster) => {
-    let thrown: unknown;
-    const answerNow = ({ event }: Step) => {
-      try {
-        event.reply("parent");
-      } catch (error) {
-        thrown = error;
-      }
-    };
+    const answerNow = ({ event }: Step) => event.reply("parent");
     const on = { buy: { actions: [forwardTo("a"), answerNow] } };
     const { actor } = await cluster.run(keeper(sold("a"), { on }));
-    await cluster.outcomes([actor.ask(buy, { timeoutMs: 500 })]);
-    assert.match(String(thrown), /^TypeError: Cannot reply to buy/);
+    assert.deepEqual(await cluster.outcomes([actor.ask(buy)]), ["parent"]);
   },
 );
 
@@ -247,20 +217,22 @@ testKinds(
   async (cluster) => {
     const options = { keepIdsMs: 3_600_000 };
     const { host, actor } = await cluster.run(
-      mall(sold("a"), sold("b")),
+      mall(answer(() => "a"), sold("b")),
       options,
     );
     const attempt = () =>
-      assert.rejects(actor.ask(buy, { id: "a", ...patient }), /no longer runs/);
+      assert.rejects(actor.ask(buy, { id: "a", ...patient }), {
+        code: "unanswered",
+      });
     const first = attempt();
     await cluster.advance(500);
     await cluster.stop(host);
     const next = machineOf({
+      version: "2",
       on: { buy: { actions: log }, note: { actions: answer(() => null) } },
     });
     await cluster.startHost(next, {
       ...options,
-      version: 2,
       migrate: (stored: object) => ({ ...stored, children: {} }),
     });
     await cluster.settle(first);

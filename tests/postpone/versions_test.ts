@@ -139,7 +139,7 @@ testKinds(
     const tenfold = { actions: logs(({ event }) => event.n * 10) };
     cluster.host(host, till("1", tenfold), { replace: true });
     await cluster.advance(1_000);
-    await cluster.settle(actor.ask({ type: "pay", n: 2 }));
+    actor.send({ type: "pay", n: 2 });
     assert.deepEqual((await cluster.contextOf(actor)).log, [10, 20]);
   },
 );

@@ -84,7 +84,7 @@ testPages(
 
 testPages(
   movingKinds,
-  "the retry of an ask that was withdrawn from a child is refused, and doesn't repeat the parent's step",
+  "the retry of an ask whose event has waited in a child gets its reply, and doesn't repeat the parent's step",
   async (site, cluster) => {
     await site.start({}, {}, mall);
     const { actor } = await site.page(), buy = { type: "buy", item: "a" };
@@ -94,7 +94,7 @@ testPages(
     await cluster.advance(2_000);
     await site.open();
     const retry = outcomeOf(actor.ask(buy, { id }));
-    assert.equal(await cluster.settle(retry), "refused");
+    assert.equal(await cluster.settle(retry), "a");
     assert.equal((await cluster.contextOf(site.own)).sold, "a");
   },
 );

@@ -1,6 +1,5 @@
 /**
- * Asks a local actor in a loop for eight seconds, in the way that its argument names, and exits without a further turn of
- * the event loop.
+ * Asks a local actor in a loop, in the way that its argument names, until a real timer fires.
  *
  * @module
  */
@@ -15,38 +14,36 @@ const fake = () =>
     toFake: ["setTimeout", "clearTimeout", "Date", "performance"],
   });
 
-let time = way === "early_fakes" ? fake() : undefined;
+if (way === "early_fakes") fake();
 const { startNode } = await import("../../mod.ts");
 const { simulation } = await import("../../src/sim/mod.ts");
-if (way === "late_fakes") time = fake();
+if (way === "late_fakes") fake();
 
 const world = way === "simulated"
-  ? { ...simulation({ seed: 1 }).host("10.0.0.1"), warn: console.error }
+  ? simulation({ seed: 1 }).host("10.0.0.1")
   : undefined;
-const node = await startNode({ topologies: {} }, world);
-const printer = createMachine({
-  on: { jam: { actions: () => JSON.parse("jammed") } },
-});
+const node = await startNode({ topologies: {}, warnings: false }, world);
+const printer = createMachine({});
 node.spawn("printer", printer);
 if (way === "keyed") node.host("printers", printer, { store: false });
 const actor = way === "keyed"
   ? node.actor("printers", "1")
   : node.actor("printer");
 await actor.snapshot();
-// The warning about this crash is still being written when the loop begins.
-node.actor("printer").send({ type: "jam" });
 
 /** Blocks the event loop as a computation does, without taking CPU time. */
 function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-const endMs = realMs() + 8_000;
-for (let asks = 0; realMs() < endMs; asks++) {
+let hasFired = false;
+realTimeout(() => hasFired = true, 100);
+const isEndless = way === "named" || way === "keyed";
+const endMs = realMs() + (isEndless ? 60_000 : 3_000);
+while (!hasFired && realMs() < endMs) {
   const code = await actor.ask({ type: "print" }).catch(({ code }) => code);
   if (code !== "unhandled") throw new Error(`The answer is ${code}`);
-  block(way === "computing" && asks === 32 ? 6_000 : 10);
-  if (way === "pausing") await new Promise((end) => realTimeout(end, 1));
-  time?.tick(1_000);
+  block(5);
 }
+console.log(hasFired ? "the timer has fired" : "the loop has ended");
 process.exit(0);

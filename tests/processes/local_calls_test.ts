@@ -99,12 +99,12 @@ Deno.test("stop() doesn't overtake send() in a long chain", async () => {
   assert.equal(flushed, 120);
 });
 
-Deno.test("a cycle between two actors ends after 100,000 rounds, also behind a long chain", async () => {
+Deno.test("timers run beside an endless exchange between two actors, also behind a long chain", async () => {
   const crashes: string[] = [], length = 110;
   await using node = await startNode(alone, undefined, (event) => {
     if (event.type === "actor_crashed") crashes.push(event.reason);
   });
-  let hops = 0;
+  let hops = 0, isOver = false;
   for (let id = 1; id <= length; id++) {
     const { ref } = node.actor(`link-${id < length ? id + 1 : id - 1}`);
     node.spawn(
@@ -112,7 +112,7 @@ Deno.test("a cycle between two actors ends after 100,000 rounds, also behind a l
       createMachine({
         on: {
           token: {
-            guard: () => ++hops < 300_000,
+            guard: () => ++hops < 300_000 && !isOver,
             actions: sendTo(ref, { type: "token" }),
           },
         },
@@ -120,7 +120,10 @@ Deno.test("a cycle between two actors ends after 100,000 rounds, also behind a l
     );
   }
   node.actor("link-1").send({ type: "token" });
-  assert.match(crashes.join(), /more than 100000 steps/);
+  await new Promise((end) => setTimeout(end, 0));
+  isOver = true;
+  assert(hops > length && hops < 300_000, `${hops}`);
+  assert.deepEqual(crashes, []);
 });
 
 Deno.test("the error code of a nested call becomes that of the outer call", async () => {

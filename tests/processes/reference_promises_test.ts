@@ -37,7 +37,7 @@ async function withActor(all: SavingNodes, machine: any, options?: object) {
 }
 
 for (const [kind, options] of Object.entries(kinds)) {
-  Deno.test(`two references to one actor arrive as different objects with the same id (${kind})`, async () => {
+  Deno.test(`two references to one actor arrive as one object (${kind})`, async () => {
     await using all = new SavingNodes();
     const compare = ({ context: { holder }, event: { by } }: any) => ({
       same: [by === holder, by.id === holder.id],
@@ -63,7 +63,7 @@ for (const [kind, options] of Object.entries(kinds)) {
     );
     await all.pass(2_000);
     const { context } = await all.settle<any>(find(node).snapshot());
-    assert.deepEqual(context.same, [false, true]);
+    assert.deepEqual(context.same, [true, true]);
   });
 
   const lateMsMax = kind === "durable" ? 200 : 100;

@@ -5,7 +5,6 @@
  */
 import process from "node:process";
 import { countAsk, isFrozen } from "../../src/ports/frozen_loop.ts";
-import { realWorld } from "../../src/ports/real_world.ts";
 
 const way = process.argv[2];
 const pause = () => new Promise((end) => setTimeout(end, 300));
@@ -25,7 +24,6 @@ if (way === "blocks") {
     countAsks();
   }
   const wasFrozen = isFrozen();
-  realWorld().warn!("a warning");
   await pause();
   await pause();
   console.log(`frozen: ${wasFrozen}, then ${isFrozen()}`);

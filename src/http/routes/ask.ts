@@ -271,5 +271,6 @@ const statuses: Partial<Record<ActorErrorCode, number>> = {
   noproc: 404,
   ambiguous: 409,
   unhandled: 409,
+  unanswered: 500,
   timeout: 504,
 };

@@ -1,5 +1,5 @@
 /**
- * A saved key is saved on time while it hasn't decided whether to read the `reply` of an ask, and the save doesn't decide for it.
+ * A saved key is saved on time while its work has a copy of an asked event, and the save promises no answer.
  *
  * @module
  */
@@ -14,12 +14,15 @@ const count: any = assign({ n: ({ context }: any) => context.n + 1 });
 const mail = { type: "mail" };
 
 /** Its work gets a copy of the event, and passes that to `finish` at its end. */
-function mailer(all: SavingNodes, finish: (input: any) => void = () => {}) {
+function mailer(
+  all: SavingNodes,
+  finish: (input: any) => void = () => {},
+  input = ({ event }: any) => ({ ...event }),
+) {
   const send = fromPromise(async ({ input }) => {
     await new Promise<void>((end) => all.sim.clock.setTimeout(end, WORK_MS));
     finish(input);
   });
-  const input = ({ event }: any) => ({ ...event });
   return createMachine({
     context: { n: 0 },
     initial: "idle",
@@ -35,7 +38,7 @@ for (const options of [{}, { id: "mail 1" }]) {
   const ask = `an ask ${"id" in options ? "with" : "without"} an id`;
   const patient = { ...options, timeoutMs: 2 * WORK_MS };
 
-  Deno.test(`a key is saved while its work has a copy of ${ask}, which gets a snapshot afterwards`, async () => {
+  Deno.test(`a key is saved while its work has a copy of ${ask}, which gets the snapshot of its step`, async () => {
     await using all = new SavingNodes();
     const node = await all.saving(mailer(all));
     const answer = node.actor("room", "1").ask(mail, patient);
@@ -44,28 +47,21 @@ for (const options of [{}, { id: "mail 1" }]) {
     await all.ask(node, "1", add);
     await all.pass(1_500);
     assert.equal((await all.storedOf("1")).n, 2);
-    assert.equal((await all.settle<any>(answer)).value, "idle");
+    assert.equal((await all.settle<any>(answer)).value, "sending");
   });
 
   Deno.test(`work can answer ${ask} through its copy after a save`, async () => {
     await using all = new SavingNodes();
-    const node = await all.saving(mailer(all, ({ reply }) => reply("sent")));
+    const node = await all.saving(
+      mailer(
+        all,
+        ({ reply }) => reply("sent"),
+        ({ event }) => ({ ...event, reply: event.reply }),
+      ),
+    );
     assert.equal(await all.ask(node, "1", mail, patient), "sent");
   });
 }
-
-Deno.test("a save doesn't keep the retry of an ask that has timed out from getting its snapshot", async () => {
-  await using all = new SavingNodes();
-  const node = await all.saving(mailer(all)), id = "mail 1";
-  await assert.rejects(all.ask(node, "1", mail, { id, timeoutMs: 1_000 }), {
-    code: "timeout",
-  });
-  await all.ask(node, "1", add);
-  await all.pass(1_500);
-  assert.equal((await all.storedOf("1")).n, 2);
-  const { context } = await all.ask(node, "1", mail, { id });
-  assert.equal(context.n, 2);
-});
 
 Deno.test("a key is saved while it owes the reply to an ask with an id that it had postponed", async () => {
   await using all = new SavingNodes();

@@ -96,6 +96,12 @@ scenario("a rejected promise from any function is reported", async (seed) => {
       faulty,
     ).then(() => "answered", reasonOf);
     await all.sim.advanceAsync(1);
+    if (/(guard|check)$/.test(role) && !role.startsWith("params")) {
+      // A promise would always pass, so the step fails.
+      const reports = JSON.stringify([outcome, all.events.splice(0)]);
+      assert.match(reports, /A guard can't be async/, `${kind}: ${faulty}`);
+      continue;
+    }
     const start = role === "action" ? "" : `doesn't await[^"]* of [^"]*: `;
     const report = all.events.splice(0).map((it) => JSON.stringify(it)).find((
       it,

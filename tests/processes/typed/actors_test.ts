@@ -48,7 +48,7 @@ Deno.test("a schema may return the same event each time", async () => {
   assert.equal(await actor.ask({ type: "get" }), 0);
 });
 
-Deno.test("an event shows its `reply`, and printing the event is no promise to answer", async () => {
+Deno.test("an event that is no request lists no `reply`, and printing the event is no promise to answer", async () => {
   await using node = await startNode({ name: "a@127.0.0.1", topologies: {} });
   const seen: string[][] = [];
   node.spawn(
@@ -61,7 +61,7 @@ Deno.test("an event shows its `reply`, and printing the event is no promise to a
   );
   const { context } = await node.actor("quiet").ask({ type: "look" });
   assert.equal(context, 1);
-  assert.deepEqual(seen, [["type", "reply"]]);
+  assert.deepEqual(seen, [["type"]]);
 });
 
 Deno.test("a reply that comes after the caller got a snapshot is an error", async () => {

@@ -231,14 +231,17 @@ Deno.test("an actor can answer beside a copy, through it, or by passing it on", 
     id: "child",
     src: onGo(({ event }: any) => later(event.reply)),
   };
-  const invoking = (work: (input: any) => unknown) =>
+  const invoking = (
+    work: (input: any) => unknown,
+    copy = (event: any) => ({ ...event }),
+  ) =>
     machine({
       initial: "a",
       states: {
         a: { on: { go: "b" } },
         b: {
           invoke: {
-            input: ({ event }: any) => ({ ...event }),
+            input: ({ event }: any) => copy(event),
             src: fromPromise(({ input }) => sleep(50).then(() => work(input))),
             onDone: "a",
           },
@@ -256,11 +259,14 @@ Deno.test("an actor can answer beside a copy, through it, or by passing it on", 
     onGo((
       { event }: any,
     ) => (later(event.reply), JSON.stringify({ ...event }))),
-    onGo(({ event }: any) => ({ ...event }).reply(sleep(50).then(() => 7))),
+    onGo(({ event }: any) => event.reply(sleep(50).then(() => 7))),
     onGo(sendTo("child", ({ event }) => ({ ...event, more: 1 })), {
       invoke: child,
     }),
-    invoking((input) => input.reply(7)),
+    invoking(
+      (input) => input.reply(7),
+      (event) => ({ ...event, reply: event.reply }),
+    ),
   ];
   for (const [i, logic] of logics.entries()) {
     node.spawn(`actor${i}`, logic);
@@ -275,7 +281,7 @@ Deno.test("an actor can answer beside a copy, through it, or by passing it on", 
   node.spawn("silent", invoking(() => {}));
   assert.equal(
     (await sim.settle<any>(node.actor("silent").ask(go))).value,
-    "a",
+    "b",
   );
 });
 
