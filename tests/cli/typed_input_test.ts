@@ -126,7 +126,7 @@ Deno.test("commas separate the values of a list, except in a selector", () => {
   assert.throws(() => collectList(" , "), /empty/);
 });
 
-Deno.test("a variable in a settings file gets a warning that doesn't show it", async () => {
+Deno.test("a variable as a secret in a settings file is refused, without being shown", async () => {
   const check = (cookie: string) =>
     run(
       ["check", "FILE"],
@@ -136,10 +136,10 @@ Deno.test("a variable in a settings file gets a warning that doesn't show it", a
     const cookie of ["${HORSE}", "${HORSE:-x}", "$HORSE", "$(HORSE)", "%HORSE%"]
   ) {
     const { code, err } = await check(cookie);
-    assert.equal(code, 0);
+    assert.equal(code, 1);
     assert.match(
       err,
-      /^warning: FILE:2:\d+ distribution\.cookie looks like an environment variable.*$/,
+      /^FILE:2:\d+ distribution\.cookie: this is a placeholder.*$/,
     );
     assert.doesNotMatch(err, /HORSE/);
   }
