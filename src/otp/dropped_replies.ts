@@ -1,0 +1,72 @@
+/**
+ * Notices when a child machine ends with the last copy of a `reply` in its state, so that its caller needn't wait for the timeout.
+ *
+ * A durable actor finds each dropped `reply` when it stores its state. The other kinds may also answer from a closure, so
+ * nothing is concluded from a step that only overwrites one.
+ *
+ * @module
+ */
+import { postponedOf } from "./postponed_events.ts";
+
+/** The method of a `reply` that fails its request; see `protocol/messaging/pending_request.ts`. */
+const DROP = Symbol.for("rookery.dropReply");
+
+/** How many values of an ended child are searched. Its context may refer to a large table. */
+const VALUES_MAX = 500;
+
+interface Reply {
+  [DROP](): void;
+}
+
+interface Actor {
+  readonly system: { readonly actionsRunning?: number };
+  readonly _parent?: Actor;
+  readonly _snapshot: { readonly status: string };
+}
+
+/** Call it with the context of a child that has ended, and with each event that has waited there. */
+export function reviewReplies(child: object, state: unknown): void {
+  const replies = repliesIn(state, VALUES_MAX);
+  if (replies.size === 0) return;
+  let root = child as Actor;
+  while (root._parent?.system === root.system) root = root._parent;
+  // The parent may still answer, or keep the function, in the step that this end causes.
+  queueMicrotask(() => {
+    const { _snapshot: snapshot, system } = root;
+    if (snapshot.status !== "active" || system.actionsRunning) return;
+    const events = postponedOf(root)?.all().map(({ event }) => event);
+    const kept = repliesIn([root, events], Infinity);
+    for (const reply of replies) if (!kept.has(reply)) reply[DROP]();
+  });
+}
+
+function repliesIn(state: unknown, valuesMax: number): ReadonlySet<Reply> {
+  const replies = new Set<Reply>(), values = new Set([state]);
+  for (const value of values) {
+    if (typeof value === "function" && DROP in value) {
+      replies.add(value as Reply);
+    }
+    if (typeof value !== "object" || value === null) continue;
+    for (const part of partsOf(value)) {
+      if (--valuesMax < 0) break;
+      if (part === Object(part)) values.add(part);
+    }
+  }
+  return replies;
+}
+
+/** Runs no getter of the program. Of an XState actor, only the state counts, and only while it runs. */
+function* partsOf(value: object): Iterable<unknown> {
+  if (value instanceof Map || value instanceof Set || Array.isArray(value)) {
+    yield* value.values();
+  } else if ("_processingStatus" in value) {
+    const { status, context, children, input } = Object(
+      Object(value)._snapshot,
+    );
+    if (status === "active") yield* [context, children, input];
+  } else if (!ArrayBuffer.isView(value)) {
+    for (const key in value) {
+      yield Object.getOwnPropertyDescriptor(value, key)?.value;
+    }
+  }
+}

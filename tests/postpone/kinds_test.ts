@@ -1,0 +1,429 @@
+/** One table of cases for all four kinds of actor: what an ask resolves to, refusals, children, and local delivery. */
+import assert from "node:assert/strict";
+import { postpone, reply } from "rookery";
+import {
+  type AnyEventObject,
+  type AnyStateMachine,
+  emit,
+  forwardTo,
+  fromCallback,
+  fromPromise,
+  raise,
+  sendParent,
+  sendTo,
+} from "xstate";
+import { kinds, name, testKinds, upTo } from "./cluster.ts";
+import {
+  answer,
+  change,
+  log,
+  logAndAnswer,
+  machineOf,
+  shop,
+  type Step,
+} from "./machines.ts";
+
+interface Case {
+  readonly machine: () => AnyStateMachine;
+  readonly options?: object;
+  /** Each is asked with its place, from 1 on, as `n`. Those in one list are asked at once; otherwise 100 ms pass. */
+  readonly asks: readonly (string | readonly string[])[];
+  /** For each ask: its reply, the `log` of its snapshot, or the code or message of its error. */
+  readonly outcomes: readonly unknown[];
+  /** The `log` at the end. */
+  readonly log?: readonly unknown[];
+  /** What the node reports as a failure. Default: nothing. */
+  readonly reported?: RegExp;
+}
+
+function on(
+  transitions: object,
+  more: object = {},
+  actors = {},
+): () => AnyStateMachine {
+  return () => machineOf({ on: transitions, ...more }, actors);
+}
+
+function does(...actions: unknown[]): object {
+  return { actions };
+}
+
+function refuse(): never {
+  throw new Error("no");
+}
+
+const keep = change(({ event }) => ({ caller: event.reply }));
+
+function late(value: (step: Step) => unknown): unknown {
+  return reply(value as never, {
+    to: (({ context }: Step) => context.caller) as never,
+  });
+}
+
+const byHand = ({ event }: Step) => event.reply(event.n);
+
+/** Runs `child` until `close`, and forwards these types to it. */
+function parentOf(
+  child: AnyStateMachine,
+  types: readonly string[],
+  more: object = {},
+): () => AnyStateMachine {
+  const forwards = types.map((type) => [type, does(forwardTo("child"))]);
+  const invoke = { id: "child", src: "child", systemId: "child" };
+  return () =>
+    machineOf({
+      initial: "open",
+      states: {
+        open: {
+          invoke,
+          on: { ...Object.fromEntries(forwards), close: "closed" },
+        },
+        closed: {},
+      },
+      on: more,
+    }, { child });
+}
+
+const tellsSold = sendParent(
+  (({ event }: Step) => ({ type: "sold", n: event.n })) as never,
+);
+
+const opens = does(forwardTo("child"), answer(() => null));
+
+const cases: Record<string, Case> = {
+  "each of three callers gets the snapshot of its own step": {
+    machine: on({ draw: does(log) }),
+    asks: [["draw", "draw", "draw"]],
+    outcomes: [[1], [1, 2], [1, 2, 3]],
+  },
+  "a branch that forgets its reply rejects": {
+    machine: on({
+      pay: [{
+        guard: ({ event }: Step) => event.n > 1,
+        actions: logAndAnswer,
+      }, does(log)],
+    }),
+    asks: ["pay", "pay"],
+    outcomes: ["unanswered", 2],
+    log: [1, 2],
+  },
+  "a branch that forgets a reply by hand rejects, once another has given one": {
+    machine: on({
+      pay: [{
+        guard: ({ event }: Step) => event.n !== 2,
+        actions: byHand,
+      }, does(log)],
+    }),
+    asks: ["pay", "pay", "pay"],
+    outcomes: [1, "unanswered", 3],
+  },
+  "a custom action answers each caller whose step it has taken": {
+    machine: on({ book: does(log, byHand) }),
+    asks: ["book", ["book", "book"]],
+    outcomes: [1, 2, 3],
+    log: [1, 2, 3],
+  },
+  "logging, copying or keeping an event promises no answer": {
+    machine: on({
+      logged: does(({ event }: Step) => Object.entries(event).join(), log),
+      copied: does(change(({ event }) => ({ last: { ...event } })), log),
+      kept: does(change(({ event }) => ({ last: event })), log),
+      given: { target: ".working", actions: log },
+      audit: does(keep, late(() => 0)),
+    }, {
+      initial: "idle",
+      states: {
+        idle: {},
+        working: { invoke: { src: "work", input: ({ event }: Step) => event } },
+      },
+    }, { work: fromPromise(() => new Promise(() => {})) }),
+    asks: ["logged", "copied", "kept", "given"],
+    outcomes: [[1], [1, 2], [1, 2, 3], [1, 2, 3, 4]],
+  },
+  "a reply through an event that has got a snapshot throws": {
+    machine: () => {
+      let kept: AnyEventObject;
+      return machineOf({
+        on: {
+          first: does(({ event }: Step) => kept = event),
+          second: does(answer(() => kept.reply("too late"))),
+        },
+      });
+    },
+    asks: ["first", "second"],
+    outcomes: [[], "The caller already got a snapshot"],
+    reported: /already got a snapshot/,
+  },
+  "an answer doesn't show what a later action changes in place": {
+    machine: on({
+      add: does(log),
+      drain: does(
+        answer(({ context }) => context.log),
+        change(({ context }) => ({ log: context.log.fill(0) })),
+      ),
+    }),
+    asks: ["add", "drain"],
+    outcomes: [[1], [1]],
+    log: [0],
+  },
+  "an ask behind the one that finishes its actor rejects": {
+    machine: on({ finish: { target: ".over", actions: log } }, {
+      initial: "open",
+      states: { open: {}, over: { type: "final" } },
+    }),
+    asks: [["finish", "finish"]],
+    outcomes: [[1], "ended"],
+  },
+  "a refusal reaches its caller, and undoes the step": {
+    machine: on({
+      add: does(log),
+      close: {
+        target: ".closed",
+        actions: [
+          log,
+          emit({ type: "closed" }),
+          sendTo(({ self }) => self, { type: "add" }),
+          answer(refuse),
+        ],
+      },
+      state: does(
+        reply(
+          (({ self }: { self: { getSnapshot(): { value: string } } }) =>
+            self.getSnapshot().value) as never,
+        ),
+      ),
+    }, {
+      initial: "open",
+      states: { open: { invoke: { src: "idle" } }, closed: {} },
+    }, { idle: fromCallback(() => {}) }),
+    asks: ["add", "close", "state", "add"],
+    outcomes: [[1], "no", "open", [1, 4]],
+  },
+  "a refusal also undoes the step of a frozen actor": {
+    machine: on({ add: does(log), pay: does(log, answer(refuse)) }),
+    options: { freeze: true },
+    asks: ["add", "pay", "add"],
+    outcomes: [[1], "no", [1, 3]],
+  },
+  "a child that a refused step would have stopped keeps its systemId": {
+    machine: parentOf(
+      machineOf({ on: { get: does(answer(() => "here")) } }),
+      [],
+      {
+        quit: { target: ".closed", actions: answer(refuse) },
+        get: does(forwardTo(({ system }) => system.get("child"))),
+      },
+    ),
+    asks: ["quit", "get"],
+    outcomes: ["no", "here"],
+  },
+  "a postponed request can be refused": {
+    machine: () =>
+      shop([log, answer(({ event }) => event.n === 1 ? refuse() : event.n)]),
+    asks: ["buy", "buy", "open"],
+    outcomes: ["no", 2, []],
+    log: [2],
+  },
+  "a child can refuse a request": {
+    machine: parentOf(
+      machineOf({
+        on: {
+          pay: does(answer(({ event }) => event.n === 1 ? refuse() : event.n)),
+        },
+      }),
+      ["pay"],
+    ),
+    asks: ["pay", "pay"],
+    outcomes: ["no", 2],
+  },
+  "a bug in the function of reply is reported too": {
+    machine: on({
+      add: does(log),
+      get: does(
+        log,
+        answer(() => {
+          throw new TypeError("bug");
+        }),
+      ),
+    }),
+    asks: ["add", "get"],
+    outcomes: [[1], "bug"],
+    log: [1],
+    reported: /bug/,
+  },
+  "with `to`, the step of a refusal stays": {
+    machine: on({ check: does(keep), decide: does(log, late(refuse)) }),
+    asks: ["check", "decide"],
+    outcomes: ["no", [2]],
+  },
+  "an ask gets the snapshot of the parent's step, and its event waits at the child":
+    {
+      machine: parentOf(shop(tellsSold), ["buy"], {
+        open: opens,
+        sold: does(log),
+      }),
+      asks: ["buy", "buy", "open"],
+      outcomes: [[], [], null],
+      log: [1, 2],
+    },
+  "a child that postpones a request answers it later": {
+    machine: parentOf(shop(), ["buy", "open"]),
+    asks: ["buy", "buy", "open"],
+    outcomes: [1, 2, []],
+  },
+  "a full child makes its parent refuse, so that no accepted event is lost": {
+    machine: parentOf(shop(tellsSold), [], {
+      open: opens,
+      order: does(
+        sendTo("child", ({ event }: Step) => ({ type: "buy", n: event.n })),
+      ),
+      sold: does(log),
+    }),
+    options: { postponedMax: 2 },
+    asks: ["order", "order", "order", "order", "open"],
+    outcomes: [[], [], "busy", "busy", null],
+    log: [1, 2],
+  },
+  "an ask rejects when the child that has kept its reply is stopped": {
+    machine: parentOf(machineOf({ on: { find: does(keep) } }), ["find"]),
+    asks: ["find", "close"],
+    outcomes: ["unanswered", []],
+  },
+  "an ask rejects when the child at which its event waits is stopped": {
+    machine: parentOf(shop(), ["buy"]),
+    asks: ["buy", "close"],
+    outcomes: ["unanswered", []],
+  },
+  "a parent that has kept the reply too answers after its child was stopped": {
+    machine: parentOf(machineOf({ on: { find: does(keep) } }), [], {
+      find: does(keep, forwardTo("child")),
+      decide: does(late(() => "parent")),
+    }),
+    asks: ["find", "close", "decide"],
+    outcomes: ["parent", [], []],
+  },
+  "a raised event waits if its state postpones it by name": {
+    machine: () =>
+      machineOf({
+        initial: "closed",
+        states: {
+          closed: {
+            on: {
+              buy: postpone,
+              order: does(raise({ type: "buy", n: 0 } as never)),
+              open: "open",
+            },
+          },
+          open: { on: { buy: does(log) } },
+        },
+      }),
+    asks: ["order", "open"],
+    outcomes: [[], []],
+    log: [0],
+  },
+};
+
+// deno-lint-ignore no-explicit-any
+function outcomeOf(asked: Promise<any>): Promise<unknown> {
+  return asked.then(
+    (value) => value?.context?.log ?? value,
+    ({ code, message }) =>
+      /^(exit|noproc)$/.test(code) ? "ended" : code ?? message.split(",")[0],
+  );
+}
+
+for (const [sentence, each] of Object.entries(cases)) {
+  for (const place of ["its own", "another"]) {
+    testKinds(kinds, `${sentence}, from ${place} node`, async (cluster) => {
+      const { host, caller } = await cluster.run(each.machine(), each.options);
+      const actor = cluster.actorAt(place === "another" ? caller : host);
+      const outcomes: Promise<unknown>[] = [];
+      await cluster.settle(actor.snapshot());
+      for (const types of each.asks) {
+        for (const type of [types].flat()) {
+          outcomes.push(outcomeOf(actor.ask({ type, n: outcomes.length + 1 })));
+        }
+        await cluster.advance(100);
+      }
+      assert.deepEqual(
+        await cluster.settle(Promise.all(outcomes)),
+        each.outcomes,
+      );
+      if (each.log) {
+        assert.deepEqual((await cluster.contextOf(actor)).log, each.log);
+      }
+      const failures = cluster.events.filter(({ type }) =>
+        /crashed|listener_failed|refused/.test(type)
+      );
+      if (each.reported) assert.match(JSON.stringify(failures), each.reported);
+      else assert.deepEqual(failures, []);
+    });
+  }
+}
+
+testKinds(
+  kinds,
+  "no answer leaves a step that fails later",
+  async (cluster) => {
+    const { actor } = await cluster.run(
+      on({
+        book: does(...logAndAnswer, change(refuse)),
+        hold: does(change((step) => (byHand(step), {})), change(refuse)),
+      })(),
+    );
+    for (const type of ["book", "hold"]) {
+      await assert.rejects(cluster.settle(actor.ask({ type, n: 1 })), /no$/);
+    }
+    assert.deepEqual((await cluster.contextOf(actor)).log, []);
+  },
+);
+
+testKinds(kinds, "an event that was sent has no reply", async (cluster) => {
+  const note = change(({ context, event }) => ({
+    log: [...context.log, typeof event.reply],
+  }));
+  const { actor } = await cluster.run(
+    on({ print: does(note, answer(() => "done")) })(),
+  );
+  await cluster.settle(actor.ask({ type: "print" }));
+  actor.send({ type: "print" });
+  assert.deepEqual((await cluster.contextOf(actor)).log, [
+    "function",
+    "undefined",
+  ]);
+});
+
+testKinds(
+  kinds,
+  "an event passes through a chain of 600 actors",
+  async (cluster) => {
+    const node = await cluster.start(), isNamed = cluster.kind === "named";
+    const link = (n: number) =>
+      isNamed ? node.actor(`${name}${n}`) : node.actor(name, `${n}`);
+    let reached = 0;
+    const machine = on({
+      token: {
+        guard: ({ event }: Step) => (reached = event.n) < 600,
+        actions: sendTo(
+          ({ event }: Step) => link(event.n + 1).ref,
+          ({ event }: Step) => ({ type: "token", n: event.n + 1 }),
+        ),
+      },
+    })();
+    if (isNamed) {
+      for (const n of upTo(600)) {
+        node.spawn(
+          `${name}${n}`,
+          machine,
+        );
+      }
+    } else cluster.host(node, machine);
+    link(1).send({ type: "token", n: 1 });
+    await cluster.advance(60_000);
+    assert.equal(reached, 600);
+    assert.deepEqual(
+      cluster.events.filter(({ type }) => type === "actor_crashed"),
+      [],
+    );
+  },
+);
