@@ -1,6 +1,7 @@
 /** A seeded trial of the rule for postponed events, with each kind of actor. A failure of the rounds prints what they did. */
 import { scenario } from "../support/sim_scenario.ts";
 import { kinds } from "./cluster.ts";
+import { playPages } from "./trial/pages.ts";
 import { playRounds } from "./trial/rounds.ts";
 import { playStorm } from "./trial/storm.ts";
 
@@ -15,5 +16,11 @@ for (const kind of kinds) {
     `in a storm, no postponed event is lost in silence or handled twice (${kind})`,
     (seed) => playStorm(seed, kind),
     { count: 48 },
+  );
+
+  scenario(
+    `pages get true answers from children and from timers that are due together (${kind})`,
+    (seed) => playPages(seed, kind),
+    { count: 24 },
   );
 }

@@ -42,11 +42,18 @@ export const heldWhileBusy: readonly string[] = [
   "lock",
   "query",
   "boom",
+  "refuse",
+  "forget",
   "finish",
 ];
 
 /** The events that `locked` and `online` postpone. */
-export const heldWhileLocked: readonly string[] = ["deposit", "mark", "boom"];
+export const heldWhileLocked: readonly string[] = [
+  "deposit",
+  "mark",
+  "boom",
+  "refuse",
+];
 
 export function desk(options: DeskOptions): AnyStateMachine {
   const { work, isWild, isLarge, onStep, onTick } = options;
@@ -71,6 +78,9 @@ export function desk(options: DeskOptions): AnyStateMachine {
   const fail = change(() => {
     throw new Error("broken");
   });
+  const refuse = (): never => {
+    throw new Error("declined");
+  };
   const tick = ({ event }: Step) => ({ type: "tick", n: event.n });
   const unlock = { target: "idle", actions: answered };
   const src = fromPromise(work);
@@ -100,6 +110,8 @@ export function desk(options: DeskOptions): AnyStateMachine {
           lock: { target: "locked", actions: answered },
           query: { ...postpone, target: "connecting" },
           boom: { actions: fail },
+          refuse: { target: "saving", actions: [take, reply(refuse)] },
+          forget: [{ guard: () => false, actions: answered }, { actions: log }],
           finish: { target: "over", actions: answered },
         },
       },

@@ -11,6 +11,8 @@ export type Outcome =
   | "reply"
   | "snapshot"
   | "unhandled"
+  | "unanswered"
+  | "declined"
   | "threw"
   | "ended"
   | "busy"
@@ -29,6 +31,7 @@ const targets: Record<string, Record<string, string>> = {
     deposit: "saving",
     quiet: "saving",
     mark: "idle",
+    forget: "idle",
     lock: "locked",
     finish: "over",
   },
@@ -44,8 +47,6 @@ export class Model {
   readonly ticks: number[] = [];
   /** The oldest first. */
   waiting: DeskEvent[] = [];
-  /** The events that were postponed at some time. */
-  readonly waited = new Set<number>();
   readonly outcomes = new Map<number, Outcome>();
   readonly #taken = new Set<string>();
   readonly #options: ModelOptions;
@@ -68,7 +69,6 @@ export class Model {
     }
     this.waiting.push(event);
     this.#release();
-    if (this.waiting.includes(event)) this.waited.add(event.n);
   }
 
   finishWork(): void {
@@ -114,6 +114,7 @@ export class Model {
       if (this.#options.crashes) this.state = "over";
       return "threw";
     }
+    if (type === "refuse") return "declined";
     if (type === "take") this.#taken.add(file!);
     else if (type === "give") this.#taken.delete(file!);
     else if (type !== "note") {
@@ -123,6 +124,7 @@ export class Model {
       this.state = target;
     }
     this.log.push(n);
+    if (type === "forget") return "unanswered";
     return type === "quiet" || type === "mark" ? "snapshot" : "reply";
   }
 }

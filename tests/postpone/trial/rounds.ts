@@ -27,6 +27,7 @@ const forever = { timeoutMs: 36_000_000 };
 const types = [
   ...["deposit", "deposit", "deposit", "quiet", "mark", "mark", "note"],
   ...["lock", "unlock", "unlock", "query", "take", "take", "take", "give"],
+  ...["refuse", "forget"],
 ];
 
 const files = ["a", "b", "c"];
@@ -74,8 +75,6 @@ class Rounds {
   readonly #cutOff = new Set<number>();
   readonly #ids = new Map<number, string>();
   readonly #aborts = new Map<DeskEvent, AbortController>();
-  /** The events that had their outcome before the latest round. */
-  #settledEarlier = new Set<number>();
 
   constructor(setting: Setting) {
     const { cluster, random, isWild, isLarge, postponedMax } = setting;
@@ -133,7 +132,6 @@ class Rounds {
 
   async #round(act: () => void | Promise<void>): Promise<void> {
     const model = this.#model;
-    this.#settledEarlier = new Set(model.outcomes.keys());
     this.#story.push(`${model.state} [${model.waiting.map(({ n }) => n)}]:`);
     await act();
     await this.#cluster.advance(roundMs);
@@ -213,7 +211,9 @@ class Rounds {
       // The rule doesn't say whether an event without room leads to the target of its `postpone`.
       if (type === "query" && model.isFull) continue;
       events.push(this.#newEvent(type));
-      const booms = model.waiting.filter(({ type }) => type === "boom");
+      const booms = model.waiting.filter(({ type }) =>
+        type === "boom" || type === "refuse"
+      );
       model.arrive(events.at(-1)!);
       // A durable actor makes room only in later turns if a released event throws. Until then its limit is not exact.
       const hasThrown = booms.some(({ n }) => model.outcomes.has(n));
@@ -234,7 +234,7 @@ class Rounds {
 
   #sendSomehow(event: DeskEvent): void {
     const { random } = this.#setting, { n } = event;
-    if (random.next() < 0.3) {
+    if (random.next() < 0.3 && event.type !== "refuse") {
       this.#tell(`${n} is sent`);
       return void callerContext.run(n, () => this.#actor.send(event));
     }
@@ -335,21 +335,19 @@ class Rounds {
   }
 
   #checkAnswers(): void {
-    const { outcomes, waited } = this.#model;
+    const { outcomes } = this.#model;
     const hasCrashed = this.#crashes &&
       [...outcomes.values()].includes("threw");
     for (const [n, answer] of this.#answers) {
       const outcome = outcomes.get(n)!;
       const allowed = [this.#leavers.get(n) ?? outcome];
       if (this.#cutOff.has(n)) allowed.push("noconnection");
-      // An event that didn't wait shares its snapshot with others of its burst, and a retry gets the current one.
-      if (outcome === "snapshot" && (!waited.has(n) || this.#ids.has(n))) {
+      // A retry gets the current snapshot.
+      if (outcome === "snapshot" && this.#ids.has(n)) {
         allowed.push("later snapshot");
       }
-      // As without `postpone`, a crash also fails the asks of the same task that had no `reply`.
-      if (hasCrashed && outcome !== "reply" && !this.#settledEarlier.has(n)) {
-        allowed.push("threw");
-      }
+      // The events that still waited fail with the cause of the crash.
+      if (hasCrashed && outcome === "ended") allowed.push("threw");
       assert(
         allowed.includes(answer!),
         `${n} got ${answer} instead of ${allowed.join(" or ")}`,

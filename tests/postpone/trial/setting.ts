@@ -79,6 +79,7 @@ export function answerOf(n: number, asked: Promise<any>): Promise<string> {
       : `wrong answer ${JSON.stringify(value?.context?.log ?? value)}`;
   }, (error) => {
     if (/broken/.test(error.message)) return "threw";
+    if (error.message === "declined") return "declined";
     if (/newer version/.test(error.message)) return "refused";
     if (error.name === "AbortError") return "aborted";
     return error.code === "exit" ? "ended" : error.code ?? String(error);
