@@ -21,6 +21,7 @@ import {
   type PlaceOf,
   readConfiguration,
 } from "../protocol/settings/read_configuration.ts";
+import { fromFile } from "../protocol/distribution/omissions.ts";
 import type { DistributionSettings } from "../protocol/distribution/settings.ts";
 import type { HttpSettings } from "../protocol/settings/http.ts";
 import { reasonOf } from "../protocol/general/reason.ts";
@@ -217,7 +218,7 @@ export class Reconfiguration {
     if (changed.some(isOf("distribution"))) {
       const take = ({ distribution }: Configuration) => () =>
         this.#node.reconfigureDistribution(
-          distribution as DistributionSettings,
+          fromFile(distribution as DistributionSettings),
         );
       const where = ["distribution"];
       works.push({ where, does: take(after), undo: take(before) });
