@@ -29,6 +29,7 @@ import type {
 import {
   accept,
   connected,
+  countRefused,
   countUnsendable,
   disconnect,
   ended,
@@ -78,6 +79,7 @@ export const connectionsMachine = setup({
     prove: effect(prove),
     connected: effect(connected),
     forwardBusy: effect(forwardBusy),
+    countRefused: effect(countRefused),
     countUnsendable: effect(countUnsendable),
     ended: effect(ended),
     startDials: effect(startDials),
@@ -115,6 +117,7 @@ export const connectionsMachine = setup({
     "node.connect": { actions: ["want", "startDials", "keepSweeping"] },
     "node.disconnect": { actions: ["disconnect", "updateOverview"] },
     "socket.accepted": { actions: "accept" },
+    "socket.refused": { actions: ["countRefused", "keepSweeping"] },
     "name.offered": { actions: "judge" },
     "name.proved": { actions: "prove" },
     "connection.up": {

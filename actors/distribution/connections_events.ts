@@ -34,6 +34,8 @@ export type ConnectionsEvent =
   | { type: "node.disconnect"; node: string }
   /** Another node connected. Unless the socket is claimed within this step, it is closed. */
   | { type: "socket.accepted"; socket: unknown } & Endpoint
+  /** The listener has refused another node during the TLS handshake. */
+  | { type: "socket.refused"; reason: string }
   | { type: "pool.completed"; id: string; output: ConnectionOutput }
   | { type: "pool.lost"; id: string }
   /** The node may be about to start, and should be dialled again soon. */

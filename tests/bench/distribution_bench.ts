@@ -8,7 +8,7 @@
  */
 import { fileURLToPath } from "node:url";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
 import { median, type Row } from "./table.ts";
@@ -32,9 +32,9 @@ interface Measure {
   /** Elixir expression that measures from a BEAM node to the node with this name. */
   readonly elixir: (node: string) => string;
   /** Measures from a Rookery node to a BEAM node. */
-  readonly reverse?: (rookery: RookeryNode, node: string) => Promise<number>;
+  readonly reverse?: (rookery: PlainNode, node: string) => Promise<number>;
   /** Measures `node:net` from a Rookery node's process to a server on this port. */
-  readonly bare?: (rookery: RookeryNode, port: number) => Promise<number>;
+  readonly bare?: (rookery: PlainNode, port: number) => Promise<number>;
 }
 
 const measures: readonly Measure[] = [
@@ -71,8 +71,8 @@ export async function run(): Promise<readonly Row[]> {
   // The first one starts EPMD.
   await using a = await Beam.start(host, { name: "a" });
   await using b = await Beam.start(host, { name: "b" });
-  await using rookery = await RookeryNode.start(host);
-  await using other = await RookeryNode.start(host, { name: "other" });
+  await using rookery = await PlainNode.start(host);
+  await using other = await PlainNode.start(host, { name: "other" });
   const port = await other.run(drain, largeBytes * largeCount);
   for (const beam of [a, b]) {
     await beam.eval(
@@ -143,7 +143,7 @@ function shareOf(
   return { name: `${name}: ${what}`, value: median(ratios), unit: "" };
 }
 
-type Scope = Parameters<Parameters<RookeryNode["run"]>[0]>[0];
+type Scope = Parameters<Parameters<PlainNode["run"]>[0]>[0];
 
 /** Starts a server that sends one byte for each `bytes` bytes it receives. Returns its port. */
 function drain({ net }: Scope, bytes: number): Promise<number> {
@@ -165,7 +165,7 @@ function drain({ net }: Scope, bytes: number): Promise<number> {
 
 /** Messages per second over `node:net`. */
 function pour(
-  rookery: RookeryNode,
+  rookery: PlainNode,
   port: number,
   bytes: number,
   count: number,
@@ -194,7 +194,7 @@ function pour(
 
 /** Like `Bench.calls`, from a Rookery node. */
 function calls(
-  rookery: RookeryNode,
+  rookery: PlainNode,
   to: string,
   outstanding: number,
 ): Promise<number> {
@@ -220,7 +220,7 @@ function calls(
 
 /** Like `Bench.sends`, from a Rookery node. */
 function sends(
-  rookery: RookeryNode,
+  rookery: PlainNode,
   to: string,
   bytes: number,
   count: number,

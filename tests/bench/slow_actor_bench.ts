@@ -4,7 +4,7 @@
  * @module
  */
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { certificates } from "../support/beam/tls.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost } from "../support/netns.ts";
@@ -27,7 +27,7 @@ async function memoryMb(hasTls: boolean): Promise<number> {
   await using made = await certificates([host.address]);
   const { ca, cert, key, erl } = made;
   await using beam = await Beam.start(host, hasTls ? { erl } : {});
-  await using rookery = await RookeryNode.start(host, {
+  await using rookery = await PlainNode.start(host, {
     distribution: hasTls ? { tls: { ca, cert, key } } : {},
   });
   await rookery.run(({ node, actors: { sink } }, peer) => {

@@ -32,7 +32,7 @@ const onDeno = (warning: RegExp): RegExp =>
 
 Deno.test({
   name:
-    "a store opens with each kind of certificate, and warns where Deno can't verify the server",
+    "a store opens with each kind of certificate that the runtime can verify, and warns of a pool on Deno",
   ignore: needs("postgres", "openssl"),
 }, async () => {
   await using server = await PostgresServer.start();
@@ -46,10 +46,9 @@ Deno.test({
   const unchecked = verified.replace("verify-full", "no-verify");
   for (const identity of [own, issue({ by: root }), old]) {
     await server.secure(identity);
-    assert.match(
-      await warningsOf(verified),
-      identity === old ? onDeno(/^PostgreSQL .*version 1.*$/) : none,
-    );
+    if (identity === old && "Deno" in globalThis) {
+      await assert.rejects(warningsOf(verified), /certificate has version 1/);
+    } else assert.match(await warningsOf(verified), none);
   }
   assert.match(await warningsOf(unchecked), none);
   for (const connectionString of [url, unchecked]) {

@@ -72,7 +72,7 @@ export interface Actors {
   collector: ByKey<typeof collector>;
 }
 
-export const settings = { distribution: { cookie: "biscuit" } };
+export const settings = { distribution: { cookie: "the cookie of this test" } };
 
 if (import.meta.main) {
   const durable = { store: Deno.args[0]! };

@@ -57,7 +57,7 @@ if (import.meta.main) {
       ...process.argv[3] === "connected"
         ? {
           name: `replica${process.pid}@127.0.0.1`,
-          distribution: { cookie: "biscuit" },
+          distribution: { cookie: "the cookie of this test" },
         }
         : { topologies: {} },
     },

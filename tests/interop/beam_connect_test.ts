@@ -6,7 +6,7 @@
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { Beam, cookie } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, segment } from "../support/netns.ts";
 import { NodeProcess } from "../support/node_process.ts";
@@ -86,7 +86,7 @@ Deno.test({
 }, async () => {
   await using lan = await segment(2);
   const beamNode = `beam@${lan.host(1).address}`;
-  await using rookery = await RookeryNode.start(lan.host(0), {
+  await using rookery = await PlainNode.start(lan.host(0), {
     distribution: { connect: [beamNode] },
   });
   await rookery.waitFor("connect_node_error", { node: beamNode });
@@ -107,7 +107,7 @@ for (const connect_all of [true, false]) {
   }, async () => {
     await using lan = await segment(2);
     await using beam = await Beam.start(lan.host(1));
-    await using rookery = await RookeryNode.start(lan.host(0), {
+    await using rookery = await PlainNode.start(lan.host(0), {
       distribution: { connect_all },
     });
     const [beamNode, nodeAtom] = [beam.node, `:"${rookery.node}"`];
@@ -146,7 +146,7 @@ Deno.test({
   // The greater name decides which attempt wins, so test one smaller and one greater.
   await using low = await Beam.start(lan.host(1), { name: "a" });
   await using high = await Beam.start(lan.host(1), { name: "z" });
-  await using rookery = await RookeryNode.start(lan.host(0), { name: "m" });
+  await using rookery = await PlainNode.start(lan.host(0), { name: "m" });
   const nodeAtom = `:"${rookery.node}"`;
   for (let round = 0; round < 10; round++) {
     for (const beam of [low, high]) {
@@ -170,7 +170,7 @@ Deno.test({
   await using lan = await segment(3);
   await using wrong = await Beam.start(lan.host(1), { cookie: "stale" });
   await using right = await Beam.start(lan.host(2), { name: "right" });
-  await using rookery = await RookeryNode.start(lan.host(0));
+  await using rookery = await PlainNode.start(lan.host(0));
   assert.equal(await wrong.eval(`Node.connect(:"${rookery.node}")`), "false");
   await rookery.waitFor("connections_refused");
   await assert.rejects(
@@ -200,10 +200,10 @@ Deno.test({
     name: "shy",
     erl: "-hidden",
   });
-  await using rookery = await RookeryNode.start(lan.host(0), {
+  await using rookery = await PlainNode.start(lan.host(0), {
     distribution: { hidden: true },
   });
-  await using open = await RookeryNode.start(lan.host(0), { name: "open" });
+  await using open = await PlainNode.start(lan.host(0), { name: "open" });
   assert.equal(await beam.eval(`Node.connect(:"${rookery.node}")`), "true");
   assert.equal(
     await beam.eval("{Node.list(), Node.list(:hidden)}"),
@@ -222,6 +222,7 @@ Deno.test({
 function startProgram(host: Host, args: readonly string[]): NodeProcess {
   return NodeProcess.start(host, [
     ...["--name", `rookery@${host.address}`, "--cookie", cookie],
+    "--no-dist-tls",
     ...args,
   ]);
 }
@@ -237,7 +238,7 @@ async function startLibcluster(beam: Beam, config: string): Promise<void> {
     end)`);
 }
 
-function assertNoCrash(rookery: RookeryNode): void {
+function assertNoCrash(rookery: PlainNode): void {
   const types = new Set(["actor_crashed", "supervisor_gave_up"]);
   assert.deepEqual(
     rookery.events.filter(({ type }) => types.has(`${type}`)),

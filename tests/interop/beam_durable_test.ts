@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import { secret } from "../support/account.ts";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash } from "./beam_pair.ts";
@@ -23,9 +23,9 @@ Deno.test({
   );
   const lan = made.use(await segment(3));
   const beam = made.use(await Beam.start(lan.host(2)));
-  const start = async (host: number): Promise<RookeryNode> => {
+  const start = async (host: number): Promise<PlainNode> => {
     const rookery = made.use(
-      await RookeryNode.start(lan.host(host), {
+      await PlainNode.start(lan.host(host), {
         command: [Deno.execPath(), "run", "-A", driver],
         durable: { store: `${folder}/accounts.db` },
       }),
@@ -39,7 +39,7 @@ Deno.test({
   await beam.eval(":pg.start(:pg)");
   const first = await start(0), second = await start(1);
   await beam.until("length(:pg.get_members(:account))", "2");
-  const call = (to: RookeryNode, request: string): Promise<string> =>
+  const call = (to: PlainNode, request: string): Promise<string> =>
     beam.eval(`GenServer.call({:account, :"${to.node}"}, ${request}, 15_000)`);
 
   for (

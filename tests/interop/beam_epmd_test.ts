@@ -5,7 +5,7 @@
  */
 import assert from "node:assert/strict";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { type Host, type RunningProcess, segment } from "../support/netns.ts";
 import { connectedPair } from "./beam_pair.ts";
@@ -18,7 +18,7 @@ Deno.test({
 }, async () => {
   await using lan = await segment(2);
   await using _epmd = await startEpmd(lan.host(0));
-  await using rookery = await RookeryNode.start(lan.host(0));
+  await using rookery = await PlainNode.start(lan.host(0));
   await rookery.waitFor("epmd_registered");
   assert.match(await epmdNames(lan.host(0)), /^name rookery at port \d+$/m);
   await using beam = await Beam.start(lan.host(1));
@@ -32,7 +32,7 @@ Deno.test({
   ignore,
 }, async () => {
   await using lan = await segment(2);
-  await using rookery = await RookeryNode.start(lan.host(0));
+  await using rookery = await PlainNode.start(lan.host(0));
   await rookery.waitFor("epmd_serving");
   await using local = await Beam.start(lan.host(0), { name: "local" });
   const { message } = await rookery.waitFor("distribution_warning", {
@@ -60,7 +60,7 @@ Deno.test({
   await using lan = await segment(2);
   const host = lan.host(0);
   await using first = await startEpmd(host);
-  await using rookery = await RookeryNode.start(host);
+  await using rookery = await PlainNode.start(host);
   await rookery.waitFor("epmd_registered");
   first.kill("SIGKILL");
   await first.status;
@@ -81,7 +81,7 @@ Deno.test({
 }, async () => {
   await using pair = await connectedPair();
   const { beam, rookery, lan } = pair;
-  await using second = await RookeryNode.start(lan.host(0), { name: "second" });
+  await using second = await PlainNode.start(lan.host(0), { name: "second" });
   await second.waitFor("epmd_registered");
   assert.equal(await beam.eval(`Node.connect(:"${second.node}")`), "true");
   await rookery.kill();

@@ -6,7 +6,7 @@
  */
 import assert from "node:assert/strict";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment, type SegmentHost } from "../support/netns.ts";
 
@@ -27,7 +27,7 @@ Deno.test({
     Beam.start(lan.host(1), { name: "a", erl }),
     Beam.start(lan.host(2), { name: "b", erl }),
     Beam.start(lan.host(3), { name: "c", erl }),
-    RookeryNode.start(lan.host(0), {
+    PlainNode.start(lan.host(0), {
       distribution: { net_ticktime: ticktime },
     }),
   ]);
@@ -127,7 +127,7 @@ Deno.test({
   await using a = started[0];
   await using b = started[1];
   await a.eval(`Node.connect(:"${b.node}")`);
-  await using rookery = await RookeryNode.start(lan.host(0), {
+  await using rookery = await PlainNode.start(lan.host(0), {
     distribution: { connect: [a.node, b.node] },
   });
   await rookery.run(({ node, actors }) => {
@@ -180,8 +180,8 @@ Deno.test({
   await using lan = await segment(3);
   await using beam = await Beam.start(lan.host(0));
   const options = { distribution: { connect: [beam.node] } };
-  await using old = await RookeryNode.start(lan.host(1), options);
-  await using next = await RookeryNode.start(lan.host(2), options);
+  await using old = await PlainNode.start(lan.host(1), options);
+  await using next = await PlainNode.start(lan.host(2), options);
   const holder = (name: string) =>
     `with pid when is_pid(pid) <- :global.whereis_name(:${name}), do: to_string(node(pid))`;
   await old.run(({ node, actors }) => {

@@ -4,7 +4,7 @@
  * @module
  */
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash, connectedPair } from "./beam_pair.ts";
@@ -20,7 +20,7 @@ Deno.test({
   const started = await Promise.all([
     Beam.start(lan.host(1), { name: "a" }),
     Beam.start(lan.host(2), { name: "b" }),
-    RookeryNode.start(lan.host(0)),
+    PlainNode.start(lan.host(0)),
   ]);
   await using a = started[0];
   await using b = started[1];

@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
 import type * as machines from "../durable/desk.ts";
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
@@ -25,7 +25,7 @@ Deno.test({
   const lan = made.use(await segment(2));
   const beam = made.use(await Beam.start(lan.host(1)));
   const rookery = made.use(
-    await RookeryNode.start(lan.host(0), {
+    await PlainNode.start(lan.host(0), {
       command: [Deno.execPath(), "run", "-A", driver],
       durable: { store: `${folder}/desk.db` },
     }),

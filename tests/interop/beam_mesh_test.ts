@@ -4,7 +4,7 @@
  * @module
  */
 import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
 import { assertNoCrash } from "./beam_pair.ts";
@@ -23,7 +23,7 @@ Deno.test({
   await using second = m2;
   await first.eval(`Node.connect(:"${second.node}")`);
   await second.eval(":pg.start(:pg)");
-  await using rookery = await RookeryNode.start(lan.host(0), {
+  await using rookery = await PlainNode.start(lan.host(0), {
     distribution: { connect: [first.node] },
   });
   await rookery.run(({ node, actors }) => {

@@ -6,7 +6,8 @@
 import assert from "node:assert/strict";
 import { Beam, type BeamOptions } from "../support/beam/beam.ts";
 import {
-  RookeryNode,
+  PlainNode,
+  type RookeryNode,
   type RookeryNodeOptions,
 } from "../support/beam/rookery_node.ts";
 import { type Segment, segment } from "../support/netns.ts";
@@ -29,7 +30,7 @@ export async function connectedPair(
   const lan = made.use(await segment(2));
   const [beam, rookery] = await Promise.all([
     Beam.start(lan.host(1), beamOptions),
-    RookeryNode.start(lan.host(0), rookeryOptions),
+    PlainNode.start(lan.host(0), rookeryOptions),
   ]);
   made.use(beam);
   made.use(rookery);

@@ -6,8 +6,8 @@
  */
 import assert from "node:assert/strict";
 import { fileURLToPath } from "node:url";
-import { Beam } from "../support/beam/beam.ts";
-import { RookeryNode } from "../support/beam/rookery_node.ts";
+import { Beam, cookie } from "../support/beam/beam.ts";
+import { PlainNode } from "../support/beam/rookery_node.ts";
 import { DnsServer } from "../support/dns_server.ts";
 import { needs } from "../support/needs.ts";
 import { loneHost, segment } from "../support/netns.ts";
@@ -39,7 +39,7 @@ Deno.test({
     ...["8001", pod!.address],
   ]);
   await server.waitFor(/^ready/);
-  await using rookery = await RookeryNode.start(own!, {
+  await using rookery = await PlainNode.start(own!, {
     distribution: {
       // Each place must lead to its node by itself.
       connect_all: false,
@@ -68,9 +68,9 @@ Deno.test({
       const connect = [function registry() {
         return Promise.resolve([found]);
       }];
-      await node.reconfigureDistribution({ cookie, connect });
+      await node.reconfigureDistribution({ cookie, connect, tls: false });
     },
-    "biscuit",
+    cookie,
     custom.node,
   );
   await rookery.waitFor("nodes_discovered", { source: "registry" });
@@ -93,7 +93,7 @@ Deno.test({
     host: `${pod}.cluster.local`,
   });
   await beam.ready();
-  await using rookery = await RookeryNode.start(rookeryHost!, {
+  await using rookery = await PlainNode.start(rookeryHost!, {
     distribution: {
       connect: [{
         srv: "shop.default.svc.cluster.local",
@@ -114,7 +114,7 @@ Deno.test({
   await using beam = await Beam.start(beamHost!, {
     erl: "-start_epmd false -erl_epmd_port 9100",
   });
-  await using rookery = await RookeryNode.start(rookeryHost!, {
+  await using rookery = await PlainNode.start(rookeryHost!, {
     distribution: { erl_epmd_port: 9_100 },
   });
   await rookery.run(({ node }, beam) => node.connect(beam), beam.node);
@@ -137,7 +137,7 @@ Deno.test({
   const [beamHost, rookeryHost] = lan.hosts;
   const secret = "between-us";
   await using beam = await Beam.start(beamHost!);
-  await using rookery = await RookeryNode.start(rookeryHost!, {
+  await using rookery = await PlainNode.start(rookeryHost!, {
     topologies: { shop: { secret } },
   });
   await beam.eval(`
@@ -157,7 +157,7 @@ Deno.test({
 }, async () => {
   await using host = await loneHost();
   await using beam = await Beam.start(host, { name: "a", host: "localhost" });
-  await using rookery = await RookeryNode.start(host, {
+  await using rookery = await PlainNode.start(host, {
     name: "b@localhost",
     distribution: { connect: [beam.node] },
   });

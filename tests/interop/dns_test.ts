@@ -70,13 +70,16 @@ Deno.test({
   await dns.set(service, [beamHost!.address, rookeryHost!.address]);
   await using beam = await Beam.start(beamHost!, { name: "web" });
   {
-    await using connecting = startNode(rookeryHost!, connectOptions);
+    await using connecting = startNode(rookeryHost!, [
+      ...connectOptions,
+      "--no-dist-tls",
+    ]);
     await connecting.waitFor("connect_node_ok", { node: beam.node });
     await beam.until("Node.list()", `[:"${node}"]`);
   }
   await beam.until("Node.list()", "[]");
 
-  await using listener = startNode(rookeryHost!);
+  await using listener = startNode(rookeryHost!, ["--no-dist-tls"]);
   await listener.waitFor("epmd_serving");
   const topology = {
     strategy: "Cluster.Strategy.DNSPoll",

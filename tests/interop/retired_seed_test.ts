@@ -15,7 +15,14 @@ Deno.test({
   const start = (n: number, ...more: string[]): RunningProcess =>
     lan.host(n).spawn([
       ...[Deno.execPath(), "run", "--allow-net", main, "--name", nameOf(n)],
-      ...["--json", "--no-gossip", "--no-http", "--cookie", "monster", ...more],
+      ...[
+        "--json",
+        "--no-gossip",
+        "--no-http",
+        "--cookie",
+        "the cookie of this test",
+        ...more,
+      ],
     ]);
   const seed = start(0);
   const one = start(1, "--connect", nameOf(0));

@@ -18,7 +18,7 @@ import { key, port } from "./overlay_lan.ts";
 
 const ignore = needs("ip", "curl", "sh");
 
-const cookie = ["--cookie", "monster"];
+const cookie = ["--cookie", "the cookie of this test"];
 
 // The tests below can't measure the promised two seconds, because a busy machine may take any time. They show that a stop
 // ends although clients stay, and this one bounds how long it waits for them.

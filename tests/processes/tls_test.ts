@@ -10,7 +10,7 @@ import { freePort } from "../support/free_port.ts";
 import { needs } from "../support/needs.ts";
 import { certificates } from "../support/beam/tls.ts";
 
-type Tls = NonNullable<DistributionSettings["tls"]>;
+type Tls = Exclude<DistributionSettings["tls"], boolean | undefined>;
 
 /** The client's error or `connected`, and the server's warnings. */
 async function attempt(client: Tls, server: Tls): Promise<string> {

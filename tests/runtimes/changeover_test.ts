@@ -118,7 +118,10 @@ function settingsOf(
   return {
     name: nodes[slot]!,
     topologies: {},
-    distribution: { cookie: "monster", connect: nodes.toSpliced(slot, 1) },
+    distribution: {
+      cookie: "the cookie of this test",
+      connect: nodes.toSpliced(slot, 1),
+    },
     overlays: { town: { symmetric_key: "32 random characters, not a word" } },
     durable: { store },
   };

@@ -1,12 +1,12 @@
 /**
- * Dials the servers in a file with each of Rookery's TLS clients, and prints the warnings for each as JSON.
+ * Dials the servers in a file with each of Rookery's TLS clients.
  *
  * @module
  */
 import { readFileSync } from "node:fs";
 import process from "node:process";
 import { PostgresStore } from "rookery/durable";
-import { type NodeEvent, startNode } from "../../mod.ts";
+import { startNode } from "../../mod.ts";
 import { sendRequest } from "../../src/ports/http/client.ts";
 import { tcpNetwork as tcp } from "../../src/ports/tcp/network.ts";
 import { podLookup } from "../../src/processes/cluster/kubernetes.ts";
@@ -28,18 +28,12 @@ const { own, dials, epmdPort }: {
   epmdPort: number;
 } = JSON.parse(readFileSync(process.argv[2]!, "utf8"));
 
-let warnings: string[] = [];
-
 const distribution = {
   cookie: "32_random_characters_not_a_word",
   epmd_port: epmdPort,
 };
 const node = await startNode(
   { name: "app@127.0.0.1", topologies: {}, warnings: false, distribution },
-  undefined,
-  (event: NodeEvent) => {
-    if (event.type === "distribution_warning") warnings.push(event.message);
-  },
 );
 
 async function postgres({ port, caFile }: Target, mode: string): Promise<void> {
@@ -59,7 +53,7 @@ function kubernetes(port: number, ca?: string): Promise<unknown> {
   const readFile = (path: string) =>
     Promise.resolve(path.endsWith("ca.crt") ? ca : "test");
   return new Promise(
-    podLookup(pods, { tcp, readFile }, node.name, (it) => warnings.push(it)),
+    podLookup(pods, { tcp, readFile }, node.name),
   );
 }
 
@@ -80,14 +74,10 @@ const clients = {
     sendRequest(new Request(`https://localhost:${port}/v1/node`)),
 };
 
-const warned: Record<string, string[]> = {};
 for (const dial of dials) {
-  warnings = [];
   // No server answers, so each attempt fails. On Deno, the second one may resume the session of the first.
   for (const _ of "Deno" in globalThis ? [1, 2] : [1]) {
     await Promise.allSettled([clients[dial.client](dial)]);
   }
-  if (warnings.length > 0) warned[dial.name] = warnings;
 }
 await node.stop();
-console.log(JSON.stringify(warned));

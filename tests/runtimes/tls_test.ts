@@ -74,31 +74,16 @@ Deno.test({
   for (const [runtime, [program, ...args]] of Object.entries(commands)) {
     await t.step(runtime, async () => {
       heard.clear();
-      const { success, stdout, stderr } = await new Deno.Command(program!, {
+      const { success, stderr } = await new Deno.Command(program!, {
         args: [...args, file],
       }).output();
       assert(success, new TextDecoder().decode(stderr));
       const wrong = dials.filter(({ name, row, client }) =>
         !row.except?.includes(runtime) &&
-        heard.has(name) !== isTrusted(row, client)
+        heard.has(name) !==
+          (isTrusted(row, client) && row.refusedBy !== runtime)
       );
       assert.deepEqual(wrong.map(({ name }) => name), []);
-      const warned: Record<string, string[]> = JSON.parse(
-        new TextDecoder().decode(stdout),
-      );
-      // A node warns once for each host, and a store only when it opens.
-      const unverified = [
-        "distribution: version 1",
-        "kubernetes: version 1",
-        "kubernetes: version 1 behind an intermediate",
-      ];
-      assert.deepEqual(
-        Object.keys(warned),
-        runtime === "deno" ? unverified : [],
-      );
-      for (const warning of Object.values(warned).flat()) {
-        assert.match(warning, /version 1.*subjectAltName.*use Node/);
-      }
     });
   }
 });

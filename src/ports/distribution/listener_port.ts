@@ -26,7 +26,7 @@ interface ListenerPortSpec {
   readonly options: Omit<TcpListenOptions, "address">;
   /** Reports a client whose TLS handshake failed. */
   readonly refused: NonNullable<TcpListenHandlers["refused"]>;
-  /** System id of the actor that receives `socket.accepted {socket, address, port}`. */
+  /** System id of the actor that receives `socket.accepted {socket, address, port}` and `socket.refused {reason}`. */
   readonly listener: string;
 }
 
@@ -36,7 +36,13 @@ export function listenerPort(spec: ListenerPortSpec): Logic<never, unknown> {
       const { world, addresses, options, refused, listener: path } = spec;
       let accepting: Disposable | undefined;
       const listener = listenAt(world.tcp, addresses, options, {
-        refused,
+        refused(failure) {
+          const { code: reason } = failure;
+          const isCounted = options.tls?.cookie &&
+            (reason === "wrong_cookie" || reason === "tls_refused");
+          if (isCounted) deliver(path, { type: "socket.refused", reason });
+          else refused(failure);
+        },
         listening({ address, port }) {
           accepting = watchAccepting(
             world,

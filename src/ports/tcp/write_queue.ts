@@ -2,7 +2,7 @@
  * Bytes waiting to be written to one connection, in order.
  *
  * Small chunks are written together: a system call takes some microseconds whatever its size, and copying 100 bytes
- * almost nothing. Large ones are never copied.
+ * almost nothing. Large ones are copied only for TLS.
  *
  * @module
  */
@@ -33,13 +33,18 @@ export class WriteQueue {
     this.#chunks.push(bytes);
   }
 
-  /** Removes and returns the bytes for one write; undefined if the queue is empty. */
-  take(): Uint8Array | undefined {
+  /**
+   * Removes and returns the bytes for one write; undefined if the queue is empty. With `isCostly`, a write costs more than
+   * any copy, so large chunks are combined too.
+   */
+  take(isCostly: boolean = false): Uint8Array | undefined {
     const first = this.#chunks[this.#head];
     if (first === undefined) return undefined;
     const portion = first.length > WRITE_BYTES_MAX
       ? this.#cut(first)
-      : this.#gather(first);
+      : isCostly
+      ? this.#gather(first, Infinity, WRITE_BYTES_MAX)
+      : this.#gather(first, COPIED_BYTES_MAX, WRITE_GATHERED_BYTES);
     this.#bytes -= portion.length;
     return portion;
   }
@@ -55,14 +60,14 @@ export class WriteQueue {
     return first.subarray(0, WRITE_BYTES_MAX);
   }
 
-  /** Returns the first chunk. If it is small, adds the small ones behind it. */
-  #gather(first: Uint8Array): Uint8Array {
+  /** Returns the first chunk. If it is smaller than `smallBytes`, adds the small ones behind it. */
+  #gather(first: Uint8Array, smallBytes: number, bytesMax: number): Uint8Array {
     let end = this.#head + 1;
     let bytes = first.length;
-    while (bytes < COPIED_BYTES_MAX || end > this.#head + 1) {
+    while (bytes < smallBytes || end > this.#head + 1) {
       const next = this.#chunks[end];
-      if (next === undefined || next.length >= COPIED_BYTES_MAX) break;
-      if (bytes + next.length > WRITE_GATHERED_BYTES) break;
+      if (next === undefined || next.length >= smallBytes) break;
+      if (bytes + next.length > bytesMax) break;
       bytes += next.length;
       end++;
     }

@@ -12,9 +12,10 @@ import type { NodeView } from "../../api/node.ts";
  *
  * @example
  * ```ts ignore
+ * import process from "node:process";
  * import { startNode, waitForMembers } from "rookery";
  *
- * const node = await startNode({ distribution: { cookie: "the same secret on all nodes" } });
+ * const node = await startNode({ distribution: { cookie: process.env.COOKIE! } });
  * const workers = node.group("workers");
  * await waitForMembers(workers, 3, { timeoutMs: 30_000 });
  * workers.broadcast({ type: "start" });
@@ -37,9 +38,10 @@ export async function waitForMembers<Member>(
  *
  * @example
  * ```ts ignore
+ * import process from "node:process";
  * import { startNode, waitForNodes } from "rookery";
  *
- * const node = await startNode({ distribution: { cookie: "the same secret on all nodes" } });
+ * const node = await startNode({ distribution: { cookie: process.env.COOKIE! } });
  * await waitForNodes(node, 3, { timeoutMs: 30_000 });
  * ```
  *

@@ -56,14 +56,14 @@ export function epmdFinding(
 export function connectionFindings(
   { node, reason, aheadMs }: ConnectionCheck,
 ): readonly Finding[] {
-  if (reason === "tls_required") {
+  if (reason === "certificate_refused") {
     return [{
       level: "error",
       code: reason,
       message:
-        `Cannot check the cookie of ${node}: it is reachable and uses TLS, which the doctor doesn't`,
+        `Cannot check the cookie of ${node}: it is reachable and has certificates of its own, which the doctor lacks`,
       advice:
-        "Check that all its peers use TLS too. Their logs say if they refuse a certificate",
+        "Check that all its peers have such certificates too. Their logs say if they refuse one",
     }];
   }
   if (reason !== undefined) {

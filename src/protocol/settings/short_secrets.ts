@@ -1,16 +1,19 @@
 /**
- * Finds the overlay keys and HTTP passwords that other hosts could guess. This is no part of the schemas, because a
- * simulation takes any secret.
+ * Finds the cookies, overlay keys and HTTP passwords that other hosts could guess. This is no part of the schemas,
+ * because a simulation takes any secret.
  *
  * @module
  */
 import type { Clock } from "../../ports/world.ts";
 import { familyOf, isLoopback } from "../../wire/addresses.ts";
 import type { Secret } from "../../wire/secret.ts";
+import { listenAddresses } from "../distribution/listening.ts";
+import type { ResolvedDistribution } from "../distribution/settings.ts";
 import type { ResolvedOverlay } from "../overlay/settings.ts";
 import { type Finding, SettingsError } from "./checks.ts";
 import { guessableText, isGuessable } from "./guessable.ts";
 import type { HttpSettings, ResolvedHttp } from "./http.ts";
+import type { ResolvedSettings } from "./node.ts";
 
 type Path = readonly string[];
 
@@ -74,6 +77,36 @@ export function shortPasswords(
   });
 }
 
+/** The cookie of a node that hasn't started yet, if it is too short. Assumes that the host has a network. */
+export function shortCookie(
+  { name = "", topologies, distribution }: ResolvedSettings,
+): readonly Finding[] {
+  if (distribution?.tls !== true || !isGuessable(distribution.cookie)) {
+    return [];
+  }
+  if (name.includes("@")) return exposedCookie(distribution, name, true);
+  const [first] = Object.values(topologies);
+  const isLocal = !first || isLoopbackAddress(first.multicast_if ?? "");
+  return isLocal
+    ? exposedCookie(distribution, "@127.0.0.1", false)
+    : exposedCookie(distribution, "@0.0.0.0", false);
+}
+
+/** For a cookie that is too short: the refusal, if `node` listens beyond loopback. */
+export function exposedCookie(
+  settings: ResolvedDistribution,
+  node: string,
+  isHostGiven: boolean,
+): readonly Finding[] {
+  if (listenAddresses(node, settings).every(isLoopback)) return [];
+  const toStayLocal = settings.address !== undefined
+    ? "set distribution.address to 127.0.0.1"
+    : isHostGiven
+    ? "end the node's name with @127.0.0.1"
+    : "set the topology's multicast_if to 127.0.0.1 (--multicast-if 127.0.0.1)";
+  return findingsFor(settings.cookie, ["distribution", "cookie"], toStayLocal);
+}
+
 /** @throws {SettingsError} If there are findings. */
 export function refuseAll(findings: readonly Finding[]): void {
   if (findings.length === 0) return;
@@ -84,7 +117,7 @@ function findingsFor(
   secret: Secret,
   path: Path,
   toStayLocal: string,
-  clock: Clock | undefined,
+  clock?: Clock,
 ): readonly Finding[] {
   if (!isGuessable(secret, clock)) return [];
   const text = `${path.join(".")}: ${guessableText(secret, toStayLocal)}`;

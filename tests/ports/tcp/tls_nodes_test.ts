@@ -19,6 +19,7 @@ function settings() {
   const plain = {
     cookie: "32_random_characters_not_a_word",
     epmd_port: freePort(),
+    tls: false,
   };
   return { plain, secure: { ...plain, tls } };
 }
@@ -55,7 +56,7 @@ Deno.test({
         node: b.name,
         reason: error.reason,
       });
-      assert.match(finding!.advice!, /use TLS/);
+      assert.match(finding!.advice!, /distribution\.tls/);
       return true;
     },
   );

@@ -19,7 +19,7 @@ import { patienceMs, Transcript } from "../node_process.ts";
 import { sharedFolder } from "../run_folder.ts";
 
 /** The default cookie of all clusters in these tests. */
-export const cookie = "biscuit";
+export const cookie = "biscuit_of_these_tests";
 
 export interface BeamOptions {
   /** The part of its name before the `@`; the host's address follows. */

@@ -76,7 +76,7 @@ export class RookeryNode implements AsyncDisposable {
     host: Host,
     options: RookeryNodeOptions = {},
   ): Promise<RookeryNode> {
-    const node = new RookeryNode(host, options);
+    const node = new this(host, options);
     await node.ready();
     return node;
   }
@@ -161,6 +161,14 @@ export class RookeryNode implements AsyncDisposable {
       timeoutMs,
     );
     return parsed(line);
+  }
+}
+
+/** A node that sends plain text, as BEAM nodes do, unless its options have `tls`. */
+export class PlainNode extends RookeryNode {
+  constructor(host: Host, options: RookeryNodeOptions = {}) {
+    const distribution = { tls: false, ...options.distribution };
+    super(host, { ...options, distribution });
   }
 }
 
