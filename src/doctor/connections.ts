@@ -22,19 +22,24 @@ interface Options {
   /** This host's address, for the name of the temporary node. */
   readonly address: string;
   readonly cookie: Secret;
+  /** Whether to use the cookie's certificate, or plain text. The doctor never tries the other one by itself. */
+  readonly tls: boolean;
   /** EPMD's port on every host. */
   readonly epmdPort: number;
 }
 
 export async function checkConnections(
   world: World,
-  { nodes, address, cookie, epmdPort }: Options,
+  { nodes, address, cookie, tls, epmdPort }: Options,
 ): Promise<readonly ConnectionCheck[]> {
   if (nodes.length === 0) return [];
   const name = `doctor-${hexOf(world.random.bytes(4))}@${address}`;
   const distribution = {
     cookie: cookie.reveal(),
+    tls,
     hidden: true,
+    // Nobody dials the doctor, and a short cookie must not be exposed.
+    address: "127.0.0.1",
     epmd_port: epmdPort,
   };
   const settings = { name, topologies: {}, distribution, warnings: false };

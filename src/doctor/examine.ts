@@ -38,6 +38,8 @@ export interface ExamineOptions {
   readonly connect: readonly string[];
   /** If missing, the doctor connects to no node. */
   readonly cookie?: Secret | undefined;
+  /** False to connect in plain text. Default: true. */
+  readonly tls?: boolean | undefined;
   /** EPMD's port on every host. */
   readonly epmdPort: number;
 }
@@ -49,7 +51,7 @@ export async function examine(
   world: World,
   options: ExamineOptions,
 ): Promise<Examination> {
-  const { gossip, overlays, seconds, cookie, epmdPort } = options;
+  const { gossip, overlays, seconds, cookie, tls = true, epmdPort } = options;
   const multicast = gossip && await checkMulticast(world, options, gossip);
   const otherGroups = Object.keys(defaultGroups);
   const [traffic, ...checks] = await Promise.all([
@@ -69,7 +71,13 @@ export async function examine(
       .map((host) => checkEpmd(world, host, epmdPort, false)),
   ]);
   const checked = cookie
-    ? await checkConnections(world, { nodes, address: own, cookie, epmdPort })
+    ? await checkConnections(world, {
+      nodes,
+      address: own,
+      cookie,
+      tls,
+      epmdPort,
+    })
     : [];
   const isMisnamed = (node: string): boolean =>
     loopbackOf(node) !== undefined &&

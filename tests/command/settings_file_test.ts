@@ -117,6 +117,42 @@ Deno.test("check refuses a key and a password that other hosts could guess", asy
   });
 });
 
+Deno.test("check refuses a short cookie only where a node would", async () => {
+  const cookie = "tea", onLoopback = { lan: { multicast_if: "127.0.0.1" } };
+  const files = [
+    [{}, {}, /multicast_if to 127/],
+    [{ name: "a@192.0.2.1", topologies: onLoopback }, {}, /name with @127/],
+    [{ topologies: {} }, { address: "::" }, /distribution.address to 127/],
+    [{ name: "a@localhost" }, {}],
+    [{ topologies: {} }, {}],
+    [{ topologies: onLoopback }, {}],
+    [{}, { tls: false }],
+    [{}, { cookie: cookie.padEnd(16, ".") }],
+  ] as const;
+  for (const [settings, more, advice] of files) {
+    const distribution = { cookie, ...more };
+    const text = JSON.stringify({ ...settings, distribution });
+    await withFile(text, async (path) => {
+      const { code, err } = await ran([`--allow-read=${path}`], [
+        "check",
+        path,
+      ]);
+      assert.equal(code, advice ? 1 : 0, text);
+      if (!advice) return;
+      assert.match(err, /:1:\d+ distribution.cookie: it has 3 characters/);
+      assert.match(err, advice);
+    });
+  }
+});
+
+Deno.test("doctor and certificates refuse the placeholder of a cookie", async () => {
+  for (const command of [["doctor", "--no-gossip"], ["certificates", "tls"]]) {
+    const { code, err } = await ran([], [...command, "--cookie", "${COOKIE}"]);
+    assert.equal(code, 2);
+    assert.match(err, /cookie: this is a placeholder/);
+  }
+});
+
 Deno.test("gossiperl's settings.json is accepted, and one line lists ignored settings", async () => {
   const theirs = {
     rest_num_acceptors: 100,

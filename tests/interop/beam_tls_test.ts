@@ -4,11 +4,12 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { Beam } from "../support/beam/beam.ts";
+import { Beam, cookie } from "../support/beam/beam.ts";
 import { RookeryNode } from "../support/beam/rookery_node.ts";
 import { certificates } from "../support/beam/tls.ts";
 import { needs } from "../support/needs.ts";
 import { segment } from "../support/netns.ts";
+import { program } from "../support/node_process.ts";
 import { assertNoCrash, spawnCounter } from "./beam_pair.ts";
 
 const ignore = needs("ip", "erl", "elixir", "openssl");
@@ -68,4 +69,75 @@ Deno.test({
     );
   }
   assertNoCrash(rookery);
+});
+
+Deno.test({
+  name:
+    "Elixir joins encrypted with the files of `rookery certificates`, and only with those of the right cookie",
+  ignore,
+}, async () => {
+  await using lan = await segment(3);
+  await using stack = new AsyncDisposableStack();
+  const folder = await Deno.makeTempDir();
+  stack.defer(() => Deno.remove(folder, { recursive: true }));
+  const start = async (at: number, cookie: string): Promise<Beam> => {
+    const printed = await lan.host(at).run([
+      ...program.toSpliced(2, 1, "--allow-read", "--allow-write"),
+      ...["certificates", `${folder}/${at}`, "--cookie", cookie],
+    ]);
+    const erl = printed.trim().split("\n").at(-1)!;
+    return stack.use(await Beam.start(lan.host(at), { erl }));
+  };
+  const [beam, stale, rookery] = await Promise.all([
+    start(1, cookie),
+    start(2, "last year's cookie"),
+    RookeryNode.start(lan.host(0)).then((it) => stack.use(it)),
+  ]);
+  const nodeAtom = `:"${rookery.node}"`;
+  const connect = ({ node }: Beam): Promise<void> =>
+    rookery.run(({ node }, other) => node.connect(other), node);
+  assert.equal(await stale.eval(`Node.connect(${nodeAtom})`), "false");
+  await rookery.waitFor("connections_refused", { reason: "wrong_cookie" });
+  await assert.rejects(connect(stale), /the cookies differ/);
+
+  await spawnCounter(rookery);
+  const add = `GenServer.call({:counter, ${nodeAtom}}, {:add, 2})`;
+  assert.equal(await beam.eval(add), "2");
+  await beam.eval(`Node.disconnect(${nodeAtom})`);
+  await rookery.waitFor("node_down", { node: beam.node });
+  await connect(beam);
+  assert.equal(await beam.eval(add), "4");
+});
+
+Deno.test({
+  name:
+    "whichever side dials, a plain Elixir node makes the log and the doctor name tls: false",
+  ignore,
+}, async () => {
+  await using lan = await segment(2);
+  const host = lan.host(0), advice = /tls: false \(--no-dist-tls\)/;
+  await using beam = await Beam.start(lan.host(1));
+  const options = ["--no-gossip", "--cookie", cookie, "--connect", beam.node];
+  const name = `web@${host.address}`;
+  await using node = host.spawn([
+    ...["sh", "-c", 'exec "$@" 2>&1', "sh", ...program],
+    ...["--no-http", "--name", name, ...options],
+  ]);
+  const doctor = async (...more: string[]): Promise<string> => {
+    await using doctor = host.spawn(
+      [...program, "doctor", "--seconds", "1", ...options, ...more],
+    );
+    await doctor.status;
+    return doctor.lines.join("\n");
+  };
+  await node.waitFor(/ started/);
+  const [encrypted, plain] = await Promise.all([
+    doctor(),
+    doctor("--no-dist-tls"),
+  ]);
+  assert.match(encrypted, advice);
+  assert.match(plain, /Connected to beam@/);
+  assert.match(await node.waitFor(/beam@.*TLS/), advice);
+  assert.equal(await beam.eval(`Node.connect(:"${name}")`), "false");
+  assert.match(await node.waitFor(/refused \d+ connections/), advice);
 });

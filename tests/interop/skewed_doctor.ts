@@ -17,6 +17,7 @@ const seen = await examine(world, {
   seconds: 1,
   connect: [node],
   cookie: new Secret(cookie),
+  tls: false,
   epmdPort: 4_369,
 });
 console.log(JSON.stringify(findingsOf(seen)));
