@@ -18,7 +18,6 @@ export interface Actors {
 
 export const settings = {
   topologies: {}, // no discovery on the network
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 };
 

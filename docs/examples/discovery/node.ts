@@ -2,9 +2,12 @@ import process from "node:process";
 import { setTimeout } from "node:timers";
 import { startNode } from "rookery";
 
+const { SECRET, COOKIE } = process.env;
+if (!SECRET || !COOKIE) throw new Error("Set SECRET and COOKIE");
+
 const node = await startNode({
-  topologies: { office: { secret: "32 random characters, not a word" } },
-  distribution: { cookie: "32 other random characters" },
+  topologies: { office: { secret: SECRET } },
+  distribution: { cookie: COOKIE },
 });
 console.log(`${node.name} runs. Press Ctrl+C to stop it.`);
 node.events.subscribe((event) => {

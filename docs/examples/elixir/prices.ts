@@ -12,7 +12,8 @@ const quotes = {
 const node = await startNode({
   name: "prices@127.0.0.1",
   topologies: {}, // no discovery on the network
-  distribution: { cookie: "biscuit", connect: ["shop@127.0.0.1"] },
+  // Elixir sends plain text by default.
+  distribution: { cookie: "biscuit", tls: false, connect: ["shop@127.0.0.1"] },
 });
 
 const stock = node.process("Elixir.Shop.Stock@shop@127.0.0.1", {

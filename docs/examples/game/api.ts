@@ -14,7 +14,6 @@ interface Actors {
 export const node = await startNode<Actors>({
   name: nodeName,
   topologies: { game: { multicast_if: "127.0.0.1" } }, // only this computer
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: process.env.COOKIE ?? "biscuit" },
 });
 node.host("lobby", lobby, { store: false, singleton: "main" });

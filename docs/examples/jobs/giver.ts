@@ -6,7 +6,6 @@ import type { Actors } from "./worker.ts";
 
 const node = await startNode<Actors>({
   topologies: {}, // no discovery on the network
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 });
 const jobs = node.group("jobs");

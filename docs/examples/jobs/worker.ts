@@ -27,7 +27,6 @@ async function slowSquare(n: number) {
 
 const node = await startNode<Actors>({
   topologies: {}, // no discovery on the network
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
 });
 node.spawn(`worker-${crypto.randomUUID()}`, worker, { groups: ["jobs"] });

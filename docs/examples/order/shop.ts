@@ -55,7 +55,6 @@ interface Actors {
 
 const node = await startNode<Actors>({
   topologies: {}, // no discovery on the network
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: "biscuit", connect: [{ epmd: "localhost" }] },
   durable: { store: "orders.db" }, // both processes use this file
 });

@@ -13,7 +13,6 @@ interface Actors {
 export const node = await startNode<Actors>({
   name: nodeName,
   topologies: { boards: { multicast_if: "127.0.0.1" } }, // only this computer
-  // Use a long random cookie before other computers can connect.
   distribution: { cookie: process.env.COOKIE ?? "biscuit" },
   durable: { store: process.env.DATABASE_URL ?? "boards.db" },
 });
