@@ -24,13 +24,12 @@ interface Hosted {
 /** By hosted type, which lasts as long as its process. */
 const identities = new WeakMap<object, string>();
 
-/** The marks after an event. They aren't read from the stored senders, which a node of 0.4.0 would let fall behind. */
+/** The marks after an event. */
 export function marksAfter(
   marks: SentMarks | undefined,
-  { lane, shows }: Partial<EventMessage>,
+  { lane }: Partial<EventMessage>,
 ): SentMarks | undefined {
-  // A client's event without a lane comes from an earlier server, and may be an edit of any lane.
-  if (!lane?.edit) return lane || shows === undefined ? marks : undefined;
+  if (!lane?.edit) return marks;
   const name = laneOf(lane), { [name]: last = 0, ...others } = marks?.[1] ?? {};
   const all = [...Object.entries(others), [name, Math.max(last, lane.n)]];
   return [0, Object.fromEntries(all.slice(-MARKS_MAX))];

@@ -56,7 +56,7 @@ export class RemoteLogs {
     if (outcome?.type === "failure" && outcome.code === "error") {
       throw decodeValue(outcome.error, this.#references);
     }
-    throw new TryAgain("Its node runs an older version of Rookery");
+    throw new TryAgain("Its node could not read the log");
   }
 
   async *pages(

@@ -18,7 +18,7 @@ const SKEW_MS = 2_000;
 /** Stands for all keys together. */
 const ALL = "";
 
-/** A reserved place is stored as a grant with this key, so that replicas of earlier releases count it too. */
+/** A reserved place is stored as a grant with this key. */
 const PLACE = "-";
 
 /** Work that a process may start, or has just started. */
