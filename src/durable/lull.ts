@@ -58,7 +58,7 @@ export class Lull {
   }
 
   async #hasDue(untilMs: number): Promise<boolean> {
-    const { access: { store, coordination }, types } = this.#parts;
+    const { access: { store }, types } = this.#parts;
     for (const [type, options] of types) {
       for (const rows of forgettable(type, options, untilMs)) {
         if (
@@ -72,7 +72,7 @@ export class Lull {
         return true;
       }
     }
-    const due = await coordination.findFree({
+    const due = await store.findFree({
       types: [...types.keys()],
       untilMs,
       limit: 1,

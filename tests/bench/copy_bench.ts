@@ -57,7 +57,7 @@ function fill(file: string, count: number): void {
   migrate(database);
   database.exec(`PRAGMA cache_size = -400000;
     WITH RECURSIVE numbers (n) AS (SELECT 1 UNION ALL SELECT n + 1 FROM numbers WHERE n < ${count})
-    INSERT INTO durable_actor (id, seq, checked, status, value, writer, changed, steps, since, state)
-      SELECT 'order/' || hex(randomblob(8)), 1, 1, 'active', 'open', 'bench', n, 1, n, hex(randomblob(250)) FROM numbers;
+    INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, since, state)
+      SELECT 'order/' || hex(randomblob(8)), 1, 'active', 'open', 'bench', n, 1, n, hex(randomblob(250)) FROM numbers;
     INSERT INTO durable_history SELECT id, 1, '[[1,"{}","open"]]' FROM durable_actor ORDER BY id`);
 }

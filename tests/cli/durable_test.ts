@@ -53,7 +53,14 @@ async function fileOf(world: World) {
     await Promise.all(rows.map(async ({ id, ...row }): Promise<Append> => {
       const history = await world.store.history(id, { limit: 99 });
       const { state } = (await world.store.load(id))!;
-      return { ...row, id, seq: 0, state, steps: history.toReversed() };
+      return {
+        ...row,
+        id,
+        seq: 0,
+        state,
+        steps: history.toReversed(),
+        commit: undefined,
+      };
     })),
   );
   await store[Symbol.asyncDispose]();

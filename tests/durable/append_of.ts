@@ -11,6 +11,7 @@ export function appendOf(id: string, more: Partial<Append> = {}): Append {
     dueAtMs: null,
     writer: "a@host",
     steps: [{ atMs: 1000, event: '{"type":"go"}', value: "open" }],
+    commit: undefined,
     ...more,
   };
 }

@@ -237,10 +237,10 @@ function withTransactions(): MemoryStore {
 async function deleteTree(store: DurableStore, id: string) {
   const known = await descendantsOf(store, id), row = (await store.load(id))!;
   if (!isDeleted(row)) {
-    await store.append(await deletionsOf(store, [[id, row]], "", 1));
+    await store.append(await deletionsOf(store, [[id, row]], "", Date.now()));
   }
   const { state } = (await store.load(id))!;
-  return await deleteDescendants(store, id, state, known, 1);
+  return await deleteDescendants(store, id, state, known, Date.now());
 }
 
 for (const by of ["the command", "deleteDoneAfterMs"]) {

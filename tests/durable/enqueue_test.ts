@@ -36,7 +36,10 @@ Deno.test("an enqueued event waits for a host, and is reported if it is refused"
   await all.sim.advanceAsync(100);
   assert.equal((await all.sim.settle(actor.snapshot())).context.n, 2);
   const plain = await all.start(minimalStore(all.store));
-  await assert.rejects(plain.actor("counter", "1").enqueue(add), /no inboxes/);
+  await assert.rejects(
+    plain.actor("counter", "1").enqueue(add),
+    /no method addLetter/,
+  );
 });
 
 Deno.test({

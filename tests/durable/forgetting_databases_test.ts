@@ -71,8 +71,9 @@ async function afterRelease(store: string, folder: string): Promise<void> {
   for (const wrong of [["latest"], ["newest", "--after", "job/x"]]) {
     assert.equal((await list("--order", ...wrong)).code, 2);
   }
-  // The release's deletion of `c` has no time, so its time begins when a cleaner finds it. The first round also deletes `z`.
-  for (const [days, left] of [[2, 6], [4, 4]]) {
+  // The release's deletion of `c` has no time, so it counts from the day on which a cleaner found it. Day 2 forgets `c` and
+  // `gone`, and deletes `z`.
+  for (const [days, left] of [[2, 5], [4, 4]]) {
     await using _node = await startAt(store, days!);
     await eventually(async () =>
       assert.equal((await rowCounts(store)).durable_actor, left)
@@ -129,7 +130,7 @@ async function copiesTerms(url: string) {
   await stack.use(new PostgresStore(url)).open();
   const client = stack.adopt(new pg.Client(url), (open) => open.end());
   await client.connect();
-  await client.query(`DELETE FROM durable_addition WHERE name = 'times filled';
+  await client.query(`DELETE FROM durable_addition WHERE name = 'indexes';
     INSERT INTO durable_term SELECT 't/' || n / 3, n % 3, '', 'active', '' FROM generate_series(1, 11000) AS n`);
   await stack.use(new PostgresStore(url)).open();
   assert.equal((await rowCounts(url)).durable_timed_term, 11_000);

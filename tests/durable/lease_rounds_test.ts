@@ -19,10 +19,11 @@ class Replicas {
       takeLease: store.takeLease.bind(store),
       renewLease: store.renewLease.bind(store),
       endLease: store.endLease.bind(store),
+      readLedger: store.readLedger.bind(store),
+      writeLedger: store.writeLedger.bind(store),
     };
     const access = {
-      store,
-      coordination,
+      store: coordination,
       health: { fails: (): boolean => false },
       probe: (): Promise<void> => Promise.resolve(),
     };

@@ -190,15 +190,6 @@ Deno.test("a replica that returns after its lease has run out reports its loss a
   assert.deepEqual(await rewindsAfter(60_000), [0, 1, 0]);
 });
 
-Deno.test("another replica's count of earlier rewinds is no rewind", async () => {
-  const fleet = new Fleet(), [a] = await fleet.several(1);
-  await a.jobs(1, 60_000);
-  const about = { node: "old", leaseMs: 5_000, types: [], rewinds: 3 };
-  await fleet.store.takeLease!("old.2", JSON.stringify(about));
-  await fleet.pass(3_000);
-  assert.deepEqual([a.reported("store_rewound"), fleet.runs], [[], ["0"]]);
-});
-
 /** A node whose store passes the rows from `load` through `change`. */
 async function withLoad(change: (row: StoredActor) => StoredActor) {
   let appends = 0;
@@ -232,6 +223,7 @@ for (const work of ["note", "listen"]) {
       id: "job/1",
       status: "active",
       value: "",
+      commit: undefined,
       steps: [],
     }]);
     await assert.rejects(
@@ -261,6 +253,7 @@ Deno.test("an outdated row from load is no rewind", async () => {
     id: "counter/1",
     status: "active",
     value: "",
+    commit: undefined,
     steps: [],
   }]);
   await assert.rejects(

@@ -41,7 +41,7 @@ function adding(bodies: string[], name = "log", keep = ENDLESS) {
 /** As the command of any release does it. */
 async function remove(store: Store) {
   const { seq } = (await store.load(id))!;
-  await store.append([{ ...row, seq, status: "deleted" }]);
+  await store.append([{ ...row, seq, status: "deleted", commit: undefined }]);
 }
 
 function batchOf(bodies: string[], more: object = {}) {

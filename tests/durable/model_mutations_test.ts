@@ -16,7 +16,7 @@ import { applicationViolationsOf } from "./model_application.ts";
 import type { Mutation, Weather } from "./model_cluster.ts";
 
 /** The digest of the models with which these tests last passed. */
-const CHECKED = "7a4d9b6121c5fb10";
+const CHECKED = "e5c4b5c2c9c2534a";
 
 const digest = [
   "model.ts",
@@ -109,7 +109,7 @@ function applicationMutations(): Readonly<Record<string, [RegExp, Mutation]>> {
           append: (batch) =>
             store.append(batch.map(({ commit, ...rest }) => ({
               ...rest,
-              ...(commit && { commit: { ...commit, unqueued: undefined } }),
+              commit: commit && { ...commit, unqueued: undefined },
             }))),
         }),
     ],

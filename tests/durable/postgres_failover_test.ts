@@ -132,10 +132,9 @@ test(
     assert.deepEqual(await a.pay("later"), ["kept", "new", "later"]);
     await eventually(async () => {
       const leases = await sql(promoted, "SELECT about FROM durable_lease");
-      assert.equal(`${leases}`.match(/"rewinds":1/g)?.length, 2);
       assert.equal(leases.length, 2);
+      assert.deepEqual([a.rewinds(), b.rewinds()], [1, 1]);
     });
-    assert.deepEqual([a.rewinds(), b.rewinds()], [1, 1]);
     await Promise.all([a.stop(), b.stop()]);
   },
 );
@@ -339,6 +338,7 @@ test(
     await open(stack, url);
     const vacuum = await connect(stack, url);
     for (const name of await tablesOf(url)) {
+      if (/^durable_(schema|addition)$/.test(name)) continue;
       await sql(
         url,
         "DELETE FROM durable_addition WHERE name = 'replica_identities'",
@@ -358,23 +358,6 @@ test(
       await vacuum.query("COMMIT");
       await (await opened)[Symbol.asyncDispose]();
     }
-  },
-);
-
-test(
-  "a command stores long values and times in tables that lack the latest additions",
-  async (url, stack) => {
-    await open(stack, url);
-    await sql(
-      url,
-      "DROP PROCEDURE durable_write; DELETE FROM durable_addition WHERE name = 'guarded_writes'",
-    );
-    const store = stack.use(new PostgresStore(url));
-    await store.openExisting();
-    const value = crypto.randomUUID().repeat(200);
-    await store.append([appendOf("a/1", { value, sinceUs: 7 })]);
-    const [listed] = await store.list({ type: "a", order: "newest", limit: 1 });
-    assert.deepEqual([listed!.value, listed!.sinceUs], [value, 7]);
   },
 );
 

@@ -108,26 +108,3 @@ for (
     },
   );
 }
-
-Deno.test(
-  "PostgreSQL: filling a new table keeps no row locked while another one is in use",
-  { ignore },
-  async () => {
-    await using stack = new AsyncDisposableStack();
-    const url = await server.newDatabase();
-    stack.use(await openStore(url));
-    await sql(
-      url,
-      `INSERT INTO durable_term SELECT 'a/' || n, 'f', '', '', '' FROM generate_series(1, 9) AS n;
-    DELETE FROM durable_addition WHERE name = 'times filled'`,
-    );
-    const user = await connect(stack, url);
-    await user.query("BEGIN; DELETE FROM durable_term WHERE id = 'a/9'");
-    const opened = openStore(url),
-      copied = async () => (await sql(url, "TABLE durable_timed_term")).length;
-    await eventually(async () => assert.equal(await copied(), 8));
-    await user.query("ROLLBACK");
-    stack.use(await opened);
-    assert.equal(await copied(), 9);
-  },
-);

@@ -291,15 +291,10 @@ const addition: Addition = {
   name: "test",
   postgres:
     "CREATE TABLE durable_note (text text); ALTER TABLE durable_inbox ADD rank int;",
-  postgresIndexes: [{
-    name: "durable_by_writer",
-    table: "durable_actor",
-    on: "(writer)",
-  }],
 };
 
 test(
-  "an addition is made once, for all roles, and its index blocks no write and survives an interruption",
+  "an addition is made once, for all roles",
   async (url, stack) => {
     const store = stack.use(await openStore(url));
     await sql(
@@ -309,15 +304,10 @@ test(
     const asWriter = url.replace("test@", "writer@");
     const add = async (url: string) => {
       const pool = poolOf(stack, url);
-      // Two builds that begin at the same moment deadlock. The store repeats such a statement, and so does this.
-      let deadlocks = 0;
-      const execute: Parameters<typeof migrate>[0] = (statement, ...rest) =>
+      const execute: Parameters<typeof migrate>[0] = (statement) =>
         pool.query(statement).then(
           ({ rows }: { rows: never[] }) => rows,
-          (error: Error & { code?: string }) =>
-            error.code === "40P01" && ++deadlocks < 8
-              ? execute(statement, ...rest)
-              : Promise.reject(explained(error)),
+          (error: Error) => Promise.reject(explained(error)),
         );
       await migrate(execute, await findTables(execute, undefined, [addition]), [
         addition,
@@ -328,32 +318,16 @@ test(
       /"rookery durable migrate" with a role that owns/,
     );
 
-    const slow = await transaction(
-      stack,
-      url,
-      "UPDATE durable_actor SET seq = seq",
-    );
-    const interrupted = assert.rejects(add(url), /canceling statement/);
-    const building =
-      "FROM pg_stat_progress_create_index WHERE phase ~ 'waiting'";
-    await eventually(async () =>
-      assert.equal((await sql(url, `SELECT ${building}`)).length, 1)
-    );
     assert.deepEqual(await store.append([appendOf("order/1")]), [true]);
-    await sql(url, `SELECT pg_cancel_backend(pid) ${building}`);
-    await interrupted;
-    await slow.query("COMMIT");
-
     await Promise.all([add(url), add(url), add(url)]);
     await add(asWriter);
     await sql(asWriter, "INSERT INTO durable_note VALUES ('')");
     assert.deepEqual(
       await sql(
         url,
-        `SELECT indisvalid, (SELECT max(version) FROM durable_schema), (SELECT count(*)::int FROM durable_addition WHERE name = 'test')
-      FROM pg_index WHERE indexrelid = 'durable_by_writer'::regclass`,
+        "SELECT count(*)::int FROM durable_addition WHERE name = 'test'",
       ),
-      [[true, 3, 1]],
+      [[1]],
     );
     // A version that doesn't know the addition still opens the tables.
     assert.equal(

@@ -4,7 +4,6 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { copyFile } from "node:fs/promises";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { startNode } from "rookery";
@@ -346,17 +345,6 @@ Deno.test(
     ]);
   },
 );
-
-Deno.test("a store from before receipts has no refused events", async () => {
-  const place = `${folder}/first.db`;
-  await copyFile(
-    new URL("../compat/stored/64a7c458.sqlite", import.meta.url),
-    place,
-  );
-  assert.deepEqual((await command(place, "refused", "order")).out, [
-    "Refused: 0",
-  ]);
-});
 
 Deno.test("invoice/* stands for the type, unless the key * has a refused event or an actor", async () => {
   await using shop = await openShop("SQLite");

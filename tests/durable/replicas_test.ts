@@ -122,7 +122,7 @@ Deno.test("an actor sends to one in the store of a connected node", async () => 
   );
 });
 
-Deno.test("a subclass that encrypts sees every text, also if it copies only the fields that it knows", async () => {
+Deno.test("a subclass that encrypts sees every text", async () => {
   const written: string[] = [];
   class Encrypting extends MemoryStore {
     sealText = btoa;
@@ -142,7 +142,7 @@ Deno.test("a subclass that encrypts sees every text, also if it copies only the 
     override append(batch: readonly Append[]) {
       written.push(JSON.stringify(batch.map(({ commit }) => commit)));
       return super.append(
-        batch.map(({ commit: _, ...append }) => ({
+        batch.map((append) => ({
           ...append,
           state: btoa(append.state),
         })),
@@ -175,6 +175,22 @@ Deno.test("a subclass that encrypts sees every text, also if it copies only the 
   );
   assert.deepEqual([fleet.runs.length, await fleet.finished()], [5, 5]);
   assert.doesNotMatch(written.join(), /top secret/);
+});
+
+Deno.test("an append without its commit is refused, and nothing is written", async () => {
+  class Copying extends MemoryStore {
+    override append(batch: readonly Append[]) {
+      return super.append(
+        batch.map(({ commit: _, ...rest }) => rest as Append),
+      );
+    }
+  }
+  const fleet = new Fleet(false, new Copying()), { node } = await fleet.start();
+  await assert.rejects(
+    fleet.sim.settle(node.actor("counter", "1").ask({ type: "add" })),
+    /must pass on the field "commit"/,
+  );
+  assert.equal(await fleet.store.load("counter/1"), undefined);
 });
 
 Deno.test("a key that is not a string is refused", async () => {

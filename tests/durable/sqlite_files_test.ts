@@ -51,7 +51,7 @@ class Scene implements AsyncDisposable {
     await sleep(20);
     const id = `other/${this.#count++}`;
     await this.otherRuns(
-      `INSERT INTO durable_actor (id, seq, checked, status, value, writer, changed, steps, state) VALUES ('${id}', 1, 1, 'active', '', '', 0, 0, '{}')`,
+      `INSERT INTO durable_actor (id, seq, status, value, writer, changed, steps, state) VALUES ('${id}', 1, 'active', '', '', 0, 0, '{}')`,
     );
     this.acknowledged.push(id);
   }

@@ -1,23 +1,26 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
+import { fileURLToPath, pathToFileURL } from "node:url";
 import { execFileSync } from "node:child_process";
-import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
 import { startNode } from "rookery";
-import { createMachine } from "xstate";
+import { assign, createMachine } from "xstate";
 import { openStore } from "../../src/durable/store/open_store.ts";
 import { ran } from "../cli/client_world.ts";
+import { needsRelease, releaseFolder } from "../compat/checkout.ts";
 import { eventually } from "../support/eventually.ts";
 import { needs, whereIs } from "../support/needs.ts";
+import { patienceMs } from "../support/netns_process.ts";
 import { PostgresServer, sql } from "../support/postgres.ts";
-import { appendText, updateText } from "./released_statements.ts";
+import { appendOf } from "./append_of.ts";
 
 const ignore = needs("postgres");
 const stored = new URL("../compat/stored/", import.meta.url);
 const machines = fileURLToPath(
   new URL("../cli/durable_machines.ts", import.meta.url),
 );
-const version = "SELECT max(version) AS version FROM durable_schema";
+
+/** Version 0.13.0, the last release with the earlier schema. */
+const lockedOut = "e0fb5d7a";
 const refused = /a newer version of Rookery has migrated the tables/;
 
 let server: PostgresServer, folder: string;
@@ -30,90 +33,210 @@ Deno.test.afterAll(async () => {
   await Deno.remove(folder, { recursive: true });
 });
 
-Deno.test("SQLite: only the command migrate locks out the nodes of 64a7c458", async () => {
-  const file = `${folder}/released.db`;
-  await Deno.writeFile(
-    file,
-    await Deno.readFile(new URL("64a7c458.sqlite", stored)),
-  );
-  using stack = new DisposableStack();
-  const old = stack.adopt(new DatabaseSync(file), (old) => old.close());
-  const insert = old.prepare(
-    `INSERT INTO durable_actor (seq, state, due, writer, changed, steps, status, value, id)
-    VALUES (1, '{}', NULL, 'old', 1, 0, 'active', 'open', ?)`,
-  );
-  const update = old.prepare(
-    "UPDATE durable_actor SET seq = seq + 1, state = state WHERE id = ?",
-  );
-  await useCommands("--store", file);
-  assert.equal(old.prepare(version).get()?.version, 1);
-  insert.run("old/1");
-  update.run("old/1");
-  await durable("migrate", "--store", file);
-  await durable("delete", "order/done", "--store", file);
-  assert.throws(() => insert.run("old/2"), refused);
-  for (const id of ["old/1", "order/done"]) {
-    assert.throws(() => update.run(id), refused);
-  }
-});
-
-for (const [release, schema] of [["f6ccb7d9", 1], ["64a7c458", 2]] as const) {
+for (
+  const name of [
+    "64a7c458.sqlite",
+    "e0fb5d7a.sqlite",
+    "f6ccb7d9.pgdump",
+    "e0fb5d7a.pgdump",
+  ]
+) {
+  const [release, kind] = name.split(".");
   Deno.test(
-    `PostgreSQL: only the command migrate locks out the nodes of ${release}`,
-    { ignore },
+    `of all commands, only check uses the tables of ${name} before their migration`,
+    { ignore: kind === "pgdump" && ignore },
     async () => {
-      const url = await releasedDatabase(release);
-      await using stack = new AsyncDisposableStack();
-      const old = new pg.Pool({ connectionString: url, max: 1 });
-      stack.defer(() => old.end());
-      // Without steps, as after a retry.
-      const row = (
-        id: string,
-        seq: number,
-      ): unknown[] => [
-        id,
-        seq,
-        "{}",
-        "active",
-        "open",
-        null,
-        "old",
-        null,
-        0,
-        "[]",
-      ];
-      const insert = (id: string): Promise<unknown> =>
-        old.query({
-          name: "append",
-          text: appendText,
-          values: [...row(id, 0).map((value) => [value]), 100, 13, 1],
-        });
-      const update = (seq: number): Promise<unknown> =>
-        old.query({
-          name: "update",
-          text: updateText,
-          values: [...row("old/1", seq), 100, 13],
-        });
-      await useCommands(
-        "--store",
-        `${url}?options=-csearch_path%3Dpublic`,
-        "--schema",
-        "s1",
+      let store = `${folder}/${name}`;
+      if (kind === "pgdump") store = await releasedDatabase(release!);
+      else await Deno.copyFile(new URL(name, stored), store);
+      const run = (...words: string[]) =>
+        ran(["durable", ...words, "--store", store], () => assert.fail());
+      assert.match(
+        (await run("check", machines)).out.join(),
+        /order: \d of 9 don't fit/,
       );
-      assert.deepEqual(await sql(url, version), [[schema]]);
-      await insert("old/1");
-      await update(1);
-      await durable("migrate", "--store", url);
-      // Behind a pooler, old and new nodes share sessions.
-      const store = stack.use(await openStore(old));
-      await store.append([]);
-      await assert.rejects(update(2), refused);
-      await assert.rejects(insert("old/2"), refused);
-      const rows = await store.list({ type: "old", limit: 9 });
-      assert.deepEqual(rows.map(({ seq }) => seq), [2]);
+      for (
+        const words of [
+          ["list"],
+          ["counts"],
+          ["history", "account/saver"],
+          ["why", "order/parked"],
+          ["refused", "order"],
+          ["retry", "--all", "order"],
+          ["delete", "account/saver"],
+          ["check", machines, "--wake"],
+        ]
+      ) {
+        const { code, out, err } = await run(...words);
+        assert.deepEqual([code, out], [3, []], `${words}`);
+        assert.match(err, /earlier version.*"rookery durable migrate"/);
+      }
+      await durable("migrate", "--store", store);
+      await useCommands("--store", store);
     },
   );
 }
+
+const till = createMachine({
+  context: { n: 0 },
+  on: { pay: { actions: assign({ n: ({ context }) => context.n + 1 }) } },
+});
+
+for (const kind of ["SQLite", "PostgreSQL"]) {
+  Deno.test(
+    `${kind}: a migration locks out 0.13.0, also a node that is running, and keeps all that it has acknowledged`,
+    { ignore: kind === "PostgreSQL" && ignore || needsRelease(lockedOut) },
+    async () => {
+      const store = kind === "SQLite"
+        ? `${folder}/locked.db`
+        : await server.newDatabase();
+      const at = (path: string) =>
+        import(pathToFileURL(`${releaseFolder(lockedOut)}/${path}`).href);
+      const startOld: typeof startNode = (await at("mod.ts")).startNode;
+      const openOld: typeof openStore =
+        (await at("src/durable/store/open_store.ts")).openStore;
+      await using oldTables = await openOld(store);
+      const settings = { topologies: {}, warnings: false, drain_ms: 0 };
+      const patient = { timeoutMs: patienceMs };
+      await using old = await startOld({ ...settings, durable: { store } });
+      const events: string[] = [];
+      old.events.subscribe((event) => events.push(JSON.stringify(event)));
+      old.host("till", till);
+      const keys = ["a", "b", "c"], paid = new Map<string, number>();
+      const ending = new AbortController();
+      const paying = Promise.allSettled(keys.map(async (key) => {
+        const options = { ...patient, signal: ending.signal };
+        while (true) {
+          const { context } = await old.actor("till", key).ask(
+            { type: "pay" },
+            options,
+          );
+          paid.set(key, context.n);
+        }
+      }));
+      await eventually(() => assert.equal(paid.size, keys.length));
+      await durable("migrate", "--store", store);
+
+      await using tables = await openStore(store);
+      const written = async () => [
+        await tables.readHeads(keys.map((key) => `till/${key}`)),
+        await tables.renewLease("", ""),
+      ];
+      const atMigration = await written();
+      // The lease is what lets a node run work, and keep actors from other nodes.
+      await eventually(() =>
+        assert(
+          events.some((text) =>
+            refused.test(text) && /lease|store_failed/.test(text)
+          ),
+        )
+      );
+      await assert.rejects(
+        old.actor("till", "new").ask({ type: "pay" }, { timeoutMs: 1_000 }),
+      );
+      // A failing node soon stops trying, so its store gets each kind of append directly.
+      const commit = { lease: "old", stamp: "old 1", claims: false };
+      const added = appendOf("till/new", { commit });
+      const changed = appendOf("till/a", {
+        commit,
+        seq: (await tables.load("till/a"))!.seq,
+      });
+      for (const batch of [[added], [changed], [added, changed]]) {
+        await assert.rejects(oldTables.append(batch), refused);
+      }
+      assert.equal(await tables.load("till/new"), undefined);
+      assert.deepEqual(await written(), atMigration);
+      await assert.rejects(
+        startOld({ ...settings, durable: { store } }),
+        /a newer version of Rookery wrote/,
+      );
+
+      await using node = await startNode({ ...settings, durable: { store } });
+      node.host("till", till);
+      for (const key of keys) {
+        const { context } = await node.actor("till", key).ask(
+          { type: "pay" },
+          patient,
+        );
+        assert.equal(context.n, paid.get(key)! + 1);
+      }
+      ending.abort();
+      await paying;
+    },
+  );
+}
+
+for (const [given, used] of [["off", "on"], ["remote_apply", "remote_apply"]]) {
+  Deno.test(
+    `PostgreSQL: with synchronous_commit = ${given}, writes to migrated tables commit with ${used}`,
+    { ignore },
+    async () => {
+      const url = await releasedDatabase(lockedOut);
+      await sql(
+        url,
+        `ALTER DATABASE ${
+          new URL(url).pathname.slice(1)
+        } SET synchronous_commit = ${given}`,
+      );
+      // A deferred trigger sees the setting with which its transaction commits.
+      const tables = ["actor", "inbox", "lease", "schema"].map((name) =>
+        `durable_${name}`
+      );
+      await sql(
+        url,
+        `CREATE TABLE commits (name text, setting text);
+        CREATE FUNCTION note() RETURNS trigger LANGUAGE plpgsql AS
+          $$BEGIN INSERT INTO s1.commits VALUES (TG_TABLE_NAME, current_setting('synchronous_commit')); RETURN NULL; END$$;` +
+          tables.map((name) =>
+            `CREATE CONSTRAINT TRIGGER note AFTER INSERT OR UPDATE ON ${name} INITIALLY DEFERRED FOR EACH ROW EXECUTE FUNCTION note();`
+          ).join(""),
+      );
+      await using node = await startNode({
+        topologies: {},
+        durable: { store: url },
+      });
+      node.host("till", till);
+      const patient = { timeoutMs: patienceMs };
+      const pay = (key: string) =>
+        node.actor("till", key).ask({ type: "pay" }, patient);
+      // One append has a procedure of its own.
+      await pay("a");
+      await pay("a");
+      await Promise.all(["a", "b", "c"].map(pay));
+      await node.actor("till", "a").enqueue({ type: "pay" });
+      await durable("delete", "account/saver", "--store", url);
+      assert.deepEqual(
+        await sql(url, "SELECT DISTINCT * FROM commits ORDER BY name"),
+        tables.map((name) => [name, used]),
+      );
+    },
+  );
+}
+
+Deno.test(
+  "PostgreSQL: a migration builds the indexes that a release has left unfinished, and drops its unused procedures",
+  { ignore },
+  async () => {
+    const url = await releasedDatabase(lockedOut),
+      fresh = await server.newDatabase("", "search_path = s1");
+    await sql(
+      url,
+      `DROP INDEX durable_inbox_xact;
+      UPDATE pg_index SET indisvalid = false WHERE indexrelid = 'durable_actor_since'::regclass`,
+    );
+    const objectsAt = async (url: string) => {
+      await durable("migrate", "--store", url, "--schema", "s1");
+      return await sql(
+        url,
+        `SELECT pg_get_indexdef(indexrelid) FROM pg_index WHERE indisvalid AND indrelid::regclass::text ~ '^durable_'
+        UNION ALL SELECT pg_get_triggerdef(oid) FROM pg_trigger
+        UNION ALL SELECT oid::regprocedure::text FROM pg_proc WHERE proname ~ '^durable_' AND prosrc !~ 'a newer version'
+        ORDER BY 1`,
+      );
+    };
+    assert.deepEqual(await objectsAt(url), await objectsAt(fresh));
+  },
+);
 
 Deno.test("commands create no tables", { ignore }, async () => {
   const file = `${folder}/empty.db`, url = await server.newDatabase();
@@ -225,7 +348,7 @@ Deno.test(
   },
 );
 
-/** Runs each command except `migrate` on the actors of a release. */
+/** Runs the commands on the actors of a release. */
 async function useCommands(...store: readonly string[]): Promise<void> {
   const run = (line: string): Promise<string> =>
     durable(...line.split(" "), ...store);

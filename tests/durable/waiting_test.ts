@@ -185,6 +185,7 @@ Deno.test("the oldest actor of each state is found beyond the first page, and no
         value,
         dueAtMs: null,
         writer: "",
+        commit: undefined,
         steps,
       };
     }));

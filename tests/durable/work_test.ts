@@ -341,6 +341,7 @@ Deno.test("an actor that no longer fits its machine doesn't block the queue", as
     status: "active",
     value: "gone",
     steps: [],
+    commit: undefined,
   }]);
   await all.host({ concurrency: 1 });
   assert.deepEqual(await all.counts(1_000), { finished: 3, gone: 1 });

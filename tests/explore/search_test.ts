@@ -1,11 +1,10 @@
 import assert from "node:assert/strict";
 import { startNode } from "../../mod.ts";
-import { underWay } from "../../src/durable/store/legacy/copied_appends.ts";
 import { exploreOptionsOf } from "../../src/explore/options.ts";
 import { planOfText, textOfPlan, victimNamed } from "../../src/explore/plan.ts";
 import { Run, type Test } from "../../src/explore/run.ts";
 import { killsAfterWrites, Search } from "../../src/explore/search.ts";
-import { failureOf, machine, outputOf, played, shop, testOf } from "./shop.ts";
+import { failureOf, machine, outputOf, shop, testOf } from "./shop.ts";
 
 const lostAnswer = "seed 1; drop this 20000ms after call bank #1";
 
@@ -164,14 +163,6 @@ Deno.test("mixes have up to three faults, and some kill a node during another fa
   assert.deepEqual(new Set(plans.map((it) => it.length)), new Set([1, 2, 3]));
   for (let run = 12; run <= 120; run += 12) {
     assert.match(plans[run - 1]!.join(), /(pause|outage|delay),kill$/);
-  }
-});
-
-Deno.test("a run leaves no write of a killed node in memory", async () => {
-  const before = underWay.size;
-  for (const step of ["after order/42 pay", "after write order/42"]) {
-    await played(shop({ isFixed: true }), `kill this 1ms ${step} #1`);
-    assert.equal(underWay.size, before, step);
   }
 });
 

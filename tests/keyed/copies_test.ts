@@ -10,7 +10,10 @@ Deno.test("a superseded copy stops, and the events that it has sent still leave"
   const a = new OneHost(), younger = a.call(id);
   a.join();
   a.holdEvent(id, "hello");
-  assert.deepEqual(a.hear("b", { parcels: [parcelOf(id)] }), [id]);
+  assert.deepEqual(a.hear("b", { parcels: [parcelOf(id)] }), {
+    accepted: [id],
+    unfit: [],
+  });
   assert.deepEqual(a.lost, [`${id} superseded`]);
   assert.equal(younger.getSnapshot().status, "stopped");
   assert.deepEqual(a.posted, ["hello"]);
@@ -56,7 +59,10 @@ Deno.test("if a child crashes its key on arrival, the other children don't start
   const a = new OneHost(machine), parcels = [parcelOf(id, 0, machine)];
   a.join();
   isBroken = true;
-  assert.deepEqual(a.hear("b", { parcels }), [id]);
+  assert.deepEqual(a.hear("b", { parcels }), {
+    accepted: [],
+    unfit: [[id, "as ordered"]],
+  });
   assert.deepEqual(a.published.map(({ type }) => type), ["actor_crashed"]);
   assert.deepEqual([running, a.host.copies.size], [0, 0]);
 });

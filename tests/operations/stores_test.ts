@@ -58,6 +58,7 @@ async function filled(place: string, ...actors: Partial<Append>[]) {
     value: "open",
     dueAtMs: null,
     writer: "test",
+    commit: undefined,
     steps: [],
     ...actor,
   })));
@@ -89,7 +90,14 @@ async function dumpOf(file: string) {
   const dump: Record<string, string[]> = {};
   for (const [type, name] of objects as [string, string][]) {
     const isData = type === "table" && !local.test(name);
-    const rows = isData ? await rowsOf(file, `SELECT * FROM ${name}`) : [];
+    // Only releases up to 0.13.0 have written `checked`.
+    const columns = await rowsOf(
+      file,
+      `SELECT name FROM pragma_table_xinfo('${name}') WHERE name <> 'checked'`,
+    );
+    const rows = isData
+      ? await rowsOf(file, `SELECT ${columns} FROM ${name}`)
+      : [];
     dump[name] = rows.map((row) => JSON.stringify(row)).sort();
   }
   return dump;
@@ -147,10 +155,7 @@ Deno.test(
         newFile(),
       );
       assert.deepEqual(await Deno.readFile(file), bytes);
-      await rowsOf(
-        await filled(file),
-        "UPDATE durable_actor SET checked = seq",
-      );
+      await filled(file);
       assert.deepEqual(await dumpOf(back), await dumpOf(file), name);
     }
   },

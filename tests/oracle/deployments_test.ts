@@ -227,6 +227,7 @@ Deno.test("a state in the first format starts only what its machine could not ha
     dueAtMs: null,
     status: "active",
     value: "busy",
+    commit: undefined,
     steps: [],
   }]);
   const found = async (busy: object, version: string): Promise<number[]> => {
@@ -299,6 +300,7 @@ Deno.test("an actor that XState has left in two states of one region continues",
     dueAtMs: null,
     status: "active",
     value: "",
+    commit: undefined,
     steps: [],
   }]);
   site.key = "2";

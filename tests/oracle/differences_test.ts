@@ -326,6 +326,7 @@ Deno.test("after a restore from a backup, running work keeps its id, and new wor
     dueAtMs: 0,
     status: "active",
     value: "busy",
+    commit: undefined,
     steps: [],
   }]);
   await site.deploy(machine);

@@ -142,9 +142,15 @@ export const exceptions: readonly Exception[] = [
   },
   {
     place: "tests/durable/upgrade_test.ts",
-    tests: /only the command migrate locks out|^commands create no tables/,
+    tests: /^of all commands|^commands create no tables/,
     only: "bundles",
     because: "it loads machines whose import of XState only Deno resolves",
+  },
+  {
+    place: "tests/durable/upgrade_test.ts",
+    tests: /a migration locks out/,
+    only: "bundles",
+    because: "it loads the sources of an earlier release",
   },
   {
     place: "tests/keyed/saved/stores_test.ts",

@@ -5,12 +5,7 @@ import { connect } from "rookery/client";
 import { serve } from "rookery/serve";
 import { assign, createMachine } from "xstate";
 import { placeOf, rememberInLane } from "../../src/durable/format/lanes.ts";
-import {
-  encodeRecord,
-  newBookkeeping,
-  remember,
-  repeated,
-} from "../../src/durable/format/record.ts";
+import { newBookkeeping, repeated } from "../../src/durable/format/record.ts";
 import { Replicas } from "../durable/replicas.ts";
 
 async function fund(batches: boolean, padding = "") {
@@ -91,13 +86,4 @@ Deno.test("a lane that confirms no answer keeps a limited amount, and none for a
   assert.deepEqual(known(1_990), answer);
   assert.match(JSON.stringify(known(1_500)), /no longer kept/);
   assert.equal(known(1_990, "other"), undefined);
-});
-
-Deno.test("in a store without receipts, lanes displace no other sender", () => {
-  const books = newBookkeeping("1"), done = { type: "done" } as const;
-  remember(books, { from: "order/1", first: 1 }, { n: 1 }, done);
-  for (let n = 0; n < 1_100; n++) rememberInLane(books, place(`${n}`, 1), done);
-  encodeRecord("{}", books, Infinity);
-  assert.equal(books.senders.length, 1_000);
-  assert.equal(repeated(books, "order/1", 1, undefined), "processed");
 });

@@ -102,3 +102,13 @@ export function hidingWriters(store: DurableStore): DurableStore {
     [ON_SIMULATED_TIME]: runsOnSimulatedTime(store),
   });
 }
+
+/** Collects the ids of the leases that nodes take from now on. */
+export function leasesTakenFrom(store: DurableStore): ReadonlySet<string> {
+  const ids = new Set<string>(), takeLease = store.takeLease.bind(store);
+  store.takeLease = (id, about) => {
+    ids.add(id);
+    return takeLease(id, about);
+  };
+  return ids;
+}

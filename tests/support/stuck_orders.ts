@@ -83,6 +83,7 @@ export class BreakableStore extends MemoryStore {
       value: "draft",
       dueAtMs: null,
       writer: "old@host",
+      commit: undefined,
       steps: [],
     }]);
   }

@@ -47,7 +47,7 @@ export async function check(
       console.log(printable(`Not in ${file}: ${unchecked.join(", ")}`));
     }
     return isFitting ? storeCodes.ok : storeCodes.failed;
-  });
+  }, !wake);
 }
 
 export async function typesOf(

@@ -52,14 +52,6 @@ export async function list(
         { keyPrefix: await keyPrefixOf(store, type, key) }),
       ...start,
       limit,
-    }).catch((cause) => {
-      if (!start.order || !/\bsince\b|durable_timed_term/.test(cause.message)) {
-        throw cause;
-      }
-      throw new Error(
-        'These tables have no times of creation yet. Run "rookery durable migrate"',
-        { cause },
-      );
     });
     const actors = await Promise.all(
       listed.map((actor) => withReason(store, actor)),

@@ -23,15 +23,21 @@ export const storeCodes = { ok: 0, failed: 1, unavailable: 3 } as const;
 
 type Store = ReturnType<typeof storeAt>;
 
-/** Runs a command on the tables as they are, which may be those of an earlier release. Returns its exit code. */
+/** Runs a command, and returns its exit code. It refuses tables that aren't migrated, unless the command `readsEarlier` ones. */
 export function useStore(
   options: StoreOptions,
   run: (store: DurableStore) => Promise<number>,
+  readsEarlier: boolean = false,
 ): Promise<number> {
   return withStore(options, async (store) => {
-    const hasTables = await store.openExisting();
+    const tables = await store.openExisting();
     store.openWarnings.forEach(printWarning);
-    if (hasTables) return await run(store);
+    if (tables === "earlier" && !readsEarlier) {
+      throw new Error(
+        'The tables are from an earlier version of Rookery. Use the command of that version, or stop its nodes and run "rookery durable migrate"',
+      );
+    }
+    if (tables !== "none") return await run(store);
     // A check before the first deployment must pass.
     printWarning("This store has no tables of durable actors yet");
     return await run(new MemoryStore());

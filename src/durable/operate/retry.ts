@@ -95,6 +95,7 @@ export function retryOf(
       : "done",
     value: stateText(machine!.snapshot.value),
     dueAtMs: wallMs,
+    commit: undefined,
     steps: [],
   };
 }

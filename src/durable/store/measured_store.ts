@@ -4,10 +4,9 @@
  * @module
  */
 import type { DurableCounters } from "../../metrics/durable_counters.ts";
-import type { Append, DurableStore } from "../../ports/store.ts";
+import type { DurableStore } from "../../ports/store.ts";
 import { callersClock, killSignalOf } from "../../ports/killable.ts";
 import type { Clock } from "../../ports/world.ts";
-import { underWay } from "./legacy/copied_appends.ts";
 
 type Method = (...given: unknown[]) => unknown;
 
@@ -45,10 +44,8 @@ export function measuredStore(
 ): DurableStore {
   const methods = store as unknown as Record<string, Method>;
   const killed = killSignalOf(clock);
-  const cutOff = (name: string, [batch]: unknown[]): Promise<never> =>
+  const cutOff = (name: string): Promise<never> =>
     new Promise((_, reject) => {
-      // The caller of `append` waits for ever, so it would never free its batch.
-      underWay.delete(batch as Append[]);
       if (name !== "addLetter") return;
       const error = new Error("This node was killed");
       callersClock(clock).setTimeout(() => reject(error), KILLED_MS);
@@ -57,7 +54,7 @@ export function measuredStore(
     if (unmeasured.has(name)) return (...given) => methods[name]!(...given);
     const record = counters.storeCalls(name);
     return (...given) => {
-      if (killed?.aborted && !reading.test(name)) return cutOff(name, given);
+      if (killed?.aborted && !reading.test(name)) return cutOff(name);
       const startMs = counters.nowMs();
       const result = methods[name]!(...given);
       Promise.resolve(result).then(
@@ -66,8 +63,8 @@ export function measuredStore(
       );
       if (!killed || killed.aborted || listing.test(name)) return result;
       return Promise.resolve(result).then(
-        (answer) => killed.aborted ? cutOff(name, given) : answer,
-        (error) => killed.aborted ? cutOff(name, given) : Promise.reject(error),
+        (answer) => killed.aborted ? cutOff(name) : answer,
+        (error) => killed.aborted ? cutOff(name) : Promise.reject(error),
       );
     };
   };

@@ -1,5 +1,5 @@
 /**
- * What Rookery's own stores can say about many actors at once. `DurableStore` leaves it out, because programs implement that.
+ * What Rookery's own stores can say about many actors at once.
  *
  * @module
  */

@@ -10,6 +10,7 @@ import { isSameSave } from "../../../src/keyed/saved/descent.ts";
 import { KeyWatches } from "../../../src/inspector/node/key_watches.ts";
 import { withKeyedAnswers } from "../../../src/inspector/node/keyed_answers.ts";
 import { connecting } from "../../support/sim_distribution.ts";
+import { leasesTakenFrom } from "../../support/store_link.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
 const durable = { store: undefined };
@@ -32,8 +33,10 @@ Deno.test("host refuses what a saved type can't have, and says why", async () =>
   refuses({ deleteDoneAfterMs: 1 }, /only durable actors are cleaned up/);
   refuses({}, /Cannot save room without a store/, await all.start());
   const store = Object.assign(new MemoryStore(), { renewLease: undefined });
-  const plain = await all.start({ durable: { store } });
-  refuses({}, /this store has no leases/, plain);
+  await assert.rejects(
+    all.start({ durable: { store } }),
+    /all methods of Coordination/,
+  );
   node.host("room", room, saved);
   refuses({ store: false, replace: true }, /its option store has changed/);
 });
@@ -332,7 +335,7 @@ for (const isAbandoned of [true, false]) {
       }
       return append.call(store, batch);
     };
-    const leases = store.takenLeases.size;
+    const leases = leasesTakenFrom(store);
     let isStopped = false;
     const stopped = a.stop().then(() => isStopped = true);
     if (isAbandoned) {
@@ -344,7 +347,7 @@ for (const isAbandoned of [true, false]) {
     await all.settle(stopped);
     const saves = await Promise.all(keys.map((key) => all.storedOf(key)));
     assert.ok(saves.every(({ n }) => n === 1));
-    assert.equal(store.takenLeases.size - leases, isAbandoned ? 1 : 0);
+    assert.equal(leases.size, isAbandoned ? 1 : 0);
     assert.deepEqual([all.losses, all.seen("lease_lost")], [[], []]);
   });
 }

@@ -37,7 +37,13 @@ async function park(place: string, store: any, keys: string): Promise<void> {
   for (const listed of await store.list({ limit: keys.length })) {
     const row = await store.load(listed.id);
     const state = row.state.replace(/"retryAtMs":[\d.]+/, '"retryAtMs":null');
-    await store.append([{ ...listed, state, dueAtMs: null, steps: [] }]);
+    await store.append([{
+      ...listed,
+      state,
+      dueAtMs: null,
+      steps: [],
+      commit: undefined,
+    }]);
   }
 }
 

@@ -7,6 +7,7 @@
 import assert from "node:assert/strict";
 import { assign, createMachine, fromCallback } from "xstate";
 import { delayBy, failure, lostAnswer } from "../../support/store_link.ts";
+import { leasesTakenFrom } from "../../support/store_link.ts";
 import { holdAnswer, holdCall, intercept } from "./faults.ts";
 import { add, keysUpTo, room, saved, SavingNodes } from "./nodes.ts";
 
@@ -194,7 +195,7 @@ Deno.test("a key waits with its save while a row from before its start has a hol
   const node = await all.saving();
   await all.ask(node, "1", add);
   await all.pass(1_100);
-  const leases = all.store.takenLeases.size;
+  const leases = leasesTakenFrom(all.store);
   const restored = { seq: 1, stamp: "old/1", holder: "old", isLost: false };
   intercept(all, "append", failure);
   const mend = intercept(
@@ -209,7 +210,7 @@ Deno.test("a key waits with its save while a row from before its start has a hol
   await all.pass(2_000);
   assert.deepEqual(all.batches, []);
   // The saves of other keys may be gone too.
-  assert.ok(all.store.takenLeases.size > leases);
+  assert.ok(leases.size > 0);
   mend();
   await all.pass(3_000);
   assert.deepEqual([(await all.storedOf("1")).n, all.losses], [3, []]);

@@ -1,6 +1,5 @@
 /**
- * The procedures for logs that this release calls, by the rules of `log_rules.ts`. Unlike those of `postgres_logs.ts`, they
- * know the runs of `pipedBy`, report gaps, and give their refusal a code.
+ * The procedures for logs in PostgreSQL, by the rules of `log_rules.ts`, and the table for the runs of `pipedBy`.
  *
  * @module
  */
@@ -17,7 +16,7 @@ const refuseMixed = `RAISE '${
   mixedLogMessage("%")
 }', w.name USING ERRCODE = '${MIXED_LOG_STATE}';`;
 
-const tables = `
+export const runTable: string = `
   CREATE TABLE durable_run (
     id text COLLATE "C", name text COLLATE "C", run text COLLATE "C" NOT NULL, outcome text COLLATE "C", prior text,
     PRIMARY KEY (id, name)) WITH (fillfactor = 70);
@@ -69,7 +68,7 @@ const changeRun = `
 
 /** `durable_append_extended`, and then the `LogChanges` of the accepted appends. `logs` has them by id. */
 const append = `
-  CREATE PROCEDURE durable_append_runs(place text, added text, changed_rows text, separator text, nothing text,
+  CREATE OR REPLACE PROCEDURE durable_append_runs(place text, added text, changed_rows text, separator text, nothing text,
     others json, leases text[], author text, history bigint, at_once bigint, unseen json, long_values json, logs json,
     INOUT result text)
   LANGUAGE plpgsql AS $body$
@@ -99,7 +98,7 @@ const append = `
 
 /** Takes `PipeBatch`es, and returns their `PipeResult`s. `ids` are sorted as appends sort them, so that neither deadlocks. */
 const pipe = `
-  CREATE PROCEDURE durable_pipe_checked(place text, ids text[], author text, batches json, INOUT result text)
+  CREATE OR REPLACE PROCEDURE durable_pipe_checked(place text, ids text[], author text, batches json, INOUT result text)
   LANGUAGE plpgsql AS $body$
   DECLARE actor text; holders text[] = '{}'; results json[] = '{}'; refusal text; latest record; ${variables}
   BEGIN ${prelude}
@@ -149,7 +148,7 @@ const pipe = `
 
 /** Takes `LogQuery`s, and returns their `LogPage`s. One statement reads a page and its run, so both show one moment. */
 const read = `
-  CREATE PROCEDURE durable_read_runs(place text, queries json, INOUT result text)
+  CREATE OR REPLACE PROCEDURE durable_read_runs(place text, queries json, INOUT result text)
   LANGUAGE plpgsql AS $body$
   DECLARE q record; page text; its_run text; pages text[] = '{}'; bytes bigint = 0;
   BEGIN ${prelude}
@@ -179,4 +178,4 @@ const read = `
     result = '[' || array_to_string(pages, ',') || ']';
   END $body$;`;
 
-export const postgresLogRuns: string = tables + append + pipe + read;
+export const logProcedures: string = append + pipe + read;

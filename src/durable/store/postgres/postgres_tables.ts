@@ -13,8 +13,8 @@ export interface Tables {
   readonly schema: string;
   /** 0 if there are none. */
   readonly version: number;
-  /** The additions that they lack. */
-  readonly missing: readonly Addition[];
+  /** Whether they have the latest version and all additions. */
+  readonly isCurrent: boolean;
   readonly warnings: readonly string[];
 }
 
@@ -29,7 +29,7 @@ export async function findTables(
       `SELECT quote_ident($1) AS named, quote_ident(current_schema()) AS current,
       (SELECT relnamespace::regnamespace::text FROM pg_class WHERE oid = to_regclass('durable_schema')) AS on_path,
       to_regclass(concat(quote_ident($1) || '.', 'durable_schema'))::text AS existing,
-      current_setting('synchronous_commit') AS commits, getdatabaseencoding() AS encoding`,
+      getdatabaseencoding() AS encoding`,
     values: [named ?? null],
   }, "read");
   const schema = found.named ?? found.on_path ?? found.current;
@@ -55,8 +55,6 @@ export async function findTables(
     );
   }
   const warnings = [
-    found.commits === "off" &&
-    "PostgreSQL has synchronous_commit=off, so a crash of the server can lose acknowledged events. Run ALTER ROLE CURRENT_USER SET synchronous_commit = on",
     found.encoding !== "UTF8" &&
     `The database has the encoding ${found.encoding}, which may refuse some characters in keys and states. Create it with ENCODING 'UTF8'`,
     !found.existing && found.on_path &&
@@ -68,10 +66,9 @@ export async function findTables(
       "read",
     )
     : [];
-  const missing = wanted.filter(({ name }) =>
-    !made.some((row) => row.name === name)
-  );
-  return { schema, version, missing, warnings };
+  const isCurrent = version === migrations.length &&
+    wanted.every(({ name }) => made.some((row) => row.name === name));
+  return { schema, version, isCurrent, warnings };
 }
 
 /** Names other roles that default privileges have let into the tables. Some hosts do that for the role of anonymous requests. */

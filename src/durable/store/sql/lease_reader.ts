@@ -3,7 +3,7 @@
  *
  * A lease's `about` lists the types that its replica hosts, so it can be long, but it seldom changes. Once these texts are long,
  * the reader keeps them, and the server sends them again only if their checksum differs. The checksum depends on nothing but the
- * rows, so it stays valid behind a pooler, after a failover, and when replicas of an earlier release write.
+ * rows, so it stays valid behind a pooler and after a failover.
  *
  * @module
  */

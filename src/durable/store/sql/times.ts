@@ -1,8 +1,8 @@
 /**
  * The additions for lists by time, and for forgetting deleted actors.
  *
- * `durable_actor.since` is when an actor was created, or when the row of a deleted one was last written. `durable_term` can't
- * get such a column, so `durable_timed_term` repeats its rows with the time. Triggers do that, also for nodes that don't know it.
+ * `durable_actor.since` is when an actor was created, or when the row of a deleted one was last written. `durable_timed_term`
+ * repeats the rows of `durable_term` with that time, and triggers keep it current.
  *
  * @module
  */
@@ -10,19 +10,21 @@
 /** The `expires` of the receipts whose senders are actors. */
 export const NEVER: number = Number.MAX_SAFE_INTEGER;
 
+/** What releases up to 0.13.0 have recorded in `durable_addition` once `durable_timed_term` had all rows. */
+export const TIMES_FILLED = "times filled";
+
 const actorIndex = "(type, status, value, since, id)";
 const termIndex = "(type, field, term, status, value, since, id)";
 /** With only the key, SQLite would prefer the index of `expires`, and read all these receipts for each sender. */
 const senderIndex = `(expires, key) WHERE expires = ${NEVER}`;
 
 /** Selects the row of `durable_timed_term` for this row of `durable_term`. */
-const timed = (term: string, actors = "durable_actor"): string =>
+const timed = (term: string): string =>
   `SELECT ${term}.id, ${term}.field, ${term}.term, ${term}.status, ${term}.value, ${term}.type,
-    coalesce((SELECT since FROM ${actors} WHERE id = ${term}.id), 0)`;
+    coalesce((SELECT since FROM durable_actor WHERE id = ${term}.id), 0)`;
 
 export const times = {
   name: "times",
-  postgresLocks: ["durable_actor", "durable_term IN SHARE ROW EXCLUSIVE MODE"],
   // The triggers act only within procedures, which set the search path. A restore brings the rows of both tables.
   postgres: `
     ALTER TABLE durable_actor ADD since bigint NOT NULL DEFAULT 0;
@@ -45,17 +47,6 @@ export const times = {
     END $body$;
     CREATE TRIGGER durable_time_term AFTER INSERT OR DELETE ON durable_term FOR EACH ROW
       WHEN (current_setting('rookery.schema', true) = '3') EXECUTE FUNCTION durable_time_term();`,
-  postgresIndexes: [
-    { name: "durable_actor_since", table: "durable_actor", on: actorIndex },
-  ],
-  // The lock makes the deletion of a term wait until its copy can be seen.
-  postgresFill: (schema: string): string =>
-    `WITH page AS (SELECT * FROM ${schema}.durable_term WHERE (id, field) > ($1::json ->> 0, $1::json ->> 1)
-      ORDER BY id, field LIMIT $2 FOR KEY SHARE NOWAIT),
-    copied AS (INSERT INTO ${schema}.durable_timed_term ${
-      timed("page", `${schema}.durable_actor`)
-    } FROM page ON CONFLICT DO NOTHING)
-    SELECT json_build_array(id, field)::text AS last FROM page ORDER BY id DESC, field DESC LIMIT 1`,
   sqlite: `
     ALTER TABLE durable_actor ADD since INTEGER NOT NULL DEFAULT 0;
     CREATE INDEX durable_actor_since ON durable_actor ${actorIndex};
@@ -83,15 +74,27 @@ export const floor = {
     CREATE TABLE durable_floor (n bigint NOT NULL, log bigint NOT NULL);
     INSERT INTO durable_floor VALUES (0, 0);
     CREATE FUNCTION durable_floor_now() RETURNS bigint VOLATILE RETURN (SELECT coalesce(max(n), 0) FROM durable_floor);`,
-  postgresIndexes: [
-    {
-      name: "durable_receipt_sender",
-      table: "durable_receipt",
-      on: senderIndex,
-    },
-  ],
   sqlite: `
     CREATE TABLE durable_floor (n INTEGER NOT NULL, log INTEGER NOT NULL);
     INSERT INTO durable_floor VALUES (0, 0);
     CREATE INDEX durable_receipt_sender ON durable_receipt ${senderIndex};`,
+};
+
+/** Releases up to 0.13.0 did this after they had recorded the additions above, so they may have left any part undone. */
+export const indexes = {
+  name: "indexes",
+  postgres: `
+    FOR added IN SELECT relname FROM pg_index JOIN pg_class ON oid = indexrelid WHERE relnamespace = place::regnamespace
+      AND relname IN ('durable_inbox_xact', 'durable_actor_since', 'durable_receipt_sender') AND NOT indisvalid
+    LOOP
+      EXECUTE format('DROP INDEX %I', added.relname);
+    END LOOP;
+    CREATE INDEX IF NOT EXISTS durable_inbox_xact ON durable_inbox (xact);
+    CREATE INDEX IF NOT EXISTS durable_actor_since ON durable_actor ${actorIndex};
+    CREATE INDEX IF NOT EXISTS durable_receipt_sender ON durable_receipt ${senderIndex};
+    IF '${TIMES_FILLED}' <> ALL (made) THEN
+      INSERT INTO durable_timed_term ${
+    timed("term")
+  } FROM durable_term AS term ON CONFLICT DO NOTHING;
+    END IF;`,
 };

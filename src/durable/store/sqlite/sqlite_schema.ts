@@ -3,7 +3,12 @@
  *
  * @module
  */
-import { type Addition, additions, isBasic } from "../sql/additions.ts";
+import {
+  type Addition,
+  additions,
+  LOCKED_OUT,
+  type TablesFound,
+} from "../sql/additions.ts";
 import type { Row } from "../sql/sql.ts";
 import { UNFINISHED_COPY, UNFINISHED_REASON } from "../sql/unfinished_copy.ts";
 
@@ -13,7 +18,7 @@ interface Database {
   prepare(text: string): { all(...values: string[]): readonly Row[] };
 }
 
-/** Each entry changes the schema from the version before, and locks out older nodes. New changes are `additions` instead. */
+/** Each entry changes the schema from the version before, and locks out older nodes. `additions` follow the last one. */
 export const migrations: readonly string[] = [
   // The state is last, so that lists don't read it.
   `CREATE TABLE durable_actor (
@@ -32,7 +37,6 @@ export const migrations: readonly string[] = [
   CREATE INDEX durable_actor_done ON durable_actor (type, changed) WHERE status = 'done';
   CREATE TABLE durable_history (
     id TEXT, last INTEGER, steps TEXT NOT NULL, PRIMARY KEY (id, last)) WITHOUT ROWID;`,
-  // Running nodes of the first schema know no holders. The triggers refuse their appends, which don't set `checked`.
   `ALTER TABLE durable_actor ADD holder TEXT;
   ALTER TABLE durable_actor ADD lost INTEGER;
   ALTER TABLE durable_actor ADD stamp TEXT;
@@ -63,17 +67,25 @@ export const migrations: readonly string[] = [
   CREATE INDEX durable_term_value ON durable_term (type, field, term, status, value, id);
   CREATE TABLE durable_relay (lease TEXT NOT NULL, body TEXT NOT NULL);
   CREATE INDEX durable_relay_lease ON durable_relay (lease);
-  CREATE TABLE durable_change (number INTEGER PRIMARY KEY, at INTEGER NOT NULL, lease TEXT, ids TEXT NOT NULL);
+  CREATE TABLE durable_change (number INTEGER PRIMARY KEY, at INTEGER NOT NULL, lease TEXT, ids TEXT NOT NULL);`,
+  // A process of 0.13.0 reads the version only when it starts. Only its appends set `checked`, and only its leases have
+  // `knowsFloor`. Without a lease it neither starts work nor keeps actors from other nodes.
+  `DROP TRIGGER IF EXISTS durable_fence_insert;
+  DROP TRIGGER IF EXISTS durable_fence_update;
   ${
-    [["insert", "INSERT"], ["update", "UPDATE OF seq"]].map(([name, event]) =>
-      `CREATE TRIGGER durable_fence_${name} BEFORE ${event} ON durable_actor WHEN NEW.checked IS NOT NEW.seq
-      BEGIN SELECT RAISE(ABORT, 'a newer version of Rookery has migrated the tables'); END;`
+    [
+      "INSERT ON durable_actor WHEN NEW.checked IS NOT NULL",
+      "UPDATE OF checked ON durable_actor",
+      `INSERT ON durable_lease WHEN instr(NEW.about, '"knowsFloor":')`,
+      `UPDATE ON durable_lease WHEN instr(NEW.about, '"knowsFloor":')`,
+    ].map((event, at) =>
+      `CREATE TRIGGER durable_fence_${at} BEFORE ${event} BEGIN SELECT RAISE(ABORT, '${LOCKED_OUT}'); END;`
     ).join("\n")
   }`,
 ];
 
 /** The version of the tables; 0 if there are none. */
-export function versionOf(database: Database): number {
+function versionOf(database: Database): number {
   const all = (text: string): readonly Row[] => database.prepare(text).all();
   const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_schema'";
   if (all(tables).length === 0) return 0;
@@ -86,15 +98,22 @@ export function versionOf(database: Database): number {
   );
 }
 
-/** Whether the tables have the basic additions. */
-export function hasAdditions(database: Database): boolean {
-  const all = (text: string): readonly Row[] => database.prepare(text).all();
-  const tables = "SELECT 1 FROM sqlite_master WHERE name = 'durable_addition'";
-  const made = all(tables).flatMap(() =>
-    all("SELECT name FROM durable_addition")
-  );
-  return additions.filter(isBasic).every(({ name, sqlite }) =>
-    sqlite === undefined || made.some((row) => row.name === name)
+export function tablesOf(database: Database): TablesFound {
+  const version = versionOf(database);
+  if (version === 0) return "none";
+  return version < migrations.length ||
+      missingOf(database, additions).length > 0
+    ? "earlier"
+    : "current";
+}
+
+function missingOf(
+  database: Database,
+  wanted: readonly Addition[],
+): readonly Addition[] {
+  const made = database.prepare("SELECT name FROM durable_addition").all();
+  return wanted.filter(({ name, sqlite }) =>
+    sqlite !== undefined && !made.some((row) => row.name === name)
   );
 }
 
@@ -128,10 +147,8 @@ export function migrate(
     if (index < version) continue;
     database.exec(`${text}; INSERT INTO durable_schema VALUES (${index + 1})`);
   }
-  const made = database.prepare("SELECT name FROM durable_addition").all();
-  for (const { name, sqlite } of wanted) {
-    if (sqlite === undefined || made.some((row) => row.name === name)) continue;
-    database.exec(sqlite);
+  for (const { name, sqlite } of missingOf(database, wanted)) {
+    database.exec(sqlite!);
     database.prepare("INSERT INTO durable_addition VALUES (?)").all(name);
   }
 }
