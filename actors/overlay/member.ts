@@ -55,9 +55,9 @@ export const memberMachine = setup({
     knownReachable: isKnownIn("reachable"),
     knownQuarantined: isKnownIn("quarantine"),
     knownUnreachable: isKnownIn("unreachable"),
-    quarantined: past("reachable"),
-    unreachable: past("quarantine"),
-    dropped: past("unreachable"),
+    silentForQuarantineMs: past("reachable"),
+    silentForUnreachableMs: past("quarantine"),
+    silentForDropMs: past("unreachable"),
   },
   actions: {
     reportIn: report("member_in", "reachable"),
@@ -84,23 +84,25 @@ export const memberMachine = setup({
       ],
     },
     reachable: {
-      description: "It sent a message recently.",
+      description:
+        "It sent a message within the last quarantine_after seconds (20 by default).",
       tags: "healthy",
       on: {
         "time.passed": {
-          guard: "quarantined",
+          guard: "silentForQuarantineMs",
           target: "quarantine",
           actions: "reportQuarantine",
         },
       },
     },
     quarantine: {
-      description: "Silent for a while.",
+      description:
+        "Silent for quarantine_after seconds. It stays here for max_quarantined more (10 by default).",
       tags: "troubled",
       on: {
         "member.alive": { target: "reachable", actions: "reportRejoin" },
         "time.passed": {
-          guard: "unreachable",
+          guard: "silentForUnreachableMs",
           target: "unreachable",
           actions: "reportUnreachable",
         },
@@ -108,11 +110,11 @@ export const memberMachine = setup({
     },
     unreachable: {
       description:
-        "Silent for a long time. Lists for other nodes leave it out.",
+        "Lists for other nodes leave it out. It is dropped after a silence of drop_unreachable_after seconds (180 by default).",
       tags: "troubled",
       on: {
         "member.alive": { target: "reachable", actions: "reportRejoin" },
-        "time.passed": { guard: "dropped", target: "dropped" },
+        "time.passed": { guard: "silentForDropMs", target: "dropped" },
       },
     },
     dropped: {

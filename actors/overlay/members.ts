@@ -19,6 +19,7 @@ import type { Endpoint } from "../../src/ports/world.ts";
 import type { BuiltInEvent } from "../../src/protocol/overlay/events.ts";
 import type { OverlayState } from "../../src/protocol/overlay/state.ts";
 import type { RateLimitReport } from "../../src/protocol/overlay/rate_limits.ts";
+import { summaries } from "../../src/otp/summaries.ts";
 import { thresholdsOf } from "../../src/protocol/overlay/thresholds.ts";
 import {
   type MemberChanged,
@@ -263,6 +264,7 @@ function startOf(
 ): ToPool | undefined {
   const record = state.registry.table.get(name);
   const thresholds = () => thresholdsOf(state.settings);
+  summaries.set(thresholds, thresholds);
   return record &&
     { type: "pool.start", id: name, input: { record, thresholds, isKnown } };
 }
