@@ -3,7 +3,7 @@
  *
  * @module
  */
-import { assign, setup } from "xstate";
+import { assign, raise, setup } from "xstate";
 
 interface OvenInput {
   /** Returns a random number in `[0, 1)`, which decides how fast the oven heats up. */
@@ -26,6 +26,7 @@ export const ovenMachine = setup({
   types: {
     context: {} as OvenContext,
     input: {} as OvenInput,
+    events: {} as { readonly type: "overheat" },
     tags: {} as "healthy" | "waiting" | "troubled",
   },
   delays: { second: 1_000 },
@@ -39,6 +40,8 @@ export const ovenMachine = setup({
         Math.round(context.celsius + context.chance() * stepMax),
     }),
     bake: assign({ loaves: ({ context }) => context.loaves + 1 }),
+    // A timer that keeps crashing its actor would become a critical problem, on which the inspector opens.
+    smoulder: raise({ type: "overheat" }, { delay: "second" }),
     burnOut: ({ context: { celsius } }) => {
       const cause = new Error(`the thermostat did not turn off at ${burns} °C`);
       throw new Error(`The oven burnt out at ${celsius} °C`, { cause });
@@ -73,7 +76,8 @@ export const ovenMachine = setup({
     burning: {
       description: "Too hot: crashes within a second.",
       tags: "troubled",
-      after: { second: { actions: "burnOut" } },
+      entry: "smoulder",
+      on: { overheat: { actions: "burnOut" } },
     },
   },
 });

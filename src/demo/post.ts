@@ -11,6 +11,9 @@ import { nodeOf } from "../processes/typed/node_of.ts";
 /** The first parcel that gets lost. */
 export const lostParcel = "p-1";
 
+/** The numbers begin anew every few minutes, so that the recent events always have {@linkcode lostParcel}. */
+const parcelsMax = 60;
+
 interface Parcel {
   readonly type: "deliver";
   readonly id: string;
@@ -24,7 +27,9 @@ const depotMachine = setup({
   },
   delays: { packing: 2_000 },
   actions: {
-    countParcel: assign({ count: ({ context }) => context.count + 1 }),
+    countParcel: assign({
+      count: ({ context }) => context.count % parcelsMax + 1,
+    }),
     handOver: ({ context: { count }, self }) =>
       nodeOf(self).actor("courier").send({
         type: "deliver",

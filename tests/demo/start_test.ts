@@ -2,12 +2,15 @@ import assert from "node:assert/strict";
 import type { AnyMachineSnapshot } from "xstate";
 import { startDemo } from "../../src/demo/demo.ts";
 import { guestMs } from "../../src/demo/guest.ts";
+import { lostParcel } from "../../src/demo/post.ts";
+import { recentEvents } from "../../src/inspector/mod.ts";
 import { roomKeys } from "../../src/demo/rooms.ts";
 import type { RunningNode } from "../../src/node.ts";
 import { crash } from "../../src/otp/mod.ts";
 import { httpPorts } from "../../src/protocol/settings/http.ts";
 import { simulation } from "../../src/sim/mod.ts";
 import { HttpPorts } from "../support/http_ports.ts";
+import { isFullRun } from "../support/sim_scenario.ts";
 import { settled } from "../support/settled.ts";
 
 Deno.test("the demo starts when no port is free for HTTP", async () => {
@@ -92,4 +95,28 @@ Deno.test("each ring of the client is answered by another node, also after socke
   assert.deepEqual(answers, answers.map((_, at) => at + 1));
   await settled(sim, Promise.resolve(demo[Symbol.asyncDispose]()));
   assert.deepEqual(sim.network.openSockets(), []);
+});
+
+Deno.test("a demo that has run for a while has no critical problem, and loses its first parcel again", async () => {
+  const sim = simulation({ seed: 1 });
+  const demo = await settled(
+    sim,
+    startDemo({
+      world: { ...sim.host("10.0.0.1"), http: new HttpPorts() },
+      cookie: "monster",
+      http: {},
+      onEvent: () => {},
+      signal: new AbortController().signal,
+    }),
+  );
+  for (let left = isFullRun ? 5 : 1; left > 0; left--) {
+    await sim.advanceAsync(420_000);
+    for (const node of demo.nodes) {
+      const problems = await settled(sim, (node as RunningNode).problems());
+      assert.deepEqual(problems.filter((it) => it.severity === "critical"), []);
+    }
+    const rows = recentEvents(demo.nodes, lostParcel);
+    assert(rows.match(/deliver +ignored/g)!.length > 1, rows);
+  }
+  await settled(sim, Promise.resolve(demo[Symbol.asyncDispose]()));
 });
