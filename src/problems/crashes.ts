@@ -91,11 +91,12 @@ function suspended(event: Suspended, problems: Problems): void {
     reason,
     restartInMs: Math.round(restartInMs),
   };
+  const next = { about, cause, dueAtMs: event.atMs + restartInMs };
   if (type === undefined) {
-    problems.raise({ kind: "actor_down", about, cause, holdsMs: restartInMs });
+    problems.raise({ kind: "actor_down", ...next, holdsMs: restartInMs });
     return;
   }
-  problems.raise({ kind: "code_failed", about, cause, ...originOf(failure) });
+  problems.raise({ kind: "code_failed", ...next, ...originOf(failure) });
   if (attempt < attemptsMin) return;
   problems.raise({
     kind: "work_failing",

@@ -21,6 +21,7 @@ import {
   subjectsOf,
   waitForBoxes,
   waitForState,
+  waitUntilEqual,
 } from "../support/browser/page.ts";
 
 const browser = openBrowser();
@@ -183,7 +184,7 @@ Deno.test({
     // Marks move with the time.
     await mark.last().dispatchEvent("click");
     const crash = panelOf(page).getByRole("region", { name: "Crash" });
-    await crash.filter({ hasText: "Crashed while handling after 1 s" })
+    await crash.filter({ hasText: "Crashed while handling overheat" })
       .waitFor();
     await crash.filter({ hasText: /demo\/oven\.ts:\d+/ }).waitFor();
     const text = (await crash.textContent())!;
@@ -280,4 +281,48 @@ Deno.test({
     await shown("pong");
     await rowOf(page, "actors/pong").waitFor();
   },
+});
+
+Deno.test({
+  name:
+    "the form changes the counter, a member shows its thresholds, and a phone lists all actors at once",
+  ignore,
+}, async () => {
+  await using demo = await startInspectedDemo();
+  await using visit = await browser.visit(
+    `${demo.loginAddress}&path=actors/counter`,
+  );
+  const { page } = visit, panel = panelOf(page);
+  await panel.getByRole("region", { name: "Next" }).getByRole("button", {
+    name: /^add/,
+  }).click();
+  const form = page.getByRole("form", { name: "Send add" });
+  await form.getByLabel("Payload as JSON").fill('{"amount": 1000000}');
+  await form.getByText(/1000\d{3}/).waitFor();
+  await form.getByRole("button", { name: "Send" }).click();
+  const context = panel.getByRole("region", { name: "Context" });
+  await context.filter({ hasText: /sum\s*1000\d{3}/ }).waitFor();
+
+  await search(page, "members/pool/");
+  await page.getByRole("option").first().click();
+  await chartOf(page).getByText(/silentForQuar/).filter({ visible: true })
+    .first().waitFor();
+  await context.filter({ hasText: /thresholds.*quarantineMs/ }).waitFor();
+  await visit.screenshot("member");
+
+  await using phone = await browser.visit(demo.loginAddress, {
+    device: "phone",
+  });
+  await openPart(phone.page, "Actors", "phone");
+  await phone.page.getByRole("button", { name: /pong west/ }).waitFor();
+  await waitUntilEqual(
+    phone.page,
+    () =>
+      phone.page.evaluate(
+        `[...document.querySelectorAll(".side-lists :is(.tree, .side-list)")]
+      .filter((list) => list.scrollHeight > list.clientHeight + 1).length`,
+      ),
+    () => 0,
+  );
+  await phone.screenshot("actors-phone");
 });

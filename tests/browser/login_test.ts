@@ -132,3 +132,18 @@ Deno.test({
   await page.goto(`${shown.address}?token=${token}`);
   await start.waitFor();
 });
+
+Deno.test({
+  name: "after a login with a token, the form asks for the token",
+  ignore,
+}, async () => {
+  await using shown = await startInspectedNode();
+  await using visit = await browser.visit(shown.loginAddress, {
+    expectedErrors,
+  });
+  const { page } = visit;
+  await menuOf(page).getByText("shown").waitFor();
+  await page.context().clearCookies();
+  await page.reload();
+  await page.locator("input[name=token]:focus").waitFor();
+});

@@ -133,7 +133,6 @@ Deno.test({
     const crash = panel.getByRole("region", { name: "Crash", exact: true });
     await crash.getByText("the belt has snapped").first().waitFor();
     await page.goBack();
-    await page.getByRole("button", { name: "Go live" }).click();
     await panel.getByRole("region", { name: "Latest crashes" })
       .getByRole("button", { name: /gave up/ }).click();
     await crash.getByText(/line gave up: b needed more than 0/).waitFor();

@@ -313,9 +313,9 @@ Deno.test("a restarted inspector actor is a process again, and viewers continue"
     action: "restart",
     id,
   });
-  // The reply is lost with the actor that would have sent it.
-  assert.equal(status, 503);
-  const { rows } = await stream.frame(({ gone = [] }) => gone.includes(id));
+  assert.equal(status, 200);
+  // The poll is lost with the actor that held it, so the viewer begins anew.
+  const { all: rows } = await stream.frame(({ all }) => all !== undefined);
   assert.notEqual(rowOf(rows, "inspector").id, id);
   await stream.close();
 });

@@ -37,8 +37,11 @@ export interface ActorActions {
   readonly debug?: (path: string) => ActionOutcome;
 }
 
+/** Performs a restart or crash, now or later. Returns false if the actor has ended. */
+export type Stop = (ref: AnyRef, perform: () => boolean) => boolean;
+
 /** Thrown in an actor that a viewer crashes. */
-class RequestedCrash extends Error {
+export class RequestedCrash extends Error {
   override readonly name = "RequestedCrash";
 }
 
@@ -49,6 +52,7 @@ export function actOn(
   allow: ActorActions,
   schemaOf?: (ref: AnyRef) => EventSchema,
   request?: ViewerRequest,
+  stop: Stop = (_, perform) => perform(),
 ): ActionOutcome {
   const { action, id } = asked;
   if (!allow[action]) {
@@ -65,9 +69,9 @@ export function actOn(
     case "send":
       return send(ref, asked.event, allow.send!, schemaOf?.(ref), request);
     case "restart":
-      return restart(ref);
+      return restart(ref, stop);
     case "crash":
-      return crashed(ref);
+      return crashed(ref, stop);
     case "debug":
       return allow.debug!(pathOf(ref));
   }
@@ -106,17 +110,17 @@ function send(
   return { ok: true };
 }
 
-function restart(ref: AnyRef): ActionOutcome {
+function restart(ref: AnyRef, stop: Stop): ActionOutcome {
   const parent = parentOf(ref);
   if (!parent || !isSupervised(ref)) {
     return refused("unsupervised", "This actor has no supervisor");
   }
-  return restartByHand(parent, ref.id)
+  return stop(ref, () => restartByHand(parent, ref.id))
     ? { ok: true }
     : refused("missing", "This actor doesn't exist any more");
 }
 
-function crashed(ref: AnyRef): ActionOutcome {
+function crashed(ref: AnyRef, stop: Stop): ActionOutcome {
   if (!isJudged(ref)) {
     return refused(
       "unsupervised",
@@ -126,7 +130,7 @@ function crashed(ref: AnyRef): ActionOutcome {
   const error = new RequestedCrash(
     `A viewer of the inspector crashed ${pathOf(ref)}`,
   );
-  return crash(ref, error)
+  return stop(ref, () => crash(ref, error))
     ? { ok: true }
     : refused("missing", "This actor has ended already");
 }

@@ -8,6 +8,9 @@
  */
 import type { Json } from "./frame.ts";
 
+/** Longer strings are cut to this length, and get an ellipsis. */
+export const textCharsMax = 1_000;
+
 export function placeholder(text: string): Json {
   return { $: text };
 }

@@ -16,7 +16,8 @@ import { chartOf, transitionId } from "../chart/chart.ts";
 import { changesBetween } from "./changes.ts";
 import type { EventSchema, NoPreview, Preview, SentEvent } from "./source.ts";
 import { withLimit } from "../../otp/microsteps.ts";
-import { postponesOf } from "../../otp/postponing_machines.ts";
+import { postponeTransition, type Transition } from "../../otp/postpone.ts";
+import { postponesOf, taking } from "../../otp/postponing_machines.ts";
 
 /** An action as `transition()` returns it. */
 interface Action {
@@ -57,20 +58,25 @@ function predict(
   if (!("reply" in request)) {
     Object.defineProperty(request, "reply", { value: previewReply });
   }
-  if (postponesOf(before as never, request)?.length) {
-    return { reason: "The actor would postpone this event" };
-  }
+  const postpones = postponesOf(before as never, request) ?? [];
   try {
-    const taken = transitionsFor(before, request);
-    const [after, actions] = transition(machine, withLimit(before), request);
+    const step = () => transition(machine, withLimit(before), request);
+    const isPostponed = postpones.length > 0;
+    const taken = isPostponed ? postpones : transitionsFor(before, request);
+    const [after, actions] = isPostponed
+      ? moved(before, postpones, step)
+      : step();
     return {
       value: after.value,
-      fired: taken.flatMap((each) => transitionId(each) ?? []),
-      actions: (actions as readonly Action[]).map(nameOf),
+      fired: taken.flatMap((each) => transitionId(each as never) ?? []),
+      actions: (actions as readonly Action[]).filter((action) =>
+        Object(action).exec !== postponeTransition.actions
+      ).map(nameOf),
       sends: (actions as readonly Action[]).flatMap((action) =>
         sendOf(action) ?? []
       ),
       changes: changesBetween(before.context, after.context),
+      ...isPostponed && { isPostponed },
     };
   } catch (error) {
     // XState's `transition` runs the machine without a parent, so `sendParent` throws only here.
@@ -79,6 +85,20 @@ function predict(
       : `The event would fail: ${reasonOf(error)}`;
     return { reason };
   }
+}
+
+type Stepped = readonly [AnyMachineSnapshot, readonly unknown[]];
+
+/** A postponed event leads the machine to the targets of its `postpone` transitions, and no other region sees it. */
+function moved(
+  before: AnyMachineSnapshot,
+  postpones: readonly Transition[],
+  step: () => Stepped,
+): Stepped {
+  const moves = postpones.filter(({ target }) => target?.length);
+  let result: Stepped = [before, []];
+  if (moves.length > 0) taking(moves, before as never, () => result = step());
+  return result;
 }
 
 /** The resolved parameters of the built-in actions that send an event. */

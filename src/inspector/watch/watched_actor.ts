@@ -19,9 +19,14 @@ import { contextOf } from "../../otp/children.ts";
 import type { Charts } from "../chart/charts.ts";
 import type { ActorDetail, ActorRow, StateValue } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
+import { owedIn } from "./replies.ts";
 import { type MachineState, stateOf } from "./state.ts";
 import { asChild, asSupervisor } from "./supervision.ts";
-import { countsOf, waitersOf } from "../../otp/postponed_counts.ts";
+import {
+  countsOf,
+  type Waiter,
+  waitersOf,
+} from "../../otp/postponed_counts.ts";
 import { postponedOf } from "../../otp/postponed_events.ts";
 
 /** Restarts and last crash of the actor at a path. */
@@ -96,20 +101,27 @@ export class WatchedActor {
   detail(): ActorDetail {
     const { ref, id } = this;
     const systemId = systemIdOf(ref);
-    const input = inputOf(ref), events = postponedOf(ref);
-    const postponed = events ? countsOf(waitersOf(events, ref)) : [];
+    const input = inputOf(ref), { context } = stateOf(ref);
+    const postponed = countsOf(postponedIn(ref)), owedReplies = owedIn(context);
     return {
       id,
       ...(systemId !== undefined && { systemId }),
-      context: jsonOf(stateOf(ref).context),
+      context: jsonOf(context),
       ...(input !== undefined && { input: jsonOf(input) }),
       mailbox: mailboxDepth(ref),
       timers: timersOf(ref),
       ...(postponed.length > 0 && { postponed }),
+      ...(owedReplies > 0 && { owedReplies }),
       ...asSupervisor(ref),
       ...asChild(ref),
     };
   }
+}
+
+/** The events that wait at an actor and at its child machines. */
+export function postponedIn(ref: AnyRef): readonly Waiter[] {
+  const events = postponedOf(ref);
+  return events ? waitersOf(events, ref) : [];
 }
 
 /** Longest summary, and keys of the context that are searched for it. */

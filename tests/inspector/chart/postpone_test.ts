@@ -57,7 +57,8 @@ Deno.test("a state that forbids an event, or runs nothing, gets no advice", () =
 Deno.test("a preview doesn't call a postponed event ignored", () => {
   const machine = createMachine({ on: { buy: postpone } });
   const state = createActor(machine).getSnapshot();
-  assert.deepEqual(previewOf(machine, state, { type: "buy" }, undefined), {
-    reason: "The actor would postpone this event",
-  });
+  assert.partialDeepStrictEqual(
+    previewOf(machine, state, { type: "buy" }, undefined),
+    { isPostponed: true, value: {} },
+  );
 });

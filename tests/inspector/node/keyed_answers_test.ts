@@ -68,10 +68,7 @@ async function hostRooms(keys: readonly string[], idleMs?: number) {
               ? new Promise(() => {})
               : answers.get(host)!(durableOf(request)!, () => "chart");
           },
-          send: (id, event) =>
-            (node.actor("room", id.slice(5)) as unknown as KeyedHandle).answer(
-              event,
-            ),
+          actor: (_, key) => node.actor("room", key) as unknown as KeyedHandle,
         }),
         ({ what }) =>
           Promise.resolve(what === "types" ? [{ name: "order" }] : "durable"),
@@ -167,7 +164,10 @@ Deno.test("a viewer gets each event of a key once, previews and sends events, an
   assert.equal(live!.node, third.name);
   const leftMs = live!.detail.timers[0]!.atMs - live!.atMs;
   assert(leftMs > 55_000 && leftMs <= 60_000, `${leftMs}`);
-  assert.equal(await ask({ what: "send", id, event: { type: "move" } }), null);
+  assert.deepEqual(
+    await ask({ what: "send", id, event: { type: "move" } }),
+    {},
+  );
   const preview = await ask<Preview>({
     what: "preview",
     id,

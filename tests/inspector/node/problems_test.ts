@@ -1,4 +1,5 @@
 import assert from "node:assert/strict";
+import { postpone } from "rookery";
 import { inspectSystem } from "rookery/inspector";
 import { simulation } from "rookery/sim";
 import { createActor, createMachine } from "xstate";
@@ -40,6 +41,18 @@ Deno.test("a viewer gets the problems of a node, and their places only if it may
   assert.deepEqual(await shownBy(createActor(printer).start(), true), []);
 });
 
+Deno.test("a stalled postponed event links to the actor that its text names", async () => {
+  const { node, sim } = await start({ topologies: {} });
+  node.host("till", createMachine({ on: { pay: postpone } }), { store: false });
+  node.actor("till", "7").send({ type: "pay" });
+  await sim.advanceAsync(400_000);
+  const [{ rows: [row] }] = await shownBy(node.root, true);
+  assert.deepEqual([row.kind, row.link], ["postponed_stalled", {
+    actor: "till/7",
+  }]);
+  await sim.settle(node.stop());
+});
+
 Deno.test("noise in one bucket hides no other, and viewers rarely make the node read its store", async () => {
   const sim = simulation({ seed: 1 });
   const problem = (bucket: string): CurrentProblem => ({
@@ -55,12 +68,16 @@ Deno.test("noise in one bucket hides no other, and viewers rarely make the node 
     bucket,
   });
   let reads = 0;
-  const read = problemReader({
-    refresh: () => Promise.resolve(void reads++),
-    detectors: {
-      list: () => [...Array(999).fill("noise"), "bug"].map(problem),
+  const read = problemReader(
+    {
+      refresh: () => Promise.resolve(void reads++),
+      detectors: {
+        list: () => [...Array(999).fill("noise"), "bug"].map(problem),
+      },
     },
-  }, sim.clock);
+    sim.clock,
+    () => undefined,
+  );
   const { rows, unlisted } = await read();
   assert.deepEqual([rows.length, unlisted, rows[1]!.subject], [
     100,

@@ -1,62 +1,138 @@
 import assert from "node:assert/strict";
-import { fileURLToPath } from "node:url";
-import { chartOf } from "../../../src/inspector/chart/chart.ts";
-import { crashTestText } from "../../../src/inspector/page/actor/crash_test_text.ts";
-import {
-  placeText,
-  stackLine,
-} from "../../../src/inspector/page/actor/stack.ts";
+import { type Node, Secret } from "rookery";
+import { record } from "rookery/inspector";
+import { type AnyStateMachine, createMachine } from "xstate";
+import { crashTestOf } from "../../../src/inspector/page/actor/crash_test_text.ts";
+import { readRecording } from "../../../src/inspector/page/timeline/recording_file.ts";
 import type { CrashReport } from "../../../src/inspector/watch/frame.ts";
-import { ovenMachine } from "../../../src/demo/oven.ts";
-import { root } from "../../architecture/source.ts";
+import { sourceOf } from "../../../src/inspector/watch/source_text.ts";
+import { placeText, stackLine } from "../../../src/inspector/watch/stack.ts";
+import { Cluster } from "../recent/cluster.ts";
+import { runCopiedTests } from "./copied_tests.ts";
+import { cases } from "./crashing_machines.ts";
 
-const crash: CrashReport = {
-  sequence: 1,
-  atMs: 1,
-  path: "actors/oven",
-  value: "burning",
-  context: {
-    celsius: 333,
-    loaves: 6,
-    chance: { $: "function" },
-    "strange key": { "Map(1)": { a: [{ $: "12n" }, {}, []] } },
-    seen: { "Set(1)": ["x"] },
-  },
-  event: { type: "xstate.after.second.oven.burning" },
-  causes: ["The oven burnt out"],
-  stack: [`burnOut (${new URL("src/demo/oven.ts", root)}:47:13)`],
-};
+/** The report as a page gets it, here through a recording. */
+async function crashOf(
+  { sim }: Cluster,
+  node: Node,
+  machine: AnyStateMachine,
+  event: { readonly type: string },
+  before: readonly string[] = [],
+): Promise<CrashReport> {
+  using recorder = record(node);
+  const actor = node.spawn(machine.id, machine);
+  for (const type of before) actor.send({ type });
+  await assert.rejects(sim.settle(node.actor(machine.id).ask(event)));
+  const read = readRecording(recorder.text());
+  assert(read.ok, read.ok ? "" : read.reason);
+  return read.recording.history(`actors/${machine.id}`).crashes[0]!;
+}
 
-Deno.test("a crash can be copied as a test, which type-checks and fails with the same error", async () => {
-  const test = crashTestText(crash, chartOf(ovenMachine)!.id)!;
-  const folder = await Deno.makeTempDir();
-  try {
-    const file = `${folder}/crash_test.ts`;
-    await Deno.writeTextFile(file, test);
-    const config = fileURLToPath(new URL("deno.json", root));
-    const { success, stdout, stderr } = await new Deno.Command(
-      Deno.execPath(),
-      {
-        args: ["test", "--config", config, "--check", "--allow-env", file],
-        env: { NO_COLOR: "1" },
-      },
-    ).output();
-    const output = [stdout, stderr]
-      .map((bytes) => new TextDecoder().decode(bytes)).join("\n");
-    assert(!success, output);
-    assert.match(output, /oven handles after second \.\.\. FAILED/);
-    assert.match(output, /The oven burnt out at 333 °C/);
-    assert.doesNotMatch(output, /TS\d+/);
-  } finally {
-    await Deno.remove(folder, { recursive: true });
+Deno.test("a copied test type-checks, and fails with the error of its crash or says what it lacks", async () => {
+  await using cluster = new Cluster();
+  const node = await cluster.start({});
+  const tests: Record<string, string> = {}, notes: Record<string, string> = {};
+  for (const [id, it] of Object.entries(cases)) {
+    const before = "before" in it ? it.before : [];
+    const crash = await crashOf(cluster, node, it.machine, it.event, before);
+    const test = crashTestOf(crash, id);
+    tests[id] = test.text!;
+    if (test.notes.length > 0) notes[id] = test.notes.join(" ");
   }
+  tests.fixed = tests.seats!.replace('"ann"', '"bob"');
+  const errors = await runCopiedTests(tests, "--check");
+  for (
+    const id of ["seats", "values", "large", "shared", "request", "history"]
+  ) {
+    assert.equal(errors[id], `Error: ${id} is wrong`);
+  }
+  assert.match(errors.guard!, /Unable to evaluate guard/);
+  assert.match(
+    errors.service!,
+    /Replace fillIn\(\) with a value for context.url/,
+  );
+  assert.match(errors.provided!, /Export the result of provide\(\)/);
+  assert.match(errors.hidden!, /export the machine `hidden`/);
+  assert.equal(errors.fixed, undefined);
+  assert.deepEqual(Object.keys(notes), ["service"]);
+  assert.match(
+    notes.service!,
+    /context.url \(an instance of URL\), context.retry \(function retry\)/,
+  );
 });
 
-Deno.test("there is no test without an event, or for an actor that isn't a machine", () => {
-  const { event: _event, ...started } = crash;
-  assert.equal(crashTestText(started, "oven"), undefined);
-  const { value: _value, ...port } = crash;
-  assert.equal(crashTestText(port, "oven"), undefined);
+Deno.test("a test doesn't import the program's main file, and a context that is too large has none", async () => {
+  await using cluster = new Cluster();
+  const node = await cluster.start({});
+  const testOf = async (id: string, context: object) => {
+    const fail = (): never => {
+      const error = new Error("no");
+      error.stack = `Error: no\n    at fail (${Deno.mainModule}:1:1)`;
+      throw error;
+    };
+    const machine = createMachine({
+      id,
+      context,
+      on: { go: { actions: fail } },
+    });
+    return crashTestOf(
+      await crashOf(cluster, node, machine, { type: "go" }),
+      id,
+    );
+  };
+  const lamp = await testOf("lamp", {});
+  assert.match(lamp.notes.join(), /export the machine `lamp`/);
+  assert.doesNotMatch(lamp.text!, /^import \* as file/m);
+  assert.deepEqual(await testOf("book", { text: "x".repeat(100_000) }), {
+    notes: [
+      "There is no test for this crash. Its context or the event is too large to copy.",
+    ],
+  });
+});
+
+Deno.test("a test has no secret, and writing it calls no getter", () => {
+  const circle: unknown[] = [];
+  circle.push(circle);
+  const { code, gaps } = sourceOf({
+    context: {
+      pin: new Secret("hunter2"),
+      key: new TextEncoder().encode("hunter2"),
+      error: "postgres://app:hunter2@db/shop is down",
+      failure: Object.assign(new Error("postgres://app:hunter2@db/shop"), {
+        config: { authorization: "hunter2" },
+      }),
+      encoded: `${"x".repeat(2_000)}{"$":"bytes","is":["Buffer","hunter2"]}`,
+      get lazy(): never {
+        throw new Error("The getter was called");
+      },
+      circle,
+    },
+  })!;
+  assert.doesNotMatch(code + gaps, /hunter2|104/);
+  assert.deepEqual(
+    gaps.map((gap) => gap.replace(/^context\.| .*/g, "")),
+    [
+      "pin",
+      "key",
+      "error",
+      "failure.message",
+      "failure",
+      "encoded",
+      "lazy",
+      "circle[0]",
+    ],
+  );
+});
+
+Deno.test("Rookery's own files count as a library, and a program's folders of the same names don't", () => {
+  const isLibrary = (file: string): boolean =>
+    stackLine(`run (file://${file}:1:1)`, "file:///rookery/").isLibrary;
+  assert(
+    ["/rookery/src/keyed/host.ts", "/rookery/actors/root.ts"].every(isLibrary),
+  );
+  assert(
+    !["/app/src/processes/a.ts", "/rookery/src/demo/oven.ts"].some(isLibrary),
+  );
 });
 
 Deno.test("the lines of a stack have a function, a place, and whether they are of a library", () => {
@@ -65,7 +141,7 @@ Deno.test("the lines of a stack have a function, a place, and whether they are o
     "file:///app/main.ts:3:1",
     "executeAction (file:///app/node_modules/xstate/dist/core.js:9:2)",
     "Array.forEach (<anonymous>)",
-  ].map(stackLine).map((line) =>
+  ].map((text) => stackLine(text)).map((line) =>
     `${line.name} ${line.file && placeText(line)} ${line.isLibrary}`
   );
   assert.deepEqual(texts, [

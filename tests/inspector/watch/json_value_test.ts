@@ -10,9 +10,9 @@ import {
   depthMax,
   entriesMax,
   jsonOf,
-  textCharsMax,
   totalCharsMax,
 } from "../../../src/inspector/watch/json_value.ts";
+import { textCharsMax } from "../../../src/inspector/watch/json_placeholder.ts";
 import { fromPort, supervisor } from "../../../src/otp/mod.ts";
 import { Secret } from "../../../src/wire/secret.ts";
 

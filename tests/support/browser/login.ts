@@ -13,6 +13,7 @@ export async function logIn(
     readonly password: string;
   },
 ): Promise<void> {
+  await page.locator(".way", { hasText: "Password" }).click();
   await page.getByRole("textbox", { name: "Name", exact: true })
     .fill(username);
   await page.getByRole("textbox", { name: "Password" }).fill(password);

@@ -10,6 +10,7 @@ import type { ActorAction } from "../../watch/source.ts";
 import { about, act, link, moment, past, pathOf } from "../model.ts";
 import { announce } from "../shell/announcements.ts";
 import { Icon, type IconName } from "../shell/icons.tsx";
+import { lineageOf } from "../world.ts";
 import { Confirmation } from "./confirmation.tsx";
 
 interface ActionTexts {
@@ -114,9 +115,13 @@ export function actionsFor(row: ActorRow, path: string): Action[] {
   const may = about.value?.viewer.may;
   if (!may || past.value || link.value !== "live") return [];
   const parent = moment.value.actors.get(row.parent ?? "");
+  // Without a supervisor or pool above it, a crash would end the program.
+  const isJudged = lineageOf(moment.value, row.id).slice(0, -1).some((id) =>
+    ["supervisor", "pool"].includes(moment.value.actors.get(id)!.kind)
+  );
   return [
     ...may.restart && parent?.kind === "supervisor" ? ["restart" as const] : [],
-    ...may.crash ? ["crash" as const] : [],
+    ...may.crash && isJudged ? ["crash" as const] : [],
     ...may.debug && path.startsWith("topologies/") ? ["debug" as const] : [],
   ];
 }

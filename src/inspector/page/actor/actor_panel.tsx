@@ -7,11 +7,11 @@ import type { JSX } from "preact";
 import { useEffect, useRef } from "preact/hooks";
 import { useChart } from "../chart/use_chart.ts";
 import { Logs } from "../durable/logs.tsx";
-import { selectedPath, selectedRow } from "../model.ts";
+import { selectedPath } from "../model.ts";
 import { Later } from "../shell/later.tsx";
 import { part } from "../shell/places.ts";
 import { showsSubtree } from "../subtree/subtree_state.ts";
-import { crashShown } from "../timeline/steps.ts";
+import { crashShown, rowShown } from "../timeline/steps.ts";
 import { ActorHead } from "./actor_head.tsx";
 import { Context } from "./context.tsx";
 import { CrashCard } from "./crash_card.tsx";
@@ -20,7 +20,7 @@ import { NextList } from "./next_list.tsx";
 import { PostponedList } from "./postponed_list.tsx";
 
 export function ActorPanel(): JSX.Element {
-  const row = selectedRow.value;
+  const row = rowShown.value;
   const crash = crashShown.value;
   const chart = useChart(row?.chart ?? crash?.chart);
   const top = useRef<HTMLDivElement>(null);
@@ -28,7 +28,7 @@ export function ActorPanel(): JSX.Element {
   return (
     <section class="story" aria-label="Selected actor" key={selectedPath.value}>
       {part.value === "cluster" && <ActorHead />}
-      <div class="story-top" ref={top}>
+      <div class="story-top" ref={top} tabIndex={-1}>
         {!crash && <PostponedList />}
         {crash
           ? <CrashCard crash={crash} chart={chart ?? undefined} />

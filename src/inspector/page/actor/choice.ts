@@ -51,8 +51,9 @@ function asFallback(way: ChartTransition): ChartTransition {
 /** A single transition, for example `→ paid if isEnough`. */
 export function choiceOf(way: ChartTransition, tree: StateTree): Choice {
   const names = tree.targetsOf(way).map((target) => nameOf(target, tree));
+  const waits = way.actions.some((it) => it.isInline && it.name === "postpone");
   const end = names.length > 0
-    ? `→ ${names.join(", ")}`
+    ? `${waits ? "postpone " : ""}→ ${names.join(", ")}`
     : actionsText(way.actions) || "nothing";
   const text = way.guard ? `${end} if ${guardText(way.guard)}` : end;
   return { ways: [way], text };

@@ -10,9 +10,9 @@ import type { CrashReport } from "../../watch/frame.ts";
 import { copy } from "../shell/clipboard.ts";
 import { Icon } from "../shell/icons.tsx";
 import { countOf } from "../words/durations.ts";
-import { crashTestText } from "./crash_test_text.ts";
+import { crashTestOf } from "./crash_test_text.ts";
 import { eventName, transitionsOf } from "./event_item.tsx";
-import { placeText, type StackLine, stackLine } from "./stack.ts";
+import { placeText, type StackLine, stackLine } from "../../watch/stack.ts";
 
 interface CrashCardProps {
   readonly crash: CrashReport;
@@ -21,9 +21,8 @@ interface CrashCardProps {
 
 export function CrashCard({ crash, chart }: CrashCardProps): JSX.Element {
   const [error, ...causes] = crash.causes;
-  const test = crash.isLate
-    ? undefined
-    : chart && crashTestText(crash, chart.id);
+  const test = crash.isLate ? undefined : chart && crashTestOf(crash, chart.id);
+  const text = test?.text;
   return (
     <section class="crash" aria-label="Crash">
       <div class="crash-head">
@@ -44,16 +43,19 @@ export function CrashCard({ crash, chart }: CrashCardProps): JSX.Element {
         </p>
         <h2>{error}</h2>
         {causes.map((cause, at) => <p key={at}>because {cause}</p>)}
-        {test !== undefined && (
+        {text !== undefined && (
           <button
             type="button"
             class="main"
-            onClick={() => copy(test, "the test")}
+            onClick={() => copy(text, "the test")}
           >
             <Icon name="copy" />
             Copy as a test
           </button>
         )}
+        {test?.notes.map((note) => (
+          <p key={note} class="hint">{note.replaceAll("`", '"')}</p>
+        ))}
       </div>
       <Stack crash={crash} />
     </section>
@@ -63,7 +65,7 @@ export function CrashCard({ crash, chart }: CrashCardProps): JSX.Element {
 function Stack({ crash }: { readonly crash: CrashReport }): JSX.Element | null {
   const { action, stack } = crash;
   const hasLibraries = useSignal(false);
-  const lines = stack.map(stackLine);
+  const lines = stack.map((line) => stackLine(line, crash.library));
   const own = lines.filter(({ isLibrary }) => !isLibrary);
   const thrown = own.find(({ name }) => name === action?.name) ?? own[0];
   const others = own.filter((line) => line !== thrown);

@@ -1,79 +1,121 @@
 /**
- * Writes a test that repeats a crash.
+ * Writes a test that repeats a crash. While something that it needs is missing, the test fails and says what that is.
  *
  * @module
  */
-import type { CrashReport, Json } from "../../watch/frame.ts";
-import { wordsOf } from "../../watch/json_placeholder.ts";
+import type { CrashReport, Reproduction } from "../../watch/frame.ts";
 import { eventText } from "../words/event_text.ts";
-import { stackLine } from "./stack.ts";
 
-/** Placeholders that are also JavaScript. */
-const literals = /^(?:undefined|NaN|-?Infinity|-?\d+n)$/;
+export interface CrashTest {
+  /** A complete file for `node --test` or `deno test`; missing if no test can repeat the crash. */
+  readonly text?: string;
+  /** Sentences that say why there is no test, or what it lacks. */
+  readonly notes: readonly string[];
+}
 
-/** A complete file for `node --test` or `deno test`; undefined if the crash has no event, or isn't one of a machine. */
-export function crashTestText(
-  { value, context, event, stack, action }: CrashReport,
+/** Gaps that a note names. */
+const namedMax = 5;
+
+export function crashTestOf(crash: CrashReport, machineId: string): CrashTest {
+  const { reproduction = "This recording doesn't have the exact values." } =
+    crash;
+  if (typeof reproduction === "string") {
+    return { notes: [`There is no test for this crash. ${reproduction}`] };
+  }
+  const { file, gaps, children } = reproduction;
+  const more = gaps.length > namedMax ? ", …" : "";
+  const notes = [
+    file === undefined && exportAdvice(machineId),
+    gaps.length > 0 &&
+    `The test lacks ${
+      gaps.slice(0, namedMax).join(", ")
+    }${more}. Fill in what the machine needs.`,
+    children.length > 0 &&
+    `The test doesn't start the actor's children: ${children.join(", ")}.`,
+  ].filter((note) => note !== false);
+  return { text: textOf(crash, reproduction, machineId), notes };
+}
+
+function exportAdvice(machineId: string): string {
+  return `The test needs you to export the machine \`${machineId}\` from a file that doesn't start your program, and to import that as \`file\`.`;
+}
+
+function textOf(
+  { value, event, action, causes: [message = ""] }: CrashReport,
+  { code, file, gaps, history }: Reproduction,
   machineId: string,
-): string | undefined {
-  if (!event || value === undefined) return undefined;
-  const lines = stack.map(stackLine).filter(({ isLibrary }) => !isLibrary);
-  const thrown = lines.find(({ name }) => name === action?.name) ?? lines[0];
-  const { type, payload = {} } = event;
-  const id = JSON.stringify(machineId);
-  const title = `${machineId} handles ${eventText(type)}`;
-  return `import assert from "node:assert/strict";
-import { test } from "node:test";
-import { type AnyStateMachine, createActor } from "xstate";
-import * as file from ${JSON.stringify(thrown?.file ?? `./${machineId}.ts`)};
-
-const exported: unknown[] = Object.values(file);
-const machine = exported.find((one) =>
-  (one as AnyStateMachine | undefined)?.id === ${id}
-) as AnyStateMachine;
-
-test(${JSON.stringify(title)}, () => {
-  const snapshot = machine.resolveState({
-    value: ${codeOf(value, "    ")},
-    context: ${codeOf(context, "    ")},
-  });
-  const actor = createActor(machine, { snapshot });
-  let error: unknown;
-  actor.subscribe({ error: (reason) => error = reason });
-  actor.start();
-  actor.send(${codeOf({ type, ...payload as object }, "  ")});
-  actor.stop();
-  assert.ifError(error);
-});
-`;
-}
-
-/** JavaScript for a value. What can't be written, such as functions, becomes undefined. */
-function codeOf(value: Json, indent: string): string {
-  const words = wordsOf(value);
-  if (words !== undefined) {
-    return literals.test(words) ? words : `undefined /* ${words} */`;
-  }
-  if (value === null || typeof value !== "object") return JSON.stringify(value);
-  const inner = `${indent}  `;
-  if (Array.isArray(value)) {
-    if (value.length === 0) return "[]";
-    const items = value.map((one) => `${inner}${codeOf(one, inner)},\n`);
-    return `[\n${items.join("")}${indent}]`;
-  }
-  const entries = Object.entries(value);
-  const [only] = entries;
-  if (!only) return "{}";
-  const collection = entries.length === 1 &&
-    /^(Map|Set)\(\d+\)$/.exec(only[0]);
-  if (collection) {
-    const items = codeOf(only[1], indent);
-    return collection[1] === "Set"
-      ? `new Set(${items})`
-      : `new Map(Object.entries(${items}))`;
-  }
-  const fields = entries.map(([key, one]) =>
-    `${inner}${JSON.stringify(key)}: ${codeOf(one, inner)},\n`
+): string {
+  const json = JSON.stringify;
+  const remembered = Object.entries(history).map(([id, states]) =>
+    `      ${json(id)}: ${
+      json(states)
+    }.map((id) => machine.getStateNodeById(id)),`
   );
-  return `{\n${fields.join("")}${indent}}`;
+  // XState skips an action that it doesn't know, so a machine without the result of `provide` would pass.
+  const lacksAction =
+    `Export the result of provide(), which has the action ${action?.name}`;
+  const lines = [
+    `import assert from "node:assert/strict";`,
+    `import { test } from "node:test";`,
+    `import { type AnyStateMachine, createActor } from "xstate";`,
+    file === undefined
+      ? `\nconst file = {}; // import * as file from "./machine.ts";`
+      : `import * as file from ${json(file)};`,
+    ``,
+    ...gaps.length > 0 ? [fillInText] : [],
+    code,
+    ``,
+    `// Run this before you fix the bug. If it passes, the crash depends on something else, such as the time.`,
+    `test(${
+      json(`${machineId} handles ${eventText(event?.type ?? "")}`)
+    }, () => {`,
+    `  const [machine, other] = new Set(`,
+    `    (Object.values(file) as AnyStateMachine[]).filter((one) =>`,
+    `      one?.id === ${json(machineId)} && one.resolveState`,
+    `    ),`,
+    `  );`,
+    `  assert(machine, ${json(exportAdvice(machineId))});`,
+    `  assert(!other, "Several machines have this id. Import only the one that crashed.");`,
+    ...action
+      ? [
+        `  assert(${json(action.name)} in machine.implementations.actions, ${
+          json(lacksAction)
+        });`,
+      ]
+      : [],
+    `  const snapshot = machine.resolveState({`,
+    `    value: ${json(value)},`,
+    `    context,`,
+    ...remembered.length > 0
+      ? [`    historyValue: {`, ...remembered, `    },`]
+      : [],
+    `  });`,
+    `  const actor = createActor(machine, { snapshot });`,
+    `  let crash: { error: unknown } | undefined;`,
+    `  actor.subscribe({ error: (error) => crash = { error } });`,
+    `  actor.start();`,
+    `  actor.send(event);`,
+    `  actor.stop();`,
+    ...gaps.length > 0
+      ? [
+        `  if (!String(crash?.error).includes(${
+          json(message.slice(0, 60))
+        })) {`,
+        `    assert.deepEqual(missing, [], \`Replace fillIn() with a value for \${missing.join(", ")}\`);`,
+        `  }`,
+      ]
+      : [],
+    `  if (crash) throw crash.error;`,
+    `});`,
+  ];
+  return `${lines.join("\n")}\n`;
 }
+
+const fillInText = `const missing: string[] = [];
+
+/** Stands for a value that the inspector couldn't copy. */
+function fillIn<Value>(what: string, standIn?: Value): Value {
+  missing.push(what);
+  return standIn!;
+}
+`;

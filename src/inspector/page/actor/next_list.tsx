@@ -76,15 +76,15 @@ function sendCommands(
 
 function Next({ step }: { readonly step: NextStep }): JSX.Element {
   const { type, name, result, timer } = step;
+  const isButton = type === "event" && maySend.value;
   const content = (
     <>
       <Icon name={type === "other" ? "end" : type} />
-      <span class="mono">{name}</span>
+      <span class="mono" title={isButton ? undefined : name}>{name}</span>
       <span class="next-result" title={result}>{result}</span>
       {timer && <TimeLeft step={step} />}
     </>
   );
-  const isButton = type === "event" && maySend.value;
   return (
     <li class={`next-${type}`}>
       {isButton

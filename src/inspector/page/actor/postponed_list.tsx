@@ -19,7 +19,7 @@ export function PostponedList(): JSX.Element | null {
         {counts.map(({ type, count, sinceMs, child }) => (
           <li key={`${child} ${type}`} class="next-step">
             <span class="tally look">{countText(count)}</span>
-            <span class="mono">{type}</span>
+            <span class="mono" title={type}>{type}</span>
             <span class="next-result" title={child}>
               {child && `in ${child}`}
             </span>

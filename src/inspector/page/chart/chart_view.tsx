@@ -6,7 +6,8 @@
 import type { JSX } from "preact";
 import { useEffect, useState } from "preact/hooks";
 import type { ActorRow } from "../../watch/frame.ts";
-import { node, selectedPath, selectedRow } from "../model.ts";
+import { node, selectedPath } from "../model.ts";
+import { rowShown } from "../timeline/steps.ts";
 import { ActorCard } from "./actor_card.tsx";
 import { Chart } from "./chart.tsx";
 import { warmUp } from "./drawings.ts";
@@ -14,7 +15,7 @@ import { useLoadedChart } from "./use_chart.ts";
 
 export function ChartView(): JSX.Element {
   useEffect(warmUp, []);
-  const row = selectedRow.value;
+  const row = rowShown.value;
   if (!row) return <NoActor />;
   if (row.chart === undefined) return <ActorCard row={row} />;
   // Another node can have a different chart with the same key.

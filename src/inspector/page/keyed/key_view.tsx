@@ -22,6 +22,7 @@ import {
 } from "../model.ts";
 import { askForDurable } from "../requests.ts";
 import { sentToStored } from "../send/send_state.ts";
+import { crashInAddress } from "../shell/crash_link.ts";
 import { nowSlow } from "../shell/ticks.ts";
 import { HistoryReader } from "../timeline/actor_history.ts";
 import { record, recording } from "../timeline/playhead.ts";
@@ -110,6 +111,12 @@ export function KeyView(
       stored.value = undefined;
     }
   }, [asleep, hasEnded, crash]);
+  // A link may name a crash of a key that has gone idle since, or whose report arrived after its last update.
+  useLayoutEffect(() => {
+    if (!crash || crashInAddress.value === undefined) return;
+    if (!stored.peek()) showEnded(type, crash, reader);
+    else stored.value = { ...stored.peek()!, history: reader.history };
+  }, [crash?.sequence, crashInAddress.value]);
   const age = save ? `, from ${agoText(nowSlow.value - save.changedAtMs)}` : "";
   const absence = asleep
     ? `Not in memory. This is its last save${age}. ${

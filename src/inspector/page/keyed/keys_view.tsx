@@ -106,7 +106,7 @@ function Saved(
         ? <p class="durable-reason">{problem}</p>
         : saves.length === 0 && <p class="hint">No saves</p>}
       {saves.toSorted((a, b) => byKey.compare(a.id, b.id)).map((
-        { id, value, changedAtMs },
+        { id, value, changedAtMs, postponed },
       ) => (
         <button
           key={id}
@@ -116,6 +116,7 @@ function Saved(
           onClick={() => selectDurable(id)}
         >
           <span class="tree-name mono">{id.slice(type.length + 1)}</span>
+          <Postponed count={postponed} />
           <span class="tree-state key-saved">
             {value && `${value}, `}saved {agoText(nowSlow.value - changedAtMs)}
           </span>
@@ -201,7 +202,7 @@ function Host(
 }
 
 function Key(
-  { type, listed: { key, row }, from }: {
+  { type, listed: { key, row, postponed }, from }: {
     readonly type: string;
     readonly listed: ListedKey;
     /** The node that it has just come from. */
@@ -220,7 +221,15 @@ function Key(
       {from !== undefined && (
         <span class="key-from">from {shortName(from)}</span>
       )}
+      <Postponed count={postponed} />
       <span class="tree-state">{shortState(row)}</span>
     </button>
   );
+}
+
+function Postponed(
+  { count }: { readonly count: number | undefined },
+): JSX.Element | null {
+  if (count === undefined) return null;
+  return <span class="tally look">{countText(count)} postponed</span>;
 }

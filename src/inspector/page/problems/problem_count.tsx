@@ -34,11 +34,14 @@ export function ProblemsButton(): JSX.Element | null {
     <button
       type="button"
       class="quiet problems-button"
+      title="Problems"
       aria-pressed={isOpen}
       onClick={() => part.value = isOpen ? "chart" : "problems"}
     >
       <Icon name={isQuiet ? "done" : "lost"} />
-      {isQuiet ? "No known problems" : "Problems"}
+      <span class="problems-label">
+        {isQuiet ? "No known problems" : "Problems"}
+      </span>
       <ProblemCount />
     </button>
   );

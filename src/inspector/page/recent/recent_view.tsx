@@ -38,6 +38,7 @@ import {
   sought,
 } from "./recent_state.ts";
 import { useRecent } from "./use_recent.ts";
+import { WaitingNow } from "./waiting_now.tsx";
 
 /** Pause after a key before the nodes are asked. */
 const typingMs = 250;
@@ -49,7 +50,7 @@ export function RecentView(): JSX.Element {
   // New rows would move those that somebody reads.
   const isHeld = isPointedAt.value || isScrolled.value || current !== undefined;
   const query = { text, ...onlyTroubles.value && { troubles: "true" } };
-  const { answer, problem } = useRecent(query, isHeld, switches.value);
+  const { answer, latest, problem } = useRecent(query, isHeld, switches.value);
   const { otherCase, nodes = [] } = answer ?? {};
   const events = otherCase ?? answer?.events ?? [];
   const folds = useMemo(() => foldsOf(events, soughtText(text)), [answer]);
@@ -127,6 +128,7 @@ export function RecentView(): JSX.Element {
               </div>
             )}
         </div>
+        <WaitingNow nodes={latest?.nodes ?? []} />
         {!nodes.every(isOff) && <Reach nodes={nodes} hasAdvice={!isAllOff} />}
       </section>
       {current !== undefined && (event || answer) && (

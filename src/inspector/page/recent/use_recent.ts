@@ -14,11 +14,13 @@ const pauseMs = 3_000;
 interface Search {
   /** Undefined until this query is answered. */
   readonly answer?: RecentAnswer | undefined;
+  /** Newer than `answer` while that is held. */
+  readonly latest?: RecentAnswer | undefined;
   /** Why the latest request has failed. */
   readonly problem?: string;
 }
 
-/** While `isHeld`, an answer stays until `query` or `cue` changes. */
+/** While `isHeld`, an answer stays until `query` or `cue` changes. Events that wait are followed meanwhile. */
 export function useRecent(
   query: Readonly<Record<string, string>>,
   isHeld: boolean,
@@ -31,12 +33,13 @@ export function useRecent(
   const known = latest.value.key === key ? latest.value : {};
   useUpdates(
     async () => {
-      if (known.answer && isHeld) return;
+      const held = isHeld ? known.answer : undefined;
+      if (held && !known.latest?.nodes.some((it) => "postponed" in it)) return;
       const found = await askForRecent(query);
       if (wanted.current !== key) return;
       latest.value = "status" in found
-        ? { key, answer: known.answer, problem: found.reason }
-        : { key, answer: found };
+        ? { ...known, key, problem: found.reason }
+        : { key, answer: held ?? found, latest: found };
     },
     key,
     pauseMs,

@@ -34,7 +34,11 @@ function Choice(
     readonly options: readonly Json[];
   },
 ): JSX.Element {
-  const all = field.isOptional ? [undefined, ...options] : options;
+  const valid: readonly (Json | undefined)[] = field.isOptional
+    ? [undefined, ...options]
+    : options;
+  // The payload may have any value, and the form must show what it sends.
+  const all = valid.includes(value) ? valid : [value, ...valid];
   return (
     <select
       class="mono"
@@ -54,7 +58,10 @@ function Choice(
 function Text(
   { field: { example, isOptional }, value, change }: FieldProps,
 ): JSX.Element {
-  const isString = typeof example === "string";
+  // An input drops line breaks, so a text that has some is shown as JSON.
+  const [isString] = useState(
+    typeof example === "string" && !/[\r\n]/.test(String(value)),
+  );
   const [text, setText] = useState(
     isString && typeof value === "string" ? value : JSON.stringify(value) ?? "",
   );

@@ -4,9 +4,10 @@
  * @module
  */
 import type { Json } from "../../watch/frame.ts";
-import { wordsOf } from "../../watch/json_placeholder.ts";
+import { textCharsMax } from "../../watch/json_placeholder.ts";
 import type { FormField } from "../../watch/source.ts";
 import { withValue } from "../actor/context_at.ts";
+import { collectionOf } from "../actor/json_text.ts";
 
 type Payload = Readonly<Record<string, Json>>;
 
@@ -29,14 +30,29 @@ export function parsePayload(text: string): Payload | undefined {
   return isObject(json) ? json : undefined;
 }
 
-/** A recorded payload without the fields that JSON couldn't hold, such as functions. */
-export function withoutPlaceholders(json: Json): Json {
-  if (Array.isArray(json)) return json.map(withoutPlaceholders);
-  if (!isObject(json)) return json;
-  return Object.fromEntries(
-    Object.entries(json).filter(([, value]) => wordsOf(value) === undefined)
-      .map(([name, value]) => [name, withoutPlaceholders(value)]),
-  );
+/** Separates the fields of a recorded payload that have their real value from those that were shortened or replaced. */
+export function wholeFields(
+  recorded: Json,
+): { readonly payload: Payload; readonly leftOut: readonly string[] } {
+  const fields = Object.entries(isObject(recorded) ? recorded : {});
+  return {
+    payload: Object.fromEntries(fields.filter((field) => isWhole(field))),
+    leftOut: fields.filter((field) => !isWhole(field)).map(([name]) => name),
+  };
+}
+
+/** The texts that `jsonOf` writes for a secret, and for an encoded value that may have one. */
+const replaced = /^protected$|"(bytes|rookery\.class)\\*"…$/;
+
+function isWhole(json: Json): boolean {
+  if (typeof json === "string") {
+    return json.length <= textCharsMax && !replaced.test(json);
+  }
+  if (Array.isArray(json)) return json.every(isWhole);
+  if (!isObject(json)) return true;
+  // Placeholders have the key `$`, and so have the dates and maps of stored events.
+  if ("$" in json || collectionOf(json)) return false;
+  return Object.entries(json).every(isWhole);
 }
 
 /** The fields of the schema, and one for each other value in the payload. */

@@ -31,7 +31,7 @@ export function SendForm(): JSX.Element | null {
 }
 
 function Form({ draft }: { readonly draft: Draft }): JSX.Element {
-  const { type: givenType, payload, fromMs } = draft;
+  const { type: givenType, payload, leftOut, fromMs } = draft;
   const form = useRef<HTMLFormElement>(null);
   const type = useSignal(givenType);
   const text = useSignal(payloadText(payload));
@@ -80,10 +80,13 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
     const sent = event.value!;
     isSending.value = true;
     answer.value = undefined;
-    const { reason: problem, reply } = await sendEvent(id, sent);
+    const { reason: problem, reply, isPending } = await sendEvent(id, sent);
     isSending.value = false;
     if (problem !== undefined) return announce(problem, { isBad: true });
-    announce(`Sent ${sent.type} to ${name}.`);
+    const more = isPending
+      ? " It hasn't answered yet, and keeps the event."
+      : "";
+    announce(`Sent ${sent.type} to ${name}.${more}`);
     if (reply !== undefined) answer.value = JSON.stringify(reply, null, 2);
     else if (form.current) close();
   };
@@ -141,6 +144,12 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           Filled from the last one, {agoText(nowMs() - fromMs)}
         </p>
       )}
+      {leftOut.length > 0 && (
+        <p class="send-problem" role="status">
+          Not filled in, because the page doesn't have the whole value:{" "}
+          <span class="mono">{leftOut.join(", ")}</span>
+        </p>
+      )}
       {isJson.value || !hasFields || !values
         ? (
           <textarea
@@ -180,7 +189,7 @@ function Form({ draft }: { readonly draft: Draft }): JSX.Element {
           class="main"
           aria-disabled={!isReady}
         >
-          Send
+          {isSending.value ? "Sending…" : "Send"}
         </button>
         <button type="button" class="quiet" onClick={close}>
           {answer.value === undefined ? "Cancel" : "Close"}

@@ -12,7 +12,12 @@ import {
 } from "@preact/signals";
 import type { Json } from "../../watch/frame.ts";
 import { wordsOf } from "../../watch/json_placeholder.ts";
-import type { NoPreview, Preview, SentEvent } from "../../watch/source.ts";
+import type {
+  NoPreview,
+  Preview,
+  Sent,
+  SentEvent,
+} from "../../watch/source.ts";
 import {
   about,
   act,
@@ -29,13 +34,15 @@ import { part } from "../shell/places.ts";
 import { goLive } from "../timeline/playhead.ts";
 import { history } from "../timeline/steps.ts";
 import { lineageOf } from "../world.ts";
-import { withoutPlaceholders } from "./fields.ts";
+import { wholeFields } from "./fields.ts";
 
 export interface Draft {
   /** Tells two drafts of the same event apart. */
   readonly number: number;
   readonly type: string;
   readonly payload: Json;
+  /** The fields of the earlier event whose real value the page doesn't have. */
+  readonly leftOut: readonly string[];
   /** When the actor received this payload, if it comes from an earlier event. */
   readonly fromMs?: number | undefined;
 }
@@ -69,7 +76,9 @@ let number = 0;
 export function prepare(type: string, payload?: Json): void {
   if (!maySend.peek()) return;
   const last = payload === undefined
-    ? history.peek()?.steps.findLast((step) => step.type === type && wordsOf(step.payload ?? null) === undefined)
+    ? history.peek()?.steps.findLast((step) =>
+      step.type === type && wordsOf(step.payload ?? null) === undefined
+    )
     : undefined;
   // First, because the actor may have restarted since, which discards a draft.
   if (past.peek()) goLive();
@@ -78,7 +87,7 @@ export function prepare(type: string, payload?: Json): void {
     draft.value = {
       number: ++number,
       type,
-      payload: withoutPlaceholders(payload ?? last?.payload ?? {}),
+      ...wholeFields(payload ?? last?.payload ?? {}),
       fromMs: last?.payload === undefined ? undefined : last.atMs,
     };
   });
@@ -99,17 +108,15 @@ export async function previewEvent(
 export async function sendEvent(
   id: string,
   event: SentEvent,
-): Promise<{ readonly reason?: string; readonly reply?: Json }> {
+): Promise<Sent & { readonly reason?: string }> {
   if (!stored.peek()) {
     return await act({ action: "send", id, event });
   }
   const request = { what: "send", id, event } as const;
-  const found = await askForDurable<
-    { reason: string } | { reply: Json } | null
-  >(
+  const found = await askForDurable<Sent | { reason: string }>(
     node.peek(),
     request,
   );
   sentToStored.value++;
-  return ("answer" in found ? found.answer : found) ?? {};
+  return "answer" in found ? found.answer : found;
 }

@@ -68,7 +68,12 @@ export function NodeMenu(): JSX.Element {
       </button>
       {isOpen.value && (
         <div class="menu">
-          {nodes.length > 1 && <Nodes shown={shown} />}
+          {nodes.length > 1 && (
+            <Nodes
+              shown={shown}
+              onChoose={() => button.current?.focus()}
+            />
+          )}
           <Colours />
           {about.value?.login && (
             <button type="button" class="quiet" onClick={leave}>
@@ -91,7 +96,12 @@ export function shortName(name: string): string {
   return (same?.length ?? 0) > 1 ? name : short;
 }
 
-function Nodes({ shown }: { readonly shown: string }): JSX.Element {
+function Nodes(
+  { shown, onChoose }: {
+    readonly shown: string;
+    readonly onChoose: () => void;
+  },
+): JSX.Element {
   const nodes = about.value?.nodes ?? [];
   const found = search(nodes, words.value, ({ name }) => name);
   const { nodes: known } = clusterMap.value;
@@ -99,6 +109,7 @@ function Nodes({ shown }: { readonly shown: string }): JSX.Element {
     isOpen.value = false;
     words.value = "";
     look(name);
+    onChoose();
   };
   return (
     <div role="group" aria-label="Nodes">

@@ -20,6 +20,7 @@ import { isTroubled, toneOf } from "../words/tone.ts";
 import type { Branch } from "./branches.ts";
 import { isFault, type Mark } from "./marks.ts";
 import type { Card } from "./places.ts";
+import { focusPanelIfLost } from "../shell/focus.ts";
 import { explainCrash, stuckIn, typeOf } from "./shown.ts";
 import { listedKey, prefersChart } from "./subtree_state.ts";
 
@@ -153,6 +154,7 @@ function Helper(
 /** A click on a crash explains it, one on a count lists its actors, and any other opens the actor. */
 export function open({ key, row, mark, count, isGone }: Branch): void {
   const isTop = row.id === selected.peek();
+  focusPanelIfLost();
   if (isFault(mark)) explainCrash(key);
   else if (isGone) return;
   else if (count) listedKey.value = listedKey.peek() === key ? undefined : key;

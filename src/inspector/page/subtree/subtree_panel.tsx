@@ -19,6 +19,7 @@ import { type Branch, flat } from "./branches.ts";
 import { markLooks, nameOf } from "./card.tsx";
 import { flowMs } from "./flows.ts";
 import { isWithin } from "./marks.ts";
+import { focusPanelIfLost } from "../shell/focus.ts";
 import { crashes, explainCrash, subtree } from "./shown.ts";
 import { listedKey } from "./subtree_state.ts";
 
@@ -131,7 +132,10 @@ function Crashes({ top }: { readonly top: Branch }): JSX.Element {
           class="quiet"
           key={path}
           title={causes.join("\nbecause ")}
-          onClick={() => explainCrash(path)}
+          onClick={() => {
+            explainCrash(path);
+            focusPanelIfLost();
+          }}
         >
           <Icon name={markLooks[mark].icon} />
           <b>{path === top.key ? top.row.name : path.slice(prefix.length)}</b>

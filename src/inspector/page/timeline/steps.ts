@@ -4,7 +4,12 @@
  * @module
  */
 import { computed, effect, type ReadonlySignal } from "@preact/signals";
-import type { CrashReport, StateValue, Step } from "../../watch/frame.ts";
+import type {
+  ActorRow,
+  CrashReport,
+  StateValue,
+  Step,
+} from "../../watch/frame.ts";
 import { isClusterAlone } from "../cluster/selection.ts";
 import { past, selectedPath, selectedRow, stored } from "../model.ts";
 import { type ActorHistory, phasesOf } from "./actor_history.ts";
@@ -39,6 +44,23 @@ export const crashShown: ReadonlySignal<CrashReport | undefined> = computed(
     return history.value?.crashes.find((crash) => crash.atMs === atMs);
   },
 );
+
+/** The selected actor. One that crashed before its first frame has no row, so its report stands in. */
+export const rowShown: ReadonlySignal<ActorRow | undefined> = computed(() => {
+  const crash = crashShown.value;
+  if (selectedRow.value || !crash) return selectedRow.value;
+  const { path, chart, value } = crash;
+  return {
+    id: path,
+    name: path.split("/").at(-1)!,
+    kind: chart === undefined ? "other" : "machine",
+    ...chart !== undefined && { chart },
+    ...value !== undefined && { value },
+    status: "error",
+    events: 0,
+    restarts: 0,
+  };
+});
 
 /** Shows the moment before a crash of the selected actor. Its time may have changed since it was drawn. */
 export function goToCrash({ stack }: CrashReport): void {

@@ -15,19 +15,28 @@ export interface StackLine {
   readonly isLibrary: boolean;
 }
 
-/** Code that users didn't write. The last two are Rookery's own. */
+/** Code that users didn't write. */
 const libraries =
-  /^(?:node|ext|native):|\/node_modules\/|\/npm\/|\/src\/(?:otp|processes)\//;
+  /^(?:node|ext|native):|^https:\/\/jsr\.io\/|[/\\]node_modules[/\\]|\/npm\//;
+
+/** `library` is as in `CrashReport`. Without it, only the folders from which Rookery calls actions are recognised. */
+export function isLibraryFile(file: string, library?: string): boolean {
+  if (libraries.test(file)) return true;
+  if (library === undefined) return /\/src\/(?:otp|processes)\//.test(file);
+  return file.startsWith(library) &&
+    /^(?:src\/(?!demo\/)|actors\/)/.test(file.slice(library.length));
+}
 
 /** Reads a line such as `burnOut (file:///demo/oven.ts:47:13)`. */
-export function stackLine(text: string): StackLine {
+export function stackLine(text: string, library?: string): StackLine {
   const [, name, inside] = /^(.*?) ?\(([^()]+)\)$/.exec(text) ?? [];
-  const [, file, line] = /^(.+?):(\d+)(?::\d+)?$/.exec(inside ?? text) ?? [];
+  const [, file, line] =
+    /^(.+?):(\d+)(?::\d+)?$/.exec(inside ?? text.replace(/^async /, "")) ?? [];
   return {
     text,
     ...(name && { name }),
     ...(file && { file, line: Number(line) }),
-    isLibrary: !file || libraries.test(file),
+    isLibrary: !file || isLibraryFile(file, library),
   };
 }
 

@@ -1,0 +1,80 @@
+/**
+ * Collects what a test needs to repeat a crash of a machine, or finds the reason why no test can.
+ *
+ * @module
+ */
+import {
+  type AnyRef,
+  crashEventType,
+  kindOf,
+  lastEventOf,
+} from "../../otp/mod.ts";
+import type { Reproduction } from "./frame.ts";
+import { storedReply } from "./replies.ts";
+import { sourceOf } from "./source_text.ts";
+import { isLibraryFile, stackLine } from "./stack.ts";
+
+interface State {
+  readonly context: unknown;
+  readonly children?: object;
+  readonly historyValue?: Readonly<Record<string, readonly { id: string }[]>>;
+}
+
+/** Returns a sentence if there is no test. `library` is as in `CrashReport`. */
+export function reproductionOf(
+  ref: AnyRef,
+  stack: readonly string[],
+  library: string | undefined,
+): Reproduction | string {
+  if (kindOf(ref) !== "machine") return "The actor is not a state machine.";
+  const last = lastEventOf(ref);
+  if (!last) return "It crashed before its first event.";
+  if (last.type === crashEventType) {
+    return "The error came from outside its steps, so no event repeats it.";
+  }
+  const { context, children = {}, historyValue = {} } = ref
+    .getSnapshot() as unknown as State;
+  const source = sourceOf({ context, event: eventOf(last) });
+  if (!source) return "Its context or the event is too large to copy.";
+  const file = machineFileIn(stack, library);
+  return {
+    ...source,
+    ...file !== undefined && !isMainFile(file) && { file },
+    children: Object.keys(children).slice(0, 10),
+    history: Object.fromEntries(
+      Object.entries(historyValue).map((
+        [id, states],
+      ) => [id, states.map((state) => state.id)]),
+    ),
+  };
+}
+
+/** The event of a request gets a `reply` that does nothing. Reading the real one would be a promise to answer. */
+function eventOf(event: { readonly type: string }): object {
+  const { reply, ...fields } = Object.getOwnPropertyDescriptors(event);
+  if (!reply) return event;
+  const value = reply.get ? storedReply(false) : reply.value;
+  return Object.defineProperties({}, {
+    ...fields,
+    reply: { value, enumerable: true },
+  });
+}
+
+/** The file of the action or guard that XState has called. Outer frames belong to whatever sent the event. */
+function machineFileIn(
+  stack: readonly string[],
+  library: string | undefined,
+): string | undefined {
+  const files = stack.map((text) => stackLine(text).file);
+  const end = files.findIndex((file) => /[/\\]xstate[/\\@]/.test(file ?? ""));
+  return files.slice(0, end < 0 ? undefined : end)
+    .findLast((file) => file !== undefined && !isLibraryFile(file, library));
+}
+
+/** Importing the main file would start the program. */
+function isMainFile(file: string): boolean {
+  const main = (globalThis as { process?: { argv?: readonly string[] } })
+    .process?.argv?.[1]?.replaceAll("\\", "/");
+  const path = file.startsWith("file:") ? decodeURIComponent(file) : file;
+  return !!main && path.replaceAll("\\", "/").endsWith(main);
+}

@@ -1,0 +1,137 @@
+import assert from "node:assert/strict";
+import { setTimeout as pause } from "node:timers/promises";
+import type { Locator, Page } from "playwright-core";
+import { postpone } from "rookery";
+import { MemoryStore } from "rookery/durable";
+import { change, log, machineOf, type Step } from "../postpone/machines.ts";
+import {
+  noBrowser as ignore,
+  openBrowser,
+} from "../support/browser/browser.ts";
+import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
+import { panelOf, waitForNotification } from "../support/browser/page.ts";
+import { eventually } from "../support/eventually.ts";
+
+const browser = openBrowser();
+
+function nextOf(page: Page, type: string): Locator {
+  return panelOf(page).getByRole("region", { name: "Next" })
+    .getByRole("button", { name: new RegExp(`^${type}\\b`) });
+}
+
+async function openForm(page: Page, type: string): Promise<Locator> {
+  await nextOf(page, type).click();
+  const form = page.getByRole("form", { name: `Send ${type}` });
+  await form.locator("button.main[aria-disabled=false]").waitFor();
+  return form;
+}
+
+Deno.test(
+  { name: "the form says that a busy key keeps its event", ignore },
+  async () => {
+    // A drain that is cut short leaves a timer of 10 ms, which Deno would take for a leak.
+    await using _lastTimer = { [Symbol.asyncDispose]: () => pause(20) };
+    const durable = { store: new MemoryStore() };
+    await using shown = await startInspectedNode({ durable, drain_ms: 0 });
+    shown.node.host(
+      "till",
+      machineOf({
+        initial: "busy",
+        states: {
+          busy: { on: { pay: postpone, free: "idle" } },
+          idle: { on: { pay: "paid" } },
+          paid: {},
+        },
+      }),
+    );
+    const till = shown.node.actor("till", "1");
+    await till.create(undefined, patiently);
+    await using visit = await browser.visit(
+      `${shown.loginAddress}&durable=till/1`,
+    );
+    const form = await openForm(visit.page, "pay");
+    await form.getByText("It would postpone this event").waitFor();
+    await form.getByRole("button", { name: "Send" }).click();
+    await waitForNotification(visit.page, /^Sent pay .* keeps the event/);
+    till.send({ type: "free" });
+    await till.waitFor((state) => state.matches("paid"), patiently);
+  },
+);
+
+Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
+  await using shown = await startInspectedNode();
+  const received: Record<string, unknown>[] = [];
+  const desk = shown.node.spawn(
+    "desk",
+    machineOf({
+      initial: "idle",
+      context: { credit: 1, log: [] },
+      on: {
+        note: {
+          actions: ({ event }: Step) => void received.push({ ...event }),
+        },
+        credit: { actions: change(({ event }) => ({ credit: event.to })) },
+      },
+      states: {
+        idle: {
+          on: {
+            buy: {
+              guard: ({ context }: Step) => context.credit > 0,
+              target: "sold",
+            },
+            print: { ...postpone, target: "warming" },
+          },
+        },
+        warming: { entry: log, on: { print: postpone } },
+        sold: {},
+      },
+    }),
+  );
+  await using visit = await browser.visit(
+    `${shown.loginAddress}&path=actors/desk`,
+  );
+  const { page } = visit;
+
+  await test.step("it fills in no value that was shortened or replaced", async () => {
+    const whole = { id: 7, lines: "one\ntwo", dots: "and so on…" };
+    const cut = {
+      text: "x".repeat(3_000),
+      list: Array(101).fill(0),
+      nested: { at: new Date(0), n: 1 },
+      seats: new Map([[1, "ann"]]),
+    };
+    await panelOf(page).getByRole("region", { name: "Context" }).getByText(
+      "credit",
+    ).waitFor();
+    desk.send({ type: "note", ...whole, ...cut });
+    await panelOf(page).locator(".event", { hasText: "note" }).waitFor();
+    const form = await openForm(page, "note");
+    await form.getByText("text, list, nested, seats").waitFor();
+    assert.equal(await form.getByLabel("lines").inputValue(), '"one\\ntwo"');
+    await visit.screenshot("form-left-out");
+    await page.keyboard.press("Enter");
+    await eventually(() =>
+      assert.deepEqual(received[1], { type: "note", ...whole })
+    );
+    await form.waitFor({ state: "detached" });
+  });
+
+  await test.step("its preview follows the context", async () => {
+    const form = await openForm(page, "buy");
+    await form.getByText("idle → sold").waitFor();
+    desk.send({ type: "credit", to: 0 });
+    await form.getByText("It would ignore this event.").waitFor();
+    desk.send({ type: "credit", to: 1 });
+    await form.getByText("idle → sold").waitFor();
+    await page.keyboard.press("Escape");
+  });
+
+  await test.step("postpone with a target says both", async () => {
+    await nextOf(page, "print").getByText("postpone → warming").waitFor();
+    const form = await openForm(page, "print");
+    await form.getByText("It would postpone this event").waitFor();
+    await form.getByText("idle → warming").waitFor();
+    assert.equal(await form.getByText("Runs").count(), 0);
+    await visit.screenshot("form-postpone");
+  });
+});
