@@ -315,7 +315,11 @@ Deno.test("a restarted inspector actor is a process again, and viewers continue"
   });
   assert.equal(status, 200);
   // The poll is lost with the actor that held it, so the viewer begins anew.
-  const { all: rows } = await stream.frame(({ all }) => all !== undefined);
+  const first = await stream.frame(({ all }) => all !== undefined);
+  // Its first frame has the rows of the last flush, which may precede the restart.
+  const rows = rowOf(first.all, "inspector").id === id
+    ? (await stream.frame(({ gone = [] }) => gone.includes(id))).rows
+    : first.all;
   assert.notEqual(rowOf(rows, "inspector").id, id);
   await stream.close();
 });
