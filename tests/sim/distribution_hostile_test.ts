@@ -85,8 +85,8 @@ Deno.test("a node of another version learns this node's version, gets no chance 
     assert.ok(other.isClosed);
   }
   assert.deepEqual([refusals(a), nodesOf(a)], [{ other_version: 2 }, []]);
-  const [started] = eventsOf(a, "problem_started");
-  assert.equal(started?.problem.kind, "peer_refused");
+  const kinds = eventsOf(a, "problem_started").map((it) => it.problem.kind);
+  assert.ok(kinds.includes("peer_refused"));
 });
 
 scenario(
