@@ -1,35 +1,32 @@
 // deno-lint-ignore-file no-explicit-any
 import assert from "node:assert/strict";
 import Fastify from "fastify";
+import { serve } from "rookery/serve";
 import { room } from "./room.ts";
 
 const socket = () => ({ send() {}, close() {} });
 
-Deno.test("accept warns once without identify, unless the socket is public or has passed the middleware", async () => {
-  const upgrade = () => ({ socket: socket(), response: new Response() });
-  const headers = {
-    upgrade: "websocket",
-    connection: "upgrade",
-    "sec-websocket-key": "a",
-  };
-  const counts = [];
-  for (
-    const options of [{}, { publicSocket: true }, { identify: () => "ann" }, {
-      upgrade,
-    }]
-  ) {
-    await using world = await room({ socket: true, ...options });
-    const types: string[] = [];
-    world.nodes[0]!.events.subscribe(({ type }) => types.push(type));
-    for (const _ of "12") {
-      const request = new Request("http://localhost/api/socket", { headers });
-      if ("upgrade" in options) await world.apis[0](request);
-      else world.apis[0].accept(socket(), request).close();
-    }
-    await world.pass(100);
-    counts.push(types.filter((type) => type === "serve_warning").length);
-  }
-  assert.deepEqual(counts, [1, 0, 0, 0]);
+Deno.test("a socket needs identify, unless the program says that it is public", async () => {
+  await using world = await room();
+  const node = world.nodes[0]!, errors: unknown[] = [];
+  assert.throws(
+    () => serve(node, {}, { socket: true }),
+    /socket: needs identify.*publicSocket: true/,
+  );
+  serve(node, {}, { socket: true, publicSocket: true });
+  serve(node, {}, { socket: true, identify: () => "ann" });
+  // Middleware guards `upgrade`, but not `accept`.
+  const api: any = serve(node, {}, {
+    upgrade: () => assert.fail(),
+    onError: (error) => void errors.push(error),
+  });
+  let isClosed = false;
+  api.accept(
+    { send: () => assert.fail(), close: () => isClosed = true },
+    new Request("http://localhost/api/socket"),
+  );
+  assert.match(String(errors), /pass socket: true/);
+  assert.ok(isClosed);
 });
 
 Deno.test("accept takes a request of Fastify, and passes it to identify", async () => {

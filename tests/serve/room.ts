@@ -89,6 +89,7 @@ export async function room(
     serve(node, { room: exposed } as any, {
       clock,
       onError: (error) => errors.push(error),
+      publicSocket: true,
       ...options,
     })
   );
