@@ -94,7 +94,12 @@ export function prerendered<Value extends { readonly status: string }>(
         else checkLogin();
         if (first && !isLive && !actor.isCurrent) edits?.start(first);
         inner.push(
-          actor.subscribe({ next: checkLogin, error: checkLogin }),
+          actor.watch({
+            next: checkLogin,
+            error: checkLogin,
+            takesEmpty: true,
+            hasStandIn: true,
+          }),
           followed.subscribe({
             ...observer,
             next,

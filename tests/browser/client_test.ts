@@ -18,7 +18,7 @@ const html =
   const client = connect("/api", { headers: { user: "ann" } });
   const actor = client.actor("account", "1");
   client.connection.subscribe(({ status }) => show("status", status));
-  actor.subscribe(({ context }) => show("cents", context.cents));
+  actor.subscribe((view) => view && show("cents", view.context.cents));
   // A gap before the first snapshot only says that the stream took more than 5 s to open.
   const onMissed = () => actor.getSnapshot() && show("totals", "gap");
   actor.on("deposited", ({ total }) => show("totals", total), { onMissed });

@@ -24,7 +24,7 @@ const entriesOf = (value: string, ...numbers: number[]) => ({
 Deno.test("another view of the same version counts, unless it may have been read earlier", async () => {
   using server = new PlayedServer();
   const seen: string[] = [];
-  server.room.subscribe(({ user }: any) => seen.push(user));
+  server.room.subscribe((view: any) => view && seen.push(view.user));
   const stream = await server.one();
   stream.write(viewOf("manager"), viewOf("manager"), [0, 0, {
     user: "member",
@@ -62,8 +62,8 @@ Deno.test("reconnect clears views and logs at once, and subscribers learn if not
 Deno.test("after an observer has called reconnect, no other gets the earlier user's update", async () => {
   using server = new PlayedServer();
   const seen: string[] = [];
-  server.room.subscribe(({ user }: any) => user && server.client.reconnect());
-  server.room.subscribe(({ user }: any) => seen.push(user));
+  server.room.subscribe((view: any) => view?.user && server.client.reconnect());
+  server.room.subscribe((view: any) => view && seen.push(view.user));
   server.room.on("*", ({ type }: any) => seen.push(type), {
     onMissed: () => seen.push("missed"),
   });

@@ -184,7 +184,7 @@ Deno.test("components drop the earlier user's view at reconnect(), even if no se
   unmounted.subscribe((view) => shown[3] = view);
   await world.pass(10);
   assert.deepEqual(shown, Array(4).fill(undefined));
-  assert.deepEqual(plain, [first]);
+  assert.deepEqual(plain, [first, undefined]);
 });
 
 Deno.test("an observer like that of Vue gets undefined when the user loses access", async () => {

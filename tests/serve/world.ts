@@ -175,14 +175,14 @@ export const deposit = { type: "deposit", cents: 5 } as const;
 export function follow(actor: {
   subscribe(
     observer: {
-      next(snapshot: { context: { cents: number } }): void;
+      next(snapshot: { context: { cents: number } } | undefined): void;
       error(error: { code: string }): void;
     },
   ): unknown;
 }): (number | string)[] {
   const seen: (number | string)[] = [];
   actor.subscribe({
-    next: ({ context }) => seen.push(context.cents),
+    next: (snapshot) => snapshot && seen.push(snapshot.context.cents),
     error: ({ code }) => seen.push(code),
   });
   return seen;

@@ -19,6 +19,7 @@ function componentsOf(actor: any): Record<string, any> {
   actor.subscribe(() => shown.useSyncExternalStore = actor.getSnapshot());
   actor.subscribe({ next: show("Vue"), error: noop, complete: noop });
   actor.subscribe(show("Svelte"), undefined);
+  actor.subscribe(show("a plain function"));
   optimistic(actor, () => ({})).subscribe(show("optimistic"));
   prerendered(actor, undefined).subscribe(show("prerendered"));
   return shown;
@@ -43,8 +44,12 @@ export async function revocations(world: World): Promise<void> {
     world.revoked.add(user);
     await sim.settle(reauthorize(far, user));
     const last = world.revs.get(KEY) ?? 0;
-    actor.subscribe(({ rev }: any) =>
-      check(rev <= last, 0, "a page got a change after its logout")
+    actor.subscribe((view: any) =>
+      check(
+        !view || view.rev <= last,
+        0,
+        "a page got a change after its logout",
+      )
     );
     await sim.settle(world.change(home, KEY));
     await within(
