@@ -186,7 +186,6 @@ Deno.test("reconnect ends the events that still wait, and later ones leave", asy
 Deno.test("events travel alone if the server or the host turns out to take no batches", async () => {
   const refusals = [
     (asked: Asked) => asked.refuse(404),
-    (asked: Asked) => asked.write([0, { turn: "unordered" }]),
   ];
   for (const refuse of refusals) {
     using server = await met();

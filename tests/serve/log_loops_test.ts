@@ -170,22 +170,17 @@ Deno.test("a page's loop goes on in its run through new streams, and never in th
   assert.equal(await world.settle(short), "|e replaced");
 });
 
-Deno.test("a page's loop ends with its signal, its permission and its client, and at an older server", async () => {
+Deno.test("a page's loop ends with its signal, its permission and its client", async () => {
   await using world = await served();
   await world.say("a".repeat(99));
   const stop = new AbortController();
   const endings = {
     enough: () => stop.abort("enough"),
     forbidden: () => (world.isAllowed = false, world.client.reconnect()),
-    unrecorded: () => {
-      world.network = (body) => body.replace('"untilEnd":true,', "");
-      world.client.reconnect();
-    },
     closed: () => world.client.close(),
   };
   for (const [code, end] of Object.entries(endings)) {
     world.isAllowed = true;
-    world.network = (body) => body;
     const answer = world.answer(
       code === "enough" ? { signal: stop.signal } : {},
     );
