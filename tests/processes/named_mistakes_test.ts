@@ -56,6 +56,16 @@ Deno.test("node.actor refuses an object that is no address, and the node stays c
   assert.deepEqual(harm, []);
 });
 
+Deno.test("a hosted type may be called user, also for another node", async () => {
+  await using nodes = await pair();
+  const { a, b, settle } = nodes;
+  const machine = createMachine({ initial: "known", states: { known: {} } });
+  a.host("user", machine, { store: false });
+  const user = await settle(b.actor("user", "ann").snapshot());
+  assert.equal((user as { value: string }).value, "known");
+  assert.throws(() => a.spawn("net_kernel", counter), { code: "taken" });
+});
+
 Deno.test("spawn during its supervisor's backoff has the crash as its cause, and a taken name comes first", async () => {
   const sim = simulation({ seed: 1 });
   const settings = { topologies: {}, warnings: false };

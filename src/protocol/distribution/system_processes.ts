@@ -20,7 +20,10 @@ interface SystemAnswer {
   readonly message: Term;
 }
 
-/** Names of OTP's own processes. Actors can't use them, since programs on other nodes would take them for OTP's. */
+/**
+ * Names of OTP's own processes. Actors can't use them, since programs on other nodes would take them for OTP's. `user` is
+ * free: it is a node's terminal, which OTP doesn't address on other nodes.
+ */
 export const systemNames: ReadonlySet<string> = new Set([
   "application_controller",
   "auth",
@@ -33,7 +36,6 @@ export const systemNames: ReadonlySet<string> = new Set([
   "logger",
   "net_kernel",
   "rex",
-  "user",
 ]);
 
 /** Whether the system process `name` exists here. Monitors on it never fire. */
