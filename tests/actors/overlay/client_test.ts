@@ -29,8 +29,8 @@ function started() {
   const harness = startActor("client", logic, undefined, { session });
   const first = harness.ready();
   assert.deepEqual(first, [`sends digest ${toNode}`]);
-  const answer = (offSeconds = 0) =>
-    received(
+  const answer = (offSeconds = 0) => {
+    const ack = received(
       {
         type: "digestAck",
         name: "n",
@@ -40,7 +40,16 @@ function started() {
       } as never,
       node,
       6667,
-    );
+    ) as { value: object };
+    const trailer = {
+      session: 1,
+      clientPort: 0,
+      revision: 0,
+      wantsLists: false,
+      frames: [],
+    };
+    return { ...ack, value: { ...ack.value, trailer } };
+  };
   const state = () => harness.actor.getSnapshot().value.node;
   return { ...harness, answer, state, session };
 }
@@ -77,11 +86,11 @@ Deno.test("client: loses a node whose clock differs by more than 5 s", () => {
 Deno.test("client: subscribes at once, again without a confirmation, and again after losing the node", () => {
   const { send, answer, advance } = started();
   const subscribe = [`sends digestSubscribe ${toNode}`];
-  const add = { type: "subscription.add", eventType: "chat" };
+  const add = { type: "subscription.add", eventType: "member_in" };
   assert.deepEqual(send(add), [], "not connected yet");
   assert.deepEqual(send(answer()), ["emits node.connected", ...subscribe]);
   assert.deepEqual(send(answer()), subscribe);
-  const eventTypes = ["chat"];
+  const eventTypes = ["member_in"];
   const type = "digestSubscribeAck";
   send(fromNode({ type, heartbeat: 1, replyId: "x", eventTypes } as never));
   assert.deepEqual(send(answer()), []);
@@ -112,18 +121,14 @@ Deno.test("client: answers digests of its node and of nobody else", () => {
   assert.deepEqual(send(received(own(), "10.0.0.2", 6667)), []);
 });
 
-Deno.test("client: resends a published event with each answer until the node acknowledges it", () => {
-  const { send, answer, advance, session } = started();
-  const publish = { type: "envelope.publish", envelope: own("chat", "p") };
-  session.publish(publish.envelope, session.ambient.nowMs());
-  assert.deepEqual(send(answer(), publish).slice(1), [`sends relay ${toNode}`]);
-  advance(2_000);
-  assert.deepEqual(send(answer()), [`sends relay ${toNode}`]);
-  send(
-    fromNode({ type: "digestForwardedAck", name: "n", replyId: "p" } as never),
+Deno.test("client: doesn't take the answer of a gossiperl daemon for a node's", () => {
+  const { send, answer, state, session } = started();
+  const ack = answer();
+  assert.deepEqual(
+    send({ ...ack, value: { ...ack.value, trailer: undefined } }),
+    [],
   );
-  advance(2_000);
-  assert.deepEqual(send(answer()), []);
+  assert.deepEqual([state(), session.hasMetDaemon], ["connecting", true]);
 });
 
 Deno.test("client: announces to the node that it leaves", () => {

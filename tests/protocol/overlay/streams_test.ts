@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import fc from "fast-check";
-import { ClientEnvelopes } from "../../../src/protocol/overlay/envelopes/client_envelopes.ts";
 import { Redelivery } from "../../../src/protocol/overlay/redelivery.ts";
 import {
   OwnPages,
@@ -232,22 +231,6 @@ Deno.test("a member that acknowledges nothing gets one envelope in a round, unti
   assert.deepEqual([5, 20, 25, 30].map(resentAt), ["abc", "abc", "a", "a"]);
   redelivery.settle("a", "m");
   assert.equal(resentAt(35), "bc");
-});
-
-Deno.test("a client of an older node sends 64 envelopes, and then one for each acknowledgement", () => {
-  const envelopes = new ClientEnvelopes({
-    everyMs: 5,
-    attemptsMax: 0,
-    ageMsMax: 0,
-  });
-  for (let n = 0; n < 100; n++) envelopes.publish(eventOf(n), 0);
-  assert.deepEqual([
-    envelopes.takeUnsent().length,
-    envelopes.takeUnsent().length,
-  ], [64, 0]);
-  envelopes.settle("3");
-  assert.equal(envelopes.takeUnsent().length, 1);
-  assert.equal(envelopes.takeAll().length, 99);
 });
 
 Deno.test("a recipient that can take a third of the large events keeps getting some", () => {

@@ -1,6 +1,5 @@
 import assert from "node:assert/strict";
 import { resolveClientSettings } from "../../../../src/protocol/overlay/client_settings.ts";
-import { subscriptionOf } from "../../../../src/protocol/overlay/patterns.ts";
 import { Seen } from "../../../../src/protocol/overlay/seen.ts";
 import { ClientStreams } from "../../../../src/protocol/overlay/streams/mod.ts";
 import type {
@@ -27,7 +26,7 @@ function following() {
     },
     seen: new Seen(),
   });
-  client.follow(1, [], 0);
+  client.follow(1, 0);
   function run(nowMs = 0): Frame[] {
     const frames: Frame[] = [];
     client.run(nowMs);
@@ -86,7 +85,7 @@ Deno.test("after its node's restart, a client waits for the others, and repeats 
   const { client, run } = following();
   client.publish(eventOf("e"), 0);
   run();
-  client.follow(2, [], 0);
+  client.follow(2, 0);
   assert.deepEqual(run(2_099), []);
   const [frame] = run(2_100) as DataFrame[];
   assert.deepEqual([frame!.from, frame!.recipients[0]!.to], [us + 1, 2]);
@@ -96,16 +95,6 @@ Deno.test("a client's gap survives its node's restart", () => {
   const { client, run } = following();
   client.publish(eventOf("e"), 0);
   client.sender.expire(0, "expired", 0);
-  client.follow(2, [], 0);
+  client.follow(2, 0);
   assert.deepEqual((run(2_100)[0] as DataFrame).segment!.batchBytes, 0);
-});
-
-Deno.test("a client warns once of an older node, if it uses a wildcard", () => {
-  const { client, outcomes } = following();
-  client.heardOlderNode();
-  assert.deepEqual(outcomes(), []);
-  client.setSubscribed(subscriptionOf("*"), true);
-  client.heardOlderNode();
-  client.heardOlderNode();
-  assert.deepEqual(outcomes(), ["unmatched"]);
 });
