@@ -26,8 +26,8 @@ interface BuiltIn {
 interface Problem {
   /** The place, the problem, and what to write instead. */
   readonly text: string;
-  /** Set if the problem is a name without an implementation, such as `guard "isPaid"`. */
-  readonly missing?: string;
+  /** Whether the problem is a name without an implementation. */
+  readonly isMissing?: true;
 }
 
 /** Lists all problems, each with its place and what to write instead. */
@@ -39,9 +39,9 @@ export function problemsOf(machine: AnyStateMachine): readonly string[] {
 /** Lists only the names without an implementation, which are also a mistake in a machine that isn't stored. */
 export function missingNamesOf(
   machine: AnyStateMachine,
-): readonly Required<Problem>[] {
+): readonly string[] {
   return nodesOf(machine).flatMap((node) => problemsIn(machine, node))
-    .filter((it): it is Required<Problem> => it.missing !== undefined);
+    .filter(({ isMissing }) => isMissing).map(({ text }) => text);
 }
 
 function problemsIn(
@@ -58,10 +58,9 @@ function problemsIn(
   };
   const check = (place: string, kind: Kind, name: unknown) => {
     if (typeof name !== "string" || name in named[kind]) return;
-    const missing = `${kind} "${name}"`;
     const text =
-      `${place}: the ${missing} is not implemented. Add it to setup({ ${kind}s })`;
-    found.push({ text, missing });
+      `${place}: the ${kind} "${name}" is not implemented. Add it to setup({ ${kind}s })`;
+    found.push({ text, isMissing: true });
   };
   const checkAction = (place: string, action: Implementation) => {
     // A wrong import leaves `undefined` in a list of actions.

@@ -1,12 +1,13 @@
 import assert from "node:assert/strict";
 import { DatabaseSync } from "node:sqlite";
 import pg from "pg";
+import { fromSteps } from "rookery/durable";
 import { counter, Fleet } from "./fleet.ts";
 
 const add = { type: "add" };
 
 async function setUp() {
-  const fleet = new Fleet(), { node, reported } = await fleet.start();
+  const fleet = new Fleet(), { node } = await fleet.start();
   const durable = node.actor("counter", "1");
   const plain = node.spawn("plain", counter, { groups: ["all"] });
   const calls: [object, string, ...unknown[]][] = [
@@ -32,10 +33,7 @@ async function setUp() {
         ),
       )
     );
-  const warnings = () =>
-    [...reported("store_warning"), ...reported("distribution_warning")]
-      .map((event) => /option "(\w+)"/.exec(Object(event).message)?.[1]);
-  return { node, durable, each, warnings };
+  return { node, sim: fleet.sim, durable, each };
 }
 
 Deno.test("every call refuses a database client, whatever its option is called", async () => {
@@ -49,7 +47,6 @@ Deno.test("every call refuses a database client, whatever its option is called",
     {
       prisma: new Proxy({}, { get: (_, name) => name === "$queryRaw" && Date }),
     },
-    { tx: (_text: string, _values: unknown[]) => {} },
     sqlite,
     Object.create({ transaction: {} }),
   ];
@@ -67,25 +64,35 @@ Deno.test("every call refuses a database client, whatever its option is called",
   assert.equal(await node.count("counter"), 0);
 });
 
-Deno.test("other unknown options cause one warning, and enqueue refuses them", async () => {
-  const { durable, each, warnings } = await setUp();
+Deno.test("every call refuses an unknown option, unless it is undefined", async () => {
+  const { node, durable, each } = await setUp();
   const { signal } = new AbortController();
   for (const call of each({ timeoutMs: 100, signal, tx: undefined })) {
     await call();
   }
-  assert.deepEqual(warnings(), []);
-  for (const call of each({ timeout: 100, onDone() {} })) await call();
-  // Once for durable actors, and once for the others.
-  assert.deepEqual(warnings(), ["timeout", "onDone", "timeout", "onDone"]);
+  for (const call of each({ timeout: 100 })) {
+    await assert.rejects(call, {
+      name: "TypeError",
+      message: /unknown option "timeout"\. Use timeoutMs, signal/,
+    });
+  }
   await assert.rejects(durable.enqueue(add, { delay: 1 } as never), TypeError);
+  assert.throws(
+    () => node.host("other", counter, { colour: "red" } as never),
+    /colour: unknown option/,
+  );
 });
 
-Deno.test("a node warns of a limited number of names", async () => {
-  const { durable, warnings } = await setUp();
-  const many = Array.from({ length: 300 }, (_, at) => [`name${at}`, at]);
-  await assert.rejects(
-    durable.snapshot({ ...Object.fromEntries(many), timeoutMs: -1 }),
-    RangeError,
-  );
-  assert.equal(warnings().length, 100);
+Deno.test("a step may pass its arguments on as the options of a call", async () => {
+  const { node, sim, durable } = await setUp();
+  const pay = async (given: object): Promise<string> => {
+    await durable.ask(add, given);
+    await node.actor("plain").ask(add, given);
+    await node.group("all").ask(add, given);
+    return "paid";
+  };
+  node.host("order", fromSteps(({ step }) => step("pay", pay)));
+  const order = node.actor("order", "1");
+  await sim.settle(order.create());
+  assert.equal(await sim.settle(order.result()), "paid");
 });

@@ -29,26 +29,15 @@ Deno.test("a setting at the wrong level is refused with its place", () => {
   assert.throws(() => resolveSettings({ store: "x" }), /mean durable\.store/);
 });
 
-Deno.test("a supervisor warns of a missing or misspelt strategy", () => {
-  const { warn } = console, lines: string[] = [];
-  console.warn = (line) => lines.push(line);
-  try {
-    for (
-      const strategy of [
-        undefined,
-        "oneForOne",
-        "one_for_one",
-        "rest_for_one",
-        "one_for_all",
-      ]
-    ) {
-      supervisor({ id: "jobs", strategy: strategy as never });
-    }
-  } finally {
-    console.warn = warn;
+Deno.test("a supervisor refuses a missing or misspelt strategy", () => {
+  for (const strategy of [undefined, "oneForOne"]) {
+    assert.throws(
+      () => supervisor({ id: "jobs", strategy: strategy as never }),
+      new RegExp(
+        `jobs has the invalid strategy "?${strategy}"?\\. Use one_for_one`,
+      ),
+    );
   }
-  assert.equal(lines.length, 2);
-  assert.match(lines[1]!, /jobs .*"oneForOne", and uses rest_for_one/);
 });
 
 Deno.test("broadcast_only without a broadcast address names the missing setting", async () => {

@@ -132,48 +132,27 @@ Deno.test("a supervisor that gives up names the first child that kept failing", 
   }
 });
 
-Deno.test("each invalid restart and intensity is printed once", () => {
-  const { warn } = console,
-    printed: string[] = [],
-    { till, start } = setUp(() => 0);
-  console.warn = (text) => printed.push(text);
-  try {
-    start([till], { restarts: 0, withinMs: 0 }).stop();
-    for (let n = 0; n < 2; n++) {
-      const tree = start(
-        [{ ...till, restart: "always" as never }],
-        { restarts: 5 } as never,
-      );
-      startChild(tree.root, { ...till, id: "late", restart: true as never });
-      pool({ logic: till.logic, restart: "on-failure" as never });
-      tree.stop();
-    }
-  } finally {
-    console.warn = warn;
+Deno.test("supervisors and pools refuse unknown and invalid options", () => {
+  const { till, start } = setUp(() => 0), { logic } = till;
+  const tree = start([till], { restarts: 0, withinMs: 0 });
+  const mistakes: readonly (readonly [object, RegExp])[] = [
+    [{ restart: "always" }, /option restart: always\. Use permanent, /],
+    [{ restart: null }, /option restart: null/],
+    [{ intensity: { restarts: 5 } }, /invalid intensity\. Give both numbers/],
+    [{ restarts: 3 }, /unknown option "restarts"\. Use .*restart, intensity/],
+  ];
+  for (const [mistake, message] of mistakes) {
+    const error = { name: "TypeError", message };
+    const child = { ...till, id: "late", ...mistake };
+    assert.throws(() => start([child], { restarts: 0, withinMs: 0 }), error);
+    assert.throws(() => startChild(tree.root, child), error);
+    assert.throws(() => pool({ logic, ...mistake }), error);
   }
-  assert.deepEqual(printed.map((text) => text.split(/[.,]/)[0]), [
-    "rookery: app has an invalid intensity",
-    "rookery: till has restart: always",
-    "rookery: late has restart: true",
-    "rookery: a pool has restart: on-failure",
-  ]);
-});
-
-Deno.test("up to five actors with the same invalid option are named", () => {
-  const { warn } = console, printed: string[] = [], { till } = setUp(() => 0);
-  console.warn = (text) => printed.push(text);
-  try {
-    const children = [..."abcdefg"].map((id) => ({
-      ...till,
-      id,
-      restart: "often" as never,
-    }));
-    supervisor({ id: "app", strategy: "one_for_one", children });
-  } finally {
-    console.warn = warn;
-  }
-  assert.deepEqual(
-    printed.map((text) => text.split(",")[0]),
-    [..."abcde"].map((id) => `rookery: ${id} has restart: often`),
+  assert.throws(
+    () => start([till], { restarts: 5 } as never),
+    /app has an invalid intensity/,
   );
+  const spec = { id: "app", strategy: "one_for_one", childs: [till] } as const;
+  assert.throws(() => supervisor(spec), /unknown option "childs"/);
+  tree.stop();
 });

@@ -96,50 +96,40 @@ Deno.test("spawn during its supervisor's backoff has the crash as its cause, and
   await sim.settle(node.stop());
 });
 
-/** Runs `spawn`, and returns the warnings that it has caused. */
-async function warningsOf(spawn: (node: Node) => void): Promise<string[]> {
+Deno.test("spawn refuses a machine with names that it doesn't implement", async () => {
   await using all = new Replicas();
-  const node = await all.start();
-  spawn(node);
-  await all.sim.advanceAsync(120_000);
-  assert.ok(node.health().isReady);
-  // Alerts page only for critical problems, and advice never becomes one.
-  for (const event of all.events) {
-    if ("problem" in event) assert.equal(event.problem.kind, "advice");
-  }
-  return all.events.flatMap((event) =>
-    event.type === "distribution_warning" && event.reason === "not_implemented"
-      ? [event.message]
-      : []
-  );
-}
-
-Deno.test("spawn warns once of each misspelt name, and starts the actor", async () => {
-  const machineOf = (id: string) =>
-    createMachine({
-      id,
-      entry: "gret",
-      exit: { type: "gret" },
-      on: { pay: { guard: and([not("isPayd")]) } },
-    }, { actions: { greet() {} }, guards: { isPaid: () => true } });
-  const warnings = await warningsOf((node) => {
-    for (const id of ["a", "b", "c"]) {
-      assert.ok(node.spawn(id, machineOf(id)).send({ type: "other" }));
-    }
-    node.supervisor("desk").spawn("d", createMachine({ exit: "leave" }));
-    node.erlang.spawn("e", createMachine({ exit: "quit" }));
+  const node: Node = await all.start();
+  const machine = createMachine({
+    id: "till",
+    entry: "gret",
+    on: { pay: { guard: and([not("isPayd")]) } },
+  }, { actions: { greet() {} }, guards: { isPaid: () => true } });
+  const error = {
+    name: "TypeError",
+    message:
+      'Cannot spawn a: till, entry: the action "gret" is not implemented. Add it to setup({ actions }); ' +
+      'till, on pay: the guard "isPayd" is not implemented. Add it to setup({ guards })',
+  };
+  assert.throws(() => node.spawn("a", machine), error);
+  assert.throws(() => node.supervisor("desk").spawn("a", machine), error);
+  assert.throws(() => node.erlang.spawn("a", machine), error);
+  const parent = createMachine({ invoke: { src: "machine" } }, {
+    actors: { machine },
   });
-  assert.deepEqual(warnings.slice(0, 2), [
-    'The machine of a has a mistake in a, entry: the action "gret" is not implemented. Add it to setup({ actions })',
-    'The machine of a has a mistake in a, on pay: the guard "isPayd" is not implemented. Add it to setup({ guards })',
-  ]);
-  assert.deepEqual(warnings.slice(2).map((text) => text.split('"')[1]), [
-    "leave",
-    "quit",
-  ]);
+  assert.throws(() => node.spawn("a", parent), error);
+  assert.throws(
+    () =>
+      node.spawn(
+        "a",
+        createMachine({ on: { go: { actions: [undefined as never] } } }),
+      ),
+    /on go: the action "undefined" is not implemented/,
+  );
 });
 
-Deno.test("spawn doesn't warn of provided names, or of what only a durable actor can't do", async () => {
+Deno.test("spawn accepts provided names, and what only a durable actor can't do", async () => {
+  await using all = new Replicas();
+  const node = await all.start();
   const machine = createMachine({
     entry: "greet",
     on: {
@@ -147,17 +137,5 @@ Deno.test("spawn doesn't warn of provided names, or of what only a durable actor
       always: { guard: null as never },
     },
   }).provide({ actions: { greet() {} } });
-  const warnings = await warningsOf((node) => {
-    node.spawn("machine", machine);
-    node.spawn("reducer", counter);
-  });
-  assert.deepEqual(warnings, []);
-});
-
-Deno.test("an undefined action is named, and doesn't make spawn throw", async () => {
-  const machine = createMachine({
-    on: { go: { actions: [undefined as never] } },
-  });
-  const [warning] = await warningsOf((node) => node.spawn("it", machine));
-  assert.match(warning!, /on go: the action "undefined" is not implemented/);
+  assert.ok(node.spawn("machine", machine).send({ type: "other" }));
 });

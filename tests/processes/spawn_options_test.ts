@@ -18,27 +18,35 @@ async function setUp() {
   return { sim, node, warnings, [Symbol.asyncDispose]: stop };
 }
 
-Deno.test("spawn warns once of each misspelt option, and still starts the actors", async () => {
+Deno.test("spawn refuses an unknown or invalid option, and leaves nothing behind", async () => {
   await using world = await setUp();
-  const { sim, node, warnings } = world;
-  const options = { restart: "permanent", group: ["jobs"] } as const;
-  for (const name of ["a", "b"]) node.spawn(name, idle, options);
-  node.supervisor("team").spawn("c", idle, { frozen: true } as object);
-  node.erlang.spawn("d", idle, { trapExits: true } as object);
-  for (const name of ["a", "b", "c"]) {
-    const { status } = await sim.settle(node.actor(name).snapshot());
-    assert.equal(status, "active");
+  const { sim, node } = world, team = node.supervisor("team");
+  const mistakes: readonly (readonly [object, RegExp])[] = [
+    [{ group: ["jobs"] }, /unknown option "group"\. Use .*groups/],
+    [{ restart: "always" }, /a has the invalid option restart: always\. Use /],
+    [{ intensity: 3 }, /a has an invalid intensity/],
+  ];
+  for (const [mistake, message] of mistakes) {
+    const error = { name: "TypeError", message };
+    const options = { groups: ["jobs"], ...mistake };
+    assert.throws(() => node.spawn("a", idle, options), error);
+    assert.throws(() => team.spawn("a", idle, options), error);
+    assert.throws(() => node.erlang.spawn("a", idle, options), error);
+    assert.throws(() => node.supervisor("a", mistake), TypeError);
   }
-  assert.equal(warnings.length, 3);
-  assert.match(
-    warnings[0]!,
-    /^unknown_option: spawn got the unknown option "group", which has no effect\. Use accepts, .*groups/,
+  assert.throws(
+    () => node.supervisor("a", { strategy: "all" as never }),
+    /invalid strategy "all"/,
   );
-  assert.match(warnings[1]!, /: spawn got the unknown option "frozen"/);
-  assert.match(warnings[2]!, /erlang\.spawn got .*"trapExits".* trapExit$/);
+  await sim.advanceAsync(100);
+  assert.deepEqual(node.erlang.groups().members("jobs"), []);
+  assert.equal(
+    (await sim.settle(node.spawn("a", idle).snapshot())).status,
+    "active",
+  );
 });
 
-Deno.test("spawn doesn't warn of known options, or of undefined ones", async () => {
+Deno.test("spawn accepts known options, and undefined ones", async () => {
   await using world = await setUp();
   const { sim, node, warnings } = world;
   const options = { input: 1, groups: ["jobs"], label: undefined };

@@ -5,7 +5,6 @@ import {
   type Snapshot,
   toPromise,
 } from "xstate";
-import { checkOptions } from "../../../src/processes/call_options.ts";
 import { ActorHandle } from "../../../src/processes/typed/actor_handle.ts";
 import { ActorReference } from "../../../src/processes/typed/actor_reference.ts";
 import { waitForCount } from "../../../src/processes/typed/wait_for_count.ts";
@@ -119,12 +118,4 @@ Deno.test("a wait for members without a time limit needs no sweeps", async () =>
   count++;
   changed();
   await waiting;
-});
-
-Deno.test("handles that have nobody to warn ignore an unknown option, but still refuse a transaction", () => {
-  assert.doesNotThrow(() => checkOptions({ timeout: 5 }, {}));
-  assert.throws(
-    () => checkOptions({ transaction: {} }, {}),
-    /after your commit/,
-  );
 });
