@@ -189,6 +189,7 @@ Deno.test("without a subscriber, no guard runs for an event that wasn't sent", a
   const actors: {
     ask(event: { type: "poke" }): Promise<unknown>;
     snapshot(): Promise<unknown>;
+    waitFor(predicate: () => boolean): Promise<unknown>;
   }[] = [node.actor("kept", "1"), node.spawn("plain", machine)];
   for (const actor of actors) {
     await all.sim.settle(

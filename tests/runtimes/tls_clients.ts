@@ -8,6 +8,7 @@ import process from "node:process";
 import { PostgresStore } from "rookery/durable";
 import { startNode } from "../../mod.ts";
 import { sendRequest } from "../../src/ports/http/client.ts";
+import { systemClock } from "../../src/ports/system_clock.ts";
 import { tcpNetwork as tcp } from "../../src/ports/tcp/network.ts";
 import { podLookup } from "../../src/processes/cluster/kubernetes.ts";
 import type { Identity } from "../support/certificates.ts";
@@ -53,7 +54,7 @@ function kubernetes(port: number, ca?: string): Promise<unknown> {
   const readFile = (path: string) =>
     Promise.resolve(path.endsWith("ca.crt") ? ca : "test");
   return new Promise(
-    podLookup(pods, { tcp, readFile }, node.name),
+    podLookup(pods, { clock: systemClock, tcp, readFile }, node.name),
   );
 }
 

@@ -85,7 +85,9 @@ Deno.test("a node of another version learns this node's version, gets no chance 
     assert.ok(other.isClosed);
   }
   assert.deepEqual([refusals(a), nodesOf(a)], [{ other_version: 2 }, []]);
-  const kinds = eventsOf(a, "problem_started").map((it) => it.problem.kind);
+  const kinds = a.events.flatMap((it) =>
+    it.type === "problem_started" ? [it.problem.kind] : []
+  );
   assert.ok(kinds.includes("peer_refused"));
 });
 

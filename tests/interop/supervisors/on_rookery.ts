@@ -4,9 +4,9 @@
  * @module
  */
 import { startNode } from "rookery";
-import * as otp from "rookery/otp";
 import { simulation } from "rookery/sim";
 import { createMachine, fromCallback } from "xstate";
+import * as otp from "../../../src/otp/mod.ts";
 import {
   type Rules,
   type Spec,
