@@ -238,9 +238,12 @@ Deno.test("a machine that has run keeps its definition, and the labels of its gu
   );
 });
 
-Deno.test("a guard that rejects outside a step is reported, once for each promise", async () => {
+Deno.test("a promise that rejects outside a step is reported, once for each promise", async () => {
   let promise: unknown;
-  const machine = x.createMachine(guarded(() => promise ??= rejects()));
+  const machine = x.createMachine(
+    guarded({ type: "isOpen", params: () => promise ??= rejects() }),
+    { guards: { isOpen: () => true } },
+  );
   await using it = await running("spawned", machine);
   await it.start();
   await it.sim.settle(it.node.stop());
