@@ -7,16 +7,10 @@
  * @module
  */
 import { postponedOf } from "./postponed_events.ts";
-
-/** The method of a `reply` that fails its request; see `protocol/messaging/pending_request.ts`. */
-const DROP = Symbol.for("rookery.dropReply");
+import { REQUEST, requestFor } from "./requests.ts";
 
 /** How many values of an ended child are searched. Its context may refer to a large table. */
 const VALUES_MAX = 500;
-
-interface Reply {
-  [DROP](): void;
-}
 
 interface Actor {
   readonly system: { readonly actionsRunning?: number };
@@ -36,16 +30,16 @@ export function reviewReplies(child: object, state: unknown): void {
     if (snapshot.status !== "active" || system.actionsRunning) return;
     const events = postponedOf(root)?.all().map(({ event }) => event);
     const kept = repliesIn([root, events], Infinity);
-    for (const reply of replies) if (!kept.has(reply)) reply[DROP]();
+    for (const reply of replies) {
+      if (!kept.has(reply)) requestFor(reply)!.dropped!();
+    }
   });
 }
 
-function repliesIn(state: unknown, valuesMax: number): ReadonlySet<Reply> {
-  const replies = new Set<Reply>(), values = new Set([state]);
+function repliesIn(state: unknown, valuesMax: number): ReadonlySet<object> {
+  const replies = new Set<object>(), values = new Set([state]);
   for (const value of values) {
-    if (typeof value === "function" && DROP in value) {
-      replies.add(value as Reply);
-    }
+    if (typeof value === "function" && REQUEST in value) replies.add(value);
     if (typeof value !== "object" || value === null) continue;
     for (const part of partsOf(value)) {
       if (--valuesMax < 0) break;

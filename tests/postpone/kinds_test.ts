@@ -2,15 +2,18 @@
 import assert from "node:assert/strict";
 import { postpone, reply } from "rookery";
 import {
+  type AnyActorScope,
   type AnyEventObject,
   type AnyStateMachine,
   emit,
+  enqueueActions,
   forwardTo,
   fromCallback,
   fromPromise,
   raise,
   sendParent,
   sendTo,
+  spawnChild,
 } from "xstate";
 import { kinds, name, testKinds, upTo } from "./cluster.ts";
 import {
@@ -18,6 +21,7 @@ import {
   change,
   log,
   logAndAnswer,
+  logs,
   machineOf,
   shop,
   type Step,
@@ -30,6 +34,8 @@ interface Case {
   readonly asks: readonly (string | readonly string[])[];
   /** For each ask: its reply, the `log` of its snapshot, or the code or message of its error. */
   readonly outcomes: readonly unknown[];
+  /** The time that passes after the outcomes. */
+  readonly afterMs?: number;
   /** The `log` at the end. */
   readonly log?: readonly unknown[];
   /** What the node reports as a failure. Default: nothing. */
@@ -50,6 +56,10 @@ function does(...actions: unknown[]): object {
 
 function refuse(): never {
   throw new Error("no");
+}
+
+function bug(): never {
+  throw new TypeError("bug");
 }
 
 const keep = change(({ event }) => ({ caller: event.reply }));
@@ -321,6 +331,276 @@ const cases: Record<string, Case> = {
     outcomes: [[], []],
     log: [0],
   },
+  "a branch of a wildcard that forgets its reply rejects": {
+    machine: on({
+      "pay.*": [{
+        guard: ({ event }: Step) => event.n > 1,
+        actions: logAndAnswer,
+      }, does(log)],
+    }),
+    asks: ["pay.card", "pay.cash"],
+    outcomes: ["unanswered", 2],
+  },
+  "a wildcard with a reply makes no request of a type that has its own transition":
+    {
+      machine: on({
+        "*": does(answer(() => "unknown")),
+        "note.*": does(log),
+        add: does(log),
+      }),
+      asks: ["add", "note.it", "other"],
+      outcomes: [[1], [1, 2], "unknown"],
+    },
+  "a named action with parameters makes a request": {
+    machine: () =>
+      on({
+        pay: [{
+          guard: ({ event }: Step) => event.n > 1,
+          actions: { type: "confirm", params: 1 },
+        }, does(log)],
+      })().provide({ actions: { confirm: answer(() => "paid") as never } }),
+    asks: ["pay", "pay"],
+    outcomes: ["unanswered", "paid"],
+  },
+  "a request that a guard turns down is unhandled": {
+    machine: on({ pay: { guard: () => false, actions: logAndAnswer } }),
+    asks: ["pay"],
+    outcomes: ["unhandled"],
+  },
+  "a request that finishes its actor without an answer rejects": {
+    machine: on({
+      pay: [{ guard: () => false, actions: logAndAnswer }, ".over"],
+    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    asks: ["pay"],
+    outcomes: ["unanswered"],
+  },
+  "what an actor sends itself at once belongs to the step": {
+    machine: on({
+      add: does(
+        log,
+        sendTo(({ self }) => self, { type: "more", n: 0 } as never),
+      ),
+      more: does(log),
+    }),
+    asks: ["add"],
+    outcomes: [[1, 0]],
+  },
+  "what a child sends back at once belongs to the step": {
+    machine: parentOf(machineOf({ on: { buy: does(tellsSold) } }), ["buy"], {
+      sold: does(log),
+    }),
+    asks: ["buy"],
+    outcomes: [[1]],
+  },
+  "a promise is an answer": {
+    machine: on({
+      get: does(log, answer(({ event }) => Promise.resolve(event.n))),
+    }),
+    asks: [["get", "get"]],
+    outcomes: [1, 2],
+  },
+  "a promise answers a postponed request": {
+    machine: () => shop(answer(({ event }) => Promise.resolve(event.n))),
+    asks: ["buy", "open"],
+    outcomes: [1, []],
+  },
+  "a promise answers although its step has finished the actor": {
+    machine: on({
+      get: { target: ".over", actions: answer(() => Promise.resolve("last")) },
+    }, { initial: "open", states: { open: {}, over: { type: "final" } } }),
+    asks: ["get"],
+    outcomes: ["last"],
+  },
+  "with a rejected promise, the step stays": {
+    machine: on({
+      pay: does(log, answer(() => Promise.reject(new Error("no")))),
+    }),
+    asks: ["pay"],
+    outcomes: ["no"],
+    log: [1],
+  },
+  "a late answer by hand doesn't leave a step that is refused": {
+    machine: on({
+      check: does(keep),
+      yes: does(({ context }: Step) => context.caller("yes"), answer(refuse)),
+      decide: does(late(() => "later")),
+    }),
+    asks: ["check", "yes", "decide"],
+    outcomes: ["later", "no", []],
+  },
+  "a late answer with `to` doesn't leave a step that is refused": {
+    machine: on({
+      check: does(keep),
+      yes: does(late(() => "yes"), answer(refuse)),
+      decide: does(late(() => "later")),
+    }),
+    asks: ["check", "yes", "decide"],
+    outcomes: ["later", "no", []],
+  },
+  "a refusal replaces an answer that its step has given by hand": {
+    machine: on({ pay: does(log, byHand, answer(refuse)) }),
+    asks: ["pay"],
+    outcomes: ["no"],
+    log: [],
+  },
+  "a refusal needs no instance of Error": {
+    machine: on({
+      pay: does(
+        log,
+        answer(() => {
+          throw "no";
+        }),
+      ),
+    }),
+    asks: ["pay"],
+    outcomes: ["no"],
+    log: [],
+  },
+  "a refusal in the entry of a state undoes the step": {
+    machine: on({ pay: { target: ".paid", actions: log } }, {
+      initial: "open",
+      states: { open: {}, paid: { entry: answer(refuse) } },
+    }),
+    asks: ["pay", "pay"],
+    outcomes: ["no", "no"],
+    log: [],
+  },
+  "a refusal within enqueueActions undoes the step": {
+    machine: on({
+      pay: does(enqueueActions(({ enqueue }) => {
+        enqueue(log as never);
+        enqueue(answer(refuse) as never);
+      })),
+    }),
+    asks: ["pay"],
+    outcomes: ["no"],
+    log: [],
+  },
+  "a refused step neither sets nor cancels a timer": {
+    machine: on({ leave: ".gone", set: does(logs(() => "set")) }, {
+      initial: "here",
+      states: {
+        here: { after: { 60_000: does(logs(() => "kept")) } },
+        gone: {
+          entry: [raise({ type: "set" }, { delay: 1 }), answer(refuse)],
+        },
+      },
+    }),
+    asks: ["leave"],
+    outcomes: ["no"],
+    afterMs: 60_000,
+    log: ["kept"],
+  },
+  "a child that a refused step would have started leaves its systemId free": {
+    machine: on(
+      {
+        start: does(
+          spawnChild("child", { id: "child", systemId: "child" }),
+          answer(({ event }) => event.n === 1 ? refuse() : "started"),
+        ),
+        has: does(
+          reply(
+            (({ system }: AnyActorScope) => !!system.get("child")) as never,
+          ),
+        ),
+      },
+      {},
+      { child: machineOf({}) },
+    ),
+    asks: ["start", "has", "start", "has"],
+    outcomes: ["no", false, "started", true],
+  },
+  "a refused step leaves no raised event waiting": {
+    machine: () =>
+      machineOf({
+        initial: "closed",
+        states: {
+          closed: {
+            on: {
+              buy: postpone,
+              order: does(
+                raise({ type: "buy", n: 0 } as never),
+                raise({ type: "check" } as never),
+              ),
+              check: does(answer(refuse)),
+              open: "open",
+            },
+          },
+          open: { on: { buy: does(log) } },
+        },
+      }),
+    asks: ["order", "open"],
+    outcomes: ["no", []],
+    log: [],
+  },
+  "a refusal leaves the other callers waiting": {
+    machine: on({
+      check: does(keep),
+      pay: does(answer(refuse)),
+      decide: does(late(() => "later")),
+    }),
+    asks: ["check", "pay", "decide"],
+    outcomes: ["later", "no", []],
+  },
+  "a child's refusal undoes its own step, and leaves it running": {
+    machine: parentOf(
+      machineOf({
+        on: {
+          pay: does(
+            log,
+            answer(({ event, context }) =>
+              event.n === 2 ? refuse() : context.log
+            ),
+          ),
+        },
+      }),
+      [],
+      { pay: does(log, forwardTo("child")) },
+    ),
+    asks: ["pay", "pay", "pay"],
+    outcomes: [[1], "no", [1, 3]],
+    log: [1, 2, 3],
+  },
+  "a child can refuse a request that it has postponed": {
+    machine: parentOf(
+      shop(answer(({ event }) => event.n === 1 ? refuse() : event.n)),
+      ["buy", "open"],
+    ),
+    asks: ["buy", "buy", "open"],
+    outcomes: ["no", 2, []],
+  },
+  "a bug in a late reply is reported too": {
+    machine: on({ check: does(keep), decide: does(log, late(bug)) }),
+    asks: ["check", "decide"],
+    outcomes: ["bug", [2]],
+    reported: /bug/,
+  },
+  "a child that forgets its reply makes the ask reject": {
+    machine: parentOf(
+      machineOf({
+        on: {
+          pay: [{
+            guard: ({ event }: Step) => event.n === 2,
+            actions: logAndAnswer,
+          }, does(log)],
+        },
+      }),
+      ["pay"],
+    ),
+    asks: ["pay", "pay", "pay"],
+    outcomes: ["unanswered", 2, "unanswered"],
+  },
+  "postponedMax counts an actor and its children together": {
+    machine: parentOf(shop(tellsSold), ["buy"], {
+      open: opens,
+      sold: does(log),
+      hold: postpone,
+    }),
+    options: { postponedMax: 2 },
+    asks: ["buy", "buy", "hold", "buy", "open"],
+    outcomes: [[], [], "busy", "busy", null],
+    log: [1, 2],
+  },
 };
 
 // deno-lint-ignore no-explicit-any
@@ -349,6 +629,7 @@ for (const [sentence, each] of Object.entries(cases)) {
         await cluster.settle(Promise.all(outcomes)),
         each.outcomes,
       );
+      await cluster.advance(each.afterMs ?? 0);
       if (each.log) {
         assert.deepEqual((await cluster.contextOf(actor)).log, each.log);
       }
