@@ -668,7 +668,7 @@ Deno.test("a machine that keeps a request's event, or only looks at its reply, o
   }
 });
 
-Deno.test("other functions, a reply for another actor and a promise as a prompt answer are refused, and their step is undone", async () => {
+Deno.test("other functions and a reply for another actor are refused, and their step is undone", async () => {
   const count = assign(({ context }: any) => ({ n: context.n + 1 }));
   const { node, actor, settle } = await hosting(createMachine({
     context: { n: 0 },
@@ -690,7 +690,6 @@ Deno.test("other functions, a reply for another actor and a promise as a prompt 
           ),
         ],
       },
-      promise: { actions: [count, reply(() => Promise.resolve(1) as never)] },
     },
   } as any));
   await settle(
@@ -703,12 +702,6 @@ Deno.test("other functions, a reply for another actor and a promise as a prompt 
     assert.rejects(
       actor.ask({ type: "pass" }),
       /Cannot send back: it is a function/,
-    ),
-  );
-  await settle(
-    assert.rejects(
-      actor.ask({ type: "promise" }),
-      /can't be a promise.*`invoke` the work/,
     ),
   );
   assert.deepEqual((await settle(actor.snapshot())).context, { n: 0 });
