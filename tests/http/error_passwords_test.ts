@@ -105,6 +105,11 @@ Deno.test("a reason hides the tokens in URLs, and keeps what names the endpoint"
       "a1b2c3d4e5+f6g7h8%2Fi9j0==",
     ],
     "postgres://db/shop?password=***&sslmode=disable": ["x"],
+    // Programs quote a URL as they have written it, and its base may come from an unset variable.
+    "Failed to parse URL from undefined/v1/rates?api_key=***": ["x"],
+    "Invalid URL: 'api.example/v1?base=EUR&token=***'": ["x"],
+    "GET https://api.example/my files?sig=*** failed": ["x"],
+    "jdbc:sqlserver://db;user=sa;password=***": ["x"],
   };
   for (const [text, secrets] of Object.entries(hidden)) {
     assert.equal(reasonOf(text), text);
@@ -112,8 +117,13 @@ Deno.test("a reason hides the tokens in URLs, and keeps what names the endpoint"
       assert.equal(reasonOf(text.replaceAll("***", () => secret)), text);
     }
   }
+  for (const query of ["q=new york", 'filter={"a":1}', "filter=a>5"]) {
+    const text = `GET https://api.example/?${query}&api_key=${key}: 500`;
+    assert.match(reasonOf(text), /&api_key=\*{3}: 500$/);
+  }
   for (
     const text of [
+      "Name one with ?key=KEY",
       "POST https://billing.example/v1/subscription-renewals returned 503",
       "See https://docs.example/errors#too-many-open-connections",
       "Did you mean https://shop.example/?",
