@@ -232,6 +232,16 @@ Deno.test("inspectSystem() throws without a token, also if its variable isn't se
   assert.throws(() => inspectSystem(program.actor, { token: "" }), RangeError);
 });
 
+Deno.test("a placeholder is no token", () => {
+  using program = inspectedProgram();
+  for (const token of ["${INSPECTOR_TOKEN}", "[object Promise]"]) {
+    assert.throws(() => inspectSystem(program.actor, { token }), {
+      name: "RangeError",
+      message: /^token: .*placeholder.*Give the secret itself/,
+    });
+  }
+});
+
 Deno.test("a short token throws", () => {
   using program = inspectedProgram();
   assert.throws(() => inspectSystem(program.actor, { token: "123" }), {

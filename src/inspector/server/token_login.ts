@@ -5,6 +5,7 @@
  * @module
  */
 import type { Random } from "../../ports/world.ts";
+import { placeholderProblem } from "../../protocol/settings/placeholders.ts";
 import { hexOf } from "../../wire/built_ins.ts";
 import { objectOf, problem } from "./problem.ts";
 import { SessionCookie } from "./session_cookie.ts";
@@ -25,8 +26,10 @@ export class TokenLogin {
   readonly #random: Random;
   readonly #sessions = new Set<string>();
 
-  /** @throws {RangeError} If the token is too short. */
+  /** @throws {RangeError} If the token is a placeholder, or too short. */
   constructor(token: string, random: Random) {
+    const placeholder = placeholderProblem(token);
+    if (placeholder) throw new RangeError(`token: ${placeholder}`);
     if (token.length < tokenCharsMin) {
       throw new RangeError(
         `token: allowed: ${tokenCharsMin} characters or more`,
