@@ -115,3 +115,17 @@ for (const [what, args, message] of usage) {
     assert.doesNotMatch(printed.join("\n"), /horse/);
   });
 }
+
+Deno.test("a placeholder as the key is refused, without a warning that it is used", async () => {
+  const { error } = console, printed: string[] = [];
+  console.error = (line: string) => void printed.push(line);
+  try {
+    await assert.rejects(
+      overlaysOf(['office={"symmetric_key": "${KEY}", "member_name": "$ME"}']),
+      /symmetric_key: this is a placeholder/,
+    );
+  } finally {
+    console.error = error;
+  }
+  assert.match(printed.join("\n"), /^warning: .* member_name looks like .*$/);
+});

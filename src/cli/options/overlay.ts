@@ -9,7 +9,11 @@ import {
   resolveOverlaySettings,
 } from "../../protocol/overlay/settings.ts";
 import { printable } from "../../protocol/general/reason.ts";
-import { ofOverlay, SettingsError } from "../../protocol/settings/checks.ts";
+import {
+  ofOverlay,
+  secretNames,
+  SettingsError,
+} from "../../protocol/settings/checks.ts";
 import { jsonArgument } from "../json_input.ts";
 import { UsageError } from "./secret.ts";
 
@@ -43,7 +47,7 @@ async function overlayOf(text: string): Promise<[string, OverlaySettings]> {
   }
   const name = printable(text.slice(0, at));
   const what = `the settings of overlay ${name}`;
-  const settings = await jsonArgument(text.slice(at + 1), what);
+  const settings = await jsonArgument(text.slice(at + 1), what, secretNames);
   check(name, settings);
   return [name, settings as OverlaySettings];
 }
