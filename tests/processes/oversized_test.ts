@@ -149,6 +149,7 @@ Deno.test({
     {:error, {:too_large, text}} = GenServer.call({:order, n}, large)
     IO.puts(text)
     {:badrpc, {:EXIT, {{:too_large, _}, _}}} = :rpc.call(n, Files, :put, [large])
+    {[], [^n]} = :rpc.sbcast([n], :order, large)
     send({:order, n}, large)
     send({:order, n}, Enum.reduce(1..5000, [], fn _, inner -> [inner] end))
     [order, order] = :erpc.call(n, Orders, :all, [])

@@ -22,6 +22,7 @@ import {
 import {
   atom,
   format,
+  Pid,
   Reference,
   type Term,
   toTerm,
@@ -115,6 +116,17 @@ function failSignal(
       if (!(payload instanceof Tuple)) return [];
       const [first] = payload.elements;
       if (first instanceof Reference) return registry.failCall(first, reason);
+      if (to === "rex" && first instanceof Pid) {
+        // `rpc:sbcast` counts the node as bad after this answer. To a C node it is invalid, which also ends its wait.
+        const failure = tuple(atom("nonexisting_name"), reason);
+        const answer = toTerm(tuple(atom("rex"), atom(registry.node), failure));
+        registry.post(
+          { type: "send", to: first, message: answer },
+          node,
+          "answer",
+        );
+        return registry.settle();
+      }
       const call = parseMessage(new Tuple<Term>([...payload.elements, null]));
       if (call.type !== "call") return [];
       const answer = tuple(atom(to === "rex" ? "badrpc" : "error"), reason);
