@@ -18,8 +18,8 @@ const program = fileURLToPath(
   new URL("postgres_remote_program.ts", import.meta.url),
 );
 
-/** What the program must print, for this URL and these variables. */
-type Attempt = readonly [RegExp, string, Record<string, string>?];
+/** What the program must print, for this URL or these options of a pool, and these variables. */
+type Attempt = readonly [RegExp, string | object, Record<string, string>?];
 
 const plain = /^plain opened$/, encrypted = /^hidden opened$/;
 const lacksTls = /^hidden .*does not support SSL.*sslmode=disable/;
@@ -58,7 +58,7 @@ async function check(
   const lines = output.trim().split("\n");
   assert.equal(lines.length, attempts.length, output);
   attempts.forEach(([expected, url], at) =>
-    assert.match(lines[at]!, expected, `${url}: ${lines[at]}`)
+    assert.match(lines[at]!, expected, `${JSON.stringify(url)}: ${lines[at]}`)
   );
 }
 
@@ -79,6 +79,32 @@ Deno.test(
       [plain, "postgres://test@127.0.0.1/postgres"],
       [plain, "postgres://test@localhost/postgres"],
       [plain, "postgres://test@127.0.0.1", { PGDATABASE: "postgres" }],
+    ]);
+  },
+);
+
+Deno.test(
+  "PostgreSQL: beyond loopback, a program's own pool must choose whether it uses TLS",
+  { ignore },
+  async () => {
+    await using server = await PostgresServer.start();
+    const lacksChoice = /^hidden .*plain text.*ssl: true.*ssl: false/;
+    const fields = { user: "test", database: "postgres" };
+    await check(server, [
+      [lacksChoice, { connectionString: remote }],
+      [lacksChoice, { ...fields, host: "10.0.0.5" }],
+      [lacksChoice, fields, { PGHOST: "10.0.0.5" }],
+      [/^hidden .*does not support SSL/, {
+        connectionString: remote,
+        ssl: true,
+      }],
+      [/^hidden .*does not support SSL/, { connectionString: remote }, {
+        PGSSLMODE: "require",
+      }],
+      [plain, { connectionString: remote, ssl: false }],
+      [plain, { connectionString: `${remote}?sslmode=disable` }],
+      [plain, { connectionString: remote }, { PGSSLMODE: "disable" }],
+      [plain, fields],
     ]);
   },
 );
