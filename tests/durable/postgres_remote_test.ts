@@ -4,7 +4,7 @@
  * @module
  */
 import assert from "node:assert/strict";
-import { connect, createServer } from "node:net";
+import { connect, createServer, type Socket } from "node:net";
 import { fileURLToPath } from "node:url";
 import { isLocalHost } from "../../src/durable/store/postgres/postgres_url.ts";
 import { authority, issue } from "../support/certificates.ts";
@@ -39,17 +39,21 @@ async function check(
     await host.ip("address", "add", `${address}/32`, "dev", "lo");
   }
   // PostgreSQL offers no TLS on its own Unix socket.
-  const socket = `${server.folder}/relay`;
+  const socket = `${server.folder}/relay`, sockets: Socket[] = [];
   const relay = createServer((client) => {
     const upstream = connect(server.port, "127.0.0.1");
+    sockets.push(client, upstream);
     client.on("error", () => upstream.destroy());
     upstream.on("error", () => client.destroy());
     client.pipe(upstream).pipe(client);
   });
   await new Promise<void>((resolve) => relay.listen(socket, resolve));
   await using _relay = {
-    [Symbol.asyncDispose]: () =>
-      new Promise<void>((resolve) => relay.close(() => resolve())),
+    [Symbol.asyncDispose]: () => {
+      // A socket whose other half has closed first isn't read any more, so it would never end.
+      for (const each of sockets) each.destroy();
+      return new Promise<void>((resolve) => relay.close(() => resolve()));
+    },
   };
   const output = await host.run([
     ...[Deno.execPath(), "run", "--no-check", ...flags, program, socket],
