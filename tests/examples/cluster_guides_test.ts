@@ -22,6 +22,8 @@ const clone = fileURLToPath(root);
 const exported = {
   PASSWORD: crypto.randomUUID(),
   KEY: crypto.randomUUID(),
+  SECRET: crypto.randomUUID(),
+  COOKIE: crypto.randomUUID(),
 };
 
 /** The only code block of a page that contains `text`. */
@@ -139,8 +141,11 @@ for (const network of ["on a LAN", "offline"]) {
     const { text } = documents().find(({ path }) => path === "README.md")!;
     const [, command] = /^\$ (deno .+)$/m.exec(text)!;
     const [, cookie] = /`(--cookie .+?)`/.exec(text)!;
-    const [, offline] = /Offline,\s+pass\s+`(.+?)`\s+together/.exec(text)!;
-    const connecting = network === "offline" ? `${cookie} ${offline}` : cookie;
+    const [, offline] = /Offline,[^`]+`(.+?)`/.exec(text)!;
+    // Only on loopback may the cookie be as short as its placeholder.
+    const connecting = network === "offline"
+      ? `${cookie} ${offline}`
+      : cookie!.replace("SECRET", "$COOKIE");
     for (
       const [options, report] of [
         ["", / is reachable at /],
@@ -173,13 +178,13 @@ Deno.test({
   await using terminal = await terminals();
   await using lan = await segment(2);
   const [one, other] = [lan.host(0), lan.host(1)];
-  const program = "deno run --allow-net docs/examples/discovery/node.ts";
+  const program = "deno run --allow-net --allow-env docs/examples/discovery/node.ts";
   const nodes = lan.hosts.map((host) => terminal.spawn(host, program));
   await nodes[0]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.2$/);
   await nodes[1]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.1$/);
 
-  const [, secret] = /secret: "(.+?)"/.exec(block("config :libcluster"))!;
-  await Deno.writeTextFile(`${terminal.cwd}/secret.txt`, `${secret}\n`);
+  assert.match(block("config :libcluster"), /secret: .*"SECRET"/);
+  await Deno.writeTextFile(`${terminal.cwd}/secret.txt`, `${exported.SECRET}\n`);
   const joining = block("--announce --secret").trim();
   const command = terminal.spawn(one, `${joining} 2>&1`);
   const [, , password] = (await command.waitFor(/ superuser: /)).split(": ");

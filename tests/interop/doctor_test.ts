@@ -11,6 +11,7 @@ import { type Host, loneHost, segment } from "../support/netns.ts";
 import { NodeProcess, program } from "../support/node_process.ts";
 
 const ignore = needs("ip");
+const cookie = "the cookie of this test";
 
 /** Nodes announce themselves at least every 5 s, on a busy machine later. */
 const untilHeartbeat = ["--seconds", "10"];
@@ -23,10 +24,10 @@ Deno.test({
   ignore,
 }, async () => {
   await using lan = await segment(2);
-  await using _node = await announcing(lan.host(1), ["--cookie", "right"]);
+  await using _node = await announcing(lan.host(1), ["--cookie", cookie]);
   const { code, findings } = await examined(lan.host(0), [
     ...untilHeartbeat,
-    ...["--cookie", "right"],
+    ...["--cookie", cookie],
   ]);
   assert.equal(code, 0);
   expectFinding(findings, "ok", "multicast_works", "10.77.0.1");
@@ -219,18 +220,18 @@ Deno.test({
 }, async () => {
   await using lan = await segment(2);
   await using node = NodeProcess.start(lan.host(1), [
-    ...["--no-gossip", "--name", "theirs@10.77.0.2", "--cookie", "right"],
+    ...["--no-gossip", "--name", "theirs@10.77.0.2", "--cookie", cookie],
   ]);
   await node.waitFor("epmd_serving");
   const { findings, line } = await examined(lan.host(0), [
-    ...["--no-gossip", ...briefly, "--cookie", "wrong"],
+    ...["--no-gossip", ...briefly, "--cookie", `${cookie}?`],
     ...["--connect", "theirs@10.77.0.2", "--connect", "nobody@10.77.0.2"],
     ...["--connect", "ghost@10.77.0.1"],
   ]);
   expectFinding(findings, "error", "wrong_cookie", "theirs@10.77.0.2");
   expectFinding(findings, "error", "not_registered", "nobody@10.77.0.2");
   expectFinding(findings, "error", "epmd_refused", "10.77.0.1");
-  assert(!line.includes('wrong"'), line);
+  assert(!line.includes(cookie), line);
 });
 
 Deno.test({
