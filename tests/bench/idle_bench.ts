@@ -36,7 +36,12 @@ const programs: Readonly<Record<string, readonly string[]>> = {
   "main.ts": deno("../../main.ts"),
   "main.ts with a cookie and an overlay": [
     ...deno("../../main.ts"),
-    ...["--cookie", "the cookie of this bench", "--overlay", `office=${overlay}`],
+    ...[
+      "--cookie",
+      "the cookie of this bench",
+      "--overlay",
+      `office=${overlay}`,
+    ],
   ],
 };
 

@@ -178,13 +178,17 @@ Deno.test({
   await using terminal = await terminals();
   await using lan = await segment(2);
   const [one, other] = [lan.host(0), lan.host(1)];
-  const program = "deno run --allow-net --allow-env docs/examples/discovery/node.ts";
+  const program =
+    "deno run --allow-net --allow-env docs/examples/discovery/node.ts";
   const nodes = lan.hosts.map((host) => terminal.spawn(host, program));
   await nodes[0]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.2$/);
   await nodes[1]!.waitFor(/^Connected to rookery-\w+@10\.77\.0\.1$/);
 
   assert.match(block("config :libcluster"), /secret: .*"SECRET"/);
-  await Deno.writeTextFile(`${terminal.cwd}/secret.txt`, `${exported.SECRET}\n`);
+  await Deno.writeTextFile(
+    `${terminal.cwd}/secret.txt`,
+    `${exported.SECRET}\n`,
+  );
   const joining = block("--announce --secret").trim();
   const command = terminal.spawn(one, `${joining} 2>&1`);
   const [, , password] = (await command.waitFor(/ superuser: /)).split(": ");

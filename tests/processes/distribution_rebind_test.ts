@@ -2,7 +2,7 @@ import assert from "node:assert/strict";
 import { type Node, type NodeEvent, startNode } from "../../mod.ts";
 import { freePort } from "../support/free_port.ts";
 
-const cookie = "monster";
+const cookie = "the cookie of this test";
 
 Deno.test("on real sockets, a node binds its port again while a connection stays open", async () => {
   const epmd_port = freePort();

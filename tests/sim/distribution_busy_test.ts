@@ -199,7 +199,8 @@ scenario(
       startNode(settings("b@10.0.0.2"), sim.host("10.0.0.2")),
     ]));
     slow.compute(5_000);
-    assert.equal(await sim.settle(other.connect(busy.name)), true);
+    await sim.settle(other.connect(busy.name));
+    assert.deepEqual(other.nodes().map((it) => it.node), [busy.name]);
     await sim.settle(Promise.all([busy.stop(), other.stop()]));
   },
   { count: 1 },

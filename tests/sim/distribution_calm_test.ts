@@ -174,7 +174,9 @@ Deno.test("a node that announces itself without a cookie is reported once, with 
     errors.map(({ node, detail }) => `${node} ${detail}`).sort(),
     ["b@10.0.0.1 not_registered", "c@10.0.0.2 epmd_refused"],
   );
-  for (const { advice } of errors) assert.match(advice, /has no cookie/);
+  for (const { advice } of errors) {
+    assert.match(advice, /If its log shows that it runs, .*--cookie/);
+  }
 });
 
 Deno.test("a configured node that isn't running is reported after two seconds, and dialled rarely after a minute", async () => {

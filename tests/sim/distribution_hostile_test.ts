@@ -34,6 +34,8 @@ import { scenario } from "../support/sim_scenario.ts";
 
 const flags = flagsOf({ hidden: false });
 const cookie = new Secret("monster");
+/** The raw connections of these tests send the frames of a node without TLS. */
+const plain = { tls: false };
 const nameOf = (name: string) =>
   ({ type: "name", flags, creation: 7, name }) as const;
 
@@ -54,7 +56,7 @@ function refusals(member: Member): Record<string, number> {
 scenario(
   "500 invalid first messages are refused and cause no crash",
   async (seed) => {
-    await using formed = await cluster(1, { seed }, configuredOnly());
+    await using formed = await cluster(1, { seed }, configuredOnly(plain));
     const { sim, members: [a] } = formed;
     const { random } = sim;
     for (let i = 0; i < 500; i++) {
@@ -73,13 +75,13 @@ scenario(
 );
 
 Deno.test("a node of another version learns this node's version, gets no chance to prove itself, and is reported", async () => {
-  await using formed = await cluster(1, { seed: 1 }, configuredOnly());
+  await using formed = await cluster(1, { seed: 1 }, configuredOnly(plain));
   const { sim, members: [a] } = formed;
   for (const version of [0n, 2n]) {
     const other = new RawConnection(sim.host("10.1.0.1"), a.address, portOf(a));
     const theirs = flags & ~(0xffn << 52n) | version << 52n;
     other.sendFrame({ ...nameOf("other@10.1.0.1"), flags: theirs });
-    sim.advance(2_000);
+    await sim.advanceAsync(2_000);
     assert.equal(other.receiveFrame("status")?.status, "ok");
     assert.equal(other.receiveFrame("challenge")?.flags, 1n << 62n | 1n << 52n);
     assert.ok(other.isClosed);
@@ -94,7 +96,7 @@ Deno.test("a node of another version learns this node's version, gets no chance 
 scenario(
   "idle connections of one address make room for a node",
   async (seed) => {
-    const settings = { ...configuredOnly(), connections_max: 30 };
+    const settings = { ...configuredOnly(plain), connections_max: 30 };
     await using formed = await cluster(2, { seed }, settings);
     const { sim, members: [a, b] } = formed;
     const world = sim.host("10.1.0.1");
@@ -121,7 +123,7 @@ scenario(
 scenario(
   "an unproven connection can neither take a name nor keep its owner out",
   async (seed) => {
-    await using formed = await cluster(2, { seed }, configuredOnly());
+    await using formed = await cluster(2, { seed }, configuredOnly(plain));
     const { sim, members: [a, b] } = formed;
     const impostor = new RawConnection(
       sim.host("10.1.0.1"),
@@ -151,7 +153,7 @@ scenario(
 scenario(
   "a peer with the cookie is connected, and disconnected after invalid data",
   async (seed) => {
-    await using formed = await cluster(1, { seed }, configuredOnly());
+    await using formed = await cluster(1, { seed }, configuredOnly(plain));
     const { sim, members: [a] } = formed;
     const peer = new RawConnection(sim.host("10.1.0.1"), a.address, portOf(a));
     peer.sendFrame(nameOf("peer@10.1.0.1"));
@@ -175,7 +177,7 @@ scenario(
 scenario(
   "returning our own challenge to us gives no answer that would log in",
   async (seed) => {
-    await using formed = await cluster(1, { seed }, configuredOnly());
+    await using formed = await cluster(1, { seed }, configuredOnly(plain));
     const { sim, members: [a] } = formed;
     const world = sim.host("10.1.0.1");
     const connection = new RawConnection(world, a.address, portOf(a));
@@ -272,14 +274,14 @@ function flood(
 scenario(
   "nodes connect as fast as ever while a host floods them with made-up names",
   async (seed) => {
-    await using formed = await cluster(1, { seed }, connecting());
+    await using formed = await cluster(1, { seed }, connecting(plain));
     const { sim, members: [a] } = formed;
     assert.ok(a);
     const address = "10.66.6.6";
     flood(sim, { address, hosts: [address, "10.9.9.9"], seconds: 10 });
     sim.advance(4_000);
     const starting = startNode(
-      { ...connecting(), name: "late@10.0.0.99" },
+      { ...connecting(plain), name: "late@10.0.0.99" },
       sim.host("10.0.0.99"),
     );
     // Both discover each other within one heartbeat interval, as without a flood.
@@ -293,7 +295,7 @@ scenario(
 scenario(
   "made-up names can't make a node flood another host",
   async (seed) => {
-    await using formed = await cluster(1, { seed }, connecting());
+    await using formed = await cluster(1, { seed }, connecting(plain));
     const { sim } = formed;
     const victim = "10.9.9.9";
     let connections = 0;

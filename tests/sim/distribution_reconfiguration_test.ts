@@ -28,7 +28,7 @@ scenario(
     sim.advance(10_000);
     assert.ok(isMesh(formed));
     for (const { node } of members) {
-      await node.reconfigureDistribution({ cookie: "other" });
+      await settled(sim, node.reconfigureDistribution({ cookie: "other" }));
     }
     const starting = startNode(
       { ...connecting({ cookie: "other" }), name: "c@10.0.0.99" },
@@ -141,11 +141,9 @@ scenario(
     for (const { node } of [b, c]) await node.disconnect(a.name);
     sim.advance(120_000);
     assert.deepEqual(nodesOf(a), [c.name]);
-    // A node that is no longer allowed stays until its connection ends.
+    // A node that is no longer allowed is disconnected, and isn't dialled again.
     await reconfigure({ connect: [c.name], allow: { nodes: [b.name] } });
-    sim.advance(10_000);
-    assert.deepEqual(nodesOf(a), [c.name]);
-    await c.node.disconnect(a.name);
+    assert.deepEqual(nodesOf(a), []);
     sim.advance(120_000);
     assert.deepEqual(nodesOf(a), []);
     await connectTo(sim, b, a.name);

@@ -276,17 +276,28 @@ Deno.test("dialing: a listed node that isn't running gets a few quick retries be
 
 Deno.test("dialing: a node that only a heartbeat names, or whose cookie differs, gets no quick retry", () => {
   for (
-    const [wish, reason] of [
-      ["discovered", "not_registered"],
-      ["kept", "wrong_cookie"],
+    const [wish, reason, isReported] of [
+      ["discovered", "not_registered", false],
+      ["kept", "wrong_cookie", true],
     ] as const
   ) {
     const dialing = fresh();
     dialing.want("b@h", wish, 0, "h");
     dialing.take(0, nobody);
     const { isRetriedSoon, isNotification } = dialing.failed("b@h", reason, 0);
-    assert.deepEqual([isRetriedSoon, isNotification], [false, true]);
+    assert.deepEqual([isRetriedSoon, isNotification], [false, isReported]);
   }
+});
+
+Deno.test("dialing: an absent node is reported once a later heartbeat shows that it didn't just fail to start", () => {
+  const dialing = fresh();
+  const outcomes = [0, 5_000].map((nowMs) => {
+    dialing.want("b@h", "discovered", nowMs, "h");
+    assert.equal(dialing.take(nowMs, nobody).length, 1);
+    const failed = dialing.failed("b@h", "not_registered", nowMs);
+    return [failed.isNotification, failed.onlyAnnounces];
+  });
+  assert.deepEqual(outcomes, [[false, false], [true, true]]);
 });
 
 Deno.test("dialing: a quick retry leaves a node alone that is being dialled or has connected", () => {
