@@ -68,7 +68,8 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
       context: { credit: 1, log: [] },
       on: {
         note: {
-          actions: ({ event }: Step) => void received.push({ ...event }),
+          actions: ({ event }: Step) =>
+            void received.push(structuredClone(event)),
         },
         credit: { actions: change(({ event }) => ({ credit: event.to })) },
       },

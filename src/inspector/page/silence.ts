@@ -43,7 +43,7 @@ function isWaiting(): boolean {
   return link.value === "live" || link.value === "connecting";
 }
 
-/** The server fetches a chart from another node each time, and nodes of all releases have that request. */
+/** The server fetches a chart from another node each time, so that request shows whether the node responds. */
 async function responds(name: string | undefined): Promise<boolean> {
   if (name === undefined) return await isAnswered(addressOf("about"));
   const key = liveChartKey();

@@ -106,7 +106,8 @@ function send(
     { path: pathOf(ref), type: "event_sent", event: type },
     ref,
   );
-  ref.send(request?.attachedTo(event) ?? event);
+  if (request) request.send(ref, event);
+  else ref.send(event);
   return { ok: true };
 }
 

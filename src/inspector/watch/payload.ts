@@ -3,6 +3,7 @@
  *
  * @module
  */
+import { withoutReply } from "../../otp/requests.ts";
 import type { Json } from "./frame.ts";
 import { jsonOf } from "./json_value.ts";
 import { withoutUrlPasswords } from "../../protocol/general/password.ts";
@@ -17,7 +18,7 @@ const typeCharsMax = 200;
 export function payloadOf(
   event: unknown,
 ): { readonly type: string; readonly payload?: Json } {
-  const { type: _, ...rest } = (event ?? {}) as Record<string, unknown>;
+  const { type: _, ...rest } = withoutReply(Object(event));
   const type = typeOf(event);
   if (Object.keys(rest).length === 0) return { type };
   const json = jsonOf(rest, payloadCharsMax);

@@ -4,8 +4,12 @@
  *
  * @module
  */
+import { type AnyRef, logicOf } from "../../otp/mod.ts";
+import { postponedOf } from "../../otp/postponed_events.ts";
+import { offerReply, typesOf } from "../../otp/requests.ts";
 import type { Clock } from "../../ports/world.ts";
 import { reasonOf } from "../../protocol/general/reason.ts";
+import { ADDED_REPLY } from "../../wire/values/encode.ts";
 import { jsonOf } from "./json_value.ts";
 import { otherReplies } from "./replies.ts";
 import type { ActionOutcome, Sent, SentEvent } from "./source.ts";
@@ -50,30 +54,34 @@ async function sentOf(answer: Promise<Answered>, clock: Clock): Promise<Sent> {
   }
 }
 
-/** Gives an event for an actor of the tree a `reply`. */
+/** Sends an event to an actor of the tree, with a `reply` like that of an `ask`. */
 export class ViewerRequest {
   readonly #answer = Promise.withResolvers<unknown>();
-  isTaken = false;
+  /** Whether the actor has taken `reply`, or has postponed an event that it will answer. */
+  isOwed = false;
 
-  /** `reply` isn't enumerable, so that actors that know nothing of requests don't notice it. */
-  attachedTo(event: SentEvent): SentEvent {
-    if ("reply" in event) return event;
+  send(ref: AnyRef, given: SentEvent): void {
+    if ("reply" in given) return ref.send(given);
     const reply = Object.assign(
       (answer: unknown): void => {
         otherReplies.set(reply, false);
         this.#answer.resolve(answer);
       },
-      { signal: new AbortController().signal },
+      { signal: new AbortController().signal, [ADDED_REPLY]: true },
     );
     otherReplies.set(reply, true);
     // An actor may read `reply` after the viewer has been told that the event was sent.
     this.#answer.promise.catch(() => {});
-    return Object.defineProperty({ ...event }, "reply", {
-      get: () => {
-        this.isTaken = true;
-        return reply;
-      },
-    });
+    const take = (): unknown => {
+      this.isOwed = true;
+      return reply;
+    };
+    const event = { ...given };
+    const isRequest = typesOf(logicOf(ref) ?? {}).has(event.type);
+    offerReply(event, take, isRequest);
+    ref.send(event);
+    const waiting = isRequest && postponedOf(ref)?.all() || [];
+    if (waiting.some((each) => each.event === event)) this.isOwed = true;
   }
 
   async outcome(clock: Clock): Promise<ActionOutcome> {

@@ -49,8 +49,8 @@ export function movesOf(
 }
 
 /**
- * Takes changes of whole lists and records apart. Earlier releases send all changes of a list that way, and this one those
- * that are too many, too deep, or within an object of a class.
+ * Takes changes of whole lists and records apart. Older recordings have all changes of a list that way. A node sends those
+ * whole that are too many, too deep, or within an object of a class.
  */
 export function innermostChanges(
   changes: readonly Change[] = [],

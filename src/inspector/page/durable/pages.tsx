@@ -14,7 +14,7 @@ import { useUpdates } from "./updates.ts";
 /** Time from an answer to the next request, in ms. Each one goes to all nodes. */
 const pauseMs = 2_000;
 
-/** Nothing while there are none, or the shown node is of a release that doesn't count them. */
+/** Nothing while there are none. */
 export function Pages({ id }: { readonly id: string }): JSX.Element | null {
   const pages = useSignal<KeyPages | null>(null);
   useUpdates(

@@ -70,7 +70,7 @@ function Legend({ top }: { readonly top: Branch }): JSX.Element {
       )}
       <p class="hint">
         {top.row.kind === "supervisor" && !top.row.strategy
-          ? "This comes from an earlier release, which doesn't count messages."
+          ? "This recording is from an earlier release, which didn't count messages."
           : "Point at a card to see its messages of the last 10 s."}
         {dropped > 0 && ` The arrows leave out ${countOf(dropped, "event")}.`}
       </p>
