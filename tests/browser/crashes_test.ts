@@ -11,6 +11,7 @@ import {
   clusterSettings,
   patiently,
   startInspectedNode,
+  startNodeProcess,
 } from "../support/browser/nodes.ts";
 import {
   chartOf,
@@ -31,7 +32,6 @@ function crashOf(page: Page): Locator {
   return panelOf(page).getByRole("region", { name: "Crash" });
 }
 
-/** It is in the main file of this program, and isn't exported. */
 const lamp = createMachine({
   id: "lamp",
   on: {
@@ -46,12 +46,14 @@ const lamp = createMachine({
 Deno.test({ name: "an open crash", ignore }, async (test) => {
   const cluster = { ...clusterSettings(), allow_chaos: true };
   await using shown = await startInspectedNode(cluster);
-  await using west = await startInspectedNode({
+  const west = "west@127.0.0.1";
+  await using _west = await startNodeProcess({
     ...cluster,
-    name: "west@127.0.0.1",
+    name: west,
+    withLamp: true,
   });
   const { node } = shown;
-  await node.connect(west.node.name);
+  await node.connect(west);
   node.spawn("desk", team("one_for_one"));
   node.host("room", lamp, { store: false });
   await using visit = await browser.visit(`${shown.loginAddress}&path=actors`, {
@@ -92,19 +94,24 @@ Deno.test({ name: "an open crash", ignore }, async (test) => {
     const seats = await copied();
     await page.goBack();
     await page.locator(".past-notice").waitFor({ state: "detached" });
-    node.spawn("lamp", lamp).send({ type: "press" });
-    await card("actors/lamp").click();
-    await crashOf(page).getByRole("heading", { name: "The bulb is gone" })
+    node.spawn("hidden", cases.hidden.machine).send(cases.hidden.event);
+    await card("actors/hidden").click();
+    await crashOf(page).getByRole("heading", { name: "hidden is wrong" })
       .waitFor();
-    // The runner may have loaded this file from another, and the test must not import it then.
-    const unexported = (await copied()).replace(
-      /^import \* as file .*/m,
-      "const file = {};",
-    );
-    const errors = await runCopiedTests({ seats, unexported });
+    const hidden = await copied();
+
+    // The file of this machine starts a node, so the test must not import it.
+    await assert.rejects(node.actor("lamp").ask({ type: "press" }, patiently));
+    await page.goto(`${shown.address}#node=${west}&path=actors`);
+    await card("actors/lamp").click();
+    await crashOf(page).getByText('export the machine "lamp"').waitFor();
+    const inMain = await copied();
+    assert.doesNotMatch(inMain, /node_program/);
+
+    const errors = await runCopiedTests({ seats, hidden, inMain });
     assert.match(errors.seats!, /^Error: seats is wrong/);
-    assert.match(errors.unexported!, /export the machine `lamp`/);
-    await page.goBack();
+    assert.match(errors.hidden!, /export the machine `hidden`/);
+    assert.match(errors.inMain!, /export the machine `lamp`/);
   });
 
   await test.step("of a key has an address too", async () => {
@@ -125,6 +132,7 @@ Deno.test({ name: "an open crash", ignore }, async (test) => {
       [notice, chartOf(phone.page).getByRole("heading", { level: 2 })],
       (bar, name) => assert(bar.bottom <= name.top),
     );
+    await chartOf(phone.page).locator(".chart").waitFor();
     await phone.screenshot("crash-phone");
     await openPart(phone.page, "Events", "phone");
     await crashOf(phone.page).getByRole("button", { name: "Copy as a test" })
@@ -150,9 +158,14 @@ Deno.test({ name: "an open crash", ignore }, async (test) => {
   });
 
   await test.step("the root offers no crash, and its chart has an address", async () => {
+    const command = page.getByRole("option", {
+      name: /Show the supervision tree/,
+    });
+    await search(page, "tree");
+    await command.waitFor();
+    await page.keyboard.press("Escape");
     await search(page, "supervision");
-    await page.getByRole("option", { name: /Show the supervision tree/ })
-      .click();
+    await command.click();
     await page.waitForURL(/path=root$/);
     const tab = chartOf(page).getByRole("group", { name: "Show" })
       .getByRole("button", { name: "Statechart" });

@@ -3,13 +3,24 @@ import { setTimeout as pause } from "node:timers/promises";
 import type { Locator, Page } from "playwright-core";
 import { postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
-import { change, log, machineOf, type Step } from "../postpone/machines.ts";
+import {
+  answer,
+  change,
+  log,
+  machineOf,
+  type Step,
+} from "../postpone/machines.ts";
 import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
-import { panelOf, waitForNotification } from "../support/browser/page.ts";
+import { overflowPx } from "../support/browser/accessibility.ts";
+import {
+  openPart,
+  panelOf,
+  waitForNotification,
+} from "../support/browser/page.ts";
 import { eventually } from "../support/eventually.ts";
 
 const browser = openBrowser();
@@ -40,7 +51,7 @@ Deno.test(
         states: {
           busy: { on: { pay: postpone, free: "idle" } },
           idle: { on: { pay: "paid" } },
-          paid: {},
+          paid: { on: { tip: { actions: log } } },
         },
       }),
     );
@@ -55,6 +66,12 @@ Deno.test(
     await waitForNotification(visit.page, /^Sent pay .* keeps the event/);
     till.send({ type: "free" });
     await till.waitFor((state) => state.matches("paid"), patiently);
+
+    // The history has no payloads by default, and what it shows in their place must not be sent.
+    await till.ask({ type: "tip", cents: 5 }, patiently);
+    await panelOf(visit.page).locator(".event", { hasText: "tip" }).waitFor();
+    const empty = await openForm(visit.page, "tip");
+    assert.equal(await empty.getByLabel("Payload as JSON").inputValue(), "{}");
   },
 );
 
@@ -71,6 +88,7 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
           actions: ({ event }: Step) =>
             void received.push(structuredClone(event)),
         },
+        double: { actions: answer(({ event }) => 2 * event.n) },
         credit: { actions: change(({ event }) => ({ credit: event.to })) },
       },
       states: {
@@ -117,6 +135,18 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
     await form.waitFor({ state: "detached" });
   });
 
+  await test.step("a request is filled in whole, and shows its answer", async () => {
+    await shown.node.actor("desk").ask({ type: "double", n: 21 }, patiently);
+    await panelOf(page).locator(".event", { hasText: "double" }).waitFor();
+    const form = await openForm(page, "double");
+    await form.getByText("Filled from the last one").waitFor();
+    assert.equal(await form.getByText("Not filled in").count(), 0);
+    await page.keyboard.press("Enter");
+    await form.getByRole("status", { name: "Answer" }).getByText("42")
+      .waitFor();
+    await page.keyboard.press("Escape");
+  });
+
   await test.step("its preview follows the context", async () => {
     const form = await openForm(page, "buy");
     await form.getByText("idle → sold").waitFor();
@@ -134,5 +164,18 @@ Deno.test({ name: "the form sends what it shows", ignore }, async (test) => {
     await form.getByText("idle → warming").waitFor();
     assert.equal(await form.getByText("Runs").count(), 0);
     await visit.screenshot("form-postpone");
+  });
+
+  await test.step("it fits on a phone", async () => {
+    desk.send({ type: "note", text: "x".repeat(3_000), id: 8 });
+    await using phone = await browser.visit(
+      `${shown.loginAddress}&path=actors/desk`,
+      { device: "phone", theme: "dark" },
+    );
+    await openPart(phone.page, "Events", "phone");
+    const form = await openForm(phone.page, "note");
+    await form.getByText("Not filled in").waitFor();
+    await phone.screenshot("form-phone");
+    assert.equal(await overflowPx(phone.page), 0);
   });
 });

@@ -1,5 +1,6 @@
 import assert from "node:assert/strict";
 import { setTimeout as pause } from "node:timers/promises";
+import type { Locator } from "playwright-core";
 import { postpone } from "rookery";
 import { MemoryStore } from "rookery/durable";
 import { fromPromise } from "xstate";
@@ -8,7 +9,7 @@ import {
   noBrowser as ignore,
   openBrowser,
 } from "../support/browser/browser.ts";
-import { violations } from "../support/browser/accessibility.ts";
+import { overflowPx, violations } from "../support/browser/accessibility.ts";
 import { patiently, startInspectedNode } from "../support/browser/nodes.ts";
 import { panelOf, sideOf } from "../support/browser/page.ts";
 import { eventually } from "../support/eventually.ts";
@@ -81,6 +82,29 @@ Deno.test({ name: "the page shows what waits now", ignore }, async (test) => {
     await visit.screenshot("keys-postponed");
   });
 
+  await test.step("they fit on a phone, where a type has a tooltip", async () => {
+    await using phone = await browser.visit(
+      `${shown.loginAddress}&durable=saved`,
+      { device: "phone" },
+    );
+    const show = async (name: string, shown: Locator): Promise<void> => {
+      await shown.first().waitFor();
+      await phone.screenshot(name);
+      assert.equal(await overflowPx(phone.page), 0, name);
+    };
+    await show("keys-phone", phone.page.getByText("2 postponed").nth(1));
+    await phone.page.goto(`${shown.address}#view=recent&text=print`);
+    await show(
+      "recent-phone",
+      phone.page.getByRole("region", { name: "Waiting now" }),
+    );
+    await phone.page.goto(`${shown.address}#view=events&durable=saved/1`);
+    await show(
+      "postponed-phone",
+      phone.page.getByRole("region", { name: "Postponed" }).getByTitle("print"),
+    );
+  });
+
   await test.step("recent events list them, also while the list is paused", async () => {
     await page.goto(`${shown.address}#view=recent&text=print`);
     const waiting = page.getByRole("region", { name: "Waiting now" });
@@ -124,15 +148,11 @@ Deno.test({
     `${shown.loginAddress}&view=problems`,
   );
   const { page } = visit, rows = page.locator(".problems .problem");
-  const secondsLeft = async (): Promise<number> =>
-    Number(
-      /in (\d+) s, after this/.exec(
-        await rows.filter({ hasText: "next attempt of actors/slow/1" })
-          .innerText(),
-      )![1],
-    );
-  const first = await secondsLeft();
-  await eventually(async () => assert(await secondsLeft() < first));
+  const secondsLeft = async (within: Locator): Promise<number> =>
+    Number(/in (\d+) s, after this/.exec(await within.innerText())![1]);
+  const next = rows.filter({ hasText: "next attempt of actors/slow/1" });
+  const first = await secondsLeft(next);
+  await eventually(async () => assert(await secondsLeft(next) < first));
   await rows.filter({ hasText: "parked until retry()" }).waitFor();
   await rows.filter({ hasText: "next attempt of actors/order/1" })
     .waitFor({ state: "detached" });
@@ -145,8 +165,21 @@ Deno.test({
   assert(await heightOf(/^Problems.*critical/) <= 32);
   await visit.screenshot("problems-tight");
 
+  // The banner above an actor counts down too.
+  await using phone = await browser.visit(
+    `${shown.loginAddress}&durable=slow/1`,
+    { device: "phone", theme: "dark" },
+  );
+  const banner = phone.page.getByRole("region", {
+    name: "Its current problems",
+  });
+  const before = await secondsLeft(banner);
+  await eventually(async () => assert(await secondsLeft(banner) < before));
+  await phone.screenshot("problems-banner-phone");
+
   isDown = false;
   await order.retry(patiently);
   await slow.retry(patiently);
   await page.getByRole("heading", { name: "No known problems" }).waitFor();
+  await banner.waitFor({ state: "detached" });
 });

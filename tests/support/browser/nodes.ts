@@ -116,7 +116,10 @@ export function clusterSettings(): Pick<NodeSettings, "distribution"> {
 
 /** Starts a node without HTTP in a separate process, which a test may kill. */
 export async function startNodeProcess(
-  settings: NodeSettings & { readonly withActors?: boolean },
+  settings: NodeSettings & {
+    readonly withActors?: boolean;
+    readonly withLamp?: boolean;
+  },
 ): Promise<RunningProcess> {
   const script = fileURLToPath(new URL("./node_program.ts", import.meta.url));
   const command = [Deno.execPath(), "run", "--allow-net", script];
