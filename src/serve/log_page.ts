@@ -73,7 +73,7 @@ export async function readLogPage(
     if (!inParts && chars > WHOLE_CHARS_MAX) {
       throw new Refusal(
         "invalid",
-        `These entries have more than ${WHOLE_CHARS_MAX} characters. Ask for fewer, or use a newer client, which reads them in parts`,
+        `These entries have more than ${WHOLE_CHARS_MAX} characters. Ask for fewer, or read them with inParts`,
       );
     }
   }

@@ -19,7 +19,7 @@ const stayMsMax = 60_000;
 
 interface Move {
   readonly from: string;
-  /** The sender's session; for an older program, the id of its digest. */
+  /** The sender's session; for a program of gossiperl, the id of its digest. */
   readonly id: string | undefined;
   readonly atMs: number;
   /** Moves in a row that led back; `signsMin` once the member needs no further warning. */
